@@ -77,6 +77,8 @@ type ObjectForecast struct {
 	Reason string   `json:"reason,omitempty"`
 	// UID identifies an object that is deleted or replaced, if that is known. A plan does not cover a later object of that name.
 	UID string `json:"uid,omitempty"`
+	// Undo is set if data is deleted with the object.
+	Undo *Undo `json:"undo,omitempty"`
 }
 
 // RolloutStart is the body of the action startRollout.

@@ -32,6 +32,8 @@ type ResourceDiff struct {
 	Delta        []PropertyChange `json:"delta,omitempty"`
 	// Reason says why the change cannot be predicted.
 	Reason string `json:"unsupportedReason,omitempty"`
+	// Undo is set if data is deleted with the resource.
+	Undo *Undo `json:"undo,omitempty"`
 	// Effects lists what follows from the change: what the resource's recipe does, and then what happens to the
 	// resources that the recipe writes and to those whose recipes run again. Resources that stay as they are have no entry.
 	Effects []ResourceForecast `json:"effects,omitempty"`

@@ -23,3 +23,9 @@ const (
 	//radial:tag on resources; by the server
 	TagRetained = "radapp.io/retained"
 )
+
+// AnnotationRecovered marks a claim or a Secret that Radial has created again for data that has outlived it. Its value names the
+// entry of `radial recovery list`.
+//
+//radial:annotation on claims and Secrets; by the server
+const AnnotationRecovered = "radapp.io/recovered"

@@ -41,6 +41,13 @@ holding:
 podLogs:
   enabled: true
 
+# The recovery window, in which the volumes of deleted resources can be brought back (docs/guides/recovery.md).
+recovery:
+  # Let Radial change the reclaim policy of volumes in this cluster. Without it, no deletion here can be undone.
+  enabled: true
+  # The window of environments that set none, such as 7d or "off". Empty means 7d, and off after an upgrade from a release without it.
+  window: ""
+
 # The control plane. To use a remote control plane, disable it and set controller.server.url.
 server:
   enabled: true

@@ -26,6 +26,7 @@ type config struct {
 	readyFile   string
 	uninstall   bool
 	removeDeny  bool
+	restore     bool
 
 	webhookListen    string
 	callsAccount     string
@@ -63,12 +64,13 @@ func (c *config) flags() *flag.FlagSet {
 		"stop the controller in --namespace, release held workloads, remove Radial's finalizers, and exit")
 	f.BoolVar(&c.removeDeny, "remove-deny-policies", false,
 		"delete the deny policies that the server in --namespace created for its stacks, and exit")
+	f.BoolVar(&c.restore, "restore-volumes", false, "give the bound volumes that Radial protects their own reclaim policy back, and exit")
 	return f
 }
 
 func (c *config) check() error {
 	switch u, err := url.Parse(c.server); {
-	case c.uninstall, c.removeDeny: // These modes do not contact the server.
+	case c.uninstall, c.removeDeny, c.restore: // These modes do not contact the server.
 	case c.server == "":
 		return fmt.Errorf("--server is required; set it to the base URL of the Radial server, such as https://radial.example.com")
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":

@@ -46,7 +46,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 			log.Warn("cannot flush traces", "error", err.Error())
 		}
 	}()
-	if c.uninstall || c.removeDeny {
+	if c.uninstall || c.removeDeny || c.restore {
 		return cleanUp(ctx, cfg, c, log)
 	}
 	mgr, err := newManager(cfg, c)

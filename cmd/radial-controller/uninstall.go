@@ -39,6 +39,9 @@ func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) 
 	if err == nil && c.removeDeny {
 		err = removeDenyPolicies(ctx, cfg, c.namespace, log)
 	}
+	if err == nil && c.restore {
+		err = restoreVolumes(ctx, cfg, log)
+	}
 	return err
 }
 

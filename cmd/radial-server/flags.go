@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
+	"github.com/radial-project/radial/internal/controlplane/recovery/window"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
@@ -56,6 +57,7 @@ type options struct {
 	helm               helmOptions
 	addresses          addressOptions
 	operationRetention time.Duration
+	recoveryWindow     *time.Duration
 	auditRetention     time.Duration
 	shutdownTimeout    time.Duration
 	metricsListen      string
@@ -150,6 +152,12 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	c.terraform.addFlags(f)
 	c.helm.addFlags(f)
 	f.DurationVar(&c.operationRetention, "keep-operations", store.DefaultOperationRetention, "how long to retain finished operations")
+	f.Func("recovery-window", "`time` for which environments that set none keep the volumes of deleted resources, such as 7d, or off "+
+		"(default: 7d, and off in a store that an earlier release created)", func(text string) error {
+		d, err := window.Parse(text)
+		c.recoveryWindow = &d
+		return err
+	})
 	f.DurationVar(&c.auditRetention, "keep-audit", store.DefaultAuditRetention, "how long to retain audit records")
 	f.DurationVar(&c.shutdownTimeout, "shutdown-timeout", 10*time.Second, "how long to wait for in-flight requests on shutdown")
 	f.StringVar(&c.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn or error")

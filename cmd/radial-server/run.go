@@ -183,7 +183,7 @@ func (p *components) openServer(ctx context.Context) error {
 		Installation: p.installation, RecipeDeadline: c.recipeDeadline, OperationRetention: c.operationRetention,
 		AuditRetention: c.auditRetention, NoFastTakeover: !c.fastTakeover, SandboxMissing: c.checkSandbox(p.log, sandbox.Check()),
 	}
-	o.Credentials, o.Deployments.Clouds = credentials, credentials.ForCaller
+	o.Credentials, o.Deployments.Clouds, o.RecoveryWindow = credentials, credentials.ForCaller, c.recoveryWindow
 	if generated, ok := p.gatewayDeps.Certificates.(*serving.SelfSigned); ok {
 		o.CABundle = generated.Bundle
 	}

@@ -31,6 +31,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/projects"
 	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmd/recipepack"
+	"github.com/radial-project/radial/internal/cli/cmd/recovery"
 	"github.com/radial-project/radial/internal/cli/cmd/resource"
 	"github.com/radial-project/radial/internal/cli/cmd/resourceprovider"
 	"github.com/radial-project/radial/internal/cli/cmd/resourcetype"
@@ -70,6 +71,7 @@ var sections = []struct {
 		"graph":        graph.NewCommand,
 		"resource":     resource.NewCommand,
 		"backup":       backup.NewCommand,
+		"recovery":     recovery.NewCommand,
 		"deploy":       deploy.NewCommand,
 		"validate":     deploy.NewValidateCommand,
 		"bicep":        bicep.NewCommand,

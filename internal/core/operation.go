@@ -15,7 +15,7 @@ const (
 // OperationKind says why an operation was started. It is stored, and selects the controller that runs the operation.
 type OperationKind string
 
-// These are the kinds of operations. Clients request the first two, and the server starts the others by itself.
+// These are the kinds of operations. Clients request writes, deletions and undeletions, and the server starts the others by itself.
 const (
 	// KindWrite carries out a PUT or a PATCH, and KindDelete a DELETE.
 	KindWrite  OperationKind = "Write"
@@ -30,6 +30,8 @@ const (
 	KindRevokeOnly OperationKind = "RevokeOnly"
 	// KindRepair restores the objects that the last run has applied.
 	KindRepair OperationKind = "Repair"
+	// KindUndelete brings back the volumes of a stack on request, without deploying it.
+	KindUndelete OperationKind = "Undelete"
 )
 
 // kinds says how the operations of each kind are treated. A kind that is not listed is treated like a client's write.
@@ -39,6 +41,7 @@ var kinds = map[OperationKind]struct {
 }{
 	KindWrite:      {},
 	KindDelete:     {},
+	KindUndelete:   {},
 	KindRefresh:    {yields: true},
 	KindRetry:      {yields: true},
 	KindRevoke:     {exempt: true, yields: true},
@@ -81,6 +84,7 @@ type Operation struct {
 	// Plan is the name of the plan that binds the operation, if one does.
 	Plan string `json:",omitempty"`
 	// Causes lists the resources whose changes a refresh follows. The environment stands for the settings of the recipe.
+	// In an undeletion, it has the recovery record.
 	Causes []ID `json:",omitempty"`
 	// Error is the reason for a Failed or Canceled state. It never contains a secret.
 	Error *Error

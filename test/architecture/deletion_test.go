@@ -46,6 +46,10 @@ var deleters = map[string][]string{
 		"internal/engine/stack/clusterrecords/clusterrecords.go",
 		"internal/kubernetes/deploymenttemplate/resources.go",
 	},
+	"deletes only a claim whose volume it has protected, or a Secret that it has just created": {
+		"internal/controlplane/recovery/objects.go",
+		"internal/controlplane/recovery/operation.go",
+	},
 	"serves only tests": {"internal/engine/scope/armtest/cluster.go"},
 }
 

@@ -22,6 +22,7 @@ func TestUninstallHooksRunWhileTheirGrantsExist(t *testing.T) {
 	for flag, want := range map[string]struct{ account, weight string }{
 		"uninstall":            {installation.ControllerAccount, "0"},
 		"remove-deny-policies": {installation.ServerAccount, "1"},
+		"restore-volumes":      {installation.ServerAccount, "2"},
 	} {
 		var job batchv1.Job
 		rendered := find(t, parse(t, out), "Job", "radial-"+flag)

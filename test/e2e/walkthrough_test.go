@@ -49,6 +49,7 @@ func TestWalkthrough(t *testing.T) {
 	t.Run("one command deploys the Bicep example", i.testBicepExample)
 	t.Run("a Recipe with a type of the first Radius releases works", i.testOlderType)
 	t.Run("radial doctor finds only the faults that are added", i.testDoctor)
+	t.Run("the data of a Recipe that was deleted by mistake comes back", i.testRecipeDeletedByMistake)
 }
 
 func (i installation) testStory(t *testing.T, charts string) {

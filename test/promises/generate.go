@@ -33,7 +33,7 @@ func Generate(seed uint64, p Profile) History {
 		g.ways, g.drivers = g.some(wayNames(), 2), g.some(driverNames(), 2)
 	}
 	for _, v := range verbs {
-		if v.name == "edit" || g.IntN(4) > 0 && !slices.Contains(p.Without, v.name) {
+		if (v.name == "edit" || v.name == "undelete" || g.IntN(4) > 0) && !slices.Contains(p.Without, v.name) {
 			g.verbs = append(g.verbs, slices.Repeat([]*verb{v}, v.weight)...)
 		}
 	}

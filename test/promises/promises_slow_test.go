@@ -101,7 +101,7 @@ func TestMendedHistoriesKeepThePromises(t *testing.T) {
 // previews has the steps that have a preview, in the ways that have one, without those that are known to fail.
 var previews = Profile{Steps: 12, Without: []string{
 	"api", "recipe", "inline", "git", "config", "adopted", "terraform", "kill", "cascade", "move", "register-secret", "why", "mode",
-	"approve", "reject",
+	"approve", "reject", "undelete",
 	"hand", "check", "check-stack", "repair", "repair-stack", "hook", "extra", "tier",
 }}
 

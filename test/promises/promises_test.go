@@ -67,7 +67,7 @@ func TestKnownFailureExplainsOnlyItsOwnFailureAfterItsOwnSteps(t *testing.T) {
 
 func TestKnownFailuresAreCompleteAndNarrow(t *testing.T) {
 	// A pattern spells out the promise, and at least the beginning of what has happened.
-	narrow := regexp.MustCompile(`^[^:]+: (Data|Separation|Truth|Repetition|A way on|Secrecy|Cleanliness): .*[a-z]+ [a-z]+ [a-z]+`)
+	narrow := regexp.MustCompile(`^[^:]+: (Data|Recovery|Separation|Truth|Repetition|A way on|Secrecy|Cleanliness): .*[a-z]+ [a-z]+ [a-z]+`)
 	seen := map[string]bool{}
 	for _, k := range KnownFailures(t) {
 		if seen[k.Name] || k.Finding == "" || k.Description == "" || len(parse(t, k.History)) == 0 || len(k.After) == 0 {

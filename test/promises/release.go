@@ -302,7 +302,9 @@ func (r *run) move(p place) {
 }
 
 // kill releases an edit, and kills the server or the controller as soon as an operation runs.
-func (r *run) kill(p place) {
+func (r *run) kill(p place) { r.killDuring(p, func() { r.release(p.owner) }) }
+
+func (r *run) killDuring(p place, request func()) {
 	released, killed := make(chan struct{}), make(chan struct{})
 	observer := r.Suite.newRun()
 	go func() {
@@ -329,5 +331,5 @@ func (r *run) kill(p place) {
 	}()
 	defer func() { close(released); <-killed }()
 	r.record("# The %s is killed and started again during the next request.", p.Arg)
-	r.release(p.owner)
+	request()
 }

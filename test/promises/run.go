@@ -259,6 +259,7 @@ func (r *run) judge(s *site, preview *oracle.Preview) (before oracle.Snapshot) {
 		}
 	}
 	r.report(change.CheckData()...)
+	r.checkRecovery(s, before)
 	r.report(oracle.CheckSecrecy("an object, a status or an event", s.seen.Public)...)
 	r.checkSeparation(s)
 	return before
@@ -273,7 +274,8 @@ func (r *run) checkSeparation(s *site) {
 	if other.exists && other.restless() == "" {
 		r.report(oracle.Unchanged(oracle.Separation, other.seen, r.look(other), "work in another environment")...)
 	}
-	for _, path := range []string{"/planes/radius/local/resources", operationsPath, systemPath + "/plans", systemPath + "/drift"} {
+	lists := []string{"/planes/radius/local/resources", operationsPath, systemPath + "/plans", systemPath + "/drift", deletedPath}
+	for _, path := range lists {
 		status, text := r.request(stranger, http.MethodGet, path, nil)
 		if status != http.StatusOK {
 			r.check(fmt.Errorf("another tenant cannot list %s: %s", path, text))

@@ -58,6 +58,7 @@ func init() {
 		{name: "move", scope: ofItem, weight: 3, plan: planMove, do: (*run).move},
 		{name: "truncate", scope: ofOwner, weight: 3, plan: func(p place) bool { return p.owner.way.fromGit && healthy(p) }, do: (*run).truncate},
 		{name: "kill", scope: ofItem, weight: 1, args: []string{"server", "controller"}, exclusive: true, plan: planEdit, do: (*run).kill},
+		{name: "undelete", scope: ofItem, weight: 2, args: []string{"", "server"}, exclusive: true, plan: planUndelete, do: (*run).undelete},
 
 		{name: "approval", scope: ofSite, weight: 1, args: []string{"Destructive", "All", "None"}, plan: planApproval, do: configure},
 		{name: "retention", scope: ofSite, weight: 1, plan: planRetention, do: configure},

@@ -75,13 +75,15 @@ func (s *system) checkNoOrphans(t *testing.T, empty facts) {
 }
 
 // listRows leaves out the history, which is retained on purpose: operations with their logs, deployments, plans and the audit log.
+// So are the records of the volumes in the recovery window.
 // Terraform's states and Helm's revisions are attachments.
 func (s *system) listRows(f facts) error {
 	rows, err := s.query(`WITH all_rows (name, key, detail) AS (
 		SELECT 'resource', key, '' FROM resources UNION ALL SELECT 'output', resource_key, key FROM outputs UNION ALL
 		SELECT 'edge', from_key, to_key FROM edges UNION ALL SELECT 'attachment', resource_key, name FROM attachments UNION ALL
 		SELECT 'call', id, '' FROM calls)
-		SELECT concat_ws(' ', name, key, detail) FROM all_rows WHERE key !~ '/(system.resources/plans|microsoft.resources/deployments)/'`)
+		SELECT concat_ws(' ', name, key, detail) FROM all_rows
+		WHERE key !~ '/(system.resources/(plans|recoveryrecords)|microsoft.resources/deployments)/'`)
 	for _, row := range rows {
 		f[row] = "a row"
 	}

@@ -21,6 +21,7 @@ var work = promises.Profile{
 	First: promises.History{{Verb: "mode", Site: "a", Arg: "repair"}, {Verb: "mode", Site: "b", Arg: "repair"}},
 	Without: []string{
 		"kill", "mode", "retention", "retain", "broken", "existing", "move", "reject", "cascade", "truncate", "implicit", "register-secret",
+		"undelete",
 		"check-stack", "repair-stack", "why", "extend", "password", "set-env", "undo", "erase-service",
 		"extra", "hook", "tier", "small", "bare", "keep",
 	},

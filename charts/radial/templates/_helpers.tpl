@@ -31,6 +31,16 @@ app.kubernetes.io/instance: {{ .root.Release.Name }}
 {{- end -}}
 {{- end -}}
 
+{{- /* radial.volumesAccount is the ServiceAccount that may change volumes for the recovery window, or empty. */ -}}
+{{- define "radial.volumesAccount" -}}
+{{- if not (.Values.recovery).enabled -}}
+{{- else if and .Values.controller.enabled (include "radial.joinSecret" .) -}}
+radial-calls
+{{- else if or .Values.server.enabled .Values.controller.server.grantAccess -}}
+radial-server
+{{- end -}}
+{{- end -}}
+
 {{- /*
 radial.holding is "policy", "webhook" or empty. Without a cluster, as in `helm template`, Helm knows no kinds, so the
 Kubernetes version decides.

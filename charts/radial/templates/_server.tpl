@@ -45,6 +45,7 @@
 {{- with .Values.server.allowPrivateAddresses }}{{ $_ := set $config "allowPrivateAddresses" . }}{{ end -}}
 {{- with .Values.server.azure.scopes }}{{ $_ := set $config "azureScopes" . }}{{ end -}}
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
+{{- with (.Values.recovery).window }}{{ $_ := set $config "recoveryWindow" . }}{{ end -}}
 {{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}
 {{- if and (kindIs "map" $v) (hasKey $config $k) -}}

@@ -1,11 +1,13 @@
 {{- /*
 These Jobs remove what would block deletions once Radial is gone: finalizers, then the deny policies of stacks. Each runs
-under the ServiceAccount that created them. The policies come last, so that they stay if the first Job fails.
+under the ServiceAccount that created them. The policies come after the finalizers, so that they stay if the first Job
+fails. The last Job gives bound volumes their own reclaim policy back.
 */ -}}
 {{- range $order, $_ := list
     (dict "on" .Values.controller.enabled "flag" "uninstall" "account" "radial-controller")
     (dict "on" (or .Values.server.enabled .Values.controller.server.grantAccess)
-      "flag" "remove-deny-policies" "account" "radial-server") }}
+      "flag" "remove-deny-policies" "account" "radial-server")
+    (dict "on" (include "radial.volumesAccount" .) "flag" "restore-volumes" "account" (include "radial.volumesAccount" .)) }}
 {{- /* lookup omits the Jobs from `helm template`. Applying that output directly would run them immediately. */ -}}
 {{- if and .on (lookup "v1" "Namespace" "" "default") }}
 {{- $meta := dict "root" $ "name" (print "radial-" .flag) }}

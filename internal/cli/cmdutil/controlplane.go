@@ -131,6 +131,9 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 			whole += " with " + ui.Pluralize(n, "resource")
 			err = cp.warnOfOutsiders(ctx, r.What, dependents)
 		}
+		if err == nil && n > 0 {
+			_, err = cp.ShowOutlook(ctx, r.ID, false)
+		}
 		if err != nil {
 			return err
 		}

@@ -108,6 +108,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.recordError("rules", e.checkRules(ctx))
 		e.recordError("values of charts", e.checkValues(ctx))
 		e.checkPlainSecrets(ctx)
+		e.recordError("recovery window", e.checkRecovery(ctx))
 	}
 	e.report.Findings = fold(e.report.Findings)
 	slices.SortFunc(e.report.Skipped, func(a, b Skipped) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Check, b.Check)) })

@@ -27,6 +27,9 @@ func objectText(o arm.ObjectForecast, name string) string {
 	if o.Reason != "" {
 		text += " (" + o.Reason + ")"
 	}
+	if o.Undo != nil {
+		text += "; this " + ui.UndoText(*o.Undo)
+	}
 	return ui.OneLine(text)
 }
 

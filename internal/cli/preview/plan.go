@@ -33,10 +33,18 @@ func WriteChanges(b *strings.Builder, changes []arm.WhatIfChange, group string) 
 		if c.Reason != "" {
 			ui.Layoutf(b, "    %s\n", ui.OneLine(ui.WithNames(c.Reason, group)))
 		}
+		WriteUndo(b, c.Undo)
 		PropertiesText(b, c.Delta, "    ")
 		effects.Write(b, c.Effects)
 	}
 	return counts, effects
+}
+
+// WriteUndo writes below the line of a change whether it can be undone, if it deletes data.
+func WriteUndo(b *strings.Builder, undo *arm.Undo) {
+	if undo != nil {
+		ui.Layoutf(b, "    this %s\n", ui.UndoText(*undo))
+	}
 }
 
 // Changed returns the id of a change, and reports whether it changes or may change its resource.

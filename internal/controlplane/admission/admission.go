@@ -81,6 +81,7 @@ type Attempt struct {
 	APIVersion, Parent string
 	Preconditions      armhttp.Preconditions
 	By                 core.SystemData
+	Undeletion         Undeletion
 	// Synchronous means that the write needs no operation.
 	Synchronous bool
 
@@ -103,7 +104,7 @@ func (a *Attempt) SkipTo(s Step) { a.next = max(a.next, s) }
 
 // Pending returns the change that the attempt has prepared.
 func (a *Attempt) Pending() Pending {
-	return Pending{Kind: core.KindWrite, Stored: a.Stored, Live: a.Live, Write: &a.Write, Nested: a.Parent != ""}
+	return Pending{Kind: core.KindWrite, Stored: a.Stored, Live: a.Live, Write: &a.Write, Nested: a.Parent != "", Undeletion: a.Undeletion}
 }
 
 func (a *Attempt) attempt() *Attempt { return a }
@@ -162,6 +163,9 @@ func (m *Admitter) addOperation(ctx context.Context, a *Attempt) error {
 	if !a.Synchronous {
 		op := m.NewOperation(ctx, a.Write.Resource, a.Verb, core.KindWrite, a.APIVersion)
 		op.Parent, a.Write.Operation, a.Write.Resource.State = a.Parent, op, core.StateAccepted
+		if record := a.Undeletion.Record; !record.IsZero() {
+			op.Causes = []core.ID{record}
+		}
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -42,6 +43,23 @@ type Pending struct {
 	Nested bool
 	// Supersedes means that the change ends Live, whatever its kind.
 	Supersedes bool
+	Undeletion Undeletion
+}
+
+// Undeletion is the data that the operation of a write brings back before it runs. It is zero for any other write.
+type Undeletion struct {
+	// Record is that of package recovery.
+	Record core.ID
+	// Changes says what happens to claims. A plan lists them beside the changes of the run.
+	Changes []change.Change
+}
+
+// Parts returns what the undeletion adds to the identity of a request in its plan.
+func (u Undeletion) Parts() map[string]any {
+	if u.Record.IsZero() {
+		return nil
+	}
+	return map[string]any{"the data that is undeleted": u.Record}
 }
 
 // Operation returns the operation that the change starts, or nil.

@@ -1,6 +1,7 @@
 package application
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/recovery/window"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -96,7 +98,7 @@ func environmentEdges(id core.ID, props map[string]any) []core.Edge {
 }
 
 func checkEnvironment(_ context.Context, s resource.Subject) error {
-	if err := policy.CheckEnvironment(s.Properties); err != nil {
+	if err := cmp.Or(policy.CheckEnvironment(s.Properties), window.Check(s.Properties)); err != nil {
 		return err
 	}
 	v, ok := s.Properties["allowedNamespaces"]

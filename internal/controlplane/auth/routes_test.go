@@ -78,6 +78,9 @@ func routeCases(operation string) []routeCase {
 	add("GET", withAnyRole, system+"/plans")                              // Each plan decides who may use it.
 	add("GET DELETE", withAnyRole, system+"/plans/p")
 	add("POST", withAnyRole, system+"/plans/p/approve", system+"/plans/p/reject", system+"/plans/p/apply")
+	add("GET", withAnyRole, system+"/deletedResources", system+"/recovery") // Each entry decides who may use it.
+	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge")
+	add("GET", shopReaders, system+"/recovery/outlook?id="+shop+extenders+"db")
 	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")
 	add("POST", planeOwners, system+"/keysets/rotate")

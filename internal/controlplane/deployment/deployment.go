@@ -184,6 +184,8 @@ type inputs struct {
 	HashKey []byte `json:"hashKey,omitempty"`
 	// Fingerprint identifies the request, ignoring its kubeConfigs.
 	Fingerprint string `json:"mark,omitempty"`
+	// Body is the request for a stack that may have volumes. Their recovery sends it again.
+	Body []byte `json:"body,omitempty"`
 	// Credentials are for clusters whose scopes the template no longer names. They are never stored.
 	Credentials map[string]extension.Secrets `json:"-"`
 }

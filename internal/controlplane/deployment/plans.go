@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -104,7 +105,7 @@ func (s *Service) propose(a *request, source plan.Source, response *any) plan.Pr
 		previewed.startAt(start)
 		previewed.links = start.Links
 		previewed.observe = func(ctx context.Context, changes []change.Change, prediction *whatif.Prediction) {
-			v.Changes, v.Whole = changes, prediction.Whole(ctx)
+			v.Changes, v.Whole = slices.Concat(changes, a.undeletion.Changes), prediction.Whole(ctx)
 		}
 		if *response, err = s.evaluate(ctx, &previewed, preview); err != nil {
 			return v, err
@@ -165,6 +166,7 @@ func (a *request) parts() map[string]any {
 	if a.spec.ForceConflicts { // The plans of earlier releases lack this part.
 		parts["--force-conflicts"] = true
 	}
+	maps.Copy(parts, a.undeletion.Parts())
 	for name, v := range a.in.Parameters {
 		parts["the parameter "+strings.ToLower(name)] = maskKubeConfigs(v)
 	}
@@ -266,11 +268,13 @@ func (s *Service) previewRemoval(
 		redact.Add(ctx, map[string]any(secrets))
 	}
 	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope(), Binding: binding.None}
-	return s.stackPreviewer(ctx, actor).PreviewRemoval(ctx, record, journal, stack.Removal{
+	changes, err := s.stackPreviewer(ctx, actor).PreviewRemoval(ctx, record, journal, stack.Removal{
 		Unmanage: cmp.Or(f.Removal.Unmanage, stack.Delete),
 		Request: deploy.Request{
 			Scope: f.scope(stored.ID), Location: "global", Base: s.base(f.Caller), Started: s.o.Now().UTC(), Azure: s.azure(f.spec, inputs{}),
 			Secrets: credentials, Parallel: s.o.Parallel, Draft: s.draftIn(p, actor),
 		},
 	})
+	s.o.WhatIf.ExplainUndo(ctx, stored.ID, changes)
+	return changes, err
 }

@@ -103,6 +103,7 @@ func (s *Service) preview(ctx context.Context, a *request, actor Actor, req depl
 		return nil, err
 	}
 	changes := slices.DeleteFunc(result.Changes, func(c change.Change) bool { return c.Reason == change.Existing && c.Affected.ID == "" })
+	s.o.WhatIf.ExplainUndo(ctx, a.id, changes)
 	if a.observe != nil {
 		a.observe(ctx, changes, draft.Prediction)
 	}
@@ -198,6 +199,7 @@ func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req
 	if err != nil {
 		return nil, err
 	}
+	s.o.WhatIf.ExplainUndo(ctx, a.id, changes)
 	if a.observe != nil {
 		a.observe(ctx, changes, draft.Prediction)
 	}

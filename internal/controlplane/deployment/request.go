@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -91,6 +92,8 @@ type request struct {
 	// links is set in the preview for a plan; see [plan.Start].
 	links     binding.Binding
 	admission plan.Admission
+	// undeletion is the data that a PUT brings back.
+	undeletion admission.Undeletion
 	// azure caches [Service.azureOptions], and azureUnread reports that planning could not read a scope in Azure.
 	azure       *template.Azure
 	azureUnread bool

@@ -234,18 +234,22 @@ func (s *Service) readStackRequest(ctx context.Context, w http.ResponseWriter, i
 // StackRoutes registers the stack routes. Call it before registering more general routes, because the first
 // match wins.
 func (s *Service) StackRoutes(add func(pattern string, methods auth.Methods)) {
-	h := handler{
-		Service: s, resourceType: stack.Type, noun: "deployment stack", checkID: checkStack, busy: stackBusyError,
-		versions: "those of Azure Resource Manager, such as '2025-07-01'",
-		readBody: s.readStackRequest,
-		response: func(ctx context.Context, r core.Resource) (any, error) { return s.stackResponse(ctx, r) },
-	}
+	h := s.stackHandler()
 	h.addRoutes(add, auth.Methods{"DELETE": h.endpoint(auth.Delete, s.deleteStack)}, []action{
 		{"validate", auth.Write, h.dryRun(s.validateStack)},
 		{"whatIf", auth.Write, h.dryRun(s.previewStack)},
 		{arm.ActionDeclare, auth.Write, h.declare},
 		{"exportTemplate", auth.Read, h.withRow(h.exportTemplate)},
 	})
+}
+
+func (s *Service) stackHandler() handler {
+	return handler{
+		Service: s, resourceType: stack.Type, noun: "deployment stack", checkID: checkStack, busy: stackBusyError,
+		versions: "those of Azure Resource Manager, such as '2025-07-01'",
+		readBody: s.readStackRequest,
+		response: func(ctx context.Context, r core.Resource) (any, error) { return s.stackResponse(ctx, r) },
+	}
 }
 
 func stackBusyError(id core.ID, operation string) error {

@@ -24,6 +24,11 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 	if err != nil {
 		return err
 	}
+	return h.accept(w, r, id, raw, admission.Undeletion{})
+}
+
+// accept is [handler.submit] for a body that has been read.
+func (h handler) accept(w http.ResponseWriter, r *armhttp.Request, id core.ID, raw []byte, u admission.Undeletion) error {
 	owner, err := h.admitOwner(r, id, raw)
 	if err != nil {
 		return err
@@ -36,11 +41,14 @@ func (h handler) submit(w http.ResponseWriter, r *armhttp.Request, id core.ID) e
 	if err := h.checkLocalWorkers(id, a.spec.Withheld); err != nil {
 		return err
 	}
-	a.spec.Move, a.spec.ForceConflicts, a.owner = r.Move(), r.ForceConflicts(), owner
+	a.spec.Move, a.spec.ForceConflicts, a.owner, a.undeletion = r.Move(), r.ForceConflicts(), owner, u
+	if a.isRecoverable() {
+		a.in.Body = raw
+	}
 	conflicts := 0
 	return store.Retry(ctx, h.noun, id, func() error {
 		s := &submission{h: h, request: a, source: plan.Source{HTTP: r, Body: raw}, Attempt: admission.Attempt{
-			ID: id, Verb: core.VerbPut, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), By: r.SystemData(),
+			ID: id, Verb: core.VerbPut, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), By: r.SystemData(), Undeletion: u,
 		}}
 		err := submissionSteps.Run(ctx, h.o.Provider.Admitter, s, admission.Read, admission.Commit)
 		if err != nil && s.Step == admission.Commit {

@@ -111,6 +111,7 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 		if status, _ := resource.ReadStatus(next); status.Write.Force { // The write has just encoded it.
 			p.Parts["--force-conflicts"] = true
 		}
+		maps.Copy(p.Parts, c.Undeletion.Parts())
 	}
 	if err := s.checkAcceptable(ctx, c); err != nil {
 		return Admission{}, err
@@ -162,7 +163,7 @@ func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, chan
 		if err != nil {
 			return v, err
 		}
-		v.Changes = append(v.Changes, found)
+		v.Changes = append(append(v.Changes, found), c.Undeletion.Changes...)
 	}
 	return v, nil
 }

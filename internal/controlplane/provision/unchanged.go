@@ -24,7 +24,7 @@ func (c *Controller) describeInputs(
 	if err != nil {
 		return err
 	}
-	if environment.Properties, err = withoutDrift(environment.Properties); err != nil {
+	if environment.Properties, err = withoutSupervision(environment.Properties); err != nil {
 		return err
 	}
 	connections := map[string]json.RawMessage{}
@@ -80,15 +80,17 @@ func withRecipeName(props map[string]any) map[string]any {
 	return props
 }
 
-// withoutDrift returns the properties of an environment without its settings for drift, which are no input of a recipe.
-func withoutDrift(properties json.RawMessage) (json.RawMessage, error) {
-	if !bytes.Contains(properties, []byte(`"drift":`)) {
+// withoutSupervision returns the properties of an environment without its settings for drift and recovery, which are no input of a
+// recipe.
+func withoutSupervision(properties json.RawMessage) (json.RawMessage, error) {
+	if !bytes.Contains(properties, []byte(`"drift":`)) && !bytes.Contains(properties, []byte(`"recovery":`)) {
 		return properties, nil
 	}
 	props, err := jsonvalue.Decode(properties)
-	if _, has := props["drift"]; !has {
+	before := len(props)
+	delete(props, "drift")
+	if delete(props, "recovery"); len(props) == before {
 		return properties, err
 	}
-	delete(props, "drift")
 	return jsonvalue.Encode(props)
 }

@@ -78,6 +78,7 @@ func (s *Service) previewResource(
 	ctx, secrets := redact.With(ctx)
 	ctx, outage := store.WatchOutages(ctx)
 	preview, err := s.previewRefresh(ctx, id, proposal, batch)
+	s.ExplainUndo(ctx, id, preview.Changes)
 	if out = Forecast(ctx, preview); err == nil && len(preview.Rows) > 0 {
 		out.Dependents, unfinished, err = s.Follow(ctx, proposal.Catalog, id, preview.Rows)
 	}
@@ -132,6 +133,7 @@ func Forecast(ctx context.Context, preview draft.RefreshPreview) arm.ResourceFor
 		has[c.Action], out.DataLoss = true, out.DataLoss || c.LosesData()
 		o := arm.ObjectForecast{
 			Address: redact.Text(ctx, c.Address), Action: string(c.Action), Paths: redactAll(c.Paths), Reason: redact.Text(ctx, c.Detail),
+			Undo: c.Undo,
 		}
 		if !c.ID.IsZero() {
 			o.ID = c.ID.String() // IDs are public in a resource's status, even though secret URLs contain their names.

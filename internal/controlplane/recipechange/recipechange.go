@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
@@ -46,11 +47,13 @@ type Service struct {
 	Controller *provision.Controller
 	// Follow previews the refreshes that changed outputs cause. Package whatif implements it.
 	Follow func(ctx context.Context, catalog, id core.ID, rows []draft.Row) (_ []arm.ResourceForecast, unfinished bool, _ error)
-	Store  store.Reader
-	Feed   *changefeed.Broker
-	Types  *manifest.Registry
-	Log    *slog.Logger
-	Now    func() time.Time
+	// ExplainUndo adds to the changes of a resource whether its deletions can be undone. Package recovery implements it.
+	ExplainUndo func(ctx context.Context, owner core.ID, changes []change.Change)
+	Store       store.Reader
+	Feed        *changefeed.Broker
+	Types       *manifest.Registry
+	Log         *slog.Logger
+	Now         func() time.Time
 	// Previews limits the resources that the process previews at a time.
 	Previews *share.Pool
 

@@ -217,6 +217,8 @@ type Request struct {
 	Drift policy.Write
 	// Retry marks an empty PATCH that repeats a failed write, and so asks for no more than that write did.
 	Retry bool
+	// Undeletion is the data that a write brings back.
+	Undeletion admission.Undeletion
 	// Visible reports whether an error may name another resource to the caller. If it is nil, none is named.
 	Visible func(core.ID) bool
 

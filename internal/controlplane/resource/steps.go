@@ -28,7 +28,7 @@ type write struct {
 func (p *Provider) newWrite(id core.ID, tv *manifest.TypeVersion, req Request, verb core.Verb) *write {
 	return &write{p: p, tv: tv, req: req, Attempt: admission.Attempt{
 		ID: id, Verb: verb, APIVersion: req.APIVersion, Parent: req.Parent, Preconditions: req.Preconditions, By: req.SystemData,
-		Synchronous: tv.Synchronous(),
+		Synchronous: tv.Synchronous(), Undeletion: req.Undeletion,
 	}}
 }
 

@@ -34,6 +34,7 @@ func (s *Server) recipeChanges() recipeChangeAPI {
 	return recipeChangeAPI{s, &recipechange.Service{
 		Catalogs: registration.New(s.provider), Resources: refresh.New(s.resources), Controller: s.resources,
 		Follow: s.whatIf().Follow, Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now, Previews: s.previews,
+		ExplainUndo: s.recovery.Explain,
 	}}
 }
 

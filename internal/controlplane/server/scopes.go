@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/credential"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/recovery"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -34,7 +35,7 @@ func (s *scopeAPI) ensurePlane(ctx context.Context) error {
 	if !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
-	_, err = s.store.Accept(ctx, s.scopeWrite(localPlane, core.Resource{}, nil))
+	_, err = s.store.Accept(ctx, s.scopeWrite(localPlane, core.Resource{Status: []byte(recovery.NewPlaneStatus)}, nil))
 	if core.IsCode(err, store.CodeChanged) { // Another process created it first.
 		return nil
 	}
@@ -46,7 +47,7 @@ func (s *scopeAPI) scopeWrite(id core.ID, stored core.Resource, tags map[string]
 	now := s.now()
 	r := core.Resource{
 		ID: id, APIVersion: systemAPIVersion, Location: "global", Tags: tags, Properties: []byte("{}"),
-		State: core.StateSucceeded, Implicit: stored.Implicit, SystemData: stored.SystemData,
+		State: core.StateSucceeded, Implicit: stored.Implicit, SystemData: stored.SystemData, Status: stored.Status,
 	}
 	r.SystemData.LastModifiedAt = now.UTC()
 	if r.SystemData.CreatedAt.IsZero() {
@@ -95,7 +96,7 @@ func (s *scopeAPI) listGroups(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 // listRows writes one page of the rows that the caller may see. A query without a type leaves out scopes, cascades,
-// clusters, credentials, plans and the successors of stacks.
+// clusters, credentials, plans, recovery records and the successors of stacks.
 func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reader, q store.Query, convert func(core.Resource) T) error {
 	page, err := r.Page()
 	if err != nil {
@@ -107,7 +108,7 @@ func listRows[T any](w http.ResponseWriter, r *armhttp.Request, rows store.Reade
 		return store.VisitPage(r.Context(), rows, q, func(res core.Resource, _ []core.Output) error {
 			typ := res.ID.Type()
 			if q.Type == "" && (res.ID.IsScope() || strings.EqualFold(typ, typeCascade) || typ == auth.TypeCluster || credential.IsRow(typ)) ||
-				plan.IsPlan(res.ID) || typ == deployment.TypeSuccessor {
+				plan.IsPlan(res.ID) || recovery.IsRecord(res.ID) || typ == deployment.TypeSuccessor {
 				return nil
 			}
 			if q.Type != store.TypePlane && !visible(res.ID) { // Any role is enough to see the planes.

@@ -29,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/project"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/recovery"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -102,6 +103,8 @@ type Options struct {
 	// OperationRetention and AuditRetention are how long finished operations and audit records are retained.
 	// Zero selects the default.
 	OperationRetention, AuditRetention time.Duration
+	// RecoveryWindow is [recovery.Options].Window.
+	RecoveryWindow *time.Duration
 	// MaxRequestsPerCaller is the limit passed to [quota.NewRequests]. Zero means no limit.
 	MaxRequestsPerCaller int
 	// Keys configures the rotation of data keysets.
@@ -151,6 +154,7 @@ type Server struct {
 	// topology is the source of health. It serves the streams and decides who may inspect its nodes.
 	topology *topology.Hub
 	drift    *drift.Service
+	recovery *recovery.Service
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
 	requests *quota.Requests
@@ -217,6 +221,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.explanationRoutes,
 		s.inspectionRoutes,
 		s.driftRoutes,
+		s.recovery.Routes,
 		s.offerRoutes,
 		s.ruleRoutes,
 		s.batchRoutes,
@@ -286,6 +291,11 @@ func (s *Server) createServices() (err error) {
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine, Clouds: o.Deployments.Clouds, WhatIf: s.whatIf(), Plans: s.plans,
 	})
 	s.drift = s.newDrift()
+	s.recovery = recovery.New(recovery.Options{
+		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Plans: s.plans, Stacks: s.deployments,
+		Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster, Auth: o.Auth, Confine: o.Deployments.Confine,
+		Window: o.RecoveryWindow, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+	})
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
 		Log: o.Log, Stopping: s.stopping, Memory: s.memory,
@@ -297,12 +307,13 @@ func (s *Server) createServices() (err error) {
 func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
 	o := s.o
 	controllers := &worker.Registry{}
-	controllers.Register(worker.AnyType, s.plans.BindRecipes(s.resources),
+	controllers.Register(worker.AnyType, s.plans.BindRecipes(s.recovery.Around(s.resources)),
 		core.KindWrite, core.KindDelete, core.KindRefresh, core.KindRetry, core.KindRevoke, core.KindRevokeOnly)
-	controllers.Register(worker.AnyType, worker.ControllerFunc(s.drift.Repair), core.KindRepair)
+	controllers.Register(worker.AnyType, s.recovery.Around(worker.ControllerFunc(s.drift.Repair)), core.KindRepair)
 	controllers.Register(typeCascade, s.plans.Bind(cascades), core.KindDelete)
 	controllers.Register(deployment.Type, s.plans.Bind(s.deployments), core.KindWrite)
-	controllers.Register(stack.Type, s.plans.Bind(s.deployments), core.KindWrite, core.KindDelete)
+	controllers.Register(stack.Type, s.plans.Bind(s.recovery.Around(s.deployments)), core.KindWrite, core.KindDelete)
+	controllers.Register(stack.Type, worker.ControllerFunc(s.recovery.UndeleteInStack), core.KindUndelete)
 	s.projects.Register(controllers)
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
@@ -337,6 +348,7 @@ func (s *Server) Work(ctx context.Context) {
 	background.Supervise(ctx, recipes.servePreviews)
 	background.Supervise(ctx, func(ctx context.Context) { s.whatIfQueue().Serve(ctx, s.o.Log, s.whatIf().Answer) })
 	background.Supervise(ctx, s.drift.Run)
+	background.Supervise(ctx, s.recovery.Run)
 	background.Supervise(ctx, func(ctx context.Context) { s.driftQueue().Serve(ctx, s.o.Log, s.drift.Check) })
 	s.workers.Run(ctx)
 	background.Wait()

@@ -32,6 +32,8 @@ type Service struct {
 	Auth *auth.Authorizer
 	// Ask, if set, has another process call [Service.Answer], because only workers can run recipes.
 	Ask func(context.Context, Question) (Answer, error)
+	// ExplainUndo adds to the changes of a resource, a stack or a deployment whether its deletions can be undone.
+	ExplainUndo func(ctx context.Context, owner core.ID, changes []change.Change)
 	// Limits are the defaults if they are zero.
 	Limits Limits
 	// Previews limits the operations that the process predicts at a time.
@@ -124,6 +126,7 @@ func (s *Service) answer(ctx context.Context, q Question) (a Answer, err error) 
 	outcomes, err := d.Run(ctx, q.ID)
 	for _, o := range outcomes {
 		o.Changes = slices.DeleteFunc(o.Changes, func(c change.Change) bool { return q.Resumed && c.Reason == change.Interrupted })
+		s.ExplainUndo(ctx, o.Row.Resource.ID, o.Changes)
 		f := recipechange.Forecast(ctx, o.RefreshPreview)
 		if f.ID = o.Row.Resource.ID.String(); o.Row.Deleted {
 			f.Effect = arm.EffectDelete

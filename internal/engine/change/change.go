@@ -120,6 +120,8 @@ type Change struct {
 	Owner string
 	// Spent reports that deleting the object loses nothing, as for a Job that has finished.
 	Spent bool
+	// Undo says whether the deletion of the object's data can be undone. A control plane sets it.
+	Undo *arm.Undo
 	// Removal reports that the template names the object in deletedResources.
 	Removal bool
 	// Found reports that the resource is used without becoming its owner's, such as a setting of a resource in Azure.

@@ -38,7 +38,7 @@ func ParseChangeType(text string) Action {
 
 // Diff returns the part of the change that the what-ifs of deployments and of stacks have in common.
 func (c Change) Diff() arm.ResourceDiff {
-	return arm.ResourceDiff{SymbolicName: c.Affected.Symbol, Before: c.Before, After: c.After, Delta: c.Delta, Reason: c.Detail}
+	return arm.ResourceDiff{SymbolicName: c.Affected.Symbol, Before: c.Before, After: c.After, Delta: c.Delta, Reason: c.Detail, Undo: c.Undo}
 }
 
 // Wire returns the resource as the API of deployments lists it.

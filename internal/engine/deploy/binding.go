@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -35,6 +36,10 @@ func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error 
 				return o, err
 			}
 			before, o.UID = live.Properties, cmp.Or(live.Ref.UID, o.UID)
+		}
+		annotation := func(key string) string { return core.StringAt(before, "metadata", "annotations", key) }
+		if annotation(radapp.AnnotationRecovered) != "" && annotation(radapp.AnnotationOwner) == "" { // Radial has put it there for this run.
+			return o, nil
 		}
 		c.Delta = diffObjects("", predictableFields(before, s.Metadata), predictableFields(s.Properties, s.Metadata))
 		redactChange(ctx, c)

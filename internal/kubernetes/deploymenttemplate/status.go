@@ -245,5 +245,8 @@ func (p *pass) writeStatus(ctx context.Context) error {
 		severity = corev1.EventTypeNormal
 	}
 	p.r.events.Eventf(t, nil, severity, now.Reason, "Deploy", "%s", core.Truncate(now.Message, maxNote))
+	if now.Reason == radapp.ReasonReady {
+		p.reportRecoverable(ctx)
+	}
 	return nil
 }

@@ -203,6 +203,7 @@ func (p *pass) writeStatus(ctx context.Context) error {
 		// Normal progress needs no event.
 	case radapp.ReasonReady:
 		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeNormal, current.Reason, "Provision", "%s", current.Message)
+		p.reportWarning()
 	default:
 		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, current.Reason, "Provision", "%s", core.Truncate(current.Message, maxNote))
 	}
@@ -263,4 +264,13 @@ func truncateToSeconds(t time.Time) metav1.Time {
 		return metav1.Time{}
 	}
 	return metav1.NewTime(t.UTC().Truncate(time.Second))
+}
+
+// reportWarning sends an event with the warning of a resource that has become ready, such as that earlier data can be recovered.
+func (p *pass) reportWarning() {
+	if live := p.outcome.Resource; live != nil {
+		if warning := core.StringAt(live.Properties, "status", "warning"); warning != "" {
+			p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "ResourceWarning", "Provision", "%s", core.Truncate(warning, maxNote))
+		}
+	}
 }

@@ -37,6 +37,8 @@ type Metrics struct {
 	swept     prometheus.Counter
 	api       *prometheus.GaugeVec
 	drifted   prometheus.Gauge
+	kept      prometheus.Gauge
+	keptBytes prometheus.Gauge
 }
 
 // These are duration buckets in seconds. fastBuckets is for calls that take milliseconds, and slowBuckets for
@@ -84,6 +86,9 @@ func NewMetrics() *Metrics {
 		swept: f.counter("store_swept_rows_total", "Expired rows deleted: completed operations and audit records.").
 			WithLabelValues(),
 		drifted: f.gauge("drifted_resources", "Resources and stacks whose objects differ from what was applied; 0 without workers.").
+			WithLabelValues(),
+		kept: f.gauge("recoverable_volumes", "Volumes that are kept after their claims were deleted; 0 without workers.").WithLabelValues(),
+		keptBytes: f.gauge("recoverable_volume_bytes", "Capacity of the volumes that are kept for a recovery; 0 without workers.").
 			WithLabelValues(),
 		api: f.gauge("api_serving", "1 in a process that serves the API; absent in workers and during startup."),
 	}
@@ -198,6 +203,14 @@ func (m *Metrics) OperationCompleted(op core.Operation, s core.State, now time.T
 func (m *Metrics) SetDrifted(n int) {
 	if m != nil {
 		m.drifted.Set(float64(n))
+	}
+}
+
+// SetRecoverable records the number and the capacity of the volumes that are kept for a recovery.
+func (m *Metrics) SetRecoverable(volumes int, bytes int64) {
+	if m != nil {
+		m.kept.Set(float64(volumes))
+		m.keptBytes.Set(float64(bytes))
 	}
 }
 

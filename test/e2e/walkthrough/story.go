@@ -1,9 +1,11 @@
 package walkthrough
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os/exec"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,6 +22,7 @@ func Story() []Step {
 		{"Ask why the rollout waits", "", explainHold},
 		{"Correct the mistake", "Radial provisions Redis, injects its address and password, and releases the rollout.", correctSize},
 		{"See the application", "", showConnectedGraph},
+		{"Delete the database by mistake, and bring it back", "", recoverDatabase},
 		{"Uninstall", "", uninstallStory},
 	}
 }
@@ -135,10 +138,50 @@ func correctSize(ctx context.Context, w *Walk) error {
 	return nil
 }
 
-func uninstallStory(ctx context.Context, w *Walk) error {
-	if err := w.briefly(ctx, func(ctx context.Context, w *Walk) error { return w.uninstallAndWait(ctx) }); err != nil {
+// recoverDatabase installs the chart again after its deletion, and replaces the new, empty Redis with the old one.
+func recoverDatabase(ctx context.Context, w *Walk) error {
+	lost, err := w.volumes(ctx)
+	if err != nil || len(lost) == 0 { // The stub for real pods stores nothing.
 		return err
 	}
-	w.reportCheck("the site, its Redis with its volume claim, and the Secrets that Radial wrote are gone")
+	if err := w.briefly(ctx, uninstallChart, installFinalChart); err != nil {
+		return err
+	}
+	group := "default-" + w.Namespace
+	if err := w.radialCommand(ctx, "recovery", "list", "-g", group); err != nil {
+		return err
+	}
+	if err := w.radialCommand(ctx, "recovery", "undelete", "db", "-g", group); err != nil {
+		return err
+	}
+	if now, err := w.volumes(ctx); err != nil || !slices.Equal(now, lost) {
+		return cmp.Or(err, checkFailed("Redis has the volumes %v, want %v", now, lost))
+	}
+	w.reportCheck("Redis has its old volume again")
+	return nil
+}
+
+// volumes returns the volumes of the claims in the namespace.
+func (w *Walk) volumes(ctx context.Context) (names []string, _ error) {
+	claims, err := w.kube.CoreV1().PersistentVolumeClaims(w.Namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range claims.Items {
+		names = append(names, c.Spec.VolumeName)
+	}
+	return names, nil
+}
+
+func uninstallChart(ctx context.Context, w *Walk) error { return w.uninstallAndWait(ctx) }
+
+func uninstallStory(ctx context.Context, w *Walk) error {
+	err := w.briefly(ctx, uninstallChart, func(ctx context.Context, w *Walk) error {
+		return w.radialCommand(ctx, "recovery", "purge", "--all", "-g", "default-"+w.Namespace, "--yes")
+	})
+	if err != nil {
+		return err
+	}
+	w.reportCheck("the site, its Redis and the Secrets that Radial wrote are gone, and the kept volumes are purged")
 	return nil
 }

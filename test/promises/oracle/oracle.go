@@ -14,6 +14,7 @@ type Promise string
 // These are the promises.
 const (
 	Data        Promise = "Data"
+	Recovery    Promise = "Recovery"
 	Separation  Promise = "Separation"
 	Truth       Promise = "Truth"
 	Repetition  Promise = "Repetition"
@@ -162,6 +163,13 @@ func Losses(before, after Snapshot) map[string]Action {
 		}
 	}
 	return lost
+}
+
+// LostVolumes returns the keys of the claims that no longer have their volumes.
+func LostVolumes(before, after Snapshot) []string {
+	return slices.DeleteFunc(before.Keys(), func(key string) bool {
+		return before.Objects[key].Volume == "" || before.Objects[key].Volume == after.Objects[key].Volume
+	})
 }
 
 // Change is a request with the states before and after it.

@@ -28,6 +28,8 @@ type Object struct {
 	Kept bool
 	// Derived is set for a claim that Kubernetes creates for a StatefulSet.
 	Derived bool
+	// Volume is the name of a claim's volume.
+	Volume string
 	// Busy is set while Kubernetes deletes the object or rolls it out.
 	Busy bool
 }
@@ -93,7 +95,7 @@ type manifest struct {
 func (r Reader) Read(ctx context.Context, name string) (Snapshot, error) {
 	s, public := Snapshot{Objects: map[string]Object{}}, new(strings.Builder)
 	for _, c := range collections {
-		items, err := r.list(ctx, c.path, name)
+		items, err := r.list(ctx, fmt.Sprintf(c.path, "namespaces/"+name))
 		if err != nil {
 			return s, err
 		}
@@ -109,7 +111,7 @@ func (r Reader) Read(ctx context.Context, name string) (Snapshot, error) {
 		}
 	}
 	for _, path := range reports {
-		items, err := r.list(ctx, path, name)
+		items, err := r.list(ctx, fmt.Sprintf(path, "namespaces/"+name))
 		if err != nil {
 			return s, err
 		}
@@ -122,8 +124,15 @@ func (r Reader) Read(ctx context.Context, name string) (Snapshot, error) {
 	return s, nil
 }
 
-func (r Reader) list(ctx context.Context, path, namespace string) ([]manifest, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.Cluster+"/"+fmt.Sprintf(path, "namespaces/"+namespace), nil)
+// KeepsVolume reports whether a volume exists, and Kubernetes will not delete it.
+func (r Reader) KeepsVolume(ctx context.Context, name string) (bool, error) {
+	found, err := r.list(ctx, "api/v1/persistentvolumes?fieldSelector=metadata.name="+name)
+	var spec struct{ PersistentVolumeReclaimPolicy string }
+	return len(found) == 1 && json.Unmarshal(found[0].Spec, &spec) == nil && spec.PersistentVolumeReclaimPolicy == "Retain", err
+}
+
+func (r Reader) list(ctx context.Context, path string) ([]manifest, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.Cluster+"/"+path, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -166,6 +175,9 @@ func (s Snapshot) describe(kind string, m manifest) Object {
 	case "Deployment", "StatefulSet":
 		s.describeWorkload(&o, m)
 	case "PersistentVolumeClaim":
+		var spec struct{ VolumeName string }
+		_ = json.Unmarshal(m.Spec, &spec) // The API server has validated it.
+		o.Volume = spec.VolumeName
 		o.Content = "" // Kubernetes fills in the spec when it binds the claim.
 		for _, owner := range m.Metadata.OwnerReferences {
 			_, exists := s.Objects[owner.Kind+"/"+owner.Name]

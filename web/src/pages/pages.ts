@@ -7,6 +7,7 @@ import GraphPage from './GraphPage.svelte';
 import PacksPage from './packs/PacksPage.svelte';
 import PlansPage from './plans/PlansPage.svelte';
 import RecipesPage from './recipes/RecipesPage.svelte';
+import RecoveryPage from './recovery/RecoveryPage.svelte';
 import ServicesPage from './services/ServicesPage.svelte';
 import StacksPage from './stacks/StacksPage.svelte';
 import TypesPage from './types/TypesPage.svelte';
@@ -30,6 +31,7 @@ export const pages: Page[] = [
   { name: 'stacks', title: 'Stacks', key: 's', component: StacksPage },
   { name: 'plans', title: 'Plans', key: 'l', component: PlansPage },
   { name: 'drift', title: 'Drift', key: 'd', component: DriftPage },
+  { name: 'recovery', title: 'Recovery', key: 'u', component: RecoveryPage },
   { name: 'services', title: 'Services', key: 'v', component: ServicesPage },
   { name: 'clusters', title: 'Clusters', key: 'c', component: ClustersPage },
 ];

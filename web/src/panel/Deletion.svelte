@@ -6,6 +6,7 @@
   import Command from '../components/Command.svelte';
   import { shellCommand } from '../components/commands.ts';
   import { graph } from '../overview/graph.svelte.ts';
+  import Outlook from '../pages/recovery/Outlook.svelte';
   import { api } from '../shell/session.svelte.ts';
 
   let { node, resource, onchange }: { node: TopologyNode; resource: Resource; onchange: () => void } = $props();
@@ -14,6 +15,8 @@
   const retained = $derived(resource.tags?.['radapp.io/retained'] !== undefined);
   const owner = $derived(retained ? undefined : resource.owner);
   const users = $derived([...new Set(graph.users.get(keyOf(node.id)))].map((key) => graph.nodes.get(key)?.name));
+
+  let asked = $state(0);
 
   async function run() {
     const query = { force: retained ? 'true' : undefined };
@@ -32,8 +35,9 @@
     text={shellCommand('kubectl', 'delete', owner.kind.toLowerCase(), owner.name, '--namespace', owner.namespace)}
   />
 {:else}
-  <Action label="Delete" question="Delete {node.name}?" id={node.id} verb="delete" {run}>
-    <p>This deletes the resource and everything that was created for it, including its data. It cannot be undone.</p>
+  <Action label="Delete" question="Delete {node.name}?" id={node.id} verb="delete" ready={() => ++asked > 0} {run}>
+    <p>This deletes the resource and everything that was created for it, including its data.</p>
+    {#key asked}{#if asked}<Outlook id={node.id} />{/if}{/key}
     {#if retained}<p class="notice">Its deletion policy has retained it to protect that data.</p>{/if}
     {#if users.length}
       <p class="notice">

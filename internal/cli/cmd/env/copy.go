@@ -24,7 +24,7 @@ var copiedPaths = []string{
 	"recipes.*.*.deletionPolicy", "recipes.*.*.outputs", "recipes.*.*.parameters.*", "recipeParameters.*.*",
 	"rules", "lockedParameters.*", "recipes.*.*.rules", "recipes.*.*.lockedParameters",
 	"recipes.*.*.secretParameters", "recipes.*.*.publicParameters", "recipes.*.*.connectionSecrets",
-	"drift.mode", "drift.interval", "drift.ignore",
+	"drift.mode", "drift.interval", "drift.ignore", "recovery.window", "recovery.maxSize",
 	"recipeConfig.bicep.signatureKeys", "recipeConfig.terraform.terraformrc.providerInstallation",
 }
 

@@ -45,6 +45,7 @@ type createOptions struct {
 	group, from, namespace, defaultGroup, policy string
 	allow                                        []string
 	approval                                     string
+	recovery                                     recoveryFlags
 	bundled                                      bool
 	recipes                                      initialize.RecipeSource
 	cluster                                      cmdutil.KubernetesFlags
@@ -71,6 +72,7 @@ func environmentCreate(f *cmdutil.Factory, group *string) *cobra.Command {
 	f.CompleteFlag(c, "default-group", cmdutil.CompleteGroups)
 	f.DeletionPolicyFlag(c, &o.policy)
 	f.ApprovalFlag(c, &o.approval)
+	o.recovery.addTo(c)
 	flags.StringVarP(&o.namespace, "namespace", "n", "", "namespace in which recipes create objects (default: the environment's name)")
 	f.CompleteFlag(c, "namespace", nil) // The namespace may be in any cluster.
 	flags.StringSliceVar(&o.allow, "allow-namespace", nil, "namespaces whose objects may use the environment (may be repeated)")
@@ -132,6 +134,7 @@ func alreadyExists(id core.ID) error {
 // apply sets the properties for which there are flags.
 func (o *createOptions) apply(env *arm.Resource, namespace string, allow []string) {
 	changeNamespaces(env, namespace, allow, nil)
+	o.recovery.apply(env)
 	if o.policy != "" {
 		env.Properties["deletionPolicy"] = o.policy
 	}
@@ -216,6 +219,7 @@ func (o *createOptions) checkExisting(id core.ID, env *arm.Resource) error {
 	case o.namespace != "" && o.namespace != computeNamespace(*env):
 	case o.policy != "" && o.policy != core.StringAt(env.Properties, "deletionPolicy"):
 	case o.approval != "" && o.approval != core.StringAt(env.Properties, "approval"):
+	case o.recovery.differs(env):
 	case slices.ContainsFunc(o.allow, func(n string) bool { return !slices.Contains(allowedNamespaces(*env), n) }):
 	default:
 		return nil

@@ -37,6 +37,7 @@ type updateOptions struct {
 	registries            registryFlags
 	providers             providerFlags
 	roles                 roleFlags
+	recovery              recoveryFlags
 }
 
 func environmentUpdate(f *cmdutil.Factory, group *string) *cobra.Command {
@@ -65,6 +66,7 @@ func environmentUpdate(f *cmdutil.Factory, group *string) *cobra.Command {
 	o.registries.addTo(c)
 	o.providers.addTo(c)
 	o.roles.addTo(c)
+	o.recovery.addTo(c)
 	return c
 }
 
@@ -74,7 +76,7 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 		return err
 	}
 	others := len(slices.Concat(o.allow, o.disallow, o.addPacks, o.removePacks, o.parameters, o.set)) + o.roles.count()
-	if o.namespace == "" && o.policy == "" && o.approval == "" && others+len(settings) == 0 && !o.providers.given() {
+	if o.namespace == "" && o.policy == "" && o.approval == "" && others+len(settings) == 0 && !o.providers.given() && !o.recovery.given() {
 		return exit.Usagef("nothing to change: specify --allow-namespace, --namespace, --recipe-pack or another flag of radial env update")
 	}
 	cp, err := f.Connect()
@@ -118,6 +120,7 @@ func (o *updateOptions) apply(ctx context.Context, res *resolve.Resolver, env *a
 	}
 	changeNamespaces(env, o.namespace, o.allow, o.disallow)
 	o.providers.apply(env)
+	o.recovery.apply(env)
 	for _, name := range o.removePacks {
 		for _, id := range recipe.PackIDs(env) {
 			if strings.EqualFold(id.Name(), name) || strings.EqualFold(id.String(), name) {
@@ -218,6 +221,7 @@ func (o *updateOptions) describe(env *arm.Resource, settings registryChanges) st
 	if o.approval != "" {
 		text += "; approval: " + o.approval
 	}
+	text += o.recovery.describe()
 	if len(o.addPacks)+len(o.removePacks) > 0 {
 		text += "; recipe packs: " + cmp.Or(packNames(env), "none")
 	}

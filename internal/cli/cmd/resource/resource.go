@@ -252,7 +252,7 @@ func place(
 
 func resourceDelete(f *cmdutil.Factory) *cobra.Command {
 	var in selection
-	var yes, force bool
+	var yes, force, purge bool
 	c := &cobra.Command{
 		Use: "delete TYPE NAME | ID", Aliases: []string{"rm"}, Short: "Delete a resource and everything that its recipe created",
 		Args:        cobra.RangeArgs(1, 2),
@@ -267,11 +267,19 @@ func resourceDelete(f *cmdutil.Factory) *cobra.Command {
 			if err := cp.WarnOfUsers(ctx, id, t.Version(), what); err != nil {
 				return err
 			}
-			return cp.Remove(ctx, id, t.Version(), what, yes, force)
+			entries, err := cp.ShowOutlook(ctx, id, purge)
+			if err == nil {
+				err = cp.Remove(ctx, id, t.Version(), what, yes, force)
+			}
+			if err != nil {
+				return err
+			}
+			return cp.Purge(ctx, entries)
 		}),
 	}
 	in.addFlags(f, c)
 	c.Flags().BoolVar(&force, "force", false, "delete the resource even if it is retained or its deletion policy is Retain")
+	cmdutil.PurgeFlag(c, &purge)
 	cmdutil.ConfirmFlag(c, &yes)
 	return c
 }

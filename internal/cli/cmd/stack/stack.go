@@ -32,6 +32,7 @@ type stackOptions struct {
 	group       string
 	environment string // selects existing stacks
 	readOnly    bool
+	purge       bool
 	deploy      templatefile.ParameterOptions
 	unmanage    string
 	deny        string
@@ -402,6 +403,7 @@ different one, neither they nor the stack are deleted.`,
 	o.unmanageFlag(f, c, "")
 	o.credentialsFlag(c)
 	o.addSelectionFlags(f, c)
+	cmdutil.PurgeFlag(c, &o.purge)
 	cmdutil.ConfirmFlag(c, &o.yes)
 	return c
 }
@@ -445,6 +447,13 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 	if !o.yes {
 		fmt.Fprint(f.Term.Err, deletionSummary(w, action))
 	}
+	var entries []string
+	remote, isRemote := backend.(remoteStacks) // A local stack has no recovery window.
+	if isRemote && action != stack.Detach {
+		if entries, err = remote.cp.ShowOutlook(ctx, backend.id(name), o.purge); err != nil {
+			return err
+		}
+	}
 	if err := f.Term.Confirm(o.yes, deletionQuestion(w)); err != nil {
 		return err
 	}
@@ -458,6 +467,13 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 	if err != nil {
 		return withCredentialsHint(err)
 	}
+	if err := remote.cp.Purge(ctx, entries); err != nil {
+		return err
+	}
+	return showDeleted(f, w, action, found, steps)
+}
+
+func showDeleted(f *cmdutil.Factory, w arm.Stack, action stack.Action, found bool, steps *ui.StepPrinter) error {
 	n := len(w.Properties.Resources) // This excludes the resources of an unfinished update.
 	if !found {
 		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID}, "Stack %s does not exist; nothing to delete.", w.Name)

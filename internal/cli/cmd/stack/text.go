@@ -175,6 +175,7 @@ func stackChangesText(changes []arm.StackChange, group string) string {
 		if c.Reason != "" {
 			ui.Layoutf(&b, "    %s\n", ui.OneLine(ui.WithNames(c.Reason, group)))
 		}
+		preview.WriteUndo(&b, c.Undo)
 		preview.PropertiesText(&b, c.Delta, "    ")
 		effects.Write(&b, c.Effects)
 	}

@@ -146,6 +146,12 @@ types:
               type: string
               enum: [None, Destructive, All]
               description: Which changes wait until a second person approves their plan. Destructive means deletions and replacements.
+            recovery:
+              type: object
+              description: How long the volumes of deleted resources and stacks are kept, so that they can be brought back.
+              properties:
+                window: {type: string, description: "A time such as 7d or 36h, or off. The default is that of the installation."}
+                maxSize: {type: string, description: "The capacity of the kept volumes, such as 500Gi, beyond which the oldest are purged."}
             drift:
               type: object
               description: What happens when the objects of a resource are changed or deleted by others.

@@ -57,7 +57,7 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 	if r.NoWait {
 		timeout = 0
 	}
-	setOwner(a.object, r.Owner)
+	SetOwner(a.object, r.Owner)
 	w, err := t.put(ctx, a, r)
 	if err != nil {
 		return extension.State{}, err

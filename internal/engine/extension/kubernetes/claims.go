@@ -28,8 +28,9 @@ func isStatefulSet(gvk schema.GroupVersionKind) bool {
 	return gvk.Group == "apps" && gvk.Kind == "StatefulSet"
 }
 
-// claimsOf returns the claims that a StatefulSet owns, or that its policy lets it own. Other objects have none.
-func (c *Cluster) claimsOf(ctx context.Context, set *unstructured.Unstructured) (claims []metav1.ObjectMeta, err error) {
+// claimsOf returns the claims that a StatefulSet owns, or that its policy lets it own. With all, it also returns those that it only
+// uses. Other objects have none.
+func (c *Cluster) claimsOf(ctx context.Context, set *unstructured.Unstructured, all bool) (claims []metav1.ObjectMeta, err error) {
 	if !isStatefulSet(set.GroupVersionKind()) {
 		return nil, nil
 	}
@@ -43,7 +44,7 @@ func (c *Cluster) claimsOf(ctx context.Context, set *unstructured.Unstructured) 
 			return hasOrdinal(o.Name, core.StringAt(template, "metadata", "name")+"-"+set.GetName())
 		})
 		owned := slices.ContainsFunc(o.OwnerReferences, func(r metav1.OwnerReference) bool { return goesWith(set, r) })
-		if o.DeletionTimestamp == nil && (owned || named && deletes) {
+		if o.DeletionTimestamp == nil && (owned || named && (deletes || all)) {
 			claims = append(claims, o)
 		}
 		return true
@@ -78,7 +79,7 @@ func withoutAnchor(claim metav1.ObjectMeta) []metav1.OwnerReference {
 
 // describeClaims says what the deletion of a StatefulSet does to its claims. It returns "" for other objects.
 func (c *Cluster) describeClaims(ctx context.Context, set *unstructured.Unstructured) (string, error) {
-	claims, err := c.claimsOf(ctx, set)
+	claims, err := c.claimsOf(ctx, set, true)
 	var deleted, left []string
 	for _, claim := range claims {
 		owners, keep := withoutAnchor(claim), deletion.KeptBy(claim.Annotations)
@@ -106,7 +107,7 @@ func (c *Cluster) describeClaims(ctx context.Context, set *unstructured.Unstruct
 // the anchor. It does nothing for other objects.
 func (c *Cluster) anchorClaims(ctx context.Context, set *unstructured.Unstructured) error {
 	for attempt := 1; ; attempt++ {
-		claims, err := c.claimsOf(ctx, set)
+		claims, err := c.claimsOf(ctx, set, false)
 		if err != nil {
 			return err
 		}

@@ -43,6 +43,14 @@ func resolveAs[T any](
 	return none, err
 }
 
+// Client returns the cluster's client. It is not guarded, so the target must be unrestricted.
+func (t *Target) Client() (dynamic.Interface, error) {
+	if t.guard != extension.Unrestricted {
+		return nil, core.Errorf(core.CodeForbidden, "cannot use all of cluster %q with the authority of a confined run", t.c.name)
+	}
+	return t.c.dynamic, nil
+}
+
 // ClientForSecret returns the cluster's client, provided that the guard allows writing the named Secret in the
 // target's namespace. The client itself is not guarded.
 func (t *Target) ClientForSecret(ctx context.Context, name string) (dynamic.Interface, error) {

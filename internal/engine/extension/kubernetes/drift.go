@@ -100,7 +100,7 @@ func (l Live) Compare(ctx context.Context, r extension.Resource, ignored func(ex
 		return nil, err
 	}
 	desired := a.object.DeepCopy()
-	setOwner(desired, r.Owner)
+	SetOwner(desired, r.Owner)
 	if err := prepareSecret(desired, l.object); err != nil {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}

@@ -86,13 +86,25 @@ func mayTakeOver(o *unstructured.Unstructured, id core.ID) bool {
 	return isStack(id) && (createdByRadial(o) || isStack(former)) || err == nil && former.Equal(id)
 }
 
-// setOwner sets the owner annotation and label.
-func setOwner(o *unstructured.Unstructured, id core.ID) {
+// SetOwner sets the owner annotation and label.
+func SetOwner(o *unstructured.Unstructured, id core.ID) {
 	if id.IsZero() {
 		return
 	}
 	o.SetAnnotations(labels.Merge(o.GetAnnotations(), labels.Set{OwnerKey: id.String()}))
 	o.SetLabels(labels.Merge(o.GetLabels(), labels.Set{OwnerKey: ownerHash(id)}))
+}
+
+// SetFormerOwner marks an object as one that an owner has left, and may take over again.
+func SetFormerOwner(o *unstructured.Unstructured, id core.ID) {
+	unstructured.RemoveNestedField(o.Object, "metadata", "labels", OwnerKey)
+	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", OwnerKey)
+	o.SetAnnotations(labels.Merge(o.GetAnnotations(), labels.Set{formerOwnerKey: id.String()}))
+}
+
+// WasLeftBy reports whether an object has no owner, and id may take it over.
+func WasLeftBy(o *unstructured.Unstructured, id core.ID) bool {
+	return ownerOf(o) == "" && mayTakeOver(o, id)
 }
 
 func isSecret(o *unstructured.Unstructured) bool {

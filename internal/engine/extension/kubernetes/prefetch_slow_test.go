@@ -91,7 +91,7 @@ func TestIsNoopAgreesWithAPIServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		setOwner(a.object, ownerA)
+		SetOwner(a.object, ownerA)
 		name := c.kind + " " + a.object.GetName()
 		put := func(o *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 			result, _, err := b.target.c.apply(t.Context(), a, o, false)

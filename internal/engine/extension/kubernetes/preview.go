@@ -122,7 +122,7 @@ func (t *Target) compare(ctx context.Context, a objectHandle, live *unstructured
 // or is refused, because the right error then depends on the live object.
 func (t *Target) previewCreation(ctx context.Context, a objectHandle) (extension.State, bool) {
 	o := a.object.DeepCopy()
-	setOwner(o, a.owner)
+	SetOwner(o, a.owner)
 	o.SetResourceVersion(onlyIfAbsent)
 	preview, created, err := t.c.apply(ctx, a, o, true)
 	switch {
@@ -146,7 +146,7 @@ func (t *Target) previewApply(
 		}
 		a.guest = isGuest(live, a.owner)
 	}
-	setOwner(o, a.owner)
+	SetOwner(o, a.owner)
 	if err := prepareSecret(o, live); err != nil {
 		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}

@@ -32,7 +32,7 @@ func Withholds(annotations map[string]string) deletion.Keep {
 // wasLeft reports whether the owner once left an object, and may therefore take it over again. The program can read such an
 // object, as a chart must that looks up the password for the data on a kept volume.
 func (c *proxyCall) wasLeft(live *unstructured.Unstructured) bool {
-	return ownerOf(live) == "" && mayTakeOver(live, c.Owner)
+	return WasLeftBy(live, c.Owner)
 }
 
 // delete passes on the program's deletion of one of the owner's objects, unless the object is not the program's or must stay.

@@ -99,7 +99,7 @@ func (c *proxyCall) create(ctx context.Context, desired *unstructured.Unstructur
 	if err := c.target.authorize(ctx, c.handle, extension.Access{Write: true, Object: desired.Object}); err != nil {
 		return nil, err
 	}
-	setOwner(desired, c.Owner)
+	SetOwner(desired, c.Owner)
 	if err := c.authorizeLive(ctx, desired.Object); err != nil {
 		return nil, err
 	}
@@ -202,7 +202,7 @@ func (c *proxyCall) prepareUpdate(desired, live *unstructured.Unstructured) erro
 		metadata = map[string]any{}
 		desired.Object["metadata"] = metadata
 	}
-	// setOwner would drop the nulls with which a patch removes entries.
+	// SetOwner would drop the nulls with which a patch removes entries.
 	for field, value := range map[string]string{"annotations": c.Owner.String(), "labels": ownerHash(c.Owner)} {
 		if entries, ok := metadata[field].(map[string]any); ok {
 			entries[OwnerKey] = value

@@ -127,7 +127,7 @@ func (t *Target) CheckCreation(ctx context.Context, r extension.Resource) error 
 	if err != nil {
 		return err
 	}
-	setOwner(a.object, a.owner)
+	SetOwner(a.object, a.owner)
 	_, err = a.client.Create(ctx, a.object, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}, FieldManager: fieldManager})
 	if err == nil || apierrors.IsAlreadyExists(err) || isNotFound(err) { // The release may create its namespace.
 		return nil

@@ -59,7 +59,11 @@ func loadState(ctx context.Context, store recipe.StateStore, scope extension.Sco
 		store = recipe.NewMemoryState()
 	}
 	sum := sha256.Sum256([]byte(strings.ToLower(recipe.Location(scope))))
-	s := &state{store: store, key: fmt.Sprintf("helm-%x", sum[:8])}
+	return readState(ctx, store, fmt.Sprintf("helm-%x", sum[:8]))
+}
+
+func readState(ctx context.Context, store recipe.StateStore, key string) (*state, error) {
+	s := &state{store: store, key: key}
 	raw, err := store.Read(ctx, s.key)
 	if err != nil || raw == nil {
 		return s, err
@@ -172,4 +176,37 @@ func (s *state) remember(used map[string]wire.Generated) (fresh bool) {
 // uninstalled makes the next run an installation. The generated values stay, because data that was kept may need them.
 func (s *state) uninstalled() {
 	*s = state{Generated: s.Generated, Placed: s.Placed, store: s.store, key: s.key, stored: s.stored}
+}
+
+// Generated returns the values that the charts of an inventory have generated, for [RestoreGenerated]. They are secret.
+func Generated(ctx context.Context, store recipe.StateStore, outputs []core.Output) (map[string][]byte, error) {
+	all := map[string][]byte{}
+	own := slices.DeleteFunc(slices.Clone(outputs), func(o core.Output) bool { return handleOf(o).Kind != Kind })
+	for _, release := range byLocation(own) {
+		s, err := loadState(ctx, store, handleOf(release[0]).Scope)
+		if err == nil && len(s.Generated) > 0 {
+			all[s.key], err = json.Marshal(s.Generated)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// RestoreGenerated makes the next rendering use earlier generated values.
+func RestoreGenerated(ctx context.Context, store recipe.StateStore, values map[string][]byte) error {
+	for key, generated := range values {
+		s, err := readState(ctx, store, key)
+		if err != nil {
+			return err
+		}
+		if json.Unmarshal(generated, &s.Generated) != nil {
+			return core.Errorf(core.CodeInternal, "the recorded values of the chart's release cannot be read")
+		}
+		if err := s.save(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -4,6 +4,7 @@
   import Value from '../../components/Value.svelte';
   import { formatJson } from '../../forms/json.ts';
   import { clip } from '../../forms/text.ts';
+  import { undoText } from '../recovery/recovery.ts';
   import { kindOf, KINDS, linesOf } from './difference.ts';
   import Effects from './Effects.svelte';
   import { describeResource } from './stacks.ts';
@@ -52,6 +53,7 @@
   {#if lines.length > limit}
     <button type="button" onclick={() => (limit *= 4)}>Show more properties ({lines.length - limit} left)</button>
   {/if}
+  {#if change.undo}<p class={{ notice: !change.undo.seconds }}>This {undoText(change.undo)}.</p>{/if}
   <Effects effects={change.effects ?? []} />
 </article>
 

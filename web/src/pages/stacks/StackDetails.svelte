@@ -15,6 +15,7 @@
   import { groupOf, sameId } from '../catalog/ids.ts';
   import { live } from '../catalog/live.svelte.ts';
   import Table from '../catalog/Table.svelte';
+  import Outlook from '../recovery/Outlook.svelte';
   import { describeResource, isBusy, readStack, STACK_VERSION, type StoredStack } from './stacks.ts';
   import StackState from './StackState.svelte';
   import WhatIf from './WhatIf.svelte';
@@ -30,6 +31,8 @@
     const query = { 'unmanageAction.Resources': properties.actionOnUnmanage.resources };
     return api.send(id, { method: 'DELETE', apiVersion: STACK_VERSION, query, headers: { 'If-Match': etag } });
   }
+
+  let asked = $state(0);
 </script>
 
 {#if stored.error instanceof ApiError && stored.error.status === 404}
@@ -116,12 +119,11 @@
         {id}
         verb="delete"
         unavailable={isBusy(stack) ? 'An operation of the stack is running.' : undefined}
+        ready={() => ++asked > 0}
         run={() => remove(stack)}
       >
         <p>
-          {deletes
-            ? 'This also deletes these resources, and cannot be undone:'
-            : 'These resources are detached, and remain:'}
+          {deletes ? 'This also deletes these resources:' : 'These resources are detached, and remain:'}
         </p>
         <ul>
           {#each p.resources.slice(0, 10).map(describeResource) as { name, type }, i (i)}
@@ -131,6 +133,7 @@
           {/each}
           {#if p.resources.length > 10}<li>and {p.resources.length - 10} more</li>{/if}
         </ul>
+        {#key asked}{#if asked && deletes}<Outlook {id} />{/if}{/key}
       </Action>
     {/snippet}
   </Loaded>

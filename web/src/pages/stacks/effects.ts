@@ -1,5 +1,6 @@
 import { nameOf } from '../../api/client.ts';
 import type { ObjectForecast, ResourceForecast, StackChange } from '../../api/types.gen.ts';
+import { undoText } from '../recovery/recovery.ts';
 
 export interface EffectLine {
   action: string;
@@ -26,9 +27,10 @@ export function effectTitle({ id, effect }: ResourceForecast): string {
   return `${effect === 'Delete' ? 'With the deletion of' : 'For'} ${describe(id)}`;
 }
 
-function objectLine({ id, address = '', action, paths, reason }: ObjectForecast): EffectLine {
+function objectLine({ id, address = '', action, paths, reason, undo }: ObjectForecast): EffectLine {
   const name = id ? describe(id) : address;
-  return line(action, name + (paths?.length ? `: ${paths.join(', ')}` : '') + (reason ? ` (${reason})` : ''));
+  const text = name + (paths?.length ? `: ${paths.join(', ')}` : '') + (reason ? ` (${reason})` : '');
+  return line(action, undo ? `${text}; this ${undoText(undo)}` : text);
 }
 
 /** Returns a line for each object of an effect, and for the part of the effect that no object shows. */

@@ -47,6 +47,8 @@ type Session struct {
 	record  record
 	state   []byte
 	summary summary
+	// restored is the state with the passwords of recovered data. It is nil if there are none, or once a state has been stored.
+	restored []byte
 	// remote is the state in record.Backend, once it has been read.
 	remote remote
 	// configuration is stored with the next state if unsaved is true.
@@ -98,6 +100,9 @@ func (s *Session) State() []byte {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.restored != nil {
+		return s.restored
+	}
 	return s.state
 }
 
@@ -152,15 +157,21 @@ func (s *Session) serveState(w http.ResponseWriter) {
 		s.readErr = core.Errorf(core.CodeRecipeInvalid,
 			"the module is too large to be stored for its deletion (limit: %d MiB): remove files that it does not need", maxConfiguration>>20)
 		w.WriteHeader(http.StatusConflict)
+	case s.restored != nil:
+		_, _ = w.Write(s.restored)
 	case s.state == nil && s.begun:
 		// A program that has found no state reads it again before its first write. If this process is frozen by then, the
 		// write would never be sent.
-		_, _ = fmt.Fprintf(w, `{"version":4,"terraform_version":"1.0.0","serial":0,"lineage":%q,"outputs":{},"resources":[]}`, s.firstLineage)
+		_, _ = w.Write(s.emptyState())
 	case s.state == nil:
 		w.WriteHeader(http.StatusNoContent)
 	default:
 		_, _ = w.Write(s.state)
 	}
+}
+
+func (s *Session) emptyState() []byte {
+	return fmt.Appendf(nil, `{"version":4,"terraform_version":"1.0.0","serial":0,"lineage":%q,"outputs":{},"resources":[]}`, s.firstLineage)
 }
 
 // Write stores a state of the program, even if ctx is canceled. If the store is slow or unavailable, it returns nil early so
@@ -185,6 +196,9 @@ func (s *Session) Finish(ctx context.Context, runErr error) ([]core.Output, erro
 		writeErr = s.notStoredError(last, writeErr)
 	}
 	err := cmp.Or(writeErr, s.readErr, s.lookupError(runErr))
+	if err == nil && s.restored != nil { // The program has changed nothing.
+		err = s.save(ctx, s.restored)
+	}
 	if err == nil && s.unsaved {
 		err = s.commit(ctx, s.record, nil)
 	}

@@ -191,6 +191,9 @@ func (s *Session) commit(ctx context.Context, next record, others map[string][]b
 	if s.unsaved {
 		values[s.configurationKey()], next.Scope, next.Authority = s.configuration, s.run.Scope, s.authorityRecord()
 	}
+	if next.isRemote() {
+		values[s.generatedKey()] = generatedIn(s.state)
+	}
 	maps.Copy(values, others)
 	err := s.writeRecord(ctx, next, values)
 	s.unsaved = s.unsaved && err != nil
@@ -230,10 +233,14 @@ func (s *Session) save(ctx context.Context, state []byte) error {
 	// The state always goes to the control plane's store first. That checks the lease, and preserves the state if the
 	// backend or the worker fails.
 	next.Version, next.Lineage, next.Serial, next.Buffered = next.Version+1, sum.Lineage, sum.Serial, next.Backend.Type != ""
-	if err := s.commit(ctx, next, map[string][]byte{s.versionKey(next.Version): compress(state)}); err != nil {
+	values := map[string][]byte{s.versionKey(next.Version): compress(state)}
+	if s.restored != nil {
+		values[s.restoredKey()] = nil
+	}
+	if err := s.commit(ctx, next, values); err != nil {
 		return err
 	}
-	if s.state, s.summary = state, sum; s.remote == nil {
+	if s.state, s.summary, s.restored = state, sum, nil; s.remote == nil {
 		return nil
 	}
 	if err := s.upload(ctx, s.remote, next.Backend.Backend); err != nil {
@@ -299,7 +306,7 @@ func (s *Session) copyToConfigured(ctx context.Context) error {
 // remove deletes a workspace that has been destroyed. It first records that no state is expected any more.
 func (s *Session) remove(ctx context.Context) error {
 	values, b := s.withoutVersions(), s.record.Backend
-	values[s.configurationKey()] = nil
+	values[s.configurationKey()], values[s.generatedKey()], values[s.restoredKey()] = nil, nil, nil
 	if err := s.commit(ctx, record{Backend: b, Authority: s.record.Authority, Buffered: b.Type != ""}, values); err != nil {
 		return err
 	}

@@ -79,7 +79,7 @@ func (m *Manager) open(ctx context.Context, run recipe.Run) (_ *Session, err err
 		return nil, err
 	}
 	s.classifyObjects()
-	return s, nil
+	return s, s.addRestored(ctx)
 }
 
 // Open returns a session for an apply, which must end with [Session.Finish]. It moves the state if the environment's

@@ -1,0 +1,96 @@
+package arm
+
+import "time"
+
+// DeletedPath is the path of a [DeletedList]. GET lists the data that can be recovered, as far as the caller may see it. The query
+// parameter id limits it to a resource, a stack, a resource group or an environment.
+//
+// POST DeletedPath/NAME/undelete starts the operation that brings an entry back, and responds with 202 and its headers.
+// POST DeletedPath/NAME/expunge deletes its volumes for good.
+const DeletedPath = "/planes/radius/local/providers/System.Resources/deletedResources"
+
+// RecoveryPath is the path of [RecoverySettings].
+const RecoveryPath = "/planes/radius/local/providers/System.Resources/recovery"
+
+// OutlookPath is the path of a [DeletionOutlook]. Its query parameter id names a resource, a stack, an application, an environment
+// or a resource group.
+const OutlookPath = RecoveryPath + "/outlook"
+
+// DeletedList is the response of [DeletedPath], with the newest entry first.
+type DeletedList struct {
+	Value []DeletedResource `json:"value"`
+	// Bytes is the capacity of all volumes in the list.
+	Bytes int64 `json:"bytes"`
+	// Unreachable names the clusters whose volumes could not be listed.
+	Unreachable []string `json:"unreachable,omitempty"`
+}
+
+// DeletedResource holds the volumes that a resource or a stack has lost together. It never contains a secret.
+type DeletedResource struct {
+	// Name identifies the entry. ResourceID is the resource or the stack that the data returns to.
+	Name        string `json:"name"`
+	ResourceID  string `json:"resourceId"`
+	Environment string `json:"environment,omitempty"`
+	Owner       *Owner `json:"owner,omitempty"`
+	// Recipe is the template, module or chart that last ran with the data.
+	Recipe     string    `json:"recipe,omitempty"`
+	DeleteTime time.Time `json:"deleteTime"`
+	// PurgeTime is when the first of the volumes expires. It is absent if they stay until somebody purges them.
+	PurgeTime time.Time       `json:"purgeTime,omitzero"`
+	Bytes     int64           `json:"bytes"`
+	Volumes   []DeletedVolume `json:"volumes"`
+	// Exists reports that a resource has the id now. Its volumes enter the recovery window if the entry's replace them.
+	Exists bool `json:"exists,omitempty"`
+	// CannotUndelete says why the caller cannot bring the entry back, if that is so.
+	CannotUndelete string `json:"cannotUndelete,omitempty"`
+}
+
+// DeletedVolume is a PersistentVolume whose claim was deleted.
+type DeletedVolume struct {
+	Name      string `json:"name"`
+	Cluster   string `json:"cluster"`
+	Namespace string `json:"namespace"`
+	Claim     string `json:"claim"`
+	Bytes     int64  `json:"bytes"`
+}
+
+// Undo says whether the deletion of an object with data can be undone.
+type Undo struct {
+	// Seconds is how long after the deletion it can be undone. It is 0 if it cannot, and Reason then says why.
+	Seconds int64  `json:"seconds,omitempty"`
+	Reason  string `json:"reason,omitempty"`
+	// Limited reports that the size limit of the environment may end that time early.
+	Limited bool `json:"limited,omitempty"`
+}
+
+// DeletionOutlook says what a deletion would do to data.
+type DeletionOutlook struct {
+	Objects []ObjectOutlook `json:"objects"`
+	// Entries has the names that the deleted data would have in a [DeletedList].
+	Entries []string `json:"entries,omitempty"`
+	// Omitted is the number of further resources, which were not examined.
+	Omitted int `json:"omitted,omitempty"`
+}
+
+// ObjectOutlook is an object with data. Undo is absent if the deletion leaves the object in place.
+type ObjectOutlook struct {
+	ID   string `json:"id"`
+	Undo *Undo  `json:"undo,omitempty"`
+}
+
+// RecoverySettings describes the recovery window of the environments that the caller may read.
+type RecoverySettings struct {
+	// DefaultSeconds is the window of an environment that sets none. 0 means off.
+	DefaultSeconds int64                 `json:"defaultSeconds"`
+	Environments   []EnvironmentRecovery `json:"environments"`
+}
+
+// EnvironmentRecovery is the recovery window of one environment.
+type EnvironmentRecovery struct {
+	ID      string `json:"id"`
+	Seconds int64  `json:"seconds"`
+	// Inherited reports that the environment has the installation's default.
+	Inherited bool `json:"inherited,omitempty"`
+	// Unpermitted names the clusters of the environment in which the server may not change volumes.
+	Unpermitted []string `json:"unpermitted,omitempty"`
+}

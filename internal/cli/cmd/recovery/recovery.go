@@ -1,0 +1,234 @@
+// Package recovery implements radial recovery.
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// NewCommand returns radial recovery.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	c := &cobra.Command{
+		Use: "recovery", Short: "Bring back the data of deleted resources and stacks",
+		Long: `The volumes of a resource or a stack are kept for the recovery window of its environment after
+their claims are deleted, by Radial or by anybody else. An entry has the volumes that were lost
+together, with the request and the passwords that belong to them.`,
+	}
+	c.AddCommand(list(f), undelete(f), purge(f))
+	return c
+}
+
+// filter has the flags that select entries.
+type filter struct{ group, environment string }
+
+func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
+	f.GroupFlag(c, &s.group, "resource group (default: all groups)")
+	f.EnvironmentFlag(c, &s.environment, "filter by environment")
+}
+
+func matches(id, nameOrID string) bool {
+	return strings.EqualFold(id, nameOrID) || strings.EqualFold(ui.NameFromID(id), nameOrID)
+}
+
+// entries returns the selected entries, the newest first. Groups and environments are compared by name, because they may be gone.
+func (s filter) entries(ctx context.Context, cp *cmdutil.ControlPlane) ([]arm.DeletedResource, error) {
+	all, err := cp.API.Deleted(ctx, core.ID{})
+	for _, cluster := range all.Unreachable {
+		cp.Term.PrintLine(ui.Printable("Warning: the volumes in cluster " + cluster + " are left out, because it does not answer."))
+	}
+	return slices.DeleteFunc(all.Value, func(e arm.DeletedResource) bool {
+		return s.group != "" && !strings.EqualFold(ui.GroupFromID(e.ResourceID), s.group) ||
+			s.environment != "" && !matches(e.Environment, s.environment)
+	}), err
+}
+
+// find returns the entry of a name, or else the only entry of a resource.
+func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, name string) (none arm.DeletedResource, _ error) {
+	all, err := s.entries(ctx, cp)
+	if err != nil {
+		return none, err
+	}
+	if i := slices.IndexFunc(all, func(e arm.DeletedResource) bool { return e.Name == name }); i >= 0 {
+		return all[i], nil
+	}
+	switch all = slices.DeleteFunc(all, func(e arm.DeletedResource) bool { return !matches(e.ResourceID, name) }); len(all) {
+	case 0:
+		return none, core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it: see `radial recovery list`", name)
+	case 1:
+		return all[0], nil
+	}
+	var choices []string
+	for _, e := range all {
+		choices = append(choices, fmt.Sprintf("%s (group %s, deleted %s)", e.Name, ui.GroupFromID(e.ResourceID), ui.FormatTime(e.DeleteTime)))
+	}
+	return none, fmt.Errorf("%q has several entries: name one of %s", name, strings.Join(choices, ", "))
+}
+
+func completeEntries(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.DeletedResource, error) {
+		all, err := cp.API.Deleted(ctx, core.ID{})
+		return all.Value, err
+	}, func(e arm.DeletedResource) string { return e.Name + "\t" + describe(e) })
+}
+
+func describe(e arm.DeletedResource) string {
+	return fmt.Sprintf("%s (%s) of %s", ui.Pluralize(len(e.Volumes), "volume"), ui.FormatBytes(e.Bytes), ui.Describe(e.ResourceID, ""))
+}
+
+func list(f *cmdutil.Factory) *cobra.Command {
+	var in filter
+	c := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the data that can be brought back", Args: cobra.NoArgs,
+		Annotations: cmdutil.Formats("wide", "name"),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
+			all, err := in.entries(ctx, cp)
+			if err != nil {
+				return err
+			}
+			t := ui.NewTable("ENTRY", "RESOURCE", "GROUP", "SIZE", "DELETED", "KEPT UNTIL").WithWide("ENVIRONMENT", "CLAIMS", "RECIPE")
+			t.Empty = "Nothing can be recovered."
+			names, total, unlimited := []string{}, int64(0), ""
+			for _, e := range all {
+				until := ui.FormatTime(e.PurgeTime)
+				if e.PurgeTime.IsZero() {
+					until, unlimited = "radial recovery purge "+e.Name, " Those without a time stay until you purge them."
+				}
+				var claims []string
+				for _, v := range e.Volumes {
+					claims = append(claims, v.Namespace+"/"+v.Claim)
+				}
+				t.Add(e.Name, ui.NameAndType(e.ResourceID), ui.GroupFromID(e.ResourceID), ui.FormatBytes(e.Bytes), ui.FormatTime(e.DeleteTime),
+					until, ui.NameFromID(e.Environment), strings.Join(claims, ","), e.Recipe)
+				names, total = append(names, e.Name), total+e.Bytes
+			}
+			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
+				return err
+			}
+			if len(all) > 0 && !f.Term.PrintsData() {
+				f.Term.PrintLine(fmt.Sprintf("Total: %s. Bring one back with radial recovery undelete ENTRY.%s", ui.FormatBytes(total), unlimited))
+			}
+			return nil
+		}),
+	}
+	in.addFlags(f, c)
+	return c
+}
+
+func undelete(f *cmdutil.Factory) *cobra.Command {
+	var in filter
+	var yes bool
+	c := &cobra.Command{
+		Use: "undelete ENTRY | RESOURCE", Aliases: []string{"restore"}, Short: "Bring back a resource or a stack with its data",
+		Long: `Bring back the volumes and the passwords of an entry, and provision its resource again.
+
+If a resource of that name exists, its pods are stopped and its volumes enter the recovery window
+in turn. A resource that a Recipe or a stack declares keeps its present properties.`,
+		Example: "  radial recovery undelete db", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			e, err := in.find(ctx, cp, args[0])
+			if err == nil && e.Exists && f.Term.Interactive { // It loses nothing, so a script needs no flag.
+				err = f.Term.Confirm(yes, ui.NameAndType(e.ResourceID)+" exists. Restart it with the recovered data?")
+			}
+			if err != nil {
+				return err
+			}
+			if err := bringBack(ctx, cp, e); err != nil {
+				return err
+			}
+			return f.Term.ShowNamed(e.ResourceID, e, "Brought back %s.", describe(e))
+		}),
+	}
+	in.addFlags(f, c)
+	cmdutil.ConfirmFlag(c, &yes)
+	return c
+}
+
+// bringBack runs an undeletion, and prints what its log says about claims.
+func bringBack(ctx context.Context, cp *cmdutil.ControlPlane, e arm.DeletedResource) error {
+	name, err := cp.API.Undelete(ctx, e.Name)
+	if err != nil {
+		return err
+	}
+	op, err := cp.AwaitOperation(ctx, "undeleting "+ui.NameAndType(e.ResourceID), name)
+	if err != nil {
+		return err
+	}
+	if core.State(op.Status) != core.StateSucceeded {
+		reason := "it was canceled"
+		if op.Error != nil {
+			reason = op.Error.Message
+		}
+		return fmt.Errorf("the undeletion has not succeeded: %s (see radial operation logs %s)", reason, name)
+	}
+	messages, _ := cp.API.Messages(ctx, name, 0, false) // The result does not depend on them.
+	for _, m := range messages {
+		if warning, ok := strings.CutPrefix(m.Text, "warning: "); ok {
+			cp.Term.PrintLine(ui.Printable("Warning: " + warning))
+		}
+	}
+	return nil
+}
+
+func purge(f *cmdutil.Factory) *cobra.Command {
+	var in filter
+	var yes, all bool
+	c := &cobra.Command{
+		Use: "purge ENTRY | RESOURCE | --all", Aliases: []string{"expunge"}, Short: "Delete kept volumes for good", Args: cobra.MaximumNArgs(1),
+		Long: `Delete the volumes of an entry now, with its passwords. A volume whose own reclaim policy is Retain
+only leaves the list. Purge all entries before you delete a cluster, or their disks remain.`,
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
+		PreRunE: func(_ *cobra.Command, args []string) error {
+			if all == (len(args) == 1) {
+				return exit.Usagef("name one entry, or pass --all")
+			}
+			return nil
+		},
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (err error) {
+			entries := make([]arm.DeletedResource, 1)
+			if all {
+				entries, err = in.entries(ctx, cp)
+			} else {
+				entries[0], err = in.find(ctx, cp, args[0])
+			}
+			if err != nil {
+				return err
+			}
+			return purgeEntries(ctx, cp, entries, yes)
+		}),
+	}
+	in.addFlags(f, c)
+	c.Flags().BoolVar(&all, "all", false, "purge every entry that the other flags select")
+	cmdutil.ConfirmFlag(c, &yes)
+	return c
+}
+
+func purgeEntries(ctx context.Context, cp *cmdutil.ControlPlane, entries []arm.DeletedResource, yes bool) error {
+	names, lines := []string{}, []string{}
+	for _, e := range entries {
+		names, lines = append(names, e.Name), append(lines, describe(e))
+	}
+	text := "Nothing to purge."
+	if len(entries) > 0 {
+		if err := cp.Term.Confirm(yes, "Delete "+ui.Printable(strings.Join(lines, ", "))+" for good?"); err != nil {
+			return err
+		}
+		text = "Purged " + strings.Join(lines, ", ") + "."
+	}
+	for _, name := range names {
+		if err := cp.API.Expunge(ctx, name); err != nil {
+			return err
+		}
+	}
+	return cp.Term.Show(ui.View{Data: ui.OrEmpty(entries), Text: text, Names: names})
+}

@@ -1,0 +1,60 @@
+package cmdutil
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// maxOutlookLines limits the objects that are named before a deletion.
+const maxOutlookLines = 20
+
+// PurgeFlag adds --purge to a command that deletes.
+func PurgeFlag(c *cobra.Command, purge *bool) {
+	c.Flags().BoolVar(purge, "purge", false, "delete the volumes at once, instead of keeping them for the recovery window")
+}
+
+// ShowOutlook says before a deletion what it does to data. With purge, it returns the entries for [ControlPlane.Purge]. Without, a
+// server that cannot tell does not hold up the deletion.
+func (cp *ControlPlane) ShowOutlook(ctx context.Context, id core.ID, purge bool) (entries []string, _ error) {
+	outlook, err := cp.API.DeletionOutlook(ctx, id)
+	if err != nil && purge {
+		return nil, fmt.Errorf("cannot find the volumes to purge, so nothing was deleted: %w", err)
+	} else if core.IsCode(err, core.CodeTarget) {
+		cp.Term.PrintLine(ui.Printable("Warning: cannot tell whether the deletion can be undone: " + err.Error()))
+	}
+	for i, o := range outlook.Objects {
+		name := ui.Describe(o.ID, id.Group())
+		switch {
+		case i >= maxOutlookLines:
+			outlook.Omitted++
+		case o.Undo == nil:
+			cp.Term.PrintLine(ui.Printable(name + " is left in place with its data."))
+		case purge && o.Undo.Seconds > 0:
+			cp.Term.PrintLine(ui.Printable("The deletion of " + name + " cannot be undone: its volume is purged."))
+		default:
+			cp.Term.PrintLine(ui.Printable("The deletion of " + name + " " + ui.UndoText(*o.Undo) + "."))
+		}
+	}
+	if outlook.Omitted > 0 {
+		cp.Term.PrintLine(fmt.Sprintf("%d more with data are not shown.", outlook.Omitted))
+	}
+	if !purge {
+		return nil, nil
+	}
+	return outlook.Entries, nil
+}
+
+// Purge deletes the volumes of the entries that a deletion has left.
+func (cp *ControlPlane) Purge(ctx context.Context, entries []string) error {
+	for _, name := range entries {
+		if err := cp.API.Expunge(ctx, name); err != nil && !core.IsCode(err, core.CodeNotFound) { // A part may have been retained.
+			return fmt.Errorf("the deletion has succeeded, but `radial recovery purge %s` has not: %w", name, err)
+		}
+	}
+	return nil
+}

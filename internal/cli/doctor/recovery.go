@@ -1,0 +1,35 @@
+package doctor
+
+import (
+	"context"
+	"strings"
+
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// checkRecovery warns of environments in which no deletion can be undone, unless their operator has chosen that.
+func (e *examination) checkRecovery(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
+	defer cancel()
+	settings, err := e.api.RecoverySettings(ctx)
+	if status := core.CodeOf(err).Status(); err != nil && (status == 400 || status == 404 || status == 405) {
+		return nil // An older server has no recovery window.
+	}
+	for _, env := range settings.Environments {
+		name := ui.NameFromID(env.ID)
+		object := Object{Kind: "Environment", Name: name}
+		switch {
+		case env.Seconds == 0 && env.Inherited:
+			e.add(Finding{Severity: Warning, Reason: "RecoveryOff", Object: object,
+				Cause: "its recovery window is off, so the deletion of a volume cannot be undone",
+				NextStep: "run radial env update " + name + " -g " + ui.GroupFromID(env.ID) + " --recovery-window 7d (or off, to keep it so), " +
+					"or set the chart value recovery.window=7d for all environments"})
+		case len(env.Unpermitted) > 0:
+			e.add(Finding{Severity: Warning, Reason: "RecoveryNotPermitted", Object: object,
+				Cause:    "a deletion cannot be undone, because Radial may not change volumes in cluster " + strings.Join(env.Unpermitted, ", "),
+				NextStep: "upgrade the chart in that cluster with recovery.enabled=true, or turn the window off with --recovery-window off"})
+		}
+	}
+	return err
+}

@@ -1,0 +1,35 @@
+package ui
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+)
+
+// UndoText says whether a deletion that happens now can be undone, and until when.
+func UndoText(u arm.Undo) string {
+	if u.Seconds == 0 {
+		return "cannot be undone: " + OneLine(u.Reason)
+	}
+	window, text := time.Duration(u.Seconds)*time.Second, ""
+	if text = window.String(); window%(24*time.Hour) == 0 {
+		text = Pluralize(int(window/(24*time.Hour)), "day")
+	}
+	text = fmt.Sprintf("can be undone for %s, until %s if deleted now", text, time.Now().Add(window).Format("2006-01-02 15:04"))
+	if u.Limited {
+		text += ", or until the environment's size limit needs the room"
+	}
+	return text
+}
+
+// FormatBytes formats a capacity as Kubernetes does, such as 1Gi or 1.5Ti.
+func FormatBytes(n int64) string {
+	size, units := float64(n), []string{"", "Ki", "Mi", "Gi", "Ti", "Pi"}
+	for ; size >= 1024 && len(units) > 1; units = units[1:] {
+		size /= 1024
+	}
+	return strings.TrimSuffix(strconv.FormatFloat(size, 'f', 1, 64), ".0") + units[0]
+}

@@ -1,0 +1,53 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"path"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Deleted returns the data that can be recovered for a resource, a stack, a group or an environment, or all if id is zero.
+func (c *Client) Deleted(ctx context.Context, id core.ID) (list arm.DeletedList, err error) {
+	query := url.Values{}
+	if !id.IsZero() {
+		query.Set("id", id.String())
+	}
+	_, err = c.callJSON(ctx, http.MethodGet, arm.DeletedPath, query, nil, nil, &list)
+	return list, err
+}
+
+// Undelete starts the operation that brings an entry of [Client.Deleted] back, and returns its name.
+func (c *Client) Undelete(ctx context.Context, name string) (operation string, _ error) {
+	a, err := c.call(ctx, http.MethodPost, arm.DeletedPath+"/"+name+"/undelete", versionQuery(apiVersionUCP), nil, json.RawMessage("{}"))
+	if err != nil {
+		return "", err
+	}
+	status, err := url.Parse(a.Header.Get("Azure-AsyncOperation"))
+	if err != nil {
+		return "", core.Errorf(core.CodeInternal, "the undeletion has started an operation that cannot be polled: %w", err)
+	}
+	return path.Base(status.Path), nil
+}
+
+// Expunge deletes the volumes of an entry of [Client.Deleted] for good.
+func (c *Client) Expunge(ctx context.Context, name string) error {
+	_, err := c.call(ctx, http.MethodPost, arm.DeletedPath+"/"+name+"/expunge", versionQuery(apiVersionUCP), nil, json.RawMessage("{}"))
+	return err
+}
+
+// DeletionOutlook returns what the deletion of a resource, a stack, an application, an environment or a group would do to data.
+func (c *Client) DeletionOutlook(ctx context.Context, id core.ID) (outlook arm.DeletionOutlook, err error) {
+	_, err = c.callJSON(ctx, http.MethodGet, arm.OutlookPath, url.Values{"id": {id.String()}}, nil, nil, &outlook)
+	return outlook, err
+}
+
+// RecoverySettings returns the recovery windows of the environments.
+func (c *Client) RecoverySettings(ctx context.Context) (settings arm.RecoverySettings, err error) {
+	_, err = c.callJSON(ctx, http.MethodGet, arm.RecoveryPath, nil, nil, nil, &settings)
+	return settings, err
+}

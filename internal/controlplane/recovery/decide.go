@@ -1,0 +1,261 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+)
+
+// update is a write to a volume. reason is set if it purges the volume.
+type update struct {
+	read   placedVolume
+	next   reclaim.Volume
+	reason string
+}
+
+// decision is the result of a look at all volumes.
+type decision struct {
+	updates []update
+	// unprotects reports that an update takes a protection away.
+	unprotects bool
+	// next is when a decision may differ although nothing has changed.
+	next time.Time
+	// count and bytes are the totals of the recoverable volumes.
+	count int
+	bytes int64
+	// failure is the first reason for which a volume was skipped.
+	failure error
+}
+
+func (d *decision) add(read placedVolume, next reclaim.Volume, reason string) {
+	if read.Volume != next {
+		d.updates, d.unprotects = append(d.updates, update{read, next, reason}), d.unprotects || !next.Marked()
+	}
+}
+
+// withDeadline returns a recoverable volume with the marks that start its window. The window starts when Radial sees the loss, so
+// an outage does not shorten it.
+func withDeadline(v reclaim.Volume, s window.Settings, now time.Time) reclaim.Volume {
+	if !v.Recoverable() {
+		return v
+	}
+	now = now.UTC().Truncate(time.Second)
+	if v.Marks.Lost.IsZero() {
+		v.Marks.Lost = now
+	}
+	if v.Marks.Deadline.IsZero() && v.Expires() && s.Window > 0 {
+		v.Marks.Deadline = now.Add(s.Window.Truncate(time.Second) + time.Second)
+	}
+	return v
+}
+
+// mayExpire reports whether time or a size limit may purge a volume.
+func mayExpire(v reclaim.Volume, s window.Settings) bool {
+	return v.Recoverable() && v.Expires() && s.Window > 0 && !v.Marks.Deadline.IsZero()
+}
+
+func recoverable(volumes []placedVolume) []placedVolume {
+	return slices.DeleteFunc(slices.Clone(volumes), func(v placedVolume) bool { return !v.Recoverable() })
+}
+
+// purgeTime returns when the first of some volumes expires, or zero if none does.
+func purgeTime(volumes []placedVolume, s window.Settings) (first time.Time) {
+	for _, v := range volumes {
+		if mayExpire(v.Volume, s) {
+			first = earliest(first, v.Marks.Deadline)
+		}
+	}
+	return first
+}
+
+// overLimit returns the volumes that do not fit into a size limit. The volumes of a record fit or go together, and the records that
+// were lost last come first.
+func overLimit(volumes []placedVolume, limit int64) (over []placedVolume) {
+	byRecord, lost, size := map[string][]placedVolume{}, map[string]time.Time{}, map[string]int64{}
+	var names []string
+	for _, v := range volumes {
+		name := v.Marks.Record
+		if byRecord[name] == nil {
+			names = append(names, name)
+		}
+		if byRecord[name], size[name] = append(byRecord[name], v), size[name]+v.Bytes; v.Marks.Lost.After(lost[name]) {
+			lost[name] = v.Marks.Lost
+		}
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(lost[b].Compare(lost[a]), strings.Compare(a, b)) })
+	for _, name := range names {
+		if size[name] <= limit {
+			limit -= size[name]
+		} else {
+			over = append(over, byRecord[name]...)
+		}
+	}
+	return over
+}
+
+// matcher finds the newest record that lists a claim, and the records whose StatefulSets are in a namespace.
+type matcher struct {
+	byClaim map[string]*record
+	byPlace map[place][]*record
+}
+
+func newMatcher(records map[string]*record) matcher {
+	m := matcher{make(map[string]*record, len(records)), map[place][]*record{}}
+	for _, r := range records {
+		for _, c := range r.Claims {
+			if other := m.byClaim[c.UID]; other == nil || r.Written.After(other.Written) {
+				m.byClaim[c.UID] = r
+			}
+		}
+		for _, s := range r.Sets {
+			m.byPlace[s.place] = append(m.byPlace[s.place], r)
+		}
+	}
+	return m
+}
+
+// candidate returns the record that may cover a volume without marks, or nil.
+func (m matcher) candidate(v placedVolume) (newest *record) {
+	if r := m.byClaim[v.ClaimUID]; r != nil {
+		return r
+	}
+	for _, r := range m.byPlace[v.claimRef().place] {
+		if (newest == nil || r.Written.After(newest.Written)) && r.setOf(v.claimRef()) != nil {
+			newest = r
+		}
+	}
+	return newest
+}
+
+func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (*decision, error) {
+	d, m, rejected := &decision{}, newMatcher(records), map[string]string{}
+	limited := map[string][]placedVolume{}
+	for _, v := range volumes {
+		r := records[v.Marks.Record]
+		if v.Bound && v.Dynamic && v.Marks.Record == "" {
+			r = m.candidate(v)
+		} else if !v.Protected() {
+			continue
+		}
+		if r == nil && v.Released && v.Marks.Lost.IsZero() { // The record may be so new that the feed has not reported it.
+			var err error
+			if r, err = k.read(ctx, v.Marks.Record); err != nil {
+				return nil, err
+			}
+		}
+		settings, err := k.cachedSettings(ctx, r)
+		switch {
+		case err != nil:
+			return nil, err
+		case v.Released:
+			if k.decideReleased(ctx, d, v, settings) && settings.MaxBytes > 0 {
+				limited[r.Environment.key()] = append(limited[r.Environment.key()], v)
+			}
+		case r == nil:
+		case v.Protected():
+			d.add(v, keepBound(v.Volume, r, m.byClaim[v.ClaimUID], settings), "")
+		case settings.Window > 0:
+			k.decideUnprotected(ctx, d, v, r, cs, rejected)
+		}
+	}
+	for _, kept := range limited {
+		settings, err := k.cachedSettings(ctx, records[kept[0].Marks.Record])
+		if err != nil || settings.MaxBytes == 0 {
+			return d, err
+		}
+		for _, v := range overLimit(kept, settings.MaxBytes) {
+			d.add(v, v.Unprotect(), "the size limit of its environment is reached")
+		}
+	}
+	k.rejected = rejected
+	return d, nil
+}
+
+// keepBound returns the state that a protected and bound volume should have. listed is the newest record that lists its claim, or nil.
+func keepBound(v reclaim.Volume, named, listed *record, s window.Settings) reclaim.Volume {
+	switch {
+	case s.Window == 0:
+		return v.Unprotect()
+	case listed != nil && listed.Written.After(named.Written): // The run that wrote it was interrupted, or did not see the volume yet.
+		return v.Protect(listed.name, listed.Resource.ID)
+	}
+	v.Marks.Lost, v.Marks.Deadline = time.Time{}, time.Time{}
+	return v
+}
+
+// decideReleased starts or ends the window of a volume. It reports whether the volume stays and counts toward a size limit.
+func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, s window.Settings) bool {
+	now := k.o.Now()
+	d.count, d.bytes = d.count+1, d.bytes+v.Bytes
+	next := withDeadline(v.Volume, s, now)
+	held, err := k.isHeld(ctx, v.Volume)
+	switch {
+	case err != nil:
+		d.failure = cmp.Or(d.failure, err)
+	case held:
+		d.next = earliest(d.next, now.Add(holdInterval))
+	case next != v.Volume || v.Marks.Hold != "": // The write causes another pass.
+		next.Marks.Hold = ""
+		d.add(v, next, "")
+	case !mayExpire(next, s):
+	case !now.Before(v.Marks.Deadline):
+		d.add(v, v.Unprotect(), "its recovery window has ended")
+	default:
+		d.next = earliest(d.next, v.Marks.Deadline)
+		return true
+	}
+	return false
+}
+
+// isHeld reports whether a running operation brings a volume back.
+func (s *Service) isHeld(ctx context.Context, v reclaim.Volume) (bool, error) {
+	if v.Marks.Hold == "" {
+		return false, nil
+	}
+	op, err := s.o.Store.Operation(ctx, v.Marks.Hold)
+	if core.IsCode(err, core.CodeNotFound) {
+		return false, nil
+	}
+	return !op.State.Terminal(), err
+}
+
+// decideUnprotected protects a bound volume if a record covers it. It adds one that is not covered to rejected.
+func (k *keeper) decideUnprotected(ctx context.Context, d *decision, v placedVolume, r *record, cs *clusters, rejected map[string]string) {
+	key, facts := v.cluster+"/"+v.Name, v.ClaimUID+" "+r.name+" "+r.row.ETag
+	if k.rejected[key] == facts {
+		rejected[key] = facts
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	switch covered, err := k.isCovered(ctx, cs.open[v.cluster], v, r); {
+	case err != nil:
+		d.failure = cmp.Or(d.failure, err)
+	case covered:
+		d.add(v, v.Protect(r.name, r.Resource.ID), "")
+	default:
+		rejected[key] = facts
+	}
+}
+
+// isCovered reports whether a volume belongs to the resource of a record. A name is not enough, because the resource or its
+// StatefulSet may have been replaced by that of another tenant.
+func (k *keeper) isCovered(ctx context.Context, c *cluster, v placedVolume, r *record) (bool, error) {
+	if _, same, err := k.present(ctx, r.Resource); !same || r.claimWith(v.ClaimUID) != nil {
+		return same, err
+	}
+	s := r.setOf(v.claimRef())
+	live, err := c.find(ctx, setResource, s.ref)
+	if live == nil || string(live.GetUID()) != s.UID {
+		return false, err
+	}
+	u, err := c.find(ctx, claimResource, v.claimRef())
+	return u != nil && (u.GetAnnotations()[kubernetes.OwnerKey] == "" || isOwnedBy(u, r.Resource.ID)), err
+}

@@ -1,0 +1,119 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/store/sqlite"
+)
+
+// stillCluster answers like a cluster whose volumes never change. It counts the requests, and refuses writes.
+type stillCluster struct {
+	volumes          []string
+	requests, writes atomic.Int64
+}
+
+func (c *stillCluster) RoundTrip(r *http.Request) (*http.Response, error) {
+	c.requests.Add(1)
+	response := &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}}
+	body := `{"apiVersion": "v1", "kind": "Namespace", "metadata": {"uid": "cluster"}}`
+	switch {
+	case r.Method != http.MethodGet:
+		c.writes.Add(1)
+		response.StatusCode = http.StatusConflict
+	case r.URL.Query().Has("watch"):
+		events, open := io.Pipe()
+		context.AfterFunc(r.Context(), func() { open.Close() })
+		response.Body = events
+		return response, nil
+	case strings.HasSuffix(r.URL.Path, "/persistentvolumes"):
+		body = `{"apiVersion": "v1", "kind": "PersistentVolumeList", "metadata": {"resourceVersion": "1"}, "items": [` +
+			strings.Join(c.volumes, ",") + `]}`
+	}
+	response.Body = io.NopCloser(strings.NewReader(body))
+	return response, nil
+}
+
+func (c *stillCluster) add(record, claim, phase, marks string) {
+	c.volumes = append(c.volumes, fmt.Sprintf(`{"apiVersion": "v1", "kind": "PersistentVolume", "status": {"phase": %[3]q},
+		"spec": {"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"namespace": "shop", "name": %[2]q, "uid": %[2]q}},
+		"metadata": {"name": %[2]q, "resourceVersion": "1", "annotations": {"pv.kubernetes.io/provisioned-by": "test",
+		"radapp.io/recovery-resource": "/a", "radapp.io/recovery-claim": %[2]q, "radapp.io/recovery-policy": "Delete"%[4]s},
+		"labels": {"radapp.io/recovery-record": %[1]q, "radapp.io/recovery-lost": %[5]q}}}`,
+		record, claim, phase, marks, map[string]string{"Released": "1"}[phase]))
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// Each of 1,000 resources has nine volumes in use, and one that it has lost.
+func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		var commits atomic.Int64
+		feed, cluster, week := changefeed.New(), &stillCluster{}, 7*24*time.Hour
+		db := must(sqlite.Open(ctx, filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{Listener: func(changes []store.Change) {
+			commits.Add(1)
+			feed.Publish(changes)
+		}}))
+		defer db.Close()
+		s := New(Options{
+			Store: db, Feed: feed, Sealer: must(seal.Open(ctx, db, must(seal.LoadOrCreateKey(filepath.Join(t.TempDir(), "key"))))),
+			Window: &week, Log: slog.New(slog.DiscardHandler), Now: time.Now,
+			Resolver: scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
+				return kubernetes.New(core.LocalCluster, &rest.Config{Host: "http://cluster.invalid", Transport: cluster}, kubernetes.Options{})
+			}}),
+		})
+		must(db.Accept(ctx, store.Write{Resource: core.Resource{ID: localPlane, State: core.StateSucceeded}, Now: time.Now()}))
+		for i := range 1000 {
+			r := &record{name: fmt.Sprintf("%016x", i), summary: summary{
+				Resource: identity{core.GroupID("g").Resource("Radius.Data/redisCaches", fmt.Sprint("db", i)), time.Now()},
+				Sites:    []site{{place: place{core.LocalCluster, "shop"}, ConfigID: "another"}},
+			}}
+			must(0, s.save(ctx, r, content{}, nil))
+			for n := range 9 {
+				cluster.add(r.name, fmt.Sprint(i, "-", n), "Bound", "")
+			}
+			cluster.add(r.name, fmt.Sprint(i), "Released", `, "radapp.io/recovery-deadline": "`+time.Now().Add(week).Format(time.RFC3339)+`"`)
+		}
+		var running sync.WaitGroup
+		running.Go(func() { s.Run(ctx) })
+		defer func() { cancel(); running.Wait() }()
+
+		time.Sleep(time.Minute)
+		requests, before := cluster.requests.Load(), commits.Load()
+		if requests != 3 {
+			t.Errorf("the start has sent %d requests, want one for the cluster's identity, a list and a watch", requests)
+		}
+		time.Sleep(week - 2*time.Minute)
+		if more, writes := cluster.requests.Load()-requests, commits.Load()-before; more > 0 || writes > 0 {
+			t.Errorf("an idle week has caused %d requests and %d writes to the store", more, writes)
+		}
+		time.Sleep(time.Hour)
+		if got := cluster.writes.Load(); got != 1000 {
+			t.Errorf("got %d writes at the deadline, want one for each lost volume", got)
+		}
+	})
+}

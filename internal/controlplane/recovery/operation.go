@@ -1,0 +1,327 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/platform/listwatch"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// releaseWait is how long an operation waits for Kubernetes to release the volumes whose claims it has deleted. After that, they
+// appear in the list a moment after the operation has ended.
+const releaseWait = 10 * time.Second
+
+// run is the part of an operation that concerns its volumes.
+type run struct {
+	*protection
+	job *worker.Job
+	// returned lists the claims that the operation has brought back, and lent the Secrets that it has created for the run to take over.
+	returned []ref
+	lent     []object
+}
+
+// Around returns a controller that runs the operations of next. Before one, it brings back the data that the operation undeletes, and
+// the passwords of data that was left behind. After one, it protects the volumes.
+func (s *Service) Around(next worker.Controller) worker.Controller {
+	if s.o.Resolver == nil {
+		return next
+	}
+	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+		hasInputs := job.Resource.Secrets[store.InputsSecret] != nil // Only the runs of recipes and stacks have inputs.
+		if !hasInputs && undeleted(job) == "" && !slices.ContainsFunc(job.Outputs, hasVolumes) {
+			return next.Run(ctx, job)
+		}
+		r := s.newRun(job)
+		if err := r.before(ctx); err != nil {
+			return worker.Outcome{}, err
+		}
+		out, err := next.Run(ctx, job)
+		if out.Park || core.IsCode(err, core.CodeFenced) || ctx.Err() != nil && !worker.Canceled(ctx) {
+			return out, err
+		}
+		if ctx.Err() != nil { // What a canceled run has created is protected too.
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseWait)
+			defer cancel()
+		}
+		return r.after(ctx, out, err)
+	})
+}
+
+func (s *Service) newRun(job *worker.Job) *run {
+	return &run{protection: s.newProtection(job.Resource, job.Outputs), job: job}
+}
+
+// undeleted returns the name of the record that an operation brings back, or "".
+func undeleted(job *worker.Job) string {
+	if i := slices.IndexFunc(job.Operation.Causes, IsRecord); i >= 0 {
+		return job.Operation.Causes[i].Name()
+	}
+	return ""
+}
+
+// warn logs a failure that must not fail the operation.
+func (r *run) warn(what string, err error) {
+	if err != nil {
+		r.job.Log(fmt.Sprintf("warning: cannot %s: %v", what, err))
+	}
+}
+
+func (r *run) before(ctx context.Context) (err error) {
+	if name := undeleted(r.job); name != "" {
+		return r.undelete(ctx, name)
+	}
+	if r.known, err = r.recordsOf(ctx, r.resource.ID); err != nil {
+		return err
+	}
+	// A resource of an earlier release has no record yet, and a claim may have been bound a moment ago. A resource must remain
+	// deletable while its cluster cannot be reached.
+	deleting := r.job.Operation.Kind == core.KindDelete
+	if (deleting || len(r.known) == 0 || r.known[0].awaitsClaims()) && slices.ContainsFunc(r.outputs, hasVolumes) {
+		r.warn("protect the volumes", r.ensure(ctx))
+	}
+	if deleting || r.job.Operation.Kind == core.KindRepair {
+		return nil
+	}
+	return r.lendPasswords(ctx)
+}
+
+// sameTenant reports whether a record is that of the resource, or of an earlier one that the same tenant has requested.
+func (s *Service) sameTenant(ctx context.Context, r *record, now core.Resource) (bool, error) {
+	if r.Resource.is(now) {
+		return true, nil
+	}
+	environment, err := s.get(ctx, deployment.EnvironmentOf(now))
+	if err != nil || !r.Environment.is(environment) && !(r.Environment.ID.IsZero() && environment.ID.IsZero()) {
+		return false, err
+	}
+	if !r.Owner.IsZero() && r.Owner.ClusterNamespace() == now.Owner.ClusterNamespace() { // Their group comes and goes with them.
+		return true, nil
+	}
+	_, same, err := s.present(ctx, r.Group)
+	return same, err
+}
+
+// lendPasswords gives a run the passwords of the claims that an earlier deletion has left behind, in case it takes those over.
+func (r *run) lendPasswords(ctx context.Context) error {
+	for _, earlier := range r.known {
+		left, err := r.hasLeftClaims(ctx, earlier)
+		if err != nil {
+			return err
+		}
+		if !left {
+			continue
+		}
+		c, err := r.open(earlier)
+		if err != nil {
+			r.warn("use the passwords of the claims that were left behind", err)
+			return nil
+		}
+		if len(r.outputs) == 0 {
+			if err := r.restoreGenerated(ctx, c); err != nil {
+				return err
+			}
+		}
+		for _, m := range c.Secrets {
+			if core.StringAt(m.Object, "metadata", "annotations", dataloss.KeepKey) == "" || r.outputOf(secretResource, m.ref) != nil {
+				continue
+			}
+			if err := r.restoreSecret(ctx, earlier, m, false); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return nil
+}
+
+// hasLeftClaims reports whether a claim of a record exists although the inventory no longer has it or its StatefulSet.
+func (r *run) hasLeftClaims(ctx context.Context, earlier *record) (bool, error) {
+	for _, c := range earlier.Claims {
+		if s := earlier.setOf(c.ref); r.outputOf(claimResource, c.ref) != nil || s != nil && r.outputOf(setResource, s.ref) != nil {
+			continue
+		}
+		if same, err := r.sameTenant(ctx, earlier, r.resource); !same {
+			return false, err
+		}
+		switch exists, err := r.clusters.survives(ctx, c); {
+		case errors.Is(err, scope.ErrUnknownCluster):
+		case exists || err != nil:
+			return exists, err
+		}
+	}
+	return false, nil
+}
+
+// after protects the volumes that an operation leaves. A run whose volumes cannot be protected does not succeed.
+func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ worker.Outcome, err error) {
+	if failure == nil && out.Removed {
+		r.reportLosses(ctx, nil)
+		return out, nil
+	}
+	if r.outputs, err = r.o.Store.Outputs(ctx, r.resource.ID); err != nil {
+		return out, cmp.Or(failure, err)
+	}
+	if len(r.known) == 0 && !slices.ContainsFunc(r.outputs, hasVolumes) {
+		return out, failure
+	}
+	if deployment.IsStack(r.resource.ID) {
+		r.stackRequest, err = r.o.Stacks.RequestOf(r.job.Resource)
+		r.warn("keep the request for a recovery", err)
+	}
+	if failure == nil && out.Resource != nil {
+		r.resource = *out.Resource
+	}
+	if failure != nil || out.Failure != nil || r.job.Operation.Kind == core.KindRepair {
+		r.warn("protect the volumes", r.ensure(ctx))
+		return out, failure
+	}
+	before := slices.Clone(r.known)
+	current, err := r.renew(ctx)
+	switch {
+	case core.IsCode(err, core.CodeUnavailable), err != nil && ctx.Err() != nil:
+		return out, err
+	case err != nil && r.settings.Window > 0:
+		out.Failure = core.Errorf(core.CodeOf(err), "everything is provisioned, but the volumes are not protected for the recovery "+
+			"window: %w. Repeat the request", err)
+		return out, nil
+	case err != nil:
+		r.warn("record the passwords of the volumes", err)
+		return out, nil
+	}
+	if len(r.survey.unpermitted) > 0 && r.settings.Window > 0 {
+		r.job.Log("a deletion cannot be undone, because " + notPermitted(slices.Sorted(maps.Keys(r.survey.unpermitted))...))
+	}
+	r.settleReturned(ctx)
+	if len(before) > 0 && (current == nil || current.name != before[0].name) {
+		return r.withWarning(out, r.reportLosses(ctx, current))
+	}
+	return out, nil
+}
+
+func notPermitted(clusters ...string) string {
+	return fmt.Sprintf("Radial may not change volumes in cluster %s (the chart value recovery.enabled)", strings.Join(clusters, ", "))
+}
+
+// settleReturned warns of data that has come back unused. Otherwise it deletes the lent Secrets that the run has not taken over.
+func (r *run) settleReturned(ctx context.Context) {
+	unused := slices.DeleteFunc(slices.Clone(r.returned), func(at ref) bool {
+		return slices.ContainsFunc(r.survey.current(), func(c liveClaim) bool { return c.ref == at })
+	})
+	for _, at := range unused {
+		r.job.Log(fmt.Sprintf("warning: claim %s is back, but is used only when %s declares it again", at, r.resource.ID.Name()))
+	}
+	for _, secret := range r.lent {
+		if len(unused) > 0 || slices.ContainsFunc(r.outputs, func(o core.Output) bool { return isOutput(o, secretResource, secret.ref) }) {
+			continue
+		}
+		created := metav1.Preconditions{UID: new(secret.GetUID()), ResourceVersion: new(secret.GetResourceVersion())}
+		err := r.clusters.open[secret.Cluster].in(secret.Namespace, secretResource).
+			Delete(ctx, secret.Name, metav1.DeleteOptions{Preconditions: &created})
+		if !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
+			r.warn("delete the unused Secret "+secret.String(), err)
+		}
+	}
+}
+
+// reportLosses logs the volumes that have left the resource, and deletes the records that nothing needs. current is the record that it
+// uses now, or nil. It returns the warning for a resource that has new claims in the place of recoverable ones.
+func (r *run) reportLosses(ctx context.Context, current *record) (warning string) {
+	for _, earlier := range r.known {
+		if same, _ := r.sameTenant(ctx, earlier, r.resource); earlier == current || !same {
+			continue
+		}
+		volumes, err := r.clusters.volumesOf(ctx, earlier.name, earlier.clusterNames())
+		if err != nil {
+			continue // The list has them when their cluster answers.
+		}
+		settings, err := r.settingsFor(ctx, earlier)
+		if err != nil {
+			continue
+		}
+		lost := recoverable(r.awaitRelease(ctx, volumes, settings))
+		if len(lost) == 0 {
+			continue
+		}
+		command := advice(earlier.name, purgeTime(lost, settings))
+		if current != nil && warning == "" && undeleted(r.job) == "" && current.replaces(earlier, lost) {
+			warning = fmt.Sprintf("%s has new, empty volumes. Its earlier data %s", r.resource.ID.Name(), command)
+			r.job.Log("warning: " + warning)
+		} else if earlier.Resource.is(r.resource) {
+			r.job.Log(fmt.Sprintf("the data of %s %s", claimNames(lost), command))
+		}
+	}
+	r.warn("delete unused recovery records", r.collect(ctx, r.clusters, r.known, current))
+	return warning
+}
+
+// replaces reports whether the record has new claims in the place of those that an earlier one has lost.
+func (r *record) replaces(earlier *record, lost []placedVolume) bool {
+	return slices.ContainsFunc(lost, func(v placedVolume) bool {
+		s := r.setOf(v.claimRef()) // Its claims may not exist yet.
+		return s != nil && !earlier.covers(claim{Set: s.UID}) ||
+			slices.ContainsFunc(r.Claims, func(c claim) bool { return c.ref == v.claimRef() })
+	})
+}
+
+// awaitRelease waits for the volumes whose claims are being deleted, and starts the window of those that are released.
+func (r *run) awaitRelease(ctx context.Context, volumes []placedVolume, settings window.Settings) []placedVolume {
+	waiting, cancel := context.WithTimeout(ctx, releaseWait)
+	defer cancel()
+	for i, v := range volumes {
+		client := r.clusters.open[v.cluster].volumes
+		if stays, err := r.clusters.survives(ctx, claim{ref: v.claimRef(), UID: v.ClaimUID}); v.Bound && !stays && err == nil {
+			if live, err := client.Get(waiting, v.Name, metav1.GetOptions{}); err == nil {
+				_ = listwatch.Until(waiting, client, v.Name, live, func(u *unstructured.Unstructured) bool { // A timeout leaves v bound.
+					if u != nil {
+						v.Volume = reclaim.Of(u)
+					}
+					return u == nil || !v.Bound
+				})
+			}
+		}
+		// The keeper repeats this if it fails.
+		volumes[i].Volume, _ = client.Update(ctx, v.Volume, func(v reclaim.Volume) reclaim.Volume {
+			return withDeadline(v, settings, r.o.Now())
+		})
+	}
+	return volumes
+}
+
+// withWarning adds a warning to the status of a resource, from which controllers make an event.
+func (r *run) withWarning(out worker.Outcome, warning string) (_ worker.Outcome, err error) {
+	if warning == "" || out.Resource == nil || deployment.IsStack(r.resource.ID) {
+		return out, nil
+	}
+	status := statusOf(*out.Resource)
+	status.Warning = strings.TrimSuffix(warning+". "+status.Warning, ". ")
+	out.Resource.Status, err = status.Encode()
+	return out, err
+}
+
+func claimNames(volumes []placedVolume) string {
+	var names []string
+	for _, v := range volumes {
+		names = append(names, v.Claim.String())
+	}
+	slices.Sort(names)
+	return core.Truncate(strings.Join(slices.Compact(names), ", "), 500)
+}

@@ -1,0 +1,299 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/application"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// maxExamined limits the resources with volumes that one outlook examines.
+const maxExamined = 200
+
+// These are reasons for which a deletion cannot be undone.
+const (
+	outsideKubernetes = "it is outside Kubernetes"
+	notCovered        = "only dynamically provisioned volumes are kept"
+	otherCluster      = "it is in a cluster that Radial reaches only during a run"
+)
+
+// statelessResources are the prefixes of the Terraform resource types whose deletion loses no data outside Kubernetes.
+var statelessResources = []string{"kubernetes_", "kubectl_", "helm_", "random_", "tls_", "time_", "null_", "terraform_data"}
+
+// undoOutside returns why the deletion of an object other than a claim or a StatefulSet cannot be undone, or nil if it holds no
+// data that is known. address is its name in a module.
+func undoOutside(id core.ID, address string) *arm.Undo {
+	switch plane, kind := strings.ToLower(id.Plane.Type), strings.ToLower(id.Type()); {
+	case plane == "kubernetes" && (kind == "core/persistentvolume" || kind == "core/namespace"):
+		return &arm.Undo{Reason: notCovered}
+	case plane == "kubernetes", plane == "radius", plane == "terraform":
+		return nil
+	case id.IsZero():
+		parts := strings.Split(address, ".")
+		if len(parts) < 2 || slices.ContainsFunc(parts, func(part string) bool {
+			return slices.ContainsFunc(statelessResources, func(prefix string) bool { return strings.HasPrefix(part, prefix) })
+		}) {
+			return nil
+		}
+	}
+	return &arm.Undo{Reason: outsideKubernetes}
+}
+
+// undoOf says whether the deletion of some claims of an inspected resource can be undone. It returns nil if they have no volumes.
+func (p *protection) undoOf(claims []liveClaim) *arm.Undo {
+	claims = slices.DeleteFunc(slices.Clone(claims), func(c liveClaim) bool { return c.volumeName() == "" })
+	var size int64
+	for _, c := range claims {
+		switch size += c.volume.Bytes; {
+		case p.settings.Window == 0 && p.environment.ID.IsZero():
+			return &arm.Undo{Reason: "the recovery window is off"}
+		case p.settings.Window == 0:
+			return &arm.Undo{Reason: "the recovery window of environment " + p.environment.ID.Name() + " is off"}
+		case p.survey.unpermitted[c.Cluster]:
+			return &arm.Undo{Reason: notPermitted(c.Cluster)}
+		case !c.volume.Dynamic:
+			return &arm.Undo{Reason: notCovered}
+		case !c.volume.Protected():
+			return &arm.Undo{Reason: "volume " + c.Volume + " is not protected at present"}
+		}
+	}
+	switch limit := p.settings.MaxBytes; {
+	case len(claims) == 0:
+		return nil
+	case limit > 0 && size > limit:
+		return &arm.Undo{Reason: "the volumes exceed the size limit of environment " + p.environment.ID.Name()}
+	}
+	return &arm.Undo{Seconds: int64(p.settings.Window / time.Second), Limited: p.settings.MaxBytes > 0}
+}
+
+// goingWith returns the claims that are deleted with an object.
+func (v *survey) goingWith(id core.ID) (all []liveClaim) {
+	at, kind := refOf(id), kinds[strings.ToLower(id.Type())]
+	for _, c := range v.claims {
+		inSet := slices.ContainsFunc(v.sets, func(s set) bool { return s.ref == at && s.UID == c.Set })
+		if kind == claimResource && c.ref == at || kind == setResource && inSet && !c.left {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+func (s *Service) inspectStored(ctx context.Context, r core.Resource) (p *protection, err error) {
+	p = s.newProtection(r, nil)
+	if p.outputs, err = s.o.Store.Outputs(ctx, r.ID); err == nil {
+		err = p.inspect(ctx)
+	}
+	return p, err
+}
+
+// Explain sets the field Undo of the changes that delete data of a resource or a stack.
+func (s *Service) Explain(ctx context.Context, owner core.ID, changes []change.Change) {
+	var ofClaims []*change.Change
+	for i := range changes {
+		switch c := &changes[i]; {
+		case !c.LosesData() || c.Undo != nil:
+		case hasVolumes(core.Output{ID: c.ID, Managed: true}):
+			ofClaims = append(ofClaims, c)
+		default:
+			c.Undo = undoOutside(c.ID, c.Address)
+		}
+	}
+	if len(ofClaims) == 0 || s.o.Resolver == nil {
+		return
+	}
+	var p *protection
+	stored, err := s.get(ctx, owner)
+	if err == nil && !stored.ID.IsZero() {
+		p, err = s.inspectStored(ctx, stored)
+	}
+	var going []liveClaim
+	for _, c := range ofClaims {
+		if err == nil && p != nil {
+			going = append(going, p.survey.goingWith(c.ID)...)
+		}
+	}
+	for _, c := range ofClaims {
+		switch {
+		case err != nil:
+			c.Undo = &arm.Undo{Reason: "Radial cannot tell whether its volumes are protected"}
+		case p != nil && len(p.survey.goingWith(c.ID)) > 0:
+			if c.Undo = p.undoOf(p.survey.goingWith(c.ID)); c.Undo != nil && c.Undo.Limited {
+				c.Undo = p.undoOf(going) // They share the limit.
+			}
+		case p != nil && slices.ContainsFunc(p.outputs, func(o core.Output) bool { return o.ID.Equal(c.ID) && !isReachable(o) }):
+			c.Undo = &arm.Undo{Reason: otherCluster}
+		case p == nil || !slices.ContainsFunc(p.outputs, func(o core.Output) bool { return o.Managed && o.ID.Equal(c.ID) }):
+			c.Undo = &arm.Undo{Reason: "only the volumes of resources and stacks are kept"}
+		}
+	}
+}
+
+// serveOutlook serves [arm.OutlookPath].
+func (s *Service) serveOutlook(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx := r.Context()
+	id, err := s.queryID(r)
+	if err != nil {
+		return err
+	} else if id.IsZero() {
+		return core.Errorf(core.CodeBadRequest, "the query parameter id is required").WithTarget("id")
+	}
+	queue, q := []core.ID{id}, store.Query{Fields: store.OnlyID}
+	switch {
+	case id.IsScope():
+		q.Scope = id
+	case core.IsApplication(id.Type()):
+		q.Application = id
+	case core.IsEnvironment(id.Type()):
+		q.Environment = id
+	}
+	if !q.Scope.IsZero() || !q.Application.IsZero() || !q.Environment.IsZero() {
+		err = each(ctx, s.o.Store, q, func(member core.Resource, _ []core.Output) error {
+			queue = append(queue, member.ID)
+			return nil
+		})
+	}
+	o := &outlook{Service: s, queue: queue, DeletionOutlook: arm.DeletionOutlook{Objects: []arm.ObjectOutlook{}}}
+	reads, seen := auth.Viewer(ctx), map[string]bool{}
+	for i := 0; i < len(o.queue) && err == nil; i++ {
+		if id := o.queue[i]; !seen[id.Key()] && reads(id) {
+			seen[id.Key()], err = true, o.add(ctx, id)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	slices.Sort(o.Entries)
+	o.Entries = slices.Compact(o.Entries)
+	return armhttp.WriteJSON(w, http.StatusOK, o.DeletionOutlook)
+}
+
+// outlook collects what the deletion of some resources does to data.
+type outlook struct {
+	*Service
+	arm.DeletionOutlook
+	// queue lists the resources to add, and examined counts those with volumes.
+	queue    []core.ID
+	examined int
+}
+
+func (o *outlook) add(ctx context.Context, id core.ID) error {
+	outputs, err := o.o.Store.Outputs(ctx, id)
+	if err != nil || len(outputs) == 0 {
+		return ignoreNotFound(err)
+	}
+	stored, err := o.get(ctx, id)
+	if err != nil {
+		return err
+	}
+	for _, inAzure := range statusOf(stored).AzureResources {
+		o.Objects = append(o.Objects, arm.ObjectOutlook{ID: inAzure, Undo: &arm.Undo{Reason: outsideKubernetes}})
+	}
+	for _, output := range outputs {
+		undo := undoOutside(output.ID, "")
+		if hasVolumes(output) && !isReachable(output) {
+			undo = &arm.Undo{Reason: otherCluster}
+		}
+		switch {
+		case !output.Managed:
+		case undo != nil:
+			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: extension.PublicID(output.ID), Undo: undo})
+		case strings.EqualFold(output.ID.Plane.Type, "radius"):
+			o.queue = append(o.queue, output.ID)
+		}
+	}
+	if !slices.ContainsFunc(outputs, hasVolumes) || o.o.Resolver == nil {
+		return nil
+	}
+	if o.examined++; o.examined > maxExamined {
+		o.Omitted++
+		return nil
+	}
+	p, err := o.inspectStored(ctx, stored)
+	if err != nil {
+		return err
+	}
+	together := p.undoOf(slices.DeleteFunc(slices.Clone(p.survey.claims), func(c liveClaim) bool { return c.left }))
+	for _, c := range p.survey.claims {
+		object := arm.ObjectOutlook{ID: claimID(c.ref).String()}
+		if !c.left {
+			if object.Undo = p.undoOf([]liveClaim{c}); object.Undo == nil {
+				continue
+			} else if object.Undo.Limited {
+				object.Undo = together
+			}
+		}
+		if o.Objects = append(o.Objects, object); c.volume.Protected() {
+			o.Entries = append(o.Entries, c.volume.Marks.Record)
+		}
+	}
+	return nil
+}
+
+// serveSettings serves [arm.RecoveryPath].
+func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx, cs, reads := r.Context(), s.newClusters(), auth.Viewer(r.Context())
+	fallback, err := s.defaultWindow(ctx)
+	if err != nil {
+		return err
+	}
+	records, err := s.records.all(ctx)
+	if err != nil {
+		return err
+	}
+	used := map[string][]string{}
+	for _, rec := range records {
+		used[rec.Environment.ID.Key()] = append(used[rec.Environment.ID.Key()], rec.clusterNames()...)
+	}
+	out, forbids := arm.RecoverySettings{DefaultSeconds: int64(fallback / time.Second)}, map[string]bool{}
+	add := func(environment core.Resource, _ []core.Output) error {
+		settings, err := window.Read(environment.Properties, fallback)
+		if err != nil || !reads(environment.ID) {
+			return err
+		}
+		e := arm.EnvironmentRecovery{ID: environment.ID.String(), Seconds: int64(settings.Window / time.Second), Inherited: settings.Inherited}
+		own, _ := recipe.ReadEnvironment(ctx, environment, recipe.NoPacks) // Its cluster does not depend on its packs.
+		for _, name := range append(used[environment.ID.Key()], strings.ToLower(cmp.Or(own.Cluster, s.o.Cluster))) {
+			if _, asked := forbids[name]; !asked && settings.Window > 0 {
+				forbids[name] = cs.forbidsVolumes(ctx, name)
+			}
+			if forbids[name] && settings.Window > 0 && !slices.Contains(e.Unpermitted, name) {
+				e.Unpermitted = append(e.Unpermitted, name)
+			}
+		}
+		out.Environments = append(out.Environments, e)
+		return nil
+	}
+	for _, kind := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
+		if err := each(ctx, s.o.Store, store.Query{Type: kind}, add); err != nil {
+			return err
+		}
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, out)
+}
+
+// forbidsVolumes reports whether a cluster answers that the server has no right to its volumes.
+func (cs *clusters) forbidsVolumes(ctx context.Context, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	c, err := cs.get(ctx, name)
+	if err == nil {
+		_, err = c.volumes.List(ctx, metav1.ListOptions{Limit: 1})
+	}
+	return apierrors.IsForbidden(err)
+}

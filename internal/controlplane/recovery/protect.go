@@ -1,0 +1,428 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/helm"
+	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// generators lists the drivers that keep generated values in their state, by the kind of their recipes.
+var generators = map[string]struct {
+	read    func(context.Context, recipe.StateStore, []core.Output) (map[string][]byte, error)
+	restore func(context.Context, recipe.StateStore, map[string][]byte) error
+}{
+	recipe.KindHelm: {helm.Generated, helm.RestoreGenerated},
+	"terraform":     {tfstate.Generated, tfstate.RestoreGenerated},
+}
+
+// maxSecretBytes limits the Secrets in one record.
+const maxSecretBytes = 4 << 20
+
+// protection is the work on the volumes of one resource or stack.
+type protection struct {
+	*Service
+	resource core.Resource
+	outputs  []core.Output
+	// stackRequest is as in [content]. With keepsRequest, it is that of the newest record.
+	stackRequest []byte
+	keepsRequest bool
+	clusters     *clusters
+	// known holds the records of the resource's id, the newest first.
+	known []*record
+	// unchanged, if set, returns an error unless the resource is still as it was read. Work under a lease needs none.
+	unchanged func(context.Context) error
+
+	// inspect sets the remaining fields.
+	environment core.Resource
+	settings    window.Settings
+	survey      *survey
+}
+
+func (s *Service) newProtection(r core.Resource, outputs []core.Output) *protection {
+	return &protection{Service: s, resource: r, outputs: outputs, clusters: s.newClusters()}
+}
+
+func (p *protection) readSettings(ctx context.Context) (err error) {
+	if p.environment, err = p.get(ctx, deployment.EnvironmentOf(p.resource)); err == nil {
+		p.settings, err = p.settingsOf(ctx, p.environment)
+	}
+	return err
+}
+
+// inspect reads the settings, the records and the objects.
+func (p *protection) inspect(ctx context.Context) (err error) {
+	if err := p.readSettings(ctx); err != nil {
+		return err
+	}
+	if p.known, err = p.recordsOf(ctx, p.resource.ID); err != nil {
+		return err
+	}
+	p.survey, err = p.clusters.survey(ctx, p.resource.ID, p.outputs)
+	return err
+}
+
+// renew records the state after a successful run, and makes its volumes name that record. It returns nil if there are no claims.
+func (p *protection) renew(ctx context.Context) (r *record, err error) {
+	err = store.Retry(ctx, "recovery record of", p.resource.ID, func() (err error) {
+		if err := p.inspect(ctx); err != nil || len(p.survey.claims)+len(p.survey.sets) == 0 {
+			return err
+		}
+		r, err = p.write(ctx)
+		return err
+	})
+	if err != nil || r == nil {
+		return nil, err
+	}
+	for i, c := range p.survey.claims {
+		if !c.leaving {
+			err = cmp.Or(err, p.mark(ctx, &p.survey.claims[i], r))
+		}
+	}
+	return r, err
+}
+
+// ensure protects the volumes that are not protected yet. It changes the content of no record, because outside a successful run the
+// objects may lack a password that their data still needs.
+func (p *protection) ensure(ctx context.Context) error {
+	return store.Retry(ctx, "recovery record of", p.resource.ID, func() error {
+		if err := p.inspect(ctx); err != nil {
+			return err
+		}
+		if len(p.known) == 0 && len(p.survey.sets) > 0 { // Its claims may not exist yet.
+			if _, err := p.write(ctx); err != nil {
+				return err
+			}
+		}
+		for i := range p.survey.claims {
+			if err := p.ensureClaim(ctx, &p.survey.claims[i]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (p *protection) ensureClaim(ctx context.Context, c *liveClaim) (err error) {
+	r := p.covering(c.claim)
+	elsewhere := c.volume.Protected() && (r == nil || r.name != c.volume.Marks.Record)
+	returning := c.Volume == "" && c.live.GetAnnotations()[radapp.AnnotationRecovered] != ""
+	switch {
+	case elsewhere, returning:
+		return nil
+	case r == nil:
+		r, err = p.write(ctx)
+	case r.claimWith(c.UID) == nil && !c.leaving: // The claim is younger than the last run, and may outlive its StatefulSet.
+		var saved content
+		if saved, err = p.open(r); err == nil {
+			extended := &record{name: r.name, summary: r.summary}
+			extended.Claims = append(slices.Clone(r.Claims), c.claim)
+			r, err = p.store(ctx, extended, saved)
+		}
+	}
+	if err != nil || c.volume.Protected() {
+		return err
+	}
+	return p.mark(ctx, c, r)
+}
+
+// covering returns the newest record that has the passwords for a claim, or nil.
+func (p *protection) covering(c claim) *record {
+	if i := slices.IndexFunc(p.known, func(r *record) bool { return r.Resource.is(p.resource) && r.covers(c) }); i >= 0 {
+		return p.known[i]
+	}
+	return nil
+}
+
+// mark protects the volume of a claim if the window is on. A missing permission is no error.
+func (p *protection) mark(ctx context.Context, c *liveClaim, r *record) (err error) {
+	if !c.volume.Dynamic || p.settings.Window == 0 {
+		return nil
+	}
+	in := p.clusters.open[c.Cluster]
+	c.volume, err = in.volumes.Update(ctx, c.volume, func(v reclaim.Volume) reclaim.Volume {
+		if v.ClaimUID != c.UID || v.Released {
+			return v
+		}
+		return v.Protect(r.name, p.resource.ID)
+	})
+	if apierrors.IsForbidden(err) {
+		p.survey.unpermitted[c.Cluster], err = true, nil
+	}
+	return in.failed(err, "protect the volume of claim %s", c.ref)
+}
+
+// write stores the record of what the survey has found.
+func (p *protection) write(ctx context.Context) (*record, error) {
+	r, err := p.summarize(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c, err := p.collectContent(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return p.store(ctx, r, c)
+}
+
+// store saves a record, and makes it the first of the known ones.
+func (p *protection) store(ctx context.Context, r *record, c content) (*record, error) {
+	if p.unchanged != nil {
+		if err := p.unchanged(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := p.save(ctx, r, c, p.known); err != nil {
+		return nil, err
+	}
+	if r.row.ID.IsZero() { // It was up to date.
+		r = p.known[0]
+	}
+	p.known = slices.Insert(slices.DeleteFunc(p.known, func(k *record) bool { return k.name == r.name }), 0, r)
+	return r, nil
+}
+
+func (p *protection) summarize(ctx context.Context) (*record, error) {
+	group, err := p.get(ctx, p.resource.ID.Scope())
+	if err != nil {
+		return nil, err
+	}
+	r := &record{name: p.survey.recordName(), summary: summary{
+		Resource: identityOf(p.resource), Group: identityOf(group), Environment: identityOf(p.environment), Owner: p.resource.Owner,
+		Window: p.settings.Window, Sets: p.survey.sets, Location: locationOf(p.resource), Recipe: recipeOf(p.resource),
+	}}
+	var places []place
+	for _, c := range p.survey.current() {
+		r.Claims, places = append(r.Claims, c.claim), append(places, c.place)
+	}
+	for _, s := range r.Sets {
+		places = append(places, s.place)
+	}
+	for _, at := range places {
+		if slices.ContainsFunc(r.Sites, func(s site) bool { return s.place == at }) {
+			continue
+		}
+		c := p.clusters.open[at.Cluster]
+		uid, err := c.namespaceUID(ctx, at.Namespace)
+		if err != nil {
+			return nil, err
+		}
+		r.Sites = append(r.Sites, site{at, uid, c.configID})
+	}
+	return r, nil
+}
+
+// namespaceUID returns "" for a namespace that does not exist, is being deleted, or may not be read.
+func (c *cluster) namespaceUID(ctx context.Context, name string) (string, error) {
+	u, err := c.in("", namespaceResource).Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err), err == nil && u.GetDeletionTimestamp() != nil:
+		return "", nil
+	case err != nil:
+		return "", c.failed(err, "read namespace %s", name)
+	}
+	return string(u.GetUID()), nil
+}
+
+// statusOf returns the status of a resource. It is empty for a stack.
+func statusOf(r core.Resource) (status resource.Status) {
+	if !deployment.IsStack(r.ID) {
+		status, _ = resource.ReadStatus(r) // The resource's operations report an unreadable one.
+	}
+	return status
+}
+
+func locationOf(r core.Resource) string {
+	if inputs := statusOf(r).Inputs; inputs != nil {
+		return inputs.Location
+	}
+	return ""
+}
+
+func recipeOf(r core.Resource) string {
+	d := statusOf(r).Recipe
+	if d == nil {
+		return ""
+	}
+	return strings.Join(slices.DeleteFunc([]string{d.Path, d.Version, d.Digest}, func(part string) bool {
+		return part == "" || part != d.Path && strings.HasSuffix(d.Path, part)
+	}), " ")
+}
+
+func (p *protection) state(leased *core.Operation) recipe.StateStore {
+	state := seal.Attachments{Sealer: p.o.Sealer, Store: p.o.Store, Resource: p.resource.ID}
+	if leased != nil {
+		state.Operation, state.Fence = leased.ID, leased.Fence
+	}
+	return state
+}
+
+func (p *protection) collectContent(ctx context.Context) (c content, _ error) {
+	if c.StackRequest = p.stackRequest; p.keepsRequest && len(p.known) > 0 {
+		earlier, _ := p.open(p.known[0]) // An unreadable record has nothing to pass on.
+		c.StackRequest = earlier.StackRequest
+	}
+	if !deployment.IsStack(p.resource.ID) {
+		// The data is still worth keeping if its request cannot be read.
+		if r, _ := p.o.Provider.Open(ctx, p.resource); r != nil {
+			c.Request = &request{r.APIVersion, r.Location, r.Tags, r.Plaintext}
+		}
+		c.Generated = map[string]map[string][]byte{}
+		for kind, g := range generators {
+			values, err := g.read(ctx, p.state(nil), p.outputs)
+			if err != nil && !core.IsCode(err, core.CodeInvalidContent) { // What cannot be decrypted is lost already.
+				return c, err
+			}
+			if len(values) > 0 {
+				c.Generated[kind] = values
+			}
+		}
+	}
+	for _, claim := range p.survey.current() {
+		c.Claims = append(c.Claims, manifestFrom(claim.ref, claim.live))
+	}
+	c.Secrets = p.collectSecrets()
+	return c, nil
+}
+
+// collectSecrets returns the Secrets of the inventory. If they do not all fit, the smallest do, as passwords are. One that is missing
+// is taken from the last record of the same data.
+func (p *protection) collectSecrets() (all []manifest) {
+	for _, secret := range p.survey.secrets {
+		all = append(all, manifestFrom(secret.ref, secret.Unstructured))
+	}
+	for _, claim := range p.survey.claims {
+		if r := p.covering(claim.claim); r != nil && len(p.survey.missing) > 0 {
+			earlier, _ := p.open(r) // An unreadable record has nothing to pass on.
+			all = append(all, slices.DeleteFunc(earlier.Secrets, func(m manifest) bool { return !slices.Contains(p.survey.missing, m.ref) })...)
+			break
+		}
+	}
+	size := func(m manifest) (n int) {
+		data, _ := m.Object["data"].(map[string]any)
+		for _, value := range data {
+			text, _ := value.(string)
+			n += len(text)
+		}
+		return n
+	}
+	slices.SortFunc(all, func(a, b manifest) int { return cmp.Or(size(a)-size(b), strings.Compare(a.String(), b.String())) })
+	total := 0
+	return slices.DeleteFunc(all, func(m manifest) bool { total += size(m); return total > maxSecretBytes })
+}
+
+// placedVolume is a volume with its cluster.
+type placedVolume struct {
+	reclaim.Volume
+	cluster string
+}
+
+func (v placedVolume) claimRef() ref { return ref{place{v.cluster, v.Claim.Namespace}, v.Claim.Name} }
+
+// volumesOf returns the protected volumes that name a record.
+func (cs *clusters) volumesOf(ctx context.Context, name string, in []string) (all []placedVolume, _ error) {
+	for _, clusterName := range in {
+		c, err := cs.get(ctx, clusterName)
+		if err != nil {
+			return nil, err
+		}
+		found, _, err := c.volumes.Select(ctx, reclaim.RecordLabel+"="+name)
+		if err != nil {
+			return nil, c.failed(err, "list volumes")
+		}
+		for _, v := range found {
+			if v.Protected() {
+				all = append(all, placedVolume{v, clusterName})
+			}
+		}
+	}
+	return all, nil
+}
+
+// survives reports whether a recorded claim still exists.
+func (cs *clusters) survives(ctx context.Context, c claim) (bool, error) {
+	in, err := cs.get(ctx, c.Cluster)
+	if err != nil {
+		return false, err
+	}
+	u, err := in.find(ctx, claimResource, c.ref)
+	if u == nil || string(u.GetUID()) != c.UID {
+		return false, err
+	}
+	owners := u.GetOwnerReferences()
+	if len(owners) != 1 || owners[0].Kind != "StatefulSet" {
+		return true, nil
+	}
+	set, err := in.find(ctx, setResource, ref{c.place, owners[0].Name}) // Without it, the garbage collector is about to delete the claim.
+	return set != nil && set.GetUID() == owners[0].UID, err
+}
+
+// collect deletes the records of an id that no data needs any more. current is the one that its resource uses, or nil.
+func (s *Service) collect(ctx context.Context, cs *clusters, known []*record, current *record) (failure error) {
+	for i, r := range known {
+		if r == current {
+			continue
+		}
+		needed, err := cs.needs(ctx, r, known[:i])
+		if err == nil && !needed {
+			_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: r.row.ID, Expect: r.row.ETag, Now: s.o.Now()})
+			s.records.note(r.row.ID)
+		}
+		// A cluster that is not registered may return.
+		if !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, store.CodeChanged) && !errors.Is(err, scope.ErrUnknownCluster) {
+			failure = cmp.Or(failure, err)
+		}
+	}
+	return failure
+}
+
+// needs reports whether a volume names a record, or a claim exists for which no newer record has the passwords.
+func (cs *clusters) needs(ctx context.Context, r *record, newer []*record) (bool, error) {
+	for _, s := range r.Sites {
+		if c, err := cs.get(ctx, s.Cluster); err != nil || c.configID != s.ConfigID {
+			return true, err
+		}
+	}
+	// The claims come first, because a volume gets its marks only while its claim exists.
+	for _, c := range r.Claims {
+		if slices.ContainsFunc(newer, func(n *record) bool { return n.claimWith(c.UID) != nil }) {
+			continue
+		}
+		if exists, err := cs.survives(ctx, c); exists || err != nil {
+			return true, err
+		}
+	}
+	volumes, err := cs.volumesOf(ctx, r.name, r.clusterNames())
+	if apierrors.IsForbidden(err) { // Its volumes may have been protected before the permission was withdrawn.
+		return slices.ContainsFunc(r.Claims, func(c claim) bool { return c.Volume != "" }), nil
+	}
+	return len(volumes) > 0, err
+}
+
+// advice returns the end of a sentence about recoverable volumes, with the command that brings them back.
+func advice(name string, deadline time.Time) string {
+	until := ""
+	if !deadline.IsZero() {
+		until = " until " + deadline.UTC().Format(time.RFC3339)
+	}
+	return fmt.Sprintf("can be brought back%s with `radial recovery undelete %s`", until, name)
+}

@@ -1,0 +1,217 @@
+// Package recovery keeps the volumes of resources and stacks for a recovery window after their claims are deleted, and brings them
+// back. It does not take part in any decision to delete, so it also covers deletions that are mistakes, and those of others.
+//
+// After each run, a record in the store gets the request and the passwords, and the bound volumes get its name and the reclaim policy
+// Retain. A deletion needs no further step: a released volume with that name is what can be recovered.
+//
+// # Guarantees
+//
+//   - A record is stored before a volume names it, and deleted after the last one has stopped doing so.
+//   - A run that has lost or replaced a claim gets another record, so it never overwrites the passwords of the lost data.
+//   - Only a released volume that still refers to the recorded claim is purged, and none whose own policy is Retain.
+//   - A volume never loses the UID in its claimRef, so no claim can take it unless an undeletion has created that claim.
+//   - An undeletion is an operation of its resource. It deletes a claim only if that has no volume, or a protected one.
+//   - Every step can be repeated, and every replica may take it. Writes to volumes and records have preconditions.
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// Stacks is what a [Service] needs of package deployment.
+type Stacks interface {
+	// RequestOf returns the body of the request that the running operation of a stack carries out, or nil if it was not stored.
+	RequestOf(stack core.Resource) ([]byte, error)
+	// Resubmit serves a request like a PUT of such a body.
+	Resubmit(w http.ResponseWriter, r *armhttp.Request, id core.ID, body []byte, u admission.Undeletion) error
+}
+
+// Options configures a [Service]. Resolver, Auth, Confine, Window and Metrics may be nil.
+type Options struct {
+	Store    store.Store
+	Feed     *changefeed.Broker
+	Sealer   *seal.Sealer
+	Provider *resource.Provider
+	Plans    *plan.Service
+	Stacks   Stacks
+	// Resolver reaches clusters, of which Cluster is the server's own. Without it, nothing is protected.
+	Resolver extension.Resolver
+	Cluster  string
+	Auth     *auth.Authorizer
+	Confine  *confine.Policy
+	// Window is the operator's default for environments. Without it, that is the window with which the installation was created.
+	Window  *time.Duration
+	Log     *slog.Logger
+	Metrics *telemetry.Metrics
+	Now     func() time.Time
+}
+
+// Service protects and recovers volumes. It is safe for concurrent use, also by several processes.
+type Service struct {
+	o       Options
+	records *recordCache
+}
+
+// New returns a Service.
+func New(o Options) *Service {
+	o.Cluster = strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
+	return &Service{o: o, records: &recordCache{store: o.Store, feed: o.Feed.Subscribe(0), stale: true}}
+}
+
+var localPlane = core.MustParseID("/planes/radius/local")
+
+// NewPlaneStatus is the status with which a new installation stores its plane. The planes of earlier releases have none, so an
+// upgrade turns nothing on.
+const NewPlaneStatus = `{"recoveryWindow":"7d"}`
+
+// defaultWindow returns the window of the environments that set none, and of stacks without an environment.
+func (s *Service) defaultWindow(ctx context.Context) (time.Duration, error) {
+	if s.o.Window != nil {
+		return *s.o.Window, nil
+	}
+	plane, _, err := s.o.Store.Get(ctx, localPlane)
+	var status struct{ RecoveryWindow string }
+	if err != nil || json.Unmarshal(plane.Status, &status) != nil || status.RecoveryWindow == "" {
+		return 0, err
+	}
+	return window.Parse(status.RecoveryWindow)
+}
+
+// settingsOf returns the settings of a stored environment, which may be zero.
+func (s *Service) settingsOf(ctx context.Context, environment core.Resource) (window.Settings, error) {
+	fallback, err := s.defaultWindow(ctx)
+	if err != nil {
+		return window.Settings{}, err
+	}
+	return window.Read(environment.Properties, fallback)
+}
+
+// settingsFor returns the settings that apply to the volumes of a record, which is nil if it is missing. Volumes that have outlived
+// their environment or their record still expire.
+func (s *Service) settingsFor(ctx context.Context, r *record) (window.Settings, error) {
+	if r == nil {
+		return window.Settings{Window: window.Default}, nil
+	}
+	environment, same, err := s.present(ctx, r.Environment)
+	if err != nil || same || r.Environment.ID.IsZero() {
+		settings, settingsErr := s.settingsOf(ctx, environment)
+		return settings, cmp.Or(err, settingsErr)
+	}
+	return window.Settings{Window: cmp.Or(r.Window, window.Default)}, nil
+}
+
+// get returns a row, which is zero if the id is zero or does not exist.
+func (s *Service) get(ctx context.Context, id core.ID) (core.Resource, error) {
+	if id.IsZero() {
+		return core.Resource{}, nil
+	}
+	r, _, err := s.o.Store.Get(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) {
+		return core.Resource{}, nil
+	}
+	return r, err
+}
+
+// present returns the row that has the id of an identity now, and whether that is still the same one.
+func (s *Service) present(ctx context.Context, i identity) (r core.Resource, same bool, err error) {
+	r, err = s.get(ctx, i.ID)
+	return r, i.is(r), err
+}
+
+// each calls visit for every row that a query selects.
+func each(ctx context.Context, from store.Lister, q store.Query, visit func(core.Resource, []core.Output) error) (err error) {
+	for q.Limit = 500; ; {
+		if q.After, err = store.VisitPage(ctx, from, q, visit); err != nil || q.After == "" {
+			return err
+		}
+	}
+}
+
+// cluster is a connection with the server's own rights. Its users touch only what an inventory or a record names.
+type cluster struct {
+	name     string
+	configID string
+	target   *kubernetes.Target
+	dynamic  dynamic.Interface
+	volumes  reclaim.Client
+}
+
+// These are the resources of the kinds that this package uses.
+var (
+	claimResource     = schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumeclaims"}
+	secretResource    = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
+	podResource       = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
+	namespaceResource = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
+	setResource       = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}
+	deployResource    = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
+)
+
+func (c *cluster) in(namespace string, r schema.GroupVersionResource) dynamic.ResourceInterface {
+	return c.dynamic.Resource(r).Namespace(namespace)
+}
+
+// clusters holds the connections of one piece of work. It is not safe for concurrent use.
+type clusters struct {
+	resolver extension.Resolver
+	open     map[string]*cluster
+}
+
+func (s *Service) newClusters() *clusters { return &clusters{s.o.Resolver, map[string]*cluster{}} }
+
+func (cs *clusters) get(ctx context.Context, name string) (*cluster, error) {
+	if c := cs.open[name]; c != nil {
+		return c, nil
+	}
+	if cs.resolver == nil {
+		return nil, core.Errorf(core.CodeTarget, "%w %q", scope.ErrUnknownCluster, name)
+	}
+	target, err := kubernetes.Resolve(ctx, extension.WithGuard(cs.resolver, extension.Unrestricted),
+		extension.Scope{Extension: scope.Kubernetes, Cluster: name})
+	if err != nil {
+		return nil, err
+	}
+	c := &cluster{name: name, target: target}
+	if c.configID, err = target.ConfigID(ctx); err != nil {
+		return nil, err
+	}
+	if c.dynamic, err = target.Client(); err != nil {
+		return nil, err
+	}
+	c.volumes, cs.open[name] = reclaim.NewClient(c.dynamic), c
+	return c, nil
+}
+
+// failed describes a failed request to the cluster. It returns nil if err is nil.
+func (c *cluster) failed(err error, format string, args ...any) error {
+	if err == nil {
+		return nil
+	}
+	return core.Errorf(core.CodeTarget, "cannot %s in cluster %q: %w", fmt.Sprintf(format, args...), c.name, err)
+}

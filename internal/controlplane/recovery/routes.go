@@ -1,0 +1,424 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Routes registers the routes. Their handlers decide by the record what a caller may do.
+func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
+	const system = "planes/{planeType}/{plane}/providers/System.Resources/"
+	add(system+"deletedresources", auth.Methods{"GET": auth.AnyRole.To(s.serveList).As(quota.Lists)})
+	add(system+"deletedresources/{name}/undelete", auth.Methods{"POST": auth.AnyRole.To(s.serveUndelete).As(quota.Lists)})
+	add(system+"deletedresources/{name}/expunge", auth.Methods{"POST": auth.AnyRole.To(s.serveExpunge).As(quota.Lists)})
+	add(system+"recovery", auth.Methods{"GET": auth.AnyRole.To(s.serveSettings).As(quota.Lists)})
+	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveOutlook).As(quota.Lists)})
+}
+
+// queryID returns the id in the query parameter id, which is zero without the parameter.
+func (s *Service) queryID(r *armhttp.Request) (core.ID, error) {
+	text := r.Query("id")
+	if text == "" {
+		return core.ID{}, nil
+	}
+	id, err := core.ParseID(text)
+	if err != nil || core.CheckIDLength(text) != nil || id.Group() == "" {
+		return id, core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource or a group", text).WithTarget("id")
+	}
+	return s.o.Provider.CanonicalID(id), nil
+}
+
+func (s *Service) serveList(w http.ResponseWriter, r *armhttp.Request) error {
+	subject, err := s.queryID(r)
+	if err != nil {
+		return err
+	}
+	list, err := s.list(r.Context(), subject)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	return armhttp.WriteJSON(w, http.StatusOK, list)
+}
+
+// list returns the entries that concern a subject, or all if that is zero. It reads the volumes from their clusters.
+func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, error) {
+	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, s.newClusters()
+	concerns := func(r *record) bool {
+		return subject.IsZero() || r != nil && slices.ContainsFunc([]core.ID{r.Resource.ID, r.Group.ID, r.Environment.ID}, subject.Equal)
+	}
+	names, err := s.clustersOf(ctx, concerns)
+	if err != nil {
+		return list, err
+	}
+	byRecord := map[string][]placedVolume{}
+	for _, name := range names {
+		volumes, err := cs.lostVolumes(ctx, name)
+		if err != nil {
+			list.Unreachable = append(list.Unreachable, name)
+		}
+		for _, v := range volumes {
+			byRecord[v.Marks.Record] = append(byRecord[v.Marks.Record], v)
+		}
+	}
+	for name, volumes := range byRecord {
+		r, err := s.read(ctx, name)
+		if err == nil && concerns(r) {
+			err = s.addEntry(ctx, cs, &list, r, volumes)
+		}
+		if err != nil {
+			return list, err
+		}
+	}
+	slices.SortFunc(list.Value, func(a, b arm.DeletedResource) int {
+		return cmp.Or(b.DeleteTime.Compare(a.DeleteTime), strings.Compare(a.Name, b.Name))
+	})
+	return list, nil
+}
+
+// clustersOf returns the clusters of the selected records that the caller may have a right to. nil stands for the missing records of
+// volumes in the server's own cluster.
+func (s *Service) clustersOf(ctx context.Context, selected func(*record) bool) ([]string, error) {
+	records, err := s.records.all(ctx)
+	names, reads, governs := map[string]bool{}, auth.Viewer(ctx), auth.May(ctx, auth.Govern)
+	if selected(nil) {
+		names[s.o.Cluster] = true
+	}
+	for _, r := range records {
+		for _, at := range r.Sites {
+			if !names[at.Cluster] && selected(r) && (reads(r.Resource.ID) || governs(r.Environment.ID)) {
+				names[at.Cluster] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(names)), err
+}
+
+// lostVolumes returns the recoverable volumes of a cluster. A cluster that is not registered, or gives no right to volumes, has none.
+func (cs *clusters) lostVolumes(ctx context.Context, name string) (all []placedVolume, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout/3)
+	defer cancel()
+	var volumes []reclaim.Volume
+	c, err := cs.get(ctx, name)
+	if err == nil {
+		volumes, _, err = c.volumes.Select(ctx, reclaim.LostLabel)
+	}
+	if apierrors.IsForbidden(err) || errors.Is(err, scope.ErrUnknownCluster) {
+		return nil, nil
+	}
+	for _, v := range volumes {
+		all = append(all, placedVolume{v, name})
+	}
+	return recoverable(all), err
+}
+
+// addEntry adds the volumes of a record to a list, if the caller may see them. The record is nil if it is missing.
+func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedList, r *record, volumes []placedVolume) error {
+	st, err := s.standingOf(ctx, cs, r)
+	if core.IsCode(err, core.CodeTarget) { // Another cluster of the record does not answer, so only an operator is known to have a right.
+		err = nil
+	}
+	if err != nil {
+		return err
+	}
+	if visible, err := s.visible(ctx, cs, st, r); !visible {
+		return err
+	}
+	settings, err := s.settingsFor(ctx, r)
+	if err != nil {
+		return err
+	}
+	e := arm.DeletedResource{Name: volumes[0].Marks.Record, ResourceID: volumes[0].Marks.Resource, PurgeTime: purgeTime(volumes, settings)}
+	slices.SortFunc(volumes, func(a, b placedVolume) int { return strings.Compare(a.Claim.String(), b.Claim.String()) })
+	for _, v := range volumes {
+		if e.Bytes += v.Bytes; v.Marks.Lost.After(e.DeleteTime) {
+			e.DeleteTime = v.Marks.Lost
+		}
+		e.Volumes = append(e.Volumes,
+			arm.DeletedVolume{Name: v.Name, Cluster: v.cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes})
+	}
+	if r == nil {
+		e.CannotUndelete = noRecord
+	} else {
+		now, err := s.get(ctx, r.Resource.ID)
+		if err != nil {
+			return err
+		}
+		e.ResourceID, e.Environment, e.Recipe, e.Exists = r.Resource.ID.String(), r.Environment.ID.String(), r.Recipe, !now.ID.IsZero()
+		if !r.Owner.IsZero() {
+			e.Owner = (*arm.Owner)(&r.Owner)
+		}
+		if !may(ctx, auth.Write, r.Resource.ID) {
+			e.CannotUndelete = "it needs the role Contributor in resource group " + r.Group.ID.Name()
+		}
+	}
+	list.Value, list.Bytes = append(list.Value, e), list.Bytes+e.Bytes
+	return nil
+}
+
+const noRecord = "the control plane has no record of its request and its passwords: restore a backup that has one"
+
+// authorize returns the record that a request names, if the caller may apply a verb to its data. It is nil if it is missing.
+func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_ *record, st standing, _ error) {
+	ctx, name := r.Context(), r.Vars["name"]
+	hidden := core.Errorf(core.CodeNotFound, "entry %.40q does not exist, or you may not see it: see `radial recovery list`. "+
+		"After its resource group or its namespace was deleted, only an Owner of its environment can", name)
+	if len(name) != 16 || strings.Trim(name, "0123456789abcdef") != "" {
+		return nil, st, hidden
+	}
+	from, err := s.read(ctx, name)
+	if err == nil {
+		st, err = s.standingOf(ctx, cs, from)
+	}
+	if err != nil {
+		return nil, st, err
+	}
+	id := recordID(name)
+	switch {
+	case from == nil && !st.operator, from != nil && !st.allows(ctx, auth.Read, from):
+		err = hidden
+	case from != nil && !st.allows(ctx, verb, from):
+		err = core.Errorf(core.CodeForbidden, "entry %s needs the role Contributor in resource group %s", name, from.Group.ID.Name())
+	}
+	if from != nil {
+		id = from.Resource.ID
+	}
+	if caller := auth.From(ctx); caller != nil {
+		caller.AuditDecision(verb, id.String(), err == nil, r.Segments[len(r.Segments)-1]+" of the recovery entry "+name)
+	}
+	return from, st, err
+}
+
+// serveExpunge purges the volumes of an entry. That includes those which are still bound if their resource is gone, because Kubernetes
+// may still be deleting their claims.
+func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx, cs, name := r.Context(), s.newClusters(), r.Vars["name"]
+	from, st, err := s.authorize(r, cs, auth.Delete)
+	if err != nil {
+		return err
+	}
+	names, alive := []string{}, true
+	if from == nil {
+		names, err = s.clustersOf(ctx, func(*record) bool { return true })
+	} else if names, err = from.clusterNames(), s.checkApproval(ctx, st, from); err == nil {
+		_, alive, err = s.present(ctx, from.Resource)
+	}
+	if err != nil {
+		return err
+	}
+	volumes, err := cs.volumesOf(ctx, name, names)
+	if err != nil {
+		return err
+	}
+	if alive {
+		volumes = recoverable(volumes)
+	}
+	if len(volumes) == 0 {
+		return core.Errorf(core.CodeNotFound, "entry %s has no volumes to purge: see `radial recovery list`", name)
+	}
+	for _, v := range volumes {
+		if err := s.expunge(ctx, cs.open[v.cluster], v); err != nil {
+			return err
+		}
+	}
+	if from != nil {
+		if err := s.collectOf(ctx, from.Resource.ID); err != nil {
+			return err
+		}
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+// checkApproval refuses a purge in an environment with approval to all but its operators. Whoever approved the deletion was told that
+// it can be undone.
+func (s *Service) checkApproval(ctx context.Context, st standing, r *record) error {
+	policies, err := s.o.Plans.Policies(ctx)
+	if err == nil && !st.operator && policies.Concern(r.Environment.ID) {
+		return core.Errorf(core.CodeForbidden, "environment %s demands approval, so only its Owners may purge data", r.Environment.ID.Name())
+	}
+	return err
+}
+
+func (s *Service) expunge(ctx context.Context, c *cluster, v placedVolume) (failure error) {
+	_, err := c.volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
+		held, err := s.isHeld(ctx, now)
+		if failure = err; held || now.Marked() && now.ClaimUID != v.ClaimUID {
+			failure = core.Errorf(core.CodeConflict, "cannot purge volume %s, because it is being undeleted", v.Name)
+		}
+		if failure != nil || now.Marks.Record != v.Marks.Record || !now.Marked() {
+			return now
+		}
+		return now.Unprotect()
+	})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return cmp.Or(failure, c.failed(err, "purge volume %s", v.Name))
+}
+
+// serveUndelete starts the operation that brings an entry back. It has the rights of the caller, as if she had written the resource.
+func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx, cs := r.Context(), s.newClusters()
+	from, _, err := s.authorize(r, cs, auth.Write)
+	if err != nil {
+		return err
+	} else if from == nil {
+		return core.Errorf(core.CodeNotFound, "cannot undelete entry %s, because "+noRecord, r.Vars["name"])
+	}
+	c, err := s.open(from)
+	if err == nil {
+		err = s.checkNamespaces(ctx, cs, from)
+	}
+	if err != nil {
+		return err
+	}
+	stored, u, err := s.previewUndeletion(ctx, from)
+	if err != nil {
+		return err
+	}
+	var operation string
+	switch id := from.Resource.ID; {
+	case !deployment.IsStack(id):
+		operation, err = s.undeleteResource(r, from, c.Request, stored, u)
+	case stored.ID.IsZero() && c.StackRequest != nil:
+		if err := s.allow(ctx, id, nil); err != nil {
+			return err
+		}
+		return s.o.Stacks.Resubmit(w, r, id, c.StackRequest, u)
+	default:
+		operation, err = s.undeleteInStack(r, from, stored, u)
+	}
+	if err != nil {
+		return err
+	}
+	armhttp.SetAsync(w, r, from.Resource.ID, operation)
+	w.WriteHeader(http.StatusAccepted)
+	return nil
+}
+
+// previewUndeletion makes the checks of the operation beforehand. It returns the resource that has the record's id now, or zero.
+func (s *Service) previewUndeletion(ctx context.Context, from *record) (stored core.Resource, u admission.Undeletion, err error) {
+	id := from.Resource.ID
+	if stored, err = s.get(ctx, id); err != nil {
+		return stored, u, err
+	}
+	p := s.newProtection(stored, nil)
+	if stored.ID.IsZero() {
+		p.resource = core.Resource{ID: id, Environment: from.Environment.ID}
+	} else if now := deployment.EnvironmentOf(stored); !now.Equal(from.Environment.ID) {
+		return stored, u, refused("%s is now in another environment than its data was: delete it first", id.Name())
+	} else if p.outputs, err = s.o.Store.Outputs(ctx, id); err != nil {
+		return stored, u, err
+	}
+	if err := p.inspect(ctx); err != nil {
+		return stored, u, err
+	}
+	e, err := p.prepareExchange(ctx, from, "")
+	return stored, admission.Undeletion{Record: recordID(from.name), Changes: e.changes()}, err
+}
+
+// allow returns nil if the caller may write a resource with these properties.
+func (s *Service) allow(ctx context.Context, id core.ID, properties map[string]any) error {
+	if caller := auth.From(ctx); caller != nil && s.o.Auth != nil {
+		return s.o.Auth.Allow(ctx, caller.Identity, auth.Act{Verb: auth.Write, ID: id, Properties: properties})
+	}
+	return nil
+}
+
+// undeleteResource writes the recorded request. A resource that a Recipe, a stack or a recipe declares keeps its own, and runs again.
+func (s *Service) undeleteResource(
+	r *armhttp.Request, from *record, saved *request, stored core.Resource, u admission.Undeletion,
+) (operation string, _ error) {
+	ctx := plan.WithSource(context.WithoutCancel(r.Context()), plan.Source{HTTP: r})
+	q := resource.Request{ID: from.Resource.ID, SystemData: r.SystemData(), Rerun: true, Retry: true, Undeletion: u, Visible: auth.Viewer(ctx)}
+	stack, err := s.o.Store.Claimant(ctx, q.ID)
+	if err != nil {
+		return "", err
+	}
+	var response resource.Response
+	switch declared := !stored.Owner.IsZero() || !stack.IsZero() || stored.Tags[radapp.AnnotationOwner] != ""; {
+	case !stored.ID.IsZero() && (declared || saved == nil):
+		if q.APIVersion, err = stored.APIVersion, s.allow(ctx, q.ID, nil); err == nil {
+			response, err = s.o.Provider.Patch(ctx, q, nil)
+		}
+	case saved == nil:
+		err = refused("the request of %s could not be recorded: request the resource again first", q.ID.Name())
+	default:
+		if q.APIVersion, err = saved.APIVersion, s.allow(ctx, q.ID, saved.Properties); err == nil {
+			response, err = s.o.Provider.Put(ctx, q, s.bodyOf(ctx, from, saved, stored))
+		}
+	}
+	return response.Operation, err
+}
+
+// bodyOf returns the body that writes a recorded request. The resource of a Recipe returns as retained, for a Recipe to take over.
+func (s *Service) bodyOf(ctx context.Context, from *record, saved *request, stored core.Resource) arm.Put {
+	body := arm.Put{Resource: arm.Resource{Location: saved.Location, Tags: map[string]string{}, Properties: saved.Properties}}
+	maps.Copy(body.Tags, saved.Tags)
+	delete(body.Tags, radapp.TagRetained)
+	if stored.ID.IsZero() && !from.Owner.IsZero() {
+		body.Owner, body.Tags[radapp.TagRetained] = (*arm.Owner)(&from.Owner), s.o.Now().UTC().Format(time.RFC3339)
+		delete(body.Tags, core.TagAllowedNamespaces) // The owner can no longer withdraw its consent.
+	}
+	application, _ := core.ParseID(core.StringAt(saved.Properties, "application")) // It is zero if there is none.
+	body.ImplicitParents = application.IsZero() || saved.Properties["environment"] != nil && may(ctx, auth.Write, application)
+	return body
+}
+
+// undeleteInStack starts the operation of [Service.UndeleteInStack].
+func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.Resource, u admission.Undeletion) (string, error) {
+	ctx, id, admitter := context.WithoutCancel(r.Context()), from.Resource.ID, s.o.Provider.Admitter
+	if err := s.allow(ctx, id, nil); err != nil {
+		return "", err
+	}
+	policies, err := s.o.Plans.Policies(ctx)
+	var admitted plan.Admission
+	if source := (plan.Source{HTTP: r}); err == nil && (source.Plan() != "" || policies.Concern(from.Environment.ID)) {
+		admitted, err = s.o.Plans.Admit(ctx, plan.Proposal{
+			Kind: arm.PlanOfStack, Target: id, Source: source, Parts: u.Parts(),
+			Preview: func(context.Context, plan.Start) (plan.Preview, error) {
+				return plan.Preview{Changes: u.Changes, Environments: []core.ID{from.Environment.ID}}, nil
+			},
+		})
+	}
+	if err != nil {
+		return "", err
+	}
+	write := store.Write{Resource: stored, Expect: stored.ETag, Now: s.o.Now()}
+	if stored.ID.IsZero() {
+		row := core.Resource{Location: "global", Properties: []byte("{}"), State: core.StateSucceeded, SystemData: r.SystemData()}
+		write.Resource, write.Parents = row, []core.Resource{row}
+		write.Resource.ID, write.Resource.Owner, write.Parents[0].ID = id, from.Owner, id.Scope()
+	}
+	op := admitter.NewOperation(ctx, write.Resource, core.VerbPatch, core.KindUndelete, r.APIVersion)
+	op.Causes, write.Operation, write.Resource.State = []core.ID{u.Record}, op, core.StateAccepted
+	admitted.Bind(op)
+	_, err = admitter.Commit(ctx, admission.Pending{Kind: op.Kind, Stored: stored, Write: &write}, admitted)
+	if core.IsCode(err, store.CodeChanged) {
+		err = core.Errorf(core.CodeConflict, "stack %s was changed at the same time: try again", id.Name())
+	}
+	return op.ID, err
+}

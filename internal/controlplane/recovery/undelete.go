@@ -1,0 +1,340 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+)
+
+// exchangeTimeout limits the time in which pods must stop and claims must be bound.
+const exchangeTimeout = 10 * time.Minute
+
+// exchange is what an undeletion does to claims. It is derived from the cluster, so another attempt continues where one has stopped.
+type exchange struct {
+	// returning has a volume for each claim that comes back, and displaced the live claims that make way.
+	returning []placedVolume
+	displaced []liveClaim
+	// staying has the other claims that hold data of the same record. Their passwords are newer than the record's.
+	staying []liveClaim
+}
+
+// choose returns one volume for each claim: the one that the operation holds already, or else the last that was lost.
+func choose(volumes []placedVolume, operation string) (chosen []placedVolume) {
+	held := func(v placedVolume) bool { return operation != "" && v.Marks.Hold == operation }
+	volumes = slices.DeleteFunc(slices.Clone(volumes), func(v placedVolume) bool { return !v.Released && !held(v) })
+	rank := func(v placedVolume) int64 {
+		switch {
+		case held(v):
+			return 1 << 62
+		case v.Marks.Lost.IsZero():
+			return 1 << 61
+		}
+		return v.Marks.Lost.Unix()
+	}
+	slices.SortStableFunc(volumes, func(a, b placedVolume) int { return cmp.Compare(rank(b), rank(a)) })
+	for _, v := range volumes {
+		if !slices.ContainsFunc(chosen, func(other placedVolume) bool { return other.claimRef() == v.claimRef() }) {
+			chosen = append(chosen, v)
+		}
+	}
+	return chosen
+}
+
+// planExchange decides what becomes of the live claims of a resource when volumes of a record return. The other claims of a
+// StatefulSet with other data go too, because its pods form one database.
+func planExchange(from *record, returning []placedVolume, live []liveClaim) exchange {
+	e := exchange{returning: returning}
+	for _, c := range live {
+		named := slices.IndexFunc(returning, func(v placedVolume) bool { return v.claimRef() == c.ref })
+		sibling := slices.ContainsFunc(returning, func(v placedVolume) bool {
+			return c.Set != "" && from.setOf(c.ref) != nil && from.setOf(c.ref) == from.setOf(v.claimRef())
+		})
+		switch {
+		case named >= 0 && c.volumeName() == returning[named].Name: // An earlier attempt has created it.
+		case named >= 0, sibling && !from.covers(c.claim):
+			e.displaced = append(e.displaced, c)
+		case from.covers(c.claim):
+			e.staying = append(e.staying, c)
+		}
+	}
+	return e
+}
+
+// pending returns the volumes that do not refer to their new claims yet.
+func (e exchange) pending(ctx context.Context, cs *clusters) (all []placedVolume, _ error) {
+	for _, v := range e.returning {
+		if back, err := cs.survives(ctx, claim{ref: v.claimRef(), UID: v.ClaimUID}); err != nil {
+			return nil, err
+		} else if !back {
+			all = append(all, v)
+		}
+	}
+	return all, nil
+}
+
+// changes describes the exchange for a plan.
+func (e exchange) changes() (all []change.Change) {
+	add := func(at ref, action change.Action, detail string) {
+		id := claimID(at)
+		all = append(all, change.Change{ID: id, Affected: change.Affected{ID: id.String()}, Action: action, Detail: detail})
+	}
+	for _, c := range e.displaced {
+		add(c.ref, change.Delete, "its volume makes way for recovered data, and enters the recovery window")
+	}
+	for _, v := range e.returning {
+		if !slices.ContainsFunc(e.displaced, func(c liveClaim) bool { return c.ref == v.claimRef() }) {
+			add(v.claimRef(), change.Create, "it gets the recovered volume "+v.Name)
+		}
+	}
+	return all
+}
+
+func refused(format string, args ...any) error {
+	return core.Errorf(core.CodeConflict, "cannot undelete: "+format, args...)
+}
+
+// prepareExchange plans an undeletion for an inspected resource, and refuses one that could lose data or would not end. operation is
+// empty before the operation exists.
+func (p *protection) prepareExchange(ctx context.Context, from *record, operation string) (e exchange, _ error) {
+	volumes, err := p.clusters.volumesOf(ctx, from.name, from.clusterNames())
+	if err != nil {
+		return e, err
+	}
+	returning := choose(volumes, operation)
+	if len(returning) == 0 {
+		return e, core.Errorf(core.CodeNotFound, "entry %s has no volumes that can be recovered: see `radial recovery list`", from.name)
+	}
+	if at := locationOf(p.resource); at != "" && from.Location != "" && at != from.Location {
+		return e, refused("%s is now in %s, but its data was in %s: delete it first", p.resource.ID.Name(), at, from.Location)
+	}
+	live, err := p.withUnlisted(ctx, returning)
+	if err != nil {
+		return e, err
+	}
+	e = planExchange(from, returning, live)
+	for _, c := range e.displaced {
+		switch {
+		case c.volumeName() == "", c.volume.Protected() && p.settings.Window > 0:
+		case p.settings.Window == 0:
+			return e, refused("claim %s would be deleted with its data, because the recovery window is off: turn it on first", c.ref)
+		case operation != "" || !c.volume.Dynamic: // The operation protects what can be protected.
+			return e, refused("claim %s is in the way, and its volume cannot be protected: delete the claim if you do not need it", c.ref)
+		}
+		if err := p.checkStoppable(ctx, c); err != nil {
+			return e, err
+		}
+	}
+	return e, nil
+}
+
+// withUnlisted returns the claims of the inventory, and those outside it that have the name of a returning one. It refuses such a
+// claim unless an earlier resource of the same id has left it behind.
+func (p *protection) withUnlisted(ctx context.Context, returning []placedVolume) ([]liveClaim, error) {
+	live := slices.Clone(p.survey.claims)
+	for _, v := range returning {
+		at := v.claimRef()
+		if slices.ContainsFunc(live, func(c liveClaim) bool { return c.ref == at }) {
+			continue
+		}
+		u, err := p.clusters.open[v.cluster].find(ctx, claimResource, at)
+		if err != nil {
+			return nil, err
+		} else if u == nil {
+			continue
+		}
+		c := liveClaim{claim: claim{ref: at, UID: string(u.GetUID())}, live: u}
+		if err := p.survey.readVolume(ctx, &c); err != nil {
+			return nil, err
+		}
+		ours := c.volume.Protected() && strings.EqualFold(c.volume.Marks.Resource, p.resource.ID.String())
+		if !ours && c.volumeName() != v.Name {
+			return nil, refused("claim %s exists and does not belong to %s: delete that claim, or what it belongs to", at, p.resource.ID.Name())
+		}
+		live = append(live, c)
+	}
+	return live, nil
+}
+
+// checkStoppable refuses to delete a claim that a pod of another workload uses. The claim would stay half deleted.
+func (p *protection) checkStoppable(ctx context.Context, c liveClaim) error {
+	in := p.clusters.open[c.Cluster]
+	pods, err := in.in(c.Namespace, podResource).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return in.failed(err, "list the pods that use claim %s", c.ref)
+	}
+	for _, pod := range pods.Items {
+		volumes, _, _ := unstructured.NestedSlice(pod.Object, "spec", "volumes")
+		uses := slices.ContainsFunc(volumes, func(v any) bool { return core.StringAt(v, "persistentVolumeClaim", "claimName") == c.Name })
+		stops := pod.GetDeletionTimestamp() != nil || slices.ContainsFunc(p.survey.workloads, func(w object) bool {
+			return w.mounts(c) && strings.HasPrefix(pod.GetName(), w.Name+"-")
+		})
+		if uses && !stops {
+			return refused("pod %s uses claim %s, which must make way: stop or delete that pod first", pod.GetName(), c.ref)
+		}
+	}
+	return nil
+}
+
+// undelete brings back the volumes and the passwords of a record. The run that follows takes them over.
+func (r *run) undelete(ctx context.Context, name string) (err error) {
+	from, err := r.read(ctx, name)
+	if err != nil {
+		return err
+	} else if from == nil || !from.Resource.ID.Equal(r.resource.ID) {
+		return core.Errorf(core.CodeNotFound, "entry %s has been purged: see `radial recovery list`", name)
+	}
+	c, err := r.open(from)
+	if err == nil {
+		err = r.ensure(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if ctx.Err() == nil || worker.Canceled(ctx) { // Otherwise the next attempt continues.
+			resuming, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+			defer cancel()
+			err = cmp.Or(err, r.resumeWorkloads(resuming))
+		}
+	}()
+	e, err := r.prepareExchange(ctx, from, r.job.Operation.ID)
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	if err := r.exchange(limited, from, c, e); err != nil {
+		return core.Errorf(core.CodeOf(err), "%w. No data is lost: see `radial recovery list`, and undelete it again", err)
+	}
+	return nil
+}
+
+func (r *run) exchange(ctx context.Context, from *record, c content, e exchange) error {
+	if err := r.hold(ctx, e.returning); err != nil {
+		return err
+	}
+	pending, err := e.pending(ctx, r.clusters)
+	if err != nil {
+		return err
+	}
+	if len(pending) > 0 { // Otherwise an earlier attempt has done this, and the run may have begun.
+		if err := r.displace(ctx, e.displaced); err != nil {
+			return err
+		}
+		if err := r.restorePasswords(ctx, from, c, e); err != nil {
+			return err
+		}
+	}
+	for _, v := range e.returning {
+		if err := r.restoreClaim(ctx, from, c, v); err != nil {
+			return err
+		}
+		r.returned = append(r.returned, v.claimRef())
+		r.job.Log(fmt.Sprintf("claim %s has volume %s again", v.claimRef(), v.Name))
+	}
+	return nil
+}
+
+// hold keeps volumes from being purged while the operation runs, and records which ones it has chosen.
+func (r *run) hold(ctx context.Context, volumes []placedVolume) (err error) {
+	for i, v := range volumes {
+		in := r.clusters.open[v.cluster]
+		volumes[i].Volume, err = in.volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
+			if now.Recoverable() && now.Marks.Record == v.Marks.Record {
+				now.Marks.Hold = r.job.Operation.ID
+			}
+			return now
+		})
+		if err != nil {
+			return in.failed(err, "reserve volume %s", v.Name)
+		}
+		if held := volumes[i]; !held.Protected() || held.Marks.Hold != r.job.Operation.ID {
+			return refused("volume %s has just been purged", v.Name)
+		}
+	}
+	return nil
+}
+
+// restorePasswords creates the missing Secrets, and overwrites those that only the displaced data has used.
+func (r *run) restorePasswords(ctx context.Context, from *record, c content, e exchange) error {
+	var wanted, inUse []ref
+	for _, v := range e.returning {
+		wanted = append(wanted, from.secretsOf(v.claimRef())...)
+	}
+	for _, live := range r.survey.claims { // A stack can hold several databases.
+		replaced := slices.ContainsFunc(e.displaced, func(d liveClaim) bool { return d.ref == live.ref }) ||
+			slices.ContainsFunc(e.returning, func(v placedVolume) bool { return v.claimRef() == live.ref })
+		for _, name := range live.Secrets {
+			if !replaced {
+				inUse = append(inUse, ref{live.place, name})
+			}
+		}
+	}
+	isStack := deployment.IsStack(r.resource.ID)
+	whole := !isStack && len(e.staying) == 0
+	if whole || len(r.outputs) == 0 {
+		if err := r.restoreGenerated(ctx, c); err != nil {
+			return err
+		}
+	}
+	for _, m := range c.Secrets {
+		needed := slices.Contains(wanted, m.ref)
+		if isStack && !needed && r.job.Operation.Kind == core.KindUndelete {
+			continue
+		}
+		if err := r.restoreSecret(ctx, from, m, whole || isStack && needed && !slices.Contains(inUse, m.ref)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) restoreGenerated(ctx context.Context, c content) error {
+	for kind, values := range c.Generated {
+		if g, known := generators[kind]; known {
+			if err := g.restore(ctx, r.state(&r.job.Operation), values); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// UndeleteInStack implements [worker.Controller] for the operation that brings back the data of a stack without deploying it. The row
+// of a stack that does not exist lasts only as long as the operation.
+func (s *Service) UndeleteInStack(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
+	r := s.newRun(job)
+	r.keepsRequest = true
+	out := worker.Outcome{Removed: len(job.Resource.Secrets) == 0 && len(job.Resource.Status) == 0 && len(job.Outputs) == 0}
+	err := r.undelete(ctx, undeleted(job))
+	if err == nil {
+		var current *record
+		if current, err = r.renew(ctx); err == nil {
+			r.lent = nil // They wait for the stack's next update.
+			r.settleReturned(ctx)
+			r.reportLosses(ctx, current)
+		}
+	}
+	switch {
+	case err != nil && (ctx.Err() != nil && !worker.Canceled(ctx) || core.IsCode(err, core.CodeFenced)):
+		return out, err
+	case err != nil:
+		out.Failure = core.AsError(err)
+	case !out.Removed && !deployment.HasSucceeded(job.Resource): // The state of the operation becomes that of the stack.
+		out.Failure = core.Errorf(core.CodeConflict, "the data is back, but the last update of stack %s has not succeeded: apply it again",
+			job.Resource.ID.Name())
+	}
+	return out, nil
+}

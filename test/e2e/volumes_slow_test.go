@@ -1,0 +1,338 @@
+//go:build integration && slow
+
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/tofutest"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+func TestTheRecoveryWindow(t *testing.T) {
+	if _, err := proctest.FindProgram("opentofu/bin/tofu"); err == nil {
+		t.Setenv("RADIAL_TERRAFORM_PROGRAM", tofutest.Program(t))
+		t.Setenv("RADIAL_TERRAFORM_MIRROR", tofutest.Mirror(t))
+	}
+	i := newInstallation(t)
+	for name, test := range map[string]func(site){
+		"template": func(s site) { s.loseAndRecover(caches) },
+		"chart":    func(s site) { s.register("chart"); s.loseAndRecover(extenders) },
+		"module":   func(s site) { tofutest.Program(s); s.register("module"); s.loseAndRecover(extenders) },
+		"stack":    site.testStack, "scale-down": site.testScaleDown, "namespace": site.testDeletedNamespace,
+		"new-chart": site.testRecipeDropsClaim, "late": site.testLateClaims, "left": site.testClaimsLeftBehind,
+		"expiry": site.testExpiry, "limit": site.testSizeLimit, "purge": site.testPurge, "off": site.testTurningOff,
+		"policy": site.testAdmissionPolicy, "foreign": site.testForeignClaim,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(i.newSite(t, name))
+		})
+	}
+}
+
+func TestUninstallingRestoresBoundVolumesAndLeavesReleasedOnes(t *testing.T) {
+	s := newInstallation(t).newSite(t, "shop")
+	s.create(caches)
+	released := s.only().Name
+	s.remove(caches)
+	s.entries(1)
+	s.create(caches)
+	a := execute(t, filepath.Join(s.i.bin, "radial-controller"), nil, "--restore-volumes",
+		"--kubeconfig", filepath.Join(s.i.dir, "identities", "radial-server.kubeconfig"))
+	s.wantText(a.err+a.out, "kubectl patch pv "+released)
+	if got := s.only().Spec.PersistentVolumeReclaimPolicy; a.code != 0 || got != corev1.PersistentVolumeReclaimDelete {
+		t.Errorf("got the exit code %d and the policy %s: %s", a.code, got, a.err)
+	}
+	s.entries(1)
+}
+
+func (s site) register(folder string, flags ...string) {
+	s.Helper()
+	path, err := filepath.Abs(filepath.Join("testdata", "volumes", folder))
+	s.check(err)
+	s.i.mustRun(s.T, append([]string{"recipe", "register", "default", "-e", s.name, "--resource-type", extenders, "--template-path", path},
+		flags...)...)
+}
+
+func (s site) configure(flags ...string) {
+	s.Helper()
+	s.i.mustRun(s.T, append([]string{"env", "update", s.name}, flags...)...)
+}
+
+// only returns the volume of the only claim.
+func (s site) only() (v *corev1.PersistentVolume) {
+	s.Helper()
+	for _, v = range s.volumes(1) {
+	}
+	return v
+}
+
+func (s site) awaitPolicy(count int, want corev1.PersistentVolumeReclaimPolicy) {
+	s.Helper()
+	wait.For(s.T, "the reclaim policy "+string(want), func() error {
+		for claim, v := range s.volumes(count) {
+			if got := v.Spec.PersistentVolumeReclaimPolicy; got != want {
+				return wait.Unless(false, "the volume of %s has %s", claim, got)
+			}
+		}
+		return nil
+	})
+}
+
+func (s site) awaitPurged(v *corev1.PersistentVolume) {
+	s.Helper()
+	wait.Until(s.T, "the data is deleted", func() bool { _, err := os.Stat(v.Spec.Local.Path); return os.IsNotExist(err) })
+}
+
+// loseAndRecover brings a resource back after its deletion, after a new one has taken its name, and after the loss of its claim.
+func (s site) loseAndRecover(kind string) {
+	s.create(kind)
+	if got := s.only().Spec.PersistentVolumeReclaimPolicy; got != corev1.PersistentVolumeReclaimRetain {
+		s.Fatalf("the run has succeeded while its volume has the policy %s", got)
+	}
+	first := s.write(1, "first")
+	s.wantText(s.remove(kind), "can be undone for 7 days")
+	s.volumes(0)
+	s.wantText(s.undelete(), "Brought back 1 volume")
+	s.wantData(1, first)
+	s.entries(0)
+	s.create(kind, "--set", "recipe.name=default")
+	s.wantData(1, first)
+
+	s.remove(kind)
+	s.wantText(s.create(kind), "radial recovery undelete "+s.entries(1)[0].Name)
+	second := s.write(1, "second")
+	s.undelete()
+	s.wantData(1, first)
+	s.undelete()
+	s.wantData(1, second)
+
+	s.radial("recovery", "purge", "--all", "--yes")
+	s.remove(kind)
+	s.volumes(0)
+	s.undelete()
+	s.wantData(1, second)
+}
+
+func (s site) applyStack(verb string, flags ...string) string {
+	s.Helper()
+	return s.radial(append([]string{"stack", verb, "shop", "-f", "testdata/volumes/stack.bicep", "-p", "namespace=" + s.name,
+		"-p", "password=sesame"}, flags...)...)
+}
+
+// testStack uses a stack without an environment, which has the installation's window.
+func (s site) testStack() {
+	undelete := func() {
+		wait.Until(s.T, "the entry", func() bool { return strings.Contains(s.radial("recovery", "list"), "shop") })
+		s.radial("recovery", "undelete", "shop")
+	}
+	s.applyStack("apply")
+	data := s.write(1, "first")
+	s.wantText(s.radial("stack", "delete", "shop", "--yes"), "can be undone for 7 days")
+	undelete()
+	s.wantData(1, data)
+	s.wantText(s.radial("stack", "show", "shop"), "data")
+
+	s.wantText(s.applyStack("what-if", "-p", "withClaim=false"), "can be undone for 7 days")
+	s.applyStack("apply", "-p", "withClaim=false")
+	s.volumes(0)
+	s.applyStack("apply")
+	undelete()
+	s.wantData(1, data)
+	s.applyStack("apply")
+	s.wantData(1, data)
+
+	s.radial("recovery", "purge", "--all", "--yes")
+	s.kubectl("delete", "pvc", "data")
+	undelete()
+	s.wantData(1, data)
+	v := s.only()
+	s.radial("stack", "delete", "shop", "--yes", "--purge")
+	s.awaitPurged(v)
+}
+
+func (s site) testScaleDown() {
+	s.create(caches, "--set", "recipe.parameters.replicas=2")
+	data := s.write(2, "first")
+	s.create(caches, "--set", "recipe.parameters.replicas=1")
+	s.volumes(1)
+	s.undelete()
+	s.wantData(2, data)
+}
+
+func (s site) testDeletedNamespace() {
+	s.applyRecipe()
+	data := s.write(1, "first")
+	s.kubectl("delete", "namespace", s.name)
+	s.i.mustFail(s.T, []string{"recovery", "undelete", s.entries(1)[0].Name}, "kubectl create namespace "+s.name)
+	s.kubectl("create", "namespace", s.name)
+	s.undelete()
+	s.wantData(1, data)
+	s.applyRecipe()
+	s.wantData(1, data)
+}
+
+func (s site) testRecipeDropsClaim() {
+	s.register("chart")
+	s.create(extenders)
+	data := s.write(1, "first")
+	s.register("chart", "-p", "claim=false")
+	s.volumes(0)
+	s.register("chart", "-p", "claim=true")
+	s.volumes(1)
+	s.create(extenders)
+	s.undelete()
+	s.wantData(1, data)
+}
+
+// testLateClaims has a claim that is bound after its run, and one that a StatefulSet gets from somebody else.
+func (s site) testLateClaims() {
+	s.register("chart", "-p", "class=late", "-p", "helmRelease.wait=false")
+	s.create(extenders)
+	s.i.kubectl(s.T, `{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "late"},
+		"provisioner": "devcluster.radapp.io/local"}`, "apply", "-f", "-")
+	s.awaitPolicy(1, corev1.PersistentVolumeReclaimRetain)
+	s.remove(extenders, "--purge")
+
+	s.register("chart", "-p", "replicas=1")
+	s.create(extenders)
+	s.kubectl("scale", "statefulset", "server", "--replicas=2")
+	s.awaitPolicy(2, corev1.PersistentVolumeReclaimRetain)
+}
+
+func (s site) testClaimsLeftBehind() {
+	for _, parameter := range []string{"keep=true", "replicas=1"} {
+		s.register("chart", "-p", parameter)
+		s.create(extenders)
+		data := s.write(1, parameter)
+		s.wantText(s.remove(extenders), "is left in place with its data")
+		s.create(extenders)
+		s.wantData(1, data)
+		s.remove(extenders)
+		s.kubectl("delete", "pvc", "--all")
+		s.undelete()
+		s.wantData(1, data)
+		s.remove(extenders)
+		s.kubectl("delete", "pvc", "--all")
+		s.i.mustRun(s.T, "recovery", "purge", s.entries(1)[0].Name, "--yes")
+	}
+}
+
+func (s site) testExpiry() {
+	s.configure("--recovery-window", "1s")
+	s.create(caches)
+	v := s.only()
+	s.remove(caches)
+	s.awaitPurged(v)
+	s.entries(0)
+}
+
+func (s site) testSizeLimit() {
+	s.register("chart")
+	s.configure("--recovery-max-size", "1536Mi")
+	s.create(extenders)
+	oldest := s.only()
+	s.remove(extenders)
+	s.entries(1)
+	s.create(extenders)
+	data := s.write(1, "newest")
+	s.wantText(s.remove(extenders), "size limit")
+	s.awaitPurged(oldest)
+	s.undelete()
+	s.wantData(1, data)
+}
+
+func (s site) testPurge() {
+	s.create(caches)
+	v := s.only()
+	s.wantText(s.remove(caches, "--purge"), "cannot be undone")
+	s.awaitPurged(v)
+
+	s.create(caches)
+	v = s.only()
+	s.remove(caches)
+	name := s.entries(1)[0].Name
+	s.i.mustFail(s.T, []string{"recovery", "purge", name}, "--yes")
+	s.radial("recovery", "purge", name, "--yes")
+	s.awaitPurged(v)
+	s.i.mustFail(s.T, []string{"recovery", "undelete", name}, "can be recovered")
+}
+
+// testTurningOff checks that the volumes in use get their policy back, and that the kept ones stay.
+func (s site) testTurningOff() {
+	s.register("chart")
+	s.create(extenders)
+	kept := s.write(1, "kept")
+	s.remove(extenders)
+	s.create(extenders)
+	s.configure("--recovery-window", "off")
+	s.awaitPolicy(1, corev1.PersistentVolumeReclaimDelete)
+	entry := s.entries(1)[0]
+	if !entry.PurgeTime.IsZero() {
+		s.Errorf("the entry expires at %s although the window is off", entry.PurgeTime)
+	}
+	s.i.mustFail(s.T, []string{"recovery", "undelete", entry.Name}, "the recovery window is off")
+	s.configure("--recovery-window", "1d")
+	s.awaitPolicy(1, corev1.PersistentVolumeReclaimRetain)
+	s.configure("--recovery-window", "off")
+	s.awaitPolicy(1, corev1.PersistentVolumeReclaimDelete)
+	s.wantText(s.remove(extenders), "cannot be undone: the recovery window of environment off is off")
+	s.undelete()
+	s.wantData(1, kept)
+}
+
+// testForeignClaim checks that an undeletion leaves somebody else's claim of the same name alone.
+func (s site) testForeignClaim() {
+	s.register("chart")
+	s.create(extenders)
+	s.remove(extenders)
+	s.createClaim()
+	foreign := s.write(1, "foreign")
+	s.i.mustFail(s.T, []string{"recovery", "undelete", s.entries(1)[0].Name}, "does not belong to db")
+	s.wantData(1, foreign)
+	s.awaitPolicy(1, corev1.PersistentVolumeReclaimDelete)
+}
+
+func (s site) createClaim() {
+	s.Helper()
+	s.i.kubectl(s.T, `{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
+		"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}`, "-n", s.name, "create", "-f", "-")
+}
+
+// testAdmissionPolicy checks what the server's account may do to a volume that an administrator retains.
+func (s site) testAdmissionPolicy() {
+	s.createClaim()
+	name := s.only().Name
+	s.kubectl("patch", "pv", name, "-p", `{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}`)
+	config := s.i.cluster(s.T)
+	config.Impersonate.UserName = "system:serviceaccount:radial-system:radial-server"
+	volumes := kubernetes.NewForConfigOrDie(config).CoreV1().PersistentVolumes()
+	for patch, refused := range map[string]bool{
+		`{"metadata": {"labels": {"radapp.io/recovery-record": "a"}}}`:             false,
+		`{"metadata": {"labels": {"other": "a"}}}`:                                 true,
+		`{"metadata": {"annotations": {"radapp.io/recovery-policy": "Delete"}}}`:   true,
+		`{"metadata": {"annotations": {"pv.kubernetes.io/provisioned-by": null}}}`: true,
+		`{"metadata": {"finalizers": null}}`:                                       true,
+		`{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}`:                    true,
+		`{"spec": {"claimRef": null}}`:                                             true,
+		`{"spec": {"claimRef": {"namespace": "default"}}}`:                         true,
+		`{"spec": {"claimRef": {"uid": "other"}}}`:                                 true,
+		`{"spec": {"mountOptions": ["ro"]}}`:                                       true,
+	} {
+		_, err := volumes.Patch(s.Context(), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
+		if refused != (err != nil) || refused && (!apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "Radial may")) {
+			s.Errorf("%s: got %v, want a refusal: %t", patch, err, refused)
+		}
+	}
+}

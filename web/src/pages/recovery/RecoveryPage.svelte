@@ -1,0 +1,100 @@
+<script lang="ts">
+  import { nameOf } from '../../api/client.ts';
+  import { OPERATIONS } from '../../api/operations.ts';
+  import type { DeletedList, DeletedResource } from '../../api/types.gen.ts';
+  import Action from '../../components/Action.svelte';
+  import Loaded from '../../components/Loaded.svelte';
+  import OperationLog from '../../components/OperationLog.svelte';
+  import Time from '../../components/Time.svelte';
+  import { clip } from '../../forms/text.ts';
+  import { api } from '../../shell/session.svelte.ts';
+  import Frame from '../catalog/Frame.svelte';
+  import { groupOf } from '../catalog/ids.ts';
+  import { live } from '../catalog/live.svelte.ts';
+  import Table from '../catalog/Table.svelte';
+  import { DELETED, formatBytes } from './recovery.ts';
+
+  const deleted = live(
+    (signal) => api.json<DeletedList>(DELETED, { signal }),
+    () => true,
+  );
+  let started: { name: string; operation: string } | undefined = $state();
+  // The list can change below an open question, which must stay about the entry that it was opened for.
+  let chosen: DeletedResource | undefined = $state.raw();
+  const choose = (entry: DeletedResource) => () => Boolean((chosen = entry));
+
+  async function undelete() {
+    const { name, resourceId } = chosen!;
+    const response = await api.send(`${DELETED}/${name}/undelete`, { method: 'POST', body: {} });
+    const operation = nameOf(new URL(response.headers.get('Azure-AsyncOperation')!).pathname);
+    started = { name: nameOf(resourceId), operation };
+  }
+
+  async function purge() {
+    await api.send(`${DELETED}/${chosen!.name}/expunge`, { method: 'POST', body: {} });
+    deleted.reload();
+  }
+</script>
+
+<Frame title="Recovery" about="The volumes of deleted resources and stacks, which can still be brought back.">
+  <Loaded query={deleted}>
+    {#snippet children({ value: entries, bytes, unreachable })}
+      {#if unreachable?.length}
+        <p class="notice">These clusters do not answer, so their volumes are left out: {unreachable.join(', ')}</p>
+      {/if}
+      <Table
+        label="Entries"
+        columns={['Resource', 'Volumes', 'Deleted', 'Kept until', 'Actions']}
+        rows={entries}
+        empty="Nothing that you may see can be recovered."
+        text={(e) => [e.name, e.resourceId, nameOf(e.environment), ...e.volumes.map(({ claim }) => claim)]}
+      >
+        {#snippet children(entry)}
+          <td>
+            {nameOf(entry.resourceId)}
+            <small>
+              {[nameOf(entry.environment), groupOf(entry.resourceId), entry.name].filter(Boolean).join(' · ')}
+            </small>
+          </td>
+          <td>
+            {formatBytes(entry.bytes)}
+            <small>{clip(entry.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`).join(', '), 300)}</small>
+          </td>
+          <td><Time value={entry.deleteTime} /></td>
+          <td>
+            {#if entry.purgeTime}<Time value={entry.purgeTime} />{:else}It is purged{/if}
+          </td>
+          <td>
+            <div class="row">
+              <Action
+                label="Bring back"
+                question="Bring back {nameOf(chosen?.resourceId)} with its data?"
+                unavailable={entry.cannotUndelete}
+                ready={choose(entry)}
+                run={undelete}
+              >
+                {#if chosen?.exists}
+                  <p>A resource of this name exists. Its pods restart, and its volumes enter the recovery window.</p>
+                {/if}
+              </Action>
+              <Action
+                label="Purge"
+                question="Delete the data of {nameOf(chosen?.resourceId)} for good?"
+                verb="delete"
+                ready={choose(entry)}
+                run={purge}
+              >
+                <p>This cannot be undone.</p>
+              </Action>
+            </div>
+          </td>
+        {/snippet}
+      </Table>
+      {#if entries.length}<p class="muted">Total: {formatBytes(bytes)}</p>{/if}
+    {/snippet}
+  </Loaded>
+  {#if started}
+    <h2>Bringing back {started.name}</h2>
+    {#key started}<OperationLog operation="{OPERATIONS}/{started.operation}" />{/key}
+  {/if}
+</Frame>
