@@ -121,7 +121,11 @@ func TestZeroOfAnAutoscalerIsNoDriftAndOutlastsARelease(t *testing.T) {
 	}
 	f.wantText(check(), "")
 	f.wantText(f.value(deployments, "web", "/spec/replicas"), "0")
-	f.patch(deployments, "web", "kubectl", `{"spec":{"replicas":2}}`, "scale")
+	f.patch(deployments, "web", "scaler", `{"spec":{"replicas":4}}`, "scale") // After a zero, Kubernetes records no manager.
+	f.wantText(check(), "")
+	f.provision(strings.Replace(deployment, "web:1", "web:3", 1))
+	f.wantText(f.value(deployments, "web", "/spec/replicas"), "4")
+	f.patch(deployments, "web", "kubectl", `{"spec":{"replicas":2}}`)
 	f.wantText(check(), "1>2 by kubectl")
 	f.patch(deployments, "web", "kubectl", `{"spec":{"replicas":0}}`, "scale")
 	f.wantText(check(), "1>0")

@@ -12,15 +12,16 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// hasUnmanagedZero reports whether an object was scaled to zero through its subresource, for which Kubernetes records no manager.
-func hasUnmanagedZero(o *unstructured.Unstructured) bool {
+// hasUnmanagedReplicas reports whether nobody manages the replicas of an object. Kubernetes records no manager for a scale to zero
+// through the subresource, nor for any scale that follows.
+func hasUnmanagedReplicas(o *unstructured.Unstructured) bool {
 	replicas, _ := locate(o.Object, replicasPath)
-	return replicas == int64(0) && !managedFields(o).Has(replicasPath)
+	return replicas != nil && !managedFields(o).Has(replicasPath)
 }
 
 // isScaled reports whether the last manager of an object's replicas is an autoscaler. wasScaled is the answer at an earlier time.
 func isScaled(o *unstructured.Unstructured, wasScaled bool) bool {
-	return slices.ContainsFunc(managersOf(o), manager.isAutoscaler) || wasScaled && hasUnmanagedZero(o)
+	return slices.ContainsFunc(managersOf(o), manager.isAutoscaler) || wasScaled && hasUnmanagedReplicas(o)
 }
 
 // isAutoscaled is like [isScaled], and is also true for the target of a HorizontalPodAutoscaler.
@@ -42,9 +43,9 @@ func (t *Target) isAutoscaled(ctx context.Context, o *unstructured.Unstructured,
 }
 
 // IsScaled reports whether an autoscaler was the last to set the replicas of an object that exists. wasScaled is the last answer, and
-// decides about a zero. Only for a zero may it send a request.
+// decides about replicas without a manager. Only for those may it send a request.
 func (l Live) IsScaled(ctx context.Context, wasScaled bool) (bool, error) {
-	if hasUnmanagedZero(l.object) {
+	if hasUnmanagedReplicas(l.object) {
 		return l.IsAutoscaled(ctx, wasScaled)
 	}
 	return isScaled(l.object, wasScaled), nil
@@ -55,8 +56,8 @@ func (l Live) IsAutoscaled(ctx context.Context, wasScaled bool) (bool, error) {
 	return l.t.isAutoscaled(ctx, l.object, wasScaled)
 }
 
-// leavesZero reports whether a write would leave an object scaled to zero, although it declares replicas.
-func (t *Target) leavesZero(a objectHandle, declared map[string]any) bool {
+// leavesReplicas reports whether a write that declares replicas would leave them alone if they had no manager.
+func (t *Target) leavesReplicas(a objectHandle, declared map[string]any) bool {
 	if replicas, _ := locate(declared, replicasPath); replicas == nil {
 		return false
 	}

@@ -116,7 +116,7 @@ func TestHotfixConflictsUntilItIsUndoneOrForced(t *testing.T) {
 	o.r.Conflicts.Force = true
 	o.must(o.release(webWith("web:2", "", "")))
 	o.want(webContainer+"/image", "web:2")
-	o.r.Owner = ownerB
+	o.r.Owner, o.last = ownerB, extension.State{}
 	wantError(t, o.release(webWith("web:3", "", "")), core.CodeConflict, "belongs to")
 }
 

@@ -65,7 +65,7 @@ type overwrite struct {
 func (t *Target) newOverwrite(a objectHandle, o, live *unstructured.Unstructured) *overwrite {
 	w := &overwrite{t: t, a: a, id: t.c.ref(live, a.owner).ID, live: live, own: &fieldpath.Set{}, declared: o.Object, desired: o}
 	w.others = slices.DeleteFunc(managersOf(live), func(m manager) bool { return m.name == a.manager() && m.applies && m.subresource == "" })
-	if slices.ContainsFunc(w.others, manager.isForeign) || hasUnmanagedZero(live) {
+	if slices.ContainsFunc(w.others, manager.isForeign) || hasUnmanagedReplicas(live) {
 		w.own, w.lastApplied = fieldsOf(live, a.manager()), t.lastApplied(a, live)
 	}
 	return w
@@ -82,10 +82,14 @@ func (w *overwrite) warn(c fieldConflict) {
 	w.warnings = append(w.warnings, fmt.Sprintf("field %s keeps the value that %q has set, and not the declared one", c.field, c.manager.name))
 }
 
-// prepare handles what causes no conflict: the zero of an autoscaler, and the fields that are no longer declared.
+// prepare handles what causes no conflict: replicas without a manager, and the fields that are no longer declared.
 func (w *overwrite) prepare(ctx context.Context) {
-	if hasUnmanagedZero(w.live) && w.t.leavesZero(w.a, w.declared) {
+	if hasUnmanagedReplicas(w.live) && w.t.leavesReplicas(w.a, w.declared) {
 		w.leave(ctx, replicasPath)
+		actual, _ := locate(w.live.Object, replicasPath)
+		if declared, _ := locate(w.declared, replicasPath); !sameValue(declared, actual) && !w.wasApplied(ctx, replicasPath, declared) {
+			w.warnings = append(w.warnings, "field .spec.replicas keeps the value to which it was scaled, and not the declared one")
+		}
 	}
 	w.removed = w.leftovers(ctx)
 }

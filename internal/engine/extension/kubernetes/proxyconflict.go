@@ -40,7 +40,7 @@ func (c *proxyCall) noteWritten(ctx context.Context, w written) {
 
 // isContested reports whether another client has changed an object.
 func (c *proxyCall) isContested(live *unstructured.Unstructured) bool {
-	return slices.ContainsFunc(managersOf(live), manager.isForeign) || hasUnmanagedZero(live)
+	return slices.ContainsFunc(managersOf(live), manager.isForeign) || hasUnmanagedReplicas(live)
 }
 
 // updateContested is [proxyCall.update] for an object that another client has changed.
@@ -85,7 +85,7 @@ func (w *overwrite) restoreLeft(ctx context.Context, effect map[string]any) (add
 		w.leave(ctx, path)
 		with(effect, w.live.Object, path)
 	}
-	if hasUnmanagedZero(w.live) && w.t.leavesZero(w.a, w.declared) {
+	if hasUnmanagedReplicas(w.live) && w.t.leavesReplicas(w.a, w.declared) {
 		restore(replicasPath)
 	}
 	for _, m := range w.others {
