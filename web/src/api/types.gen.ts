@@ -142,6 +142,7 @@ export interface DriftedObject {
   kind: string;
   namespace?: string;
   name: string;
+  member?: string;
   change: string;
   fields?: DriftedField[];
   omitted?: number;
