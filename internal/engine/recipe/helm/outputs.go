@@ -125,6 +125,7 @@ func (r *release) awaitResult(ctx context.Context, applied map[string]extension.
 	if _, missing := errors.AsType[missingError](err); !missing {
 		return res, err
 	}
+	defer core.AwaitReadiness(ctx)()
 	reported, waiting := "", false
 	stopped := r.cluster.Poll(ctx, r.timeout, func() bool {
 		res, err = r.result(ctx, nil) // A hook may have written the field since its object was applied.
