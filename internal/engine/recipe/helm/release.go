@@ -148,6 +148,9 @@ func (r *release) locateStored(ctx context.Context) error {
 	}
 	texts := map[string][]string{}
 	for key, g := range r.state.Generated {
+		if g.Kind != "" { // A recovery has brought it back with its places.
+			continue
+		}
 		for _, text := range g.Texts() {
 			texts[key] = append(texts[key], text)
 			encoded, hashed := base64.StdEncoding.EncodeToString([]byte(text)), fmt.Sprintf("%x", sha256.Sum256([]byte(text)))

@@ -67,9 +67,11 @@ func movesValues(used, stored map[string]wire.Generated) bool {
 	for key, call := range used {
 		was, known := stored[key]
 		switch {
+		case known && len(was.Places) == 0 && isOtherCall(call, was):
+			return true
 		case len(call.Places) == 0, known && slices.Equal(call.Places, was.Places):
 			continue
-		case known && (len(was.Places) > 0 || isOtherCall(call, was)):
+		case known && len(was.Places) > 0:
 			return true
 		}
 		for _, other := range stored {
@@ -123,6 +125,8 @@ func (a *assignment) extend(r rendering) (changed bool) {
 		}
 		if g, found := a.inPlaceOf(key, r.used[key], present); found {
 			give(key, g)
+		} else if g, found := a.fromSiteOf(key, r.used); found {
+			give(key, g)
 		} else {
 			open = append(open, key)
 		}
@@ -142,6 +146,21 @@ func (a *assignment) extend(r rendering) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// fromSiteOf returns the stored value of a call whose key has changed, if no place of that value is known because it is short or
+// the chart disguises it. The call must be the only one of its action, and its file must not have changed.
+func (a *assignment) fromSiteOf(key string, calls map[string]wire.Generated) (_ wire.Generated, found bool) {
+	ofSite := func(all map[string]wire.Generated) []wire.Generated {
+		return slices.DeleteFunc(slices.Collect(maps.Values(all)), func(g wire.Generated) bool {
+			return g.Site != calls[key].Site || g.Kind != calls[key].Kind
+		})
+	}
+	stored := ofSite(a.stored)
+	if len(stored) != 1 || len(stored[0].Places) > 0 || len(ofSite(calls)) != 1 {
+		return wire.Generated{}, false
+	}
+	return stored[0], true
 }
 
 // held returns the stored values that no call has been given and that the chart has found by a lookup, with their present places.

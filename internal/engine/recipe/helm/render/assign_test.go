@@ -56,9 +56,10 @@ func TestGeneratedValueStaysInItsPlace(t *testing.T) {
 		"one Secret replaces another": {
 			before: when("not .Values.on", secret("old", random)) + when(".Values.on", secret("new", random)) + admin,
 		},
-		"it is hashed and shortened": {before: both("p{{ randAscii 24 | sha256sum | trunc 20 | upper }}")},
-		"it comes from a helper":     {before: `{{ define "p" }}{{ uuidv4 }}{{ end }}` + both(`{{ include "p" . }}`)},
-		"it is a hash of a password": {before: both(`{{ htpasswd "user" (randAlpha 12) | quote }}`)},
+		"it is hashed and shortened":  {before: both("p{{ randAscii 24 | sha256sum | trunc 20 | upper }}")},
+		"it is too short to be found": {before: both("p-{{ randAlphaNum 6 }}")},
+		"it comes from a helper":      {before: `{{ define "p" }}{{ uuidv4 }}{{ end }}` + both(`{{ include "p" . }}`)},
+		"it is a hash of a password":  {before: both(`{{ htpasswd "user" (randAlpha 12) | quote }}`)},
 		"it is a certificate": {
 			before: both(`{{ (genCAWithKey "ca" 9 (genPrivateKey "ecdsa")).Cert | b64enc }}`),
 		},
