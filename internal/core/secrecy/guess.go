@@ -15,7 +15,10 @@ var (
 	secretName = lazyregexp.New(`(?i:pass(word|wd|phrase)?|pwd|secret|token|credential|key|cookie|dsn|connection_?string)|` +
 		`(^|[_.-])(?i:pw|pin|salt)$|[a-z](Pw|PW|Pin|Salt)$`)
 	// harmlessWord matches the common words that have a secretName in them, and are none.
-	harmlessWord  = lazyregexp.New(`(?i)keycloak|keyspace|keyword|key_?vault|ology_?key|bypass|passive|passthrough`)
+	harmlessWord = lazyregexp.New(`(?i)(val|mon|hot|tur)key|key(cloak|db|space|word|_?vault)|ology_?key|bypass|passive|passthrough`)
+	// propertyName matches the names that say something about a secret, such as tokenType.
+	propertyName = lazyregexp.New(`[a-z](Level|Mode|Type|Size|Length|Enabled|Timeout|TTL|Version)$|` +
+		`[_.-](?i:level|mode|type|size|length|enabled|timeout|ttl|version)$`)
 	referenceName = lazyregexp.New(`(?i)^existing|(name|ref|path|file|policy|(password|secret|token)keys?)$`)
 	// accessKey matches the names that can mean a secret as well as the name of a Secret's entry.
 	accessKey = lazyregexp.New(`(?i)secret_?key$`)
@@ -38,7 +41,9 @@ func MayHoldSecret(name string) bool {
 }
 
 // NamesSecret reports whether the name of a value suggests that it is the secret itself.
-func NamesSecret(name string) bool { return MayHoldSecret(name) && !namesReference(name) }
+func NamesSecret(name string) bool {
+	return MayHoldSecret(name) && !namesReference(name) && !propertyName().MatchString(name)
+}
 
 // namesReference reports whether the name of a value suggests that it only says where to find something.
 func namesReference(name string) bool {

@@ -67,6 +67,17 @@ func TestPlaceholdersRetainStoredValuesAndTheirLevels(t *testing.T) {
 	}
 }
 
+func TestNamesOfSecrets(t *testing.T) {
+	for name, want := range map[string]bool{
+		"MEILI_MASTER_KEY": true, "valkeyPassword": true, "PGPASS": true, "rootPw": true, "secretKey": true, "apikey": true,
+		"valkeyLogLevel": false, "valkey": false, "KEYCLOAK_URL": false, "tokenType": false, "KEY_SIZE": false, "existingSecret": false,
+	} {
+		if got := NamesSecret(name); got != want {
+			t.Errorf("NamesSecret(%q) = %t, want %t", name, got, want)
+		}
+	}
+}
+
 func TestTextsThatPresentASecret(t *testing.T) {
 	for text, want := range map[string]bool{
 		"postgres://app:x@db/a": true, "Server=db;Pwd=x": true, "db:\n  pw: x": true, "requirepass x": true, "--api-key=x": true,
