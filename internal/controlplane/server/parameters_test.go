@@ -12,10 +12,12 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
+	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -250,4 +252,31 @@ func TestCaseVariantsOfSecretsAreNeverExposed(t *testing.T) {
 			t.Errorf("%s: got %s, want the correct spelling suggested", method, got.raw)
 		}
 	}
+}
+
+func TestParameterThatWasSealedWithoutItsPartsStaysHiddenAndOpens(t *testing.T) {
+	t.Parallel()
+	p := startEcho(t)
+	p.publish(settingsRecipe)
+	p.register(`{}`)
+	stored, _, err := p.Store.Get(t.Context(), core.MustParseID(envID))
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := schema.Path("recipes", "Applications.Core/extenders", "default", "parameters", "settings")
+	sealed, err := p.Sealer.Seal(stored.ID, path, map[string]any{"code": "1", "mode": "fast", "note": "needle"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	parameters := `"parameters":{"settings":` + string(sealed) + `}`
+	stored.Properties = []byte(strings.Replace(string(stored.Properties), `"parameters":{}`, parameters, 1))
+	p.Sealer.Stamp(&stored)
+	if _, err := p.Store.Accept(t.Context(), store.Write{Resource: stored, Expect: stored.ETag, Now: time.Now()}); err != nil {
+		t.Fatal(err)
+	}
+	p.wantParameters(p.call("PUT", envID, mustJSON(p.call("GET", envID, "").prop())), `{"settings":null}`)
+	const patch = `{"recipes":{"Applications.Core/extenders":{"default":{"parameters":{"settings":{"mode":"slow"}}}}}}`
+	p.wantParameters(p.call("PATCH", envID, patch), `{"settings":null}`)
+	p.call("PUT", echoID, `{"environment":"`+envID+`"}`)
+	p.wantEcho("1 slow needle")
 }

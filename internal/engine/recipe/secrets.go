@@ -37,8 +37,10 @@ func (c Context) registerPublic(ctx context.Context) {
 func (r Run) registerInputs(ctx context.Context) {
 	known := redact.From(ctx)
 	known.Name(r.Definition.Name)
-	known.AddRecorded(r.Parameters)
-	RegisterSecrets(ctx, r.Definition.Marks.Tree(r.Parameters), r.Parameters)
+	for _, layer := range append(slices.Clone(r.Inherited), r.Parameters) {
+		known.AddRecorded(layer)
+		RegisterSecrets(ctx, r.Definition.Marks.Tree(layer), layer)
+	}
 	known.Independent("", r.Context.toMap())
 	known.Independent("", r.Context.Resource.Properties)
 	for _, connection := range r.Context.Resource.Connections {

@@ -160,7 +160,7 @@ func registerSecrets(ctx context.Context, values map[string]any, marks secrecy.M
 // Classify implements [recipe.Driver]. The chart gets only the names of the values, so that one answer serves for many writes.
 func (d *Driver) Classify(ctx context.Context, def recipe.Definition) (secrecy.Tree, error) {
 	values := maps.Clone(def.Parameters)
-	delete(values, releaseParameter)
+	maps.DeleteFunc(values, func(name string, v any) bool { return name == releaseParameter || v == recipe.Null })
 	shape, err := json.Marshal(redact.MapFields("", values, func(string, any) any { return "" }))
 	if err != nil {
 		return secrecy.Tree{}, err

@@ -4,6 +4,7 @@ package helm
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -27,5 +28,16 @@ func TestLayersOfValuesAreMerged(t *testing.T) {
 	got := must(f.kube.CoreV1().ConfigMaps(f.namespace).Get(f.Context(), "a", metav1.GetOptions{})).Data["v"]
 	if want := `{"storage":{"enabled":true,"note":"e","own":"{{context.environment.name}}","size":"5Gi"}}`; got != want || version != "1.0.0" {
 		t.Errorf("version %q of the chart got %s, want 1.0.0 to get %s", version, got, want)
+	}
+}
+
+func TestMarkedSecretBelowAResourcesValuesIsRedacted(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, map[string]string{"values.yaml": "login: {}", "templates/a.yaml": "{{ fail (print .Values.login) }}"})
+	f.set("login", map[string]any{"code": "hunter2"})
+	f.registration["secretParameters"] = []any{"login.code"}
+	f.properties = map[string]any{"recipe": map[string]any{"parameters": map[string]any{"login": map[string]any{"user": "ann"}}}}
+	if _, err := f.execute(); err == nil || !strings.Contains(err.Error(), "code:[secret] user:ann") {
+		t.Errorf("got %v, want an error with the user and without the code", err)
 	}
 }
