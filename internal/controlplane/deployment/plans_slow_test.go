@@ -344,6 +344,19 @@ func TestRolloutStopsAtAResourceThatExceedsItsPlan(t *testing.T) {
 	}
 }
 
+func TestPlanDeletesNoLaterObjectOfARecipeThatHasTheSameName(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t).withRecipes()
+	with := func(suffix string) string { return w.stackOf(extender("db", ", recipe: { parameters: { suffix: '"+suffix+"' } }")) }
+	w.mustRun(with("a"))
+	plan := w.savePlan(with("b"))
+	w.mustRun(with("b"))
+	w.mustRun(with("a"))
+	if got := w.applyPlan(plan); !strings.Contains(got, "db-a of Applications.Core/extenders db has been replaced by another object") {
+		t.Errorf("got %q, want the plan to be stale", got)
+	}
+}
+
 // A resource of another environment changes what this one's recipe makes, and no plan has listed that.
 func TestRefreshThatWouldDeleteWaitsForApproval(t *testing.T) {
 	t.Parallel()
