@@ -68,7 +68,7 @@ spec:
       message: Radial may change only volumes that were provisioned for a claim
       reason: Forbidden
     - expression: >-
-        variables.after.spec.persistentVolumeReclaimPolicy in ['Retain', variables.original] &&
+        variables.after.spec.persistentVolumeReclaimPolicy in ['Retain', string(variables.original)] &&
         variables.after.metadata.?annotations[?'radapp.io/recovery-policy'].orValue(variables.original) == variables.original
       message: Radial may only set the reclaim policy Retain, or restore the volume's own
       reason: Forbidden
