@@ -53,6 +53,7 @@ func TestDeletionOfAStackLendsNoRightsOfItsWriter(t *testing.T) {
 	w.must(403, "DELETE", stacks+"/own"+version, "", arm.HeaderOwnerUID, uid)
 
 	w.token = w.tokens["root"]
+	w.await(w.must(202, "DELETE", stacks+"/own"+version, "", arm.HeaderOwnerUID, uid).header.Get("Azure-AsyncOperation"))
 	w.apply("of-root", stackBody(objectIn(w.platform, "core/ConfigMap", ""), ""), "succeeded")
 	for _, c := range []struct{ who, want string }{{"plane-owner", "belongs to the platform"}, {"root", "Succeeded"}} {
 		w.token = w.tokens[c.who]

@@ -175,6 +175,8 @@ func (e *Engine) PreviewDelete(ctx context.Context, q DeleteRequest) ([]change.C
 			changes[i] = change.Unpredictable(change.Refused, redact.From(ctx).Error(err).Error())
 		} else if v.Action == deletion.Postpone {
 			return errPostponed
+		} else if ref := d.list[i].ref; v.Action == deletion.Delete && ref.UID != "" {
+			changes[i].Affected.Identity = &Identity{ConfigID: ref.ConfigID, UID: ref.UID}
 		}
 		return nil
 	})
