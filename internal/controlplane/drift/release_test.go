@@ -62,10 +62,13 @@ func TestUnchangedReleaseRestoresAMemberOrSaysWhatDiffers(t *testing.T) {
 	f.delete(configMaps, "a")
 	f.wantText(f.release(body, false), "")
 	f.patch(configMaps, "a", "kubectl-edit", `{"data":{"key":"hot"}}`)
-	changes, err := f.api.PreviewStack(t.Context(), shop, body)
-	f.must(err)
-	preview, _ := json.Marshal(changes)
-	f.wantText(string(preview), ".data.key")
+	preview := func() string {
+		changes, err := f.api.PreviewStack(t.Context(), shop, body)
+		f.must(err)
+		text, _ := json.Marshal(changes)
+		return string(text)
+	}
+	f.wantText(preview(), ".data.key")
 	f.wantText(f.release(body, false), ".data.key", "kubectl-edit", "--force-conflicts")
 	f.wantText(f.release(f.shopWith(`"radapp.io/drift-ignore":"ConfigMap:/data/key"`), true), "")
 	f.wantText(f.value(configMaps, "a", "/data/key"), "hot")
@@ -78,6 +81,7 @@ func TestUnchangedReleaseRestoresAMemberOrSaysWhatDiffers(t *testing.T) {
 	f.patch(claims, "data", "test", `{"metadata":{"finalizers":null}}`)
 	f.delete(claims, "data")
 	wait.Until(t, "the claim is gone", func() bool { return f.value(claims, "data", "/kind") == "" })
+	f.wantText(preview(), "it has drifted: PersistentVolumeClaim")
 	f.wantText(f.release(body, true), "PersistentVolumeClaim", "--recreate")
 	f.wantText(f.value(claims, "data", "/kind"), "")
 }

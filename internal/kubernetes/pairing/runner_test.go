@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -144,6 +145,33 @@ func TestApplyRunsOneOperationAtATime(t *testing.T) {
 	writes := f.plane.Writes()
 	if out := f.apply(); out.State != pairing.Done || f.plane.Writes() != writes {
 		t.Errorf("Apply of an up-to-date resource = %+v, want Done and no write", out)
+	}
+}
+
+func TestApplyAsksToSupersedeOnlyAWriteOfAnotherState(t *testing.T) {
+	f := setup(t)
+	f.plane.Recipes.OnExecute(func(ctx context.Context, _ recipe.Request) (recipe.Result, error) {
+		<-ctx.Done()
+		return recipe.Result{}, ctx.Err()
+	})
+	var asked []string
+	f.runner.Supersede = func(ctx context.Context, operation string) error {
+		asked = append(asked, operation)
+		return f.client.Supersede(ctx, operation)
+	}
+	f.apply()
+	if f.apply(); len(asked) > 0 {
+		t.Fatalf("Apply has asked to supersede %v, which writes the desired state", asked)
+	}
+	running := client.OperationName(f.record.Operation.ResumeToken)
+	f.desired.Body.Properties["recipe"] = map[string]any{"name": "default"}
+	for range 2 { // The recipe has work to do, so the server lets it go on.
+		if out := f.apply(); out.State != pairing.InProgress || out.RetryAfter == 0 {
+			t.Fatalf("Apply = %+v, want InProgress and a time to ask again", out)
+		}
+	}
+	if !slices.Equal(asked, []string{running, running}) {
+		t.Errorf("Apply has asked to supersede %v, want %s twice", asked, running)
 	}
 }
 
