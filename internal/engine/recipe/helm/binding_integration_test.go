@@ -125,11 +125,11 @@ func TestObjectThatBecomesAHookKeepsItsProtection(t *testing.T) {
 			for range 2 { // The first attempt may have recorded the object as a hook.
 				f.wantError(upgrade(strictPlan{}, ""), core.CodeRecipeDeployment, "does not list the deletion of")
 			}
-			if err := upgrade(nil, "its deletion policy is Retain"); err != nil || uid() != first {
+			if err := upgrade(binding.None, "its deletion policy is Retain"); err != nil || uid() != first {
 				t.Fatalf("got %v and the UID %q without approval and under Retain, want the Secret %s to remain", err, uid(), first)
 			}
 			f.set("revision", "next")
-			if err := upgrade(nil, ""); err != nil || uid() == first {
+			if err := upgrade(binding.None, ""); err != nil || uid() == first {
 				t.Errorf("got %v and the same Secret, want it deleted where nothing protects it", err)
 			}
 		})
