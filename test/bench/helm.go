@@ -79,7 +79,7 @@ func (b *bench) helm() error {
 	}
 	if err == nil {
 		b.add(result{Name: "Helm recipe: PUT to Succeeded, p50", Value: quantile(recipes, .5), Unit: "ms",
-			Baseline: quantile(installs, .5), BaselineName: "helm install --wait"}.ratioAtMost(1.1))
+			Baseline: quantile(installs, .5), BaselineName: "helm install --wait"}.ratioAtMost(1))
 	}
 	return err
 }
