@@ -201,9 +201,21 @@ func RestoreGenerated(ctx context.Context, store recipe.StateStore, values map[s
 		if err != nil {
 			return err
 		}
-		if json.Unmarshal(generated, &s.Generated) != nil {
+		var restored map[string]wire.Generated
+		if json.Unmarshal(generated, &restored) != nil || restored == nil {
 			return core.Errorf(core.CodeInternal, "the recorded values of the chart's release cannot be read")
 		}
+		var places []string
+		for _, g := range restored {
+			places = append(places, g.Places...)
+		}
+		for key, g := range s.Generated { // The values that only a later version of the chart has generated stay.
+			displaced := slices.ContainsFunc(g.Places, func(p string) bool { return slices.Contains(places, p) })
+			if _, same := restored[key]; !same && !displaced {
+				restored[key] = g
+			}
+		}
+		s.Generated, s.Placed = restored, len(places) > 0
 		if err := s.save(ctx); err != nil {
 			return err
 		}
