@@ -179,6 +179,7 @@ func TestStackReportsItsObjectsAndResourcesAndNeverStoresItsSecret(t *testing.T)
 	rest := []string{"login/data/password > by eve", `x/properties/size "small">"large" by ` + f.stored(child).SystemData.LastModifiedBy}
 	f.await(id, append([]string{"a deleted"}, rest...)...)
 	r := f.repair(id, true, arm.RepairIncomplete)
+	rest[0] = "login/data/password > by " // The repair has taken the field from its manager.
 	if changes(r) != strings.Join(rest, "; ") || f.value(configMaps, "a", "/data/key") != "one" {
 		t.Errorf("got %q after the repair, want the ConfigMap back and the rest left to the next deployment", changes(r))
 	}

@@ -69,8 +69,10 @@ func (in *inspection) inspectObject(ctx context.Context, it item, applied baseli
 	case f == nil:
 	case !live.IsMarked():
 		f.Unrepairable = string(deletion.Unmarked)
-	case !complete:
+	case !complete && slices.ContainsFunc(differences, func(d extension.Difference) bool { return d.Manager != "" }):
 		f.Unrepairable, f.release = secretChanged, c.Release
+	case !complete: // No manager is in the way of the next deployment.
+		f.Unrepairable = secretUnknown
 	case in.owner.failed && c.Superseded:
 		f.Unrepairable = isSuperseded
 	case c.DeletesData():
