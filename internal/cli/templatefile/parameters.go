@@ -39,6 +39,8 @@ type ParameterOptions struct {
 	Kept func(environment string) (map[string]string, error)
 	// Partial allows required parameters to have no value.
 	Partial bool
+	// Removes is set if what the template no longer declares is removed. An emptied Bicep file is then an error.
+	Removes bool
 }
 
 // AddFlags adds --parameters and --parameters-file.
@@ -64,13 +66,11 @@ type Inputs struct {
 	environment string
 	// mentionsAzure reports that --environment is set for a template that names a resource type of Azure.
 	mentionsAzure bool
-	// compiledFrom lists what the compilation of a Bicep template has read.
-	compiledFrom []string
 }
 
-// CheckNotEmptied rejects a template with a Bicep file that declares nothing, which a stack would take for a removal.
-func (g *Inputs) CheckNotEmptied() error {
-	for _, name := range g.compiledFrom {
+// checkNotEmptied rejects a compilation that has read a Bicep file without declarations.
+func checkNotEmptied(compiled *workspace.Result) error {
+	for _, name := range compiled.Inputs {
 		if !workspace.IsSource(name) || workspace.IsParameters(name) {
 			continue
 		}
@@ -112,7 +112,7 @@ func (g *Inputs) get(name string) (any, bool) {
 // Read reads a template from a file or from standard input, and gathers its inputs. It compiles Bicep.
 func Read(ctx context.Context, f *cmdutil.Factory, file string, o ParameterOptions) ([]byte, Inputs, error) {
 	g := NewInputs()
-	text, err := templateText(ctx, f, file, &g)
+	text, err := templateText(ctx, f, file, o, &g)
 	if err != nil {
 		return nil, g, err
 	}
@@ -130,7 +130,7 @@ func Read(ctx context.Context, f *cmdutil.Factory, file string, o ParameterOptio
 
 // templateText returns the ARM JSON of a file. For a .bicepparam file, it returns the template that the file uses and
 // adds the file's values to g.
-func templateText(ctx context.Context, f *cmdutil.Factory, file string, g *Inputs) ([]byte, error) {
+func templateText(ctx context.Context, f *cmdutil.Factory, file string, o ParameterOptions, g *Inputs) ([]byte, error) {
 	if workspace.IsSource(file) {
 		compiled, err := compileBicep(ctx, f, file)
 		switch {
@@ -141,7 +141,9 @@ func templateText(ctx context.Context, f *cmdutil.Factory, file string, g *Input
 		case compiled.Parameters != nil:
 			err = g.addFile(file, compiled.Parameters)
 		}
-		g.compiledFrom = compiled.Inputs
+		if err == nil && o.Removes {
+			err = checkNotEmptied(compiled)
+		}
 		return compiled.Template, err
 	}
 	text, err := input.Limited(file, f.Term.In)

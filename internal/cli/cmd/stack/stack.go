@@ -200,11 +200,9 @@ func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stac
 	if maps.DeleteFunc(in.tags, func(_, value string) bool { return value == "" }); len(in.tags) > 0 && o.local.local {
 		return in, exit.Usagef("--drift and --drift-ignore need a control plane, which notices the changes: omit them or --local")
 	}
-	o.deploy.Local, o.deploy.Unresolved = o.local.local, o.local.local
-	if in.text, in.inputs, err = templatefile.Read(ctx, f, o.file, o.deploy); err != nil {
-		return in, err
-	}
-	return in, in.inputs.CheckNotEmptied()
+	o.deploy.Local, o.deploy.Unresolved, o.deploy.Removes = o.local.local, o.local.local, true
+	in.text, in.inputs, err = templatefile.Read(ctx, f, o.file, o.deploy)
+	return in, err
 }
 
 // acceptID lets the first argument of a command be the id of a stack, as -o name prints it.
