@@ -185,7 +185,10 @@ func (it *item) writeDraft(ctx context.Context, res extension.Resource) (map[str
 // compare returns the change that the result of a dry run describes. Without a result, it merges the known values into the live ones.
 func (it *item) compare(s extension.State) change.Change {
 	p, azure := &it.predicted, extension.IsARMID(it.publicID)
-	c := change.Change{Unknown: p.unknown, Found: s.Found || it.r.req.IdentifyOnly && it.declared.Patch, Owner: s.Owner}
+	c := change.Change{Unknown: p.unknown, Found: s.Found}
+	if it.r.req.IdentifyOnly {
+		c.Found, c.Owner = it.declared.Patch, s.Owner
+	}
 	shown := omitServerFields
 	if it.provider == "" {
 		shown = writableFields

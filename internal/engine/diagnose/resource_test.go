@@ -107,7 +107,7 @@ func TestResourceIsFollowedToItsRootCause(t *testing.T) {
 		"the operation waits for an output": {stored{state: updating, outputs: server, operations: []arm.Operation{running}}, unavailable},
 		"the operation is a retry": {stored{state: updating, operations: append([]arm.Operation{running}, inServer(core.CodeForbidden)...)},
 			root{Reason: "AuthorizationFailed", Object: "Template resource server", Says: "tried again", Next: "grant"}},
-		"the operation has expired": {stored{state: failed}, root{Reason: "Failed", Object: "extenders db", Next: "update or delete"}},
+		"the operation has expired": {stored{state: failed}, root{Reason: "Failed", Object: "extenders db", Next: "send the request"}},
 		"the operation was canceled": {stored{state: core.StateCanceled, operations: failedWith(core.CodeCanceled, "")},
 			root{Reason: "OperationCanceled", Object: "Operation op", Next: "radial operation retry op"}},
 		"the recipe cannot be downloaded": {stored{state: failed, operations: failedWith(core.CodeRecipeDownload, "")},
