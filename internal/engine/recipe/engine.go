@@ -160,9 +160,6 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	}
 	env.DriverSettings = def.settingsFingerprint(ctx)
 	fingerprint := r.fingerprint(r.Inputs, env, run)
-	if def.Path != "" {
-		r.Progress("fetching " + def.Path)
-	}
 	if run.Content, run.Definition.Digest, err = driver.Fetch(ctx, run); err != nil {
 		return partial, err
 	}

@@ -29,6 +29,9 @@ func (r Run) FetchOnce(ctx context.Context, fetch func() (content any, digest st
 		err     error
 	}
 	def := r.Definition
+	if r.Progress != nil {
+		r.Progress("fetching " + def.Path)
+	}
 	key := [...]string{r.Context.Environment.ID, def.Kind, def.Path, def.Version} // The credentials depend on the environment.
 	o, err := extension.Once(ctx, r.Batch(), key, func() (o outcome, _ error) {
 		o.content, o.digest, o.err = fetch()
