@@ -50,7 +50,8 @@ func (d *carelessDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Re
 	switch run.Definition.Name {
 	case "echo":
 		run.Progress(inputs)
-		return recipe.Result{Values: map[string]any{"inputs": inputs}, Warnings: []string{inputs}, StateLoss: inputs}, nil
+		values := map[string]any{"inputs": inputs, "parameter": run.Parameters["password"]}
+		return recipe.Result{Values: values, Warnings: []string{inputs}, StateLoss: inputs}, nil
 	case "fail":
 		return recipe.Result{}, errors.New(inputs)
 	case "flood":
@@ -82,6 +83,7 @@ func TestDriverWithoutChecksOfItsOwnIsGuarded(t *testing.T) {
 	t.Parallel()
 	const extenders = "Applications.Core/extenders"
 	w := newTenants(t)
+	w.setMetadata(w.namespace, "annotations", "radapp.io/resource-groups", "default")
 	w.carelessEnvironment("open", "None")
 	request := func(name, parameters, more string) string {
 		return `{"properties":{"environment":"` + environments + `open",
@@ -109,7 +111,8 @@ func TestDriverWithoutChecksOfItsOwnIsGuarded(t *testing.T) {
 	// It cannot show a sealed value.
 	for _, name := range []string{"echo", "fail"} {
 		id := group + "/providers/" + extenders + "/" + name + ucp
-		link := w.must(201, "PUT", id, request(name, "", `,"secrets":{"key":"canary-of-a-property"}`)).header.Get("Azure-AsyncOperation")
+		body := request(name, `"password":"canary-of-a-parameter"`, `,"secrets":{"key":"canary-of-a-property"}`)
+		link := w.must(201, "PUT", id, body).header.Get("Azure-AsyncOperation")
 		end := w.await(link)
 		shown := end.raw + w.must(200, "GET", id, "").raw
 		messages, err := w.db.Messages(t.Context(), asString(end.body["name"]), 0, 100)

@@ -36,7 +36,7 @@ func newSubmission(t *testing.T) *submission {
 	check(err)
 	key, err := seal.LoadOrCreateKey(filepath.Join(dir, "key"))
 	check(err)
-	o := Options{Store: db, Feed: changefeed.New(), Provider: &resource.Provider{}}
+	o := Options{Store: db, Feed: changefeed.New(), Provider: &resource.Provider{}, DeveloperMode: true}
 	o.Provider.Store = db
 	o.Sealer, err = seal.Open(ctx, db, key)
 	check(err)
