@@ -257,16 +257,10 @@ func (s *Service) writeNested(ctx context.Context, r core.Resource, f spec, o ou
 	}
 }
 
-// redactError returns a copy of e without the secrets that the run registered.
+// redactError returns e without the secrets that the run registered. e may be nil.
 func redactError(ctx context.Context, e *core.Error) *core.Error {
 	if e == nil {
 		return nil
 	}
-	c := *e
-	c.Message, c.Target = redact.Text(ctx, e.Message), redact.Text(ctx, e.Target)
-	c.Details = nil
-	for _, detail := range e.Details {
-		c.Details = append(c.Details, *redactError(ctx, &detail))
-	}
-	return &c
+	return core.AsError(redact.From(ctx).Error(e))
 }

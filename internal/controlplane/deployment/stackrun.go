@@ -272,20 +272,9 @@ func (s *Service) finishStack(ctx context.Context, job *worker.Job, f stackSpec,
 	return worker.Outcome{Resource: &r, Failure: record.Error}, nil
 }
 
-// redactRecord returns a copy of r without the secrets that the run registered. Errors from targets may quote
-// their input.
+// redactRecord returns a copy of r without the secrets that the run registered.
 func redactRecord(ctx context.Context, r stack.Record) stack.Record {
-	r.Error = redactError(ctx, r.Error)
-	r.Resources = slices.Clone(r.Resources)
-	for i := range r.Resources {
-		r.Resources[i].Error = redactError(ctx, r.Resources[i].Error)
-	}
-	for _, list := range []*[]deploy.Affected{&r.Deleted, &r.Detached, &r.Failed} {
-		*list = slices.Clone(*list)
-		for i := range *list {
-			(*list)[i].Error = redactError(ctx, (*list)[i].Error)
-		}
-	}
+	r = r.WithRedactedErrors(redact.From(ctx))
 	r.Outputs = slices.Clone(r.Outputs)
 	for i, o := range r.Outputs {
 		v := template.Export(o.Value)

@@ -14,9 +14,6 @@ import (
 // registerPublic names the parts of a context that are no secrets, even if a weak secret equals one of them.
 func (c Context) registerPublic(ctx context.Context) {
 	known := redact.From(ctx)
-	if known == nil {
-		return
-	}
 	texts := []string{c.Resource.ID, c.Application.Name, c.Environment.Name}
 	if k := c.Runtime.Kubernetes; k != nil {
 		texts = append(texts, k.Namespace)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -217,4 +218,25 @@ func sortAffected(list []deploy.Affected) {
 
 func compare(a, b deploy.Affected) int {
 	return cmp.Or(cmp.Compare(idKey(a), idKey(b)), cmp.Compare(scopeKey(a), scopeKey(b)), cmp.Compare(clusterID(a), clusterID(b)))
+}
+
+// WithRedactedErrors returns a copy of r whose errors have no secrets. The error of a target may quote its input.
+func (r Record) WithRedactedErrors(secrets *redact.Values) Record {
+	clean := func(e **core.Error) {
+		if *e != nil {
+			*e = core.AsError(secrets.Error(*e))
+		}
+	}
+	clean(&r.Error)
+	r.Resources = slices.Clone(r.Resources)
+	for i := range r.Resources {
+		clean(&r.Resources[i].Error)
+	}
+	for _, list := range []*[]deploy.Affected{&r.Deleted, &r.Detached, &r.Failed} {
+		*list = slices.Clone(*list)
+		for i := range *list {
+			clean(&(*list)[i].Error)
+		}
+	}
+	return r
 }

@@ -144,7 +144,7 @@ func (l *Stacks) withLock(
 	if err != nil {
 		return o, secrets.Error(err)
 	}
-	o.Record = redactRecord(secrets, o.Record)
+	o.Record = o.Record.WithRedactedErrors(secrets)
 	if o.Failure != nil {
 		o.Failure = core.AsError(secrets.Error(o.Failure))
 	}
@@ -158,28 +158,7 @@ type redactingSession struct {
 }
 
 func (g redactingSession) Save(ctx context.Context, r stack.Record) error {
-	return g.Session.Save(ctx, redactRecord(g.secrets, r))
-}
-
-func redactRecord(secrets *redact.Values, r stack.Record) stack.Record {
-	clean := func(e *core.Error) *core.Error {
-		if e == nil {
-			return nil
-		}
-		return core.AsError(secrets.Error(e))
-	}
-	r.Error = clean(r.Error)
-	r.Resources = append([]stack.Managed(nil), r.Resources...)
-	for i := range r.Resources {
-		r.Resources[i].Error = clean(r.Resources[i].Error)
-	}
-	for _, list := range []*[]deploy.Affected{&r.Deleted, &r.Detached, &r.Failed} {
-		*list = append([]deploy.Affected(nil), *list...)
-		for i := range *list {
-			(*list)[i].Error = clean((*list)[i].Error)
-		}
-	}
-	return r
+	return g.Session.Save(ctx, r.WithRedactedErrors(g.secrets))
 }
 
 // Apply creates or updates a stack from a template. A failed update returns both the resulting record and an
