@@ -94,6 +94,9 @@ func WithAwaited(failure *core.Error, awaited []arm.AwaitedResource) *core.Error
 // failUpdate ends an update whose deployment has failed. A stack that now waits for others still hands over what has left its
 // template, because two stacks that exchange resources would otherwise wait for each other.
 func (r *run) failUpdate(ctx context.Context, failure *core.Error) (Outcome, error) {
+	if _, ok := r.o.Handover.(alone); ok {
+		return r.saveResult(ctx, failure)
+	}
 	d, left, err := r.declare(ctx, r.session.Journal())
 	if interrupted(ctx, err) {
 		return Outcome{}, err
