@@ -152,7 +152,8 @@ func checkOwners(_ context.Context, set *cascadeSet) error {
 		list += fmt.Sprintf(" and %d more", more)
 	}
 	return core.Errorf(core.CodeConflict, "cannot delete %s, because these still ask for their resources: %s. "+
-		"To delete those resources with their data, first delete each of these owners; the cascade then deletes the rest",
+		"To delete those resources with their data, first delete each of these owners; the cascade then deletes the rest. "+
+		"If an owner no longer exists, delete its resource or its stack by name",
 		set.target, list).WithTarget(set.target.String())
 }
 

@@ -40,7 +40,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonEnvironmentAmbiguous:    "name the environment by its full id",
 	radapp.ReasonEnvironmentRefused:      "correct the environment, or ask an administrator to grant the access that the message names",
 	radapp.ReasonRecipeNotFound:          "register the recipe with radial recipe register, or set spec.recipe to one of radial recipe list",
-	radapp.ReasonNameConflict:            "rename one of the two objects, or move it to another application",
+	radapp.ReasonNameConflict:            "rename this object, not the owner, or move it to another application",
 	radapp.ReasonSecretConflict:          "give the Recipe a spec.secretName that nothing else writes",
 	radapp.ReasonSecretFailed:            "remove what prevents the write, or choose another spec.secretName",
 	radapp.ReasonWaitingForApproval:      "have somebody else approve the plan that the message names",

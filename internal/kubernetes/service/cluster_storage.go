@@ -52,7 +52,7 @@ func (r *serviceReconciler) ensureClusterStorage(ctx context.Context, p *reconci
 	case recipe != nil && ownershipOf(recipe, p.owner) == awaitingDeletion:
 		return &v1alpha1.ObjectStorageStatus{Phase: v1alpha1.PhaseWaiting, Detail: detailAwaitingDeletion}, nil
 	case recipe != nil && !ours:
-		return failedStorage("a Recipe with this name already exists and does not belong to the service; rename one of them"), nil
+		return failedStorage("a Recipe with this name already exists and does not belong to the service; rename the service"), nil
 	}
 	if fields := cloudOnlyFields(spec); len(fields) > 0 {
 		return failedStorage("a bucket in the cluster does not support " + strings.Join(fields, ", ")), nil
