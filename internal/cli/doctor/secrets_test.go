@@ -23,13 +23,14 @@ func TestWorkloadsWithASecretInPlainTextAreReported(t *testing.T) {
 		container corev1.Container
 		want      string
 	}{
-		"a variable":       {corev1.Container{Env: []corev1.EnvVar{{Name: "URL", Value: "redis://:" + password + "@db"}}}, "connection db in URL"},
+		"a variable":       {corev1.Container{Env: []corev1.EnvVar{{Name: "URL", Value: "redis://:" + password}}}, "connection db in URL"},
 		"an argument":      {corev1.Container{Name: "app", Args: []string{"--auth=" + password}}, "the command of container app"},
 		"a weak secret":    {corev1.Container{Env: []corev1.EnvVar{{Name: "PIN", Value: "redis"}}}, "connection db in PIN"},
 		"a word of a host": {corev1.Container{Env: []corev1.EnvVar{{Name: "HOST", Value: "redis.shop.svc"}}}, ""},
 	} {
 		e := &examination{api: client.New(plane.URL, client.Options{})}
-		e.literals = []literals{{Object{Kind: "Deployment", Name: "web"}, web, textsOf(corev1.PodSpec{Containers: []corev1.Container{c.container}})}}
+		texts := textsOf(corev1.PodSpec{Containers: []corev1.Container{c.container}})
+		e.literals = []literals{{Object{Kind: "Deployment", Name: "web"}, web, texts}}
 		e.checkPlainSecrets(t.Context())
 		var causes string
 		for _, f := range e.report.Findings {

@@ -66,7 +66,7 @@ func TestOnlyRegistrationsThatAskGetSecretValues(t *testing.T) {
 		a.succeed(a.send("PUT", provisioned("x"), body))
 		given := fmt.Sprint(d.last(t).Context.Resource.Connections["db"].Properties)
 		if strings.Contains(given, "password-1") != step.gets || strings.Contains(given, "password-2") != step.gets ||
-			!strings.Contains(given, "color:red") || !strings.Contains(given, "label:open") {
+			!strings.Contains(given, "color:red") || !step.gets && !strings.Contains(given, "label:open") {
 			t.Errorf("%s: the recipe got %s, want the public values, and the secret ones: %t", step.name, given, step.gets)
 		}
 		if shown := a.send("GET", version(envID, ucp), nil).raw; strings.Contains(shown, `"connectionSecrets":[`) != step.gets {
@@ -74,8 +74,11 @@ func TestOnlyRegistrationsThatAskGetSecretValues(t *testing.T) {
 		}
 	}
 	register(`"templatePath":"c","parameters":{"replicas":"{{context.resource.connections.db.properties.password}}"}`)()
-	if failed := a.await(a.send("PUT", provisioned("x"), body)); !strings.Contains(failed.raw, "--connection-secrets") {
-		t.Errorf("a placeholder for a secret gives %s, want an error that names the setting", failed.raw)
+	a.succeed(a.send("PUT", provisioned("x"), body))
+	run := d.last(t)
+	expanded, err := recipe.ExpandParameters(run.Parameters, run.Context)
+	if context, _ := json.Marshal(run.Context); expanded["replicas"] != "password-1" || strings.Contains(string(context), "password-") {
+		t.Errorf("got the parameters %v, the error %v and the context %s, want the password only for its placeholder", expanded, err, context)
 	}
 }
 

@@ -350,6 +350,7 @@ func TestRecipeGetsSecretsOfConnectedResources(t *testing.T) {
 	t.Parallel()
 	d := &driver{}
 	a := start(t, Options{Recipes: engine(d)})
+	a.registerAs(`"templateKind":"bicep","templatePath":"a","connectionSecrets":true`)
 	d.execute = func(_ context.Context, run recipe.Run) (recipe.Result, error) {
 		r := recipe.Result{Definition: run.Definition}
 		if run.Owner.Name() == "db" {

@@ -119,43 +119,43 @@ func (r Run) withheldNote() string {
 		"--connection-secrets (in a recipe pack, " + FieldConnectionSecrets + ": true)"
 }
 
-// missesSecret reports whether a text has a withheld property, after the text that prefix returns for its connection.
-func (r Run) missesSecret(text string, prefix func(connection string) string) bool {
-	for connection, names := range r.Request.withheld(r.Definition) {
-		for _, name := range names {
-			if found, _ := regexp.MatchString(`(?i)\b`+regexp.QuoteMeta(prefix(connection)+name)+`\b`, text); found {
-				return true
-			}
-		}
-	}
-	return false
+// hasWord reports whether a text has another between two boundaries of words.
+func hasWord(text, word string) bool {
+	found, _ := regexp.MatchString(`\b`+regexp.QuoteMeta(word)+`\b`, text) // The pattern is valid.
+	return found
 }
 
-// checkPlaceholders refuses a placeholder for a withheld value, which would silently select the parameter's default.
-func (r Run) checkPlaceholders() error {
-	if len(r.Request.withheld(r.Definition)) == 0 {
-		return nil
+// grantPlaceholders lets placeholders read the withheld values that they name, since a registration asks for those by naming them.
+// The resource's own parameters are no placeholders.
+func (r Run) grantPlaceholders() {
+	withheld := r.Request.withheld(r.Definition)
+	if len(withheld) == 0 {
+		return
 	}
 	registered := maps.Clone(r.Parameters)
 	maps.DeleteFunc(registered, func(name string, _ any) bool { return slices.Contains(r.Supplied, name) })
 	raw, _ := json.Marshal([]any{registered, r.Inherited, r.Definition.Outputs}) // They were decoded from JSON.
-	if !r.missesSecret(string(raw), func(connection string) string { return "context.resource.connections." + connection + ".properties." }) {
-		return nil
+	for name, c := range r.Context.Resource.Connections {
+		_ = document.Unmarshal(r.Request.Connections[name].Properties, &c.named) // Stored properties are always a JSON object.
+		maps.DeleteFunc(c.named, func(property string, _ any) bool {
+			return !slices.Contains(withheld[name], property) || !hasWord(string(raw), "context.resource.connections."+name+".properties."+property)
+		})
+		r.Context.Resource.Connections[name] = c
 	}
-	return core.Errorf(core.CodeRecipeInvalid, "recipe %q (%s) has a placeholder for a secret, but %s",
-		r.Definition.Name, r.Definition.Path, r.withheldNote())
 }
 
-// explain adds [Run.withheldNote] to the error of a driver that may have missed a withheld value. Templates do not name a
-// property that they miss in an object with secrets, and neither does a chart that needs a text and gets none.
+// explain adds [Run.withheldNote] to the error of a driver that may have missed a withheld value. Not every such error names the value,
+// so only the failures of objects are left alone if they do not.
 func (r Run) explain(err error) error {
 	if err == nil || len(r.Request.withheld(r.Definition)) == 0 {
 		return err
 	}
 	e := core.AsError(err)
 	ofRecipe := []core.Code{core.CodeRecipeInvalid, core.CodeRecipeDeployment, core.CodeRecipeOutputs}
-	missed := e.Code != core.CodeRecipeDeployment || strings.Contains(err.Error(), "no such property") ||
-		r.missesSecret(err.Error(), func(string) string { return "" })
+	missed := e.Code != core.CodeRecipeDeployment || strings.Contains(err.Error(), "no such property")
+	for _, names := range r.Request.withheld(r.Definition) {
+		missed = missed || slices.ContainsFunc(names, func(name string) bool { return hasWord(err.Error(), name) })
+	}
 	if !slices.Contains(ofRecipe, e.Code) || !missed {
 		return err
 	}

@@ -241,10 +241,8 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
 		Request: &r,
 	}
+	run.grantPlaceholders()
 	run.registerInputs(ctx)
-	if err := run.checkPlaceholders(); err != nil {
-		return nil, partial, err
-	}
 	return driver, run, nil
 }
 

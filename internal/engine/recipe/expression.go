@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 )
 
@@ -69,7 +70,11 @@ func (c Context) toMap() map[string]any {
 	}
 	connections := map[string]any{}
 	for name, r := range c.Resource.Connections {
-		connected := map[string]any{"id": r.ID, "name": r.Name, "type": r.Type, "properties": optionalProperties(r.Properties)}
+		properties := optionalProperties(r.Properties)
+		if len(r.named) > 0 {
+			properties = jsonvalue.MergeDeeply(properties, r.named)
+		}
+		connected := map[string]any{"id": r.ID, "name": r.Name, "type": r.Type, "properties": properties}
 		if connections[name] = connected; len(r.Secrets) > 0 {
 			connected["secrets"] = asJSON(r.Secrets)
 		}

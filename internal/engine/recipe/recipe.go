@@ -94,6 +94,9 @@ type ContextConnection struct {
 	Properties map[string]any `json:"properties,omitempty"`
 	// Secrets refers to the keys of the Secret that the resource's properties.secrets.name names.
 	Secrets map[string]SecretReference `json:"secrets,omitempty"`
+
+	// named holds the secret properties that only placeholders get.
+	named map[string]any
 }
 
 // ContextRuntime describes where the application's containers run.

@@ -67,7 +67,7 @@ func (c Context) WithoutSecrets(ctx context.Context) Context {
 	c.Resource.Properties, c.Resource.Connections = hide(c.Resource.Properties), maps.Clone(c.Resource.Connections)
 	delete(c.Resource.Properties, "recipe")
 	for name, connection := range c.Resource.Connections {
-		connection.Properties = hide(connection.Properties)
+		connection.Properties, connection.named = hide(connection.Properties), hide(connection.named)
 		c.Resource.Connections[name] = connection
 	}
 	return c
