@@ -10,7 +10,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -93,8 +92,7 @@ func (s Status) SecretName() string {
 // ShowManagedSecret sets secrets.name in the properties of a resource that has a managed Secret.
 func (s Status) ShowManagedSecret(props map[string]any) {
 	if s.ManagedSecret != "" {
-		others, _ := props["secrets"].(map[string]any)
-		props["secrets"] = jsonvalue.MergeDeeply(others, map[string]any{"name": s.ManagedSecret})
+		recipe.SetSecretName(props, s.ManagedSecret)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -41,6 +42,12 @@ func ManagedSecretName(id core.ID) string {
 
 // OwnSecretName returns the name that a recipe's values have as secrets.name, for a Secret that the recipe makes itself, or "".
 func OwnSecretName(values map[string]any) string { return core.StringAt(values, "secrets", "name") }
+
+// SetSecretName sets secrets.name in the properties of a resource.
+func SetSecretName(properties map[string]any, name string) {
+	others, _ := properties["secrets"].(map[string]any)
+	properties["secrets"] = jsonvalue.MergeDeeply(others, map[string]any{"name": name})
+}
 
 // ReferencesTo returns the references to those of the keys that a resource's Secret can have.
 func ReferencesTo(id core.ID, secret string, keys []string) map[string]SecretReference {
