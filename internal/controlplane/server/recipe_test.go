@@ -241,8 +241,8 @@ func TestRecipeReceivesContextAndPopulatesResource(t *testing.T) {
 		}
 		other := c.Resource.Connections["things"]
 		if other.Name != "other" || other.Type != inertType || other.Properties["color"] != "blue" ||
-			other.Properties["password"] != "correct horse" {
-			t.Errorf("connection = %+v, want the other resource with its secret", other)
+			other.Properties["password"] != nil {
+			t.Errorf("connection = %+v, want the other resource without its secret", other)
 		}
 		if run.Parameters["replicas"] != int64(2) {
 			t.Errorf("parameters = %#v, want 2 replicas", run.Parameters)
