@@ -45,10 +45,10 @@ func TestContributedRecipesRunTheirApplications(t *testing.T) {
 		dir, kind := strings.Join(strings.Split(folder, "/")[:2], "/"), path.Base(folder)
 		application := dir
 		switch path.Base(dir) {
-		case "containerImages":
-			continue // It has no test application, and package images runs its recipes.
-		case "persistentVolumes", "routes":
-			application = "Compute/containers" // They have no test application, and this one uses them.
+		case "containerImages", "routes":
+			continue // No test application uses them. Package images and TestCompiledRecipesProvision run them alone.
+		case "persistentVolumes":
+			application = "Compute/containers" // It has no test application, and this one uses it.
 		}
 		t.Run(dir+"/"+kind, func(t *testing.T) {
 			run := r.withT(t)
