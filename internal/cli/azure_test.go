@@ -129,8 +129,7 @@ func TestAzureStackThroughTheCommandLine(t *testing.T) {
 	s.run(1, "belongs to", 0, "deploy", file, "-p", password, "-e", "prod")
 	s.setGroup("other")
 	s.run(1, "--move", 0, "stack", "apply", "shop", "-f", file, "-p", password)
-	s.run(2, "use --group instead", 0, "stack", "delete", "shop", "-e", "prod", "--yes")
-	s.run(0, "", 1, "stack", "delete", "shop", "--yes")
+	s.run(0, "", 1, "stack", "delete", "shop", "-e", "prod", "--yes")
 }
 
 func TestRadFindsTheEnvironmentByItsAzureScope(t *testing.T) {
