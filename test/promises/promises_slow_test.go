@@ -98,6 +98,20 @@ func TestMendedHistoriesKeepThePromises(t *testing.T) {
 	})
 }
 
+// Changes by hand alternate with checks, repairs and releases. RADIAL_SEED selects other seeds.
+func TestHistoriesWithManualChangesKeepThePromises(t *testing.T) {
+	const count = 12
+	s, profile := Start(t, Options{Terraform: true}), Profile{Steps: 8, Without: []string{
+		"toggle", "rename", "remove", "restore", "delete", "detach", "implicit", "move", "truncate", "kill", "undelete", "approval",
+		"retention", "approve", "reject", "register-secret", "cascade",
+	}}
+	inLanes(func(i int) bool { return i < count }, func(i int) {
+		seed := firstSeed(1) + uint64(i)
+		s.Check(t, fmt.Sprint("the history of seed ", seed), Generate(seed, profile), false)
+	})
+	s.LogCounts(t)
+}
+
 // previews has the steps that have a preview, in the ways that have one, without those that are known to fail.
 var previews = Profile{Steps: 12, Without: []string{
 	"api", "recipe", "inline", "git", "config", "adopted", "terraform", "kill", "cascade", "move", "register-secret", "why", "mode",

@@ -126,7 +126,7 @@ func (in *inspection) objectRepair(it item, applied baseline.Object, c *kubernet
 			return err
 		}
 		if !c.Exists() {
-			in.replaced.addObject(it, applied.Assigned, kubernetes.Assigned(s.Properties))
+			in.replaced.addObject(it, applied.Assigned, extension.Assigned(s.Properties))
 		}
 		return inventory.Record(ctx, []core.Output{it.with(s.Ref, s.Mark)}, nil)
 	}

@@ -73,9 +73,7 @@ func (p *Pool) run(ctx context.Context, job *Job) {
 	defer job.activity.close()
 	job.log.job = job
 	op := &job.Operation
-	if op.Parent != "" || !job.Resource.Owner.IsZero() { // Only controllers supersede, and people need no such lines.
-		job.activity.readiness.log = job.Log
-	}
+	job.logReadiness()
 	log := func() *slog.Logger { // The logger is created only when it is needed.
 		return p.opts.Log.With("operation", op.ID, "verb", string(op.Verb), "resource", op.ResourceID.String())
 	}

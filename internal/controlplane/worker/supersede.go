@@ -29,6 +29,13 @@ type readiness struct {
 	timer        *time.Timer
 }
 
+// logReadiness makes a job say when it only waits. Only controllers supersede, and people need no such lines.
+func (j *Job) logReadiness() {
+	if j.Operation.Parent != "" || !j.Resource.Owner.IsZero() {
+		j.activity.readiness.log = j.Log
+	}
+}
+
 func (r *readiness) count(delta int) { r.change(func() { r.waits += delta }) }
 
 func (r *readiness) setIdle(idle bool) { r.change(func() { r.idle = idle }) }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
 // Applied is a resource as a deployment has written it, so that it can be previewed again without the template.
@@ -20,7 +19,7 @@ type Applied struct {
 	Properties map[string]any
 	// Live is the resulting object, if the resource is a Kubernetes Secret.
 	Live map[string]any
-	// Assigned is the result of [kubernetes.Assigned] for a Kubernetes object, and Warning says which declared values it lacks.
+	// Assigned is the result of [extension.Assigned] for a Kubernetes object, and Warning says which declared values it lacks.
 	Assigned map[string]any
 	Warning  string
 	// NeedsCredentials reports that the resource can only be reached with credentials that are not stored.
@@ -65,7 +64,7 @@ func (it *item) reportApplied(ctx context.Context) {
 		s, err = it.dest.target.Get(ctx, it.reference()) // An earlier attempt has written it.
 	}
 	if it.isKubernetes() {
-		a.Assigned, a.Warning = kubernetes.Assigned(s.Properties), it.warning()
+		a.Assigned, a.Warning = extension.Assigned(s.Properties), it.warning()
 	}
 	if isSecret && a.Properties != nil {
 		a.Live = s.Properties

@@ -7,31 +7,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"github.com/radial-project/radial/internal/core"
 )
-
-// Assigned returns the values that the cluster has chosen for an object, by their JSON pointers. A new object of the same name gets others.
-func Assigned(object map[string]any) map[string]any {
-	pointers := []string{"/metadata/uid"}
-	if object["kind"] == "Service" && object["apiVersion"] == "v1" {
-		pointers = append(pointers, "/spec/clusterIP", "/spec/clusterIPs/0", "/spec/clusterIPs/1", "/spec/healthCheckNodePort")
-		for i := range objectsAt(object, "spec", "ports") {
-			pointers = append(pointers, "/spec/ports/"+strconv.Itoa(i)+"/nodePort")
-		}
-	}
-	for i := range objectsAt(object, "status", "loadBalancer", "ingress") {
-		at := "/status/loadBalancer/ingress/" + strconv.Itoa(i)
-		pointers = append(pointers, at+"/ip", at+"/hostname")
-	}
-	assigned := map[string]any{}
-	for _, pointer := range pointers {
-		if v, _, _ := core.LookupPointer(object, pointer); v != nil && v != "" && v != "None" {
-			assigned[pointer] = v
-		}
-	}
-	return assigned
-}
 
 // recreate creates a missing object. A Service gets its earlier address and ports unless they are taken, because pods, other objects and
 // the outputs of templates may have them.

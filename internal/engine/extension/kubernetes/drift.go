@@ -228,8 +228,8 @@ func differenceAt(path fieldpath.Path, expected, actual any) (d extension.Differ
 }
 
 // Repair takes the differing fields back, or creates a missing object. It fails with [extension.ErrChanged] if more than the status of
-// the object has changed since it was read, and does not wait until it is ready. assigned is the result of [Assigned] for a missing
-// object, which gets those values again where the cluster allows that.
+// the object has changed since it was read, and does not wait until it is ready. assigned is the result of [extension.Assigned] for a
+// missing object, which gets those values again where the cluster allows that.
 func (c *Comparison) Repair(ctx context.Context, assigned map[string]any) (extension.State, error) {
 	var w written
 	var err error
