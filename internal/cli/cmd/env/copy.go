@@ -48,8 +48,8 @@ type omission struct {
 
 // environmentCopy holds what a new environment gets from another.
 type environmentCopy struct {
-	id         core.ID
-	properties map[string]any
+	id                 core.ID
+	source, properties map[string]any
 	// signatureKeys are those of the other's bicepSettings, which the copy needs in settings of its own.
 	signatureKeys any
 	omitted       []omission
@@ -103,7 +103,7 @@ func (c *environmentCopy) omitCredentials(ctx context.Context, res *resolve.Reso
 
 // copyProperties copies the properties that need no other resource.
 func copyProperties(source map[string]any, id core.ID) *environmentCopy {
-	c := &environmentCopy{id: id, properties: map[string]any{}}
+	c := &environmentCopy{id: id, source: source, properties: map[string]any{}}
 	c.copyObject(nil, source)
 	extensions, _ := source["extensions"].([]any)
 	var labels []any
@@ -290,7 +290,7 @@ func (c *environmentCopy) omit(path []string, what, remedy string) {
 func (c *environmentCopy) omitParameter(path []string, first int) {
 	name := strings.Join(path[first:], ".")
 	switch {
-	case path[0] == "recipes" && first < len(path)-1:
+	case path[0] == "recipes" && first < len(path)-1 && (path[3] != "parameters" || !c.isChart(path)):
 		c.omit(path, fmt.Sprintf("the secret %s of the recipe %s for %s", name, path[2], path[1]),
 			c.registerRemedy(path)+", with all its parameters and results")
 	case path[0] == "recipes":
@@ -302,6 +302,11 @@ func (c *environmentCopy) omitParameter(path []string, first int) {
 	default:
 		c.omitSetting(path)
 	}
+}
+
+// isChart reports whether a path is within the registration of a chart, in which a rollout can set one field of a parameter.
+func (c *environmentCopy) isChart(path []string) bool {
+	return strings.EqualFold(core.StringAt(c.source, path[0], path[1], path[2], "templateKind"), "helm")
 }
 
 func (c *environmentCopy) registerRemedy(path []string) string {
