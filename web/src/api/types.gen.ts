@@ -96,6 +96,40 @@ export interface ContentLink {
   contentVersion?: string;
 }
 
+export interface DeletedList {
+  value: DeletedResource[];
+  bytes: number;
+  unreachable?: string[];
+}
+
+export interface DeletedResource {
+  name: string;
+  resourceId: string;
+  environment?: string;
+  owner?: Owner;
+  recipe?: string;
+  deleteTime: string;
+  purgeTime?: string;
+  bytes: number;
+  volumes: DeletedVolume[];
+  exists?: boolean;
+  cannotUndelete?: string;
+}
+
+export interface DeletedVolume {
+  name: string;
+  cluster: string;
+  namespace: string;
+  claim: string;
+  bytes: number;
+}
+
+export interface DeletionOutlook {
+  objects: ObjectOutlook[];
+  entries?: string[];
+  omitted?: number;
+}
+
 export interface DenySettings {
   mode: string;
   excludedPrincipals?: string[];
@@ -201,11 +235,17 @@ export interface ObjectForecast {
   paths?: string[];
   reason?: string;
   uid?: string;
+  undo?: Undo;
 }
 
 export interface ObjectList {
   objects: ClusterObject[];
   skipped?: string[];
+}
+
+export interface ObjectOutlook {
+  id: string;
+  undo?: Undo;
 }
 
 export interface ObjectYAML {
@@ -502,6 +542,7 @@ export interface StackChange {
   after?: Record<string, unknown>;
   delta?: PropertyChange[];
   unsupportedReason?: string;
+  undo?: Undo;
   effects?: ResourceForecast[];
 }
 
@@ -603,6 +644,12 @@ export interface TypedValue {
   isNull?: boolean;
 }
 
+export interface Undo {
+  seconds?: number;
+  reason?: string;
+  limited?: boolean;
+}
+
 export interface WhatIfChange {
   resourceId: string;
   changeType: string;
@@ -621,6 +668,7 @@ export interface WhatIfChange {
   after?: Record<string, unknown>;
   delta?: PropertyChange[];
   unsupportedReason?: string;
+  undo?: Undo;
   effects?: ResourceForecast[];
   identity?: ResourceIdentity;
 }
