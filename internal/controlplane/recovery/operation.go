@@ -234,8 +234,8 @@ func (r *run) settleReturned(ctx context.Context) {
 			continue
 		}
 		created := metav1.Preconditions{UID: new(secret.GetUID()), ResourceVersion: new(secret.GetResourceVersion())}
-		err := r.clusters.open[secret.Cluster].in(secret.Namespace, secretResource).
-			Delete(ctx, secret.Name, metav1.DeleteOptions{Preconditions: &created})
+		secrets := r.clusters.open[secret.Cluster].in(secret.Namespace, secretResource)
+		err := secrets.Delete(ctx, secret.Name, metav1.DeleteOptions{Preconditions: &created})
 		if !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
 			r.warn("delete the unused Secret "+secret.String(), err)
 		}
