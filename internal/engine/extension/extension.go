@@ -121,7 +121,7 @@ type State struct {
 	Sent map[string]any
 	// Found reports that the resource is not the owner's to delete, because it existed before the owner first wrote it.
 	Found bool
-	// Note tells the user what the properties do not show: a warning of Apply, or why Preview predicts a write.
+	// Note tells the user what the properties do not show: a warning, or why Preview predicts a write.
 	Note string
 	// Accepted is when the operation began that [Target.AwaitOperation] has looked at.
 	Accepted time.Time

@@ -51,6 +51,9 @@ func (o *sharedObject) release(body string) error {
 	if err == nil && preview.Before != nil && !sameValue(preview.Properties["spec"], s.Properties["spec"]) {
 		o.Errorf("the preview has %v, and the result %v", preview.Properties["spec"], s.Properties["spec"])
 	}
+	if err == nil && preview.Note != s.Note {
+		o.Errorf("the preview warns of %q, and the apply of %q", preview.Note, s.Note)
+	}
 	if s.Ref.UID != "" {
 		o.last = s
 	}

@@ -154,6 +154,7 @@ func (t *Target) previewApply(
 		return t.state(a, live, live), nil
 	}
 	var preview *unstructured.Unstructured
+	var note string
 	var err error
 	switch {
 	case live == nil:
@@ -161,7 +162,9 @@ func (t *Target) previewApply(
 	case a.force:
 		preview, err = t.newOverwrite(a, o, live).previewForced(ctx)
 	default:
-		preview, err = t.newOverwrite(a, o, live).preview(ctx)
+		w := t.newOverwrite(a, o, live)
+		preview, err = w.preview(ctx)
+		note = w.note()
 	}
 	// The namespace is missing, but the same template may create it. A batch has already seen the template's namespaces.
 	switch {
@@ -172,7 +175,9 @@ func (t *Target) previewApply(
 	case err != nil:
 		return extension.State{}, t.applyError(ctx, err, "preview", a)
 	}
-	return t.state(a, preview, live), nil
+	s := t.state(a, preview, live)
+	s.Note = note
+	return s, nil
 }
 
 // state returns the result of a preview. The live object is nil if there is none or it was not read.
