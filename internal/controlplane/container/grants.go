@@ -52,7 +52,7 @@ func (d *Renderer) grant(ctx context.Context, run recipe.Run) (grant.Outcome, er
 
 // deploymentUID returns the UID of the container's Deployment. If there is none, it creates one that starts no pods.
 func (d *Renderer) deploymentUID(ctx context.Context, run recipe.Run) (string, error) {
-	target, err := run.Execution.Authority.Resolver(d.opts.Resolver).Resolve(ctx, nil, run.Scope, nil)
+	target, err := run.Execution.Resolver(d.opts.Resolver).Resolve(ctx, nil, run.Scope, nil)
 	if err != nil {
 		return "", err
 	}

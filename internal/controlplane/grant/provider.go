@@ -135,7 +135,7 @@ func (j *job) request(ctx context.Context, s v1alpha1.Subject, uid, kind string,
 // operatorsRequest returns the request with a name if it exists and the control plane has not written it. The operator writes one for
 // a service, and for a Deployment with the annotation radapp.io/identity.
 func (j *job) operatorsRequest(ctx context.Context, name string) (*v1alpha1.CloudResource, error) {
-	target, err := j.run.Execution.Authority.Resolver(j.Resolver).Resolve(ctx, nil, j.run.Scope, nil)
+	target, err := j.run.Execution.Resolver(j.Resolver).Resolve(ctx, nil, j.run.Scope, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -16,10 +16,17 @@ import (
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
+
+// Execution is the part of an execution.Context that the engine uses. That package has the settings of recipes, and with them the
+// clients of registries and clusters, on which the engine must not depend.
+type Execution interface {
+	Enter(ctx context.Context) (context.Context, error)
+	Binding() binding.Binding
+	Resolver(r extension.Resolver) extension.Resolver
+}
 
 // EngineOptions configures an Engine.
 type EngineOptions struct {
@@ -43,7 +50,7 @@ type EngineOptions struct {
 
 // Engine runs the deployments of one run. It is stateless and safe for concurrent use.
 type Engine struct {
-	execution execution.Context
+	execution Execution
 	opts      EngineOptions
 	// maxStateBytes limits the live state that one run caches, and maxResources the number of its resources.
 	maxStateBytes, maxResources int
@@ -52,8 +59,8 @@ type Engine struct {
 }
 
 // New returns an Engine that works for the run that x describes.
-func New(x execution.Context, o EngineOptions) *Engine {
-	o.Resolver = x.Authority.Resolver(o.Resolver)
+func New(x Execution, o EngineOptions) *Engine {
+	o.Resolver = x.Resolver(o.Resolver)
 	o.Parallel = cmp.Or(o.Parallel, defaultParallel)
 	if o.Now == nil {
 		o.Now = time.Now

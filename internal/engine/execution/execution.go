@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Context holds the authority, the binding, the secrets, the tenant and the budget of one run. Every engine refuses the zero value.
@@ -39,6 +40,9 @@ func New(ctx context.Context, a authority.Authority, b binding.Binding) Context 
 
 // Binding returns what the plan of the run allows.
 func (x Context) Binding() binding.Binding { return x.binding }
+
+// Resolver returns a resolver whose targets allow only what the authority of the run allows.
+func (x Context) Resolver(r extension.Resolver) extension.Resolver { return x.Authority.Resolver(r) }
 
 // Enter returns the context in which an engine works for the run. It carries the secrets, the tenant and the budget, because
 // these must reach transports and pools through the interfaces of libraries.

@@ -54,7 +54,7 @@ func newInventory(run recipe.Run) *installer {
 func (d *Driver) newInstaller(ctx context.Context, run recipe.Run) (in *installer, err error) {
 	in = newInventory(run)
 	in.engine = deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.o.Resolver})
-	in.cluster, err = kubernetes.ResolveForRelease(ctx, run.Execution.Authority.Resolver(d.o.Resolver), run.Scope)
+	in.cluster, err = kubernetes.ResolveForRelease(ctx, run.Execution.Resolver(d.o.Resolver), run.Scope)
 	return in, err
 }
 
