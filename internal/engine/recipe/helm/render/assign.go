@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"maps"
@@ -22,6 +23,8 @@ type rendering struct {
 	objects, hooks []wire.Manifest
 	// used holds the result of each call of a random function, with its places in this rendering.
 	used map[string]wire.Generated
+	// calls is as in [generator].
+	calls map[string]string
 	// present holds the decoded objects, and then those that the chart has looked up.
 	present []map[string]any
 }
@@ -36,7 +39,9 @@ func renderInPlace(rel wire.Release, execute executeFunc) (rendering, error) {
 	if err != nil || !movesValues(guess.used, rel.Generated) {
 		return guess, err
 	}
-	a := assignment{stored: rel.Generated, namespace: rel.Namespace, results: map[string]wire.Generated{}, taken: map[string]bool{}}
+	a := assignment{
+		stored: maps.Clone(rel.Generated), namespace: rel.Namespace, results: map[string]wire.Generated{}, taken: map[string]bool{},
+	}
 	for range maxRounds {
 		next, err := execute(a.results, seed)
 		if err != nil {
@@ -113,6 +118,7 @@ func (a *assignment) extend(r rendering) (changed bool) {
 	if len(r.used) == 0 {
 		return false
 	}
+	a.inferKinds(r)
 	held := a.held(r)
 	present := slices.AppendSeq(slices.Clone(held), maps.Values(r.used))
 	give := func(key string, g wire.Generated) {
@@ -146,6 +152,25 @@ func (a *assignment) extend(r rendering) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// inferKinds gives a value from 6c02c775 the kind of a call whose key differs from its own in nothing but the position.
+func (a *assignment) inferKinds(r rendering) {
+	kinds := map[string]string{}
+	for key, call := range r.used {
+		kinds[r.calls[key]] = call.Kind
+	}
+	for description, kind := range kinds {
+		for position := 1; ; position++ {
+			key := keyOf(description, position)
+			g, stored := a.stored[key]
+			if !stored {
+				break
+			}
+			g.Kind = cmp.Or(g.Kind, kind)
+			a.stored[key] = g
+		}
+	}
 }
 
 // fromSiteOf returns the stored value of a call whose key has changed, if no place of that value is known because it is short or

@@ -118,3 +118,16 @@ func TestValuesOfTheThirdReleaseAreFoundByTheirKeys(t *testing.T) {
 		t.Errorf("got %s, want the stored values", got)
 	}
 }
+
+func TestCertificateOfTheThirdReleaseStaysInItsPlace(t *testing.T) {
+	const certificate = `{{ (genCA "ca" 9).Cert | b64enc }}`
+	files := map[string]string{"templates/a.yaml": when(".Values.on", secret("metrics", certificate)) + secret("admin", certificate)}
+	first := renderFiles(t, files, `{"on": false}`, nil)
+	for key, g := range first.Generated {
+		first.Generated[key] = wire.Generated{Value: g.Value, Places: g.Places}
+	}
+	want := passwords(t, first)["admin"]
+	if got := passwords(t, renderFiles(t, files, `{"on": true}`, first.Generated)); got["admin"] != want || got["metrics"] == want {
+		t.Error("the certificate has left its Secret")
+	}
+}

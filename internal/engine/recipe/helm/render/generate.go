@@ -28,6 +28,8 @@ type generator struct {
 	used    map[string]wire.Generated
 	// texts holds the texts of each used value, and those that the chart has made of them.
 	texts map[string][]string
+	// calls holds the description of each call by its key.
+	calls map[string]string
 	// files is the stack of the templates that are being executed.
 	files []*templateFile
 	// key identifies the call in progress.
@@ -44,7 +46,8 @@ type templateFile struct {
 
 func newGenerator(r wire.Release) *generator {
 	return &generator{
-		release: r, used: map[string]wire.Generated{}, texts: map[string][]string{}, files: []*templateFile{{calls: map[string]int{}}},
+		release: r, used: map[string]wire.Generated{}, texts: map[string][]string{}, calls: map[string]string{},
+		files: []*templateFile{{calls: map[string]int{}}},
 	}
 }
 
@@ -233,7 +236,14 @@ func (g *generator) identify(function string, args []reflect.Value) string {
 	raw := describeCall(args, file.name, file.receiver, slices.Concat(file.items, g.next), function)
 	g.next = nil
 	file.calls[string(raw)]++
-	sum := sha256.Sum256(fmt.Append(raw, file.calls[string(raw)]))
+	key := keyOf(string(raw), file.calls[string(raw)])
+	g.calls[key] = string(raw)
+	return key
+}
+
+// keyOf returns the key of a call at a position among the calls with its description.
+func keyOf(description string, position int) string {
+	sum := sha256.Sum256(fmt.Append([]byte(description), position))
 	return base64.RawURLEncoding.EncodeToString(sum[:15])
 }
 

@@ -114,7 +114,7 @@ func (t *templates) execute(known map[string]wire.Generated, seed []byte) (r ren
 	rel.Generated, rel.Seed = known, seed
 	g := newGenerator(rel)
 	functions := g.functions()
-	r.used, functions["lookup"] = g.used, t.lookUp
+	r.used, r.calls, functions["lookup"] = g.used, g.calls, t.lookUp
 	files, err := engine.Engine{CustomTemplateFuncs: functions}.RenderWithContext(context.Background(), t.chart, values)
 	if err != nil {
 		return r, fmt.Errorf("cannot render the chart: %s", column.ReplaceAllString(err.Error(), "$1"))
