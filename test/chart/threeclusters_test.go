@@ -77,6 +77,14 @@ func (s terminal) startCentralServer(prepared *clustertest.Cluster) *process {
 	return server
 }
 
+// recoverInMember deletes the Recipe db, and brings its volume back through the cluster's controller.
+func (s terminal) recoverInMember(c *clustertest.Cluster) {
+	const volume = "kubectl -n shop get pvc -o 'jsonpath={..volumeName}'"
+	before := s.in(c, volume, "pvc-")
+	s.in(c, "kubectl -n shop delete recipe db --timeout 2m")
+	s.in(c, "radial recovery undelete db -g west-default-shop\n"+volume, before)
+}
+
 func TestThreeClustersShareAServerBehindAFailingProxy(t *testing.T) {
 	clusters, s := clustertest.Dedicated(t, 3), newShell(t)
 	east, west, third := clusters[0], clusters[1], clusters[2]
@@ -150,7 +158,7 @@ func TestThreeClustersShareAServerBehindAFailingProxy(t *testing.T) {
 	s.in(third, "helm -n radial-system uninstall radial --no-hooks")
 	join(third, register("west --replace"))
 	s.in(third, createShop+"\n"+awaitDatabase+"\nkubectl -n shop get services -o name", "service/")
-	s.in(third, "kubectl -n shop delete recipe db --timeout 2m")
+	s.recoverInMember(third)
 	s.in(west, "kubectl -n shop get services -o name", "service/")
 
 	for _, token := range regexp.MustCompile(`joinToken=(\w+)`).FindAllStringSubmatch(commands, -1) {
