@@ -62,7 +62,7 @@
           </td>
           <td><Time value={entry.deleteTime} /></td>
           <td>
-            {#if entry.purgeTime}<Time value={entry.purgeTime} />{:else}It is purged{/if}
+            {#if entry.purgeTime}<Time value={entry.purgeTime} />{:else}You purge it{/if}
           </td>
           <td>
             <div class="row">
