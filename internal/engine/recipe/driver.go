@@ -58,9 +58,9 @@ func (Unsupported) Parameters(context.Context, Definition) (map[string]json.RawM
 	return nil, nil
 }
 
-// Classify implements [Driver].
+// Classify implements [Driver]. Every parameter is a secret, so that the engine seals any result that contains one.
 func (Unsupported) Classify(_ context.Context, d Definition) (secrecy.Tree, error) {
-	return secrecy.OfFields(d.Parameters, func(string, any) secrecy.Tree { return secrecy.Tree{Level: secrecy.Hidden} }), nil
+	return secrecy.OfFields(d.Parameters, func(string, any) secrecy.Tree { return secrecy.Tree{Level: secrecy.Secret} }), nil
 }
 
 // CheckValues implements [Driver].
