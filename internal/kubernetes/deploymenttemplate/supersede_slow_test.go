@@ -12,11 +12,13 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestNewRevisionSupersedesOnlyARunThatWaitsForReadiness(t *testing.T) {
 	s := newSystem(t)
+	crdtest.Schemaless(t, s.Config, "source.toolkit.fluxcd.io", "v1", "GitRepository")
 	s.start(t)
 	n := s.tenant(t, auth.Contributor)
 	// publishEndless publishes a workload that never becomes ready, and returns its revision when that is being deployed.
