@@ -52,9 +52,14 @@ func TestRealDatabasesComeBackWithTheirData(t *testing.T) {
 			t.Parallel()
 			pods, s := podtest.New(t), i.newSite(t, name)
 			pods.Namespace = name
+			parameters := `{}`
+			if name == "mysql" { // Its type requires them.
+				parameters = `{"username": "shop", "password": "correct-horse-battery", "database": "shop"}`
+			}
 			declare := func() {
 				s.i.kubectl(t, `{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": {"name": "db"},
-					"spec": {"type": "`+db.kind+`", "environment": "`+name+`", "secretName": "connection"}}`, "-n", name, "apply", "-f", "-")
+					"spec": {"type": "`+db.kind+`", "environment": "`+name+`", "secretName": "connection", "parameters": `+parameters+`}}`,
+					"-n", name, "apply", "-f", "-")
 				s.kubectl("wait", "--for=condition=Ready", "recipe/db", "--timeout=2m")
 			}
 			declare()
@@ -67,7 +72,7 @@ func TestRealDatabasesComeBackWithTheirData(t *testing.T) {
 				"kubectl":  func() { s.kubectl("delete", "namespace", name); s.kubectl("create", "namespace", name); declare() },
 			} {
 				server.Stop()
-				lose() // It leaves an empty database with another password.
+				lose() // It leaves an empty database, with another password if that is generated.
 				s.undelete()
 				s.i.mustRun(t, "recovery", "purge", s.entries(1)[0].Name, "--yes")
 				server = s.startServer(pods)
