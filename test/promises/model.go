@@ -139,6 +139,8 @@ type site struct {
 	// The remaining fields are those of a run.
 	user, environment string
 	exists, inAzure   bool
+	// parameters has the flags with which steps have set the parameters of each recipe.
+	parameters map[*driver][]string
 	// seen is the last snapshot.
 	seen oracle.Snapshot
 	// touched has the items whose objects a person has changed, and remains those whose objects may outlive their declaration.

@@ -83,13 +83,23 @@ func (r *run) configure(s *site) {
 
 // register previews another parameter of a recipe, and registers it or rolls it out. The recipe then runs again for its resources.
 func (r *run) register(p place) {
-	s, d, note := p.site, driverNamed(p.Arg), fmt.Sprint("note=n", len(r.result.Steps))
-	recipe := []string{d.name, "-e", s.environment, "--resource-type", typeThing, "-p", note}
+	r.setParameter(p, driverNamed(p.Arg), "note", fmt.Sprint("n", len(r.result.Steps)))
+}
+
+// setParameter previews and changes one parameter of a recipe. A registration replaces all parameters, so it repeats the earlier ones.
+func (r *run) setParameter(p place, d *driver, name, value string) {
+	s := p.site
+	if s.parameters == nil {
+		s.parameters = map[*driver][]string{}
+	}
+	earlier := slices.DeleteFunc(s.parameters[d], func(flag string) bool { return strings.HasPrefix(flag, "--parameter="+name+"=") })
+	s.parameters[d] = append(earlier, "--parameter="+name+"="+value)
+	recipe := slices.Concat([]string{d.name, "-e", s.environment, "--resource-type", typeThing}, s.parameters[d])
 	preview, refusal := r.whatIf(s, append([]string{"recipe", "what-if"}, recipe...))
 	if preview == nil {
 		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the preview of a recipe's parameter fails: " + refusal})
 	}
-	if p.Verb == "register" {
+	if p.Verb != "rollout" {
 		r.registerWith(s, d, recipe)
 	} else {
 		r.approving = true
@@ -103,10 +113,8 @@ func (r *run) register(p place) {
 
 // registerSecret adds a secret to a chart's map of settings, and looks at the environment as its user.
 func (r *run) registerSecret(p place) {
-	d := driverNamed("helm")
-	r.registerWith(p.site, d, []string{d.name, "-e", p.site.environment, "--resource-type", typeThing, "-p", "settings.MASTER_KEY=hush-key"})
+	r.setParameter(p, driverNamed("helm"), "settings.MASTER_KEY", "hush-key")
 	r.radial(p.site.user, "env", "show", p.site.environment, "-o", "json")
-	r.judge(p.site, nil)
 }
 
 func (r *run) registerWith(s *site, d *driver, arguments []string) {
