@@ -227,7 +227,7 @@ func (r *run) settleReturned(ctx context.Context) {
 		return slices.ContainsFunc(r.survey.current(), func(c liveClaim) bool { return c.ref == at })
 	})
 	for _, at := range unused {
-		r.job.Log(fmt.Sprintf("warning: claim %s is back, but is used only when %s declares it again", at, r.resource.ID.Name()))
+		r.job.Log(fmt.Sprintf("warning: claim %s is back, but is used only when %s is applied again and declares it", at, r.resource.ID.Name()))
 	}
 	for _, secret := range r.lent {
 		if len(unused) > 0 || slices.ContainsFunc(r.outputs, func(o core.Output) bool { return isOutput(o, secretResource, secret.ref) }) {
