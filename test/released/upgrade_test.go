@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -102,6 +103,7 @@ func upgrade(t *testing.T, old, now version) {
 		got := storedData(t, old, now, url)
 		// Developer mode adds recipes for further types, but must leave the registered ones alone.
 		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "recipe ") && responses[key] == "" })
+		takeConnectionSecrets(t, got)
 		if diff := cmp.Diff(responses, got); diff != "" {
 			t.Errorf("the responses differ (-release +now):\n%s", diff)
 		}
@@ -134,6 +136,28 @@ func upgrade(t *testing.T, old, now version) {
 			t.Errorf("objects that the release created were not deleted:\n%s", left)
 		}
 	})
+}
+
+// askingRecipes matches the status in which an environment lists its recipes that get the secret values of connections.
+var askingRecipes = regexp.MustCompile(`,\s*"status": \{\s*"connectionSecrets": \[[^\]]+\]\s*\}`)
+
+// takeConnectionSecrets checks that the registrations of a release count as having asked for the secret values of connections, and
+// removes that from the responses, because no release shows it.
+func takeConnectionSecrets(t *testing.T, responses map[string]string) {
+	t.Helper()
+	for key, response := range responses {
+		switch {
+		case strings.HasPrefix(key, "recipe "):
+			responses[key] = strings.Replace(response, "connectionSecrets:true ", "", 1)
+		case strings.HasPrefix(key, "env show "):
+			responses[key] = askingRecipes.ReplaceAllString(response, "")
+		default:
+			continue
+		}
+		if responses[key] == response {
+			t.Errorf("%s is %s, want it to get the secret values of connections", key, response)
+		}
+	}
 }
 
 // storedData returns the control plane's responses for the data that populate stored with a release.
