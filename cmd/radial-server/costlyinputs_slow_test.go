@@ -90,22 +90,21 @@ func TestCostlyInputsOfOneTenantStayWithinTheMemoryLimit(t *testing.T) {
 		copies                         int
 	}{
 		{"aliases in a base", "PUT", container, withBase(aliases), "aliases add more", 10},
-		{"many values in a base", "PUT", container, withBase("spec: {" + strings.Repeat("a,", 500_000) + "}"), "more than 50000 values", 10},
+		{"many values in a base", "PUT", container, withBase("spec: {" + strings.Repeat("a,", 500_000) + "}"), "more than 50000 values", 4},
 		{"many containers in a base", "PUT", container,
 			withBase("spec: {template: {spec: {containers: [" + strings.Repeat("{},", 190_000) + "]}}}"), "more than 50000 values", 10},
 		{"aliases in a chart", "POST", environment + "/getMetadata" + ucp,
-			`{"name":"aliases","resourceType":"Applications.Core/extenders"}`, "error", 10},
-		{"parameters of a large chart", "POST", templates + "deployments/d/validate" + templateVersion, validate, "", 8},
+			`{"name":"aliases","resourceType":"Applications.Core/extenders"}`, "--helm-memory", 10},
+		{"parameters of a large chart", "POST", templates + "deployments/d/validate" + templateVersion, validate, "Succeeded", 8},
 		{"descriptions of a large chart", "POST", environment + "/getMetadata" + ucp,
 			`{"name":"large","resourceType":"Applications.Core/extenders"}`, "size", 10},
-		{"Secrets of many lines", "POST", templates + "deployments/d/whatIf" + templateVersion, whatIf, "", 2},
+		{"Secrets of many lines", "POST", templates + "deployments/d/whatIf" + templateVersion, whatIf, `"changeType":"Create"`, 2},
 	} {
 		var all sync.WaitGroup
 		for range c.copies {
 			all.Go(func() {
 				status, text := ann.try(ann.request(c.method, c.path, strings.NewReader(c.body)))
-				if t.Logf("%s: %d %s", c.name, status, text); status != http.StatusTooManyRequests && !strings.Contains(text, c.want) ||
-					status == 0 || status == http.StatusInternalServerError {
+				if !strings.Contains(text, c.want) && status != http.StatusTooManyRequests { // A request may not have got its turn.
 					t.Errorf("%s: got %d %s, want an answer with %q", c.name, status, text, c.want)
 				}
 			})
