@@ -29,6 +29,7 @@ func (i installation) testDoctor(t *testing.T) {
 	expect("doctor -A --strict", 1, "warning: Deployment typo/web")
 
 	i.kubectl(t, "", "cordon", "fake-0")
+	defer i.kubectl(t, "", "uncordon", "fake-0")
 	i.applyRecipe(t, "typo", "db")
 	expect("doctor -n typo --stuck-after 0", 1, "As a result:\n  - Recipe typo/db: unfinished")
 }
