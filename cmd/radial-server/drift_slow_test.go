@@ -107,9 +107,9 @@ resource "kubernetes_manifest" "m" {
 	p.must(200, "PUT", environment+ucp, fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":%q},
 		"drift":{"ignore":[{"paths":["/spec/template/spec/containers/*/image"]}]},
 		"recipes":{"Applications.Core/extenders":{"default":{"templateKind":"terraform","templatePath":%q}}}}}`, namespace, module))
-	release := func(status int, size string) {
+	release := func(size string) {
 		body := fmt.Sprintf(`{"properties":{"environment":%q,"recipe":{"name":"default","parameters":{"size":%q}}}}`, environment, size)
-		p.must(status, "PUT", id+ucp, body)
+		p.must(201, "PUT", id+ucp, body)
 		p.until("the module is applied", func() bool { return strings.Contains(p.must(200, "GET", id+ucp, "").raw, `"Succeeded"`) })
 	}
 	ctx, deployments, configMaps := t.Context(), kube.AppsV1().Deployments(namespace), kube.CoreV1().ConfigMaps(namespace)
@@ -128,7 +128,7 @@ resource "kubernetes_manifest" "m" {
 		_, err := configMaps.Patch(ctx, "m", types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kubectl"})
 		return err
 	}
-	release(201, "s")
+	release("s")
 	editConfigMap(t, kube, namespace, `{"data":{"key":"two","added":"stays"}}`)
 	_, err1 := deployments.Patch(ctx, "typed", types.StrategicMergePatchType, []byte(`{"spec":{"template":{"spec":{"containers":[
 		{"name":"web","image":"web:2","workingDir":"/hot","env":[{"name":"ADDED","value":"stays"}]}]}}}}`), metav1.PatchOptions{})
@@ -147,7 +147,7 @@ resource "kubernetes_manifest" "m" {
 	if err := errors.Join(editManifest("hot"), editManifest("s")); err != nil {
 		t.Fatal(err)
 	}
-	if release(200, "l"); !strings.HasPrefix(state(), "2 web:2 /l") || !strings.Contains(state(), "size:l") {
+	if release("l"); !strings.HasPrefix(state(), "2 web:2 /l") || !strings.Contains(state(), "size:l") {
 		t.Errorf("got %s, want the release past the replicas, the ignored image and the undone change", state())
 	}
 }
