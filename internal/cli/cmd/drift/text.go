@@ -33,6 +33,8 @@ func text(r arm.DriftReport) string {
 	}
 	if repair := r.Repair; repair != nil && repair.State != arm.RepairRepaired {
 		lines = append(lines, strings.TrimSuffix(fmt.Sprintf("  Repair %s: %s", strings.ToLower(repair.State), repair.Reason), ": "))
+	} else if repair != nil && r.Summary == "" { // The text has no other sign of it.
+		lines = append(lines, "  The drift that was found was repaired at "+ui.FormatTime(repair.Time)+".")
 	}
 	for i, line := range lines { // Names and values come from whoever changed the object.
 		lines[i] = ui.Printable(strings.NewReplacer("\n", " ", "\r", " ").Replace(line))
