@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 
@@ -13,6 +15,7 @@ import (
 const runMain = "RADIAL_TEST_RUN_MAIN"
 
 func TestMain(m *testing.M) {
+	isolated.Serve(biceptypes.WithSchemas) // The process of a compilation has no environment.
 	if os.Getenv(runMain) != "" {
 		main()
 		return
