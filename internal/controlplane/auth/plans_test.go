@@ -235,7 +235,9 @@ func TestNextTenantOfAGroupsNameSeesNoPlanOfTheEarlierOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shows := func(c *caller, plan string) bool { return strings.Contains(c.want(200, "GET", plan, "").raw, "billing") }
+	shows := func(c *caller, plan string) bool {
+		return strings.Contains(c.want(200, "GET", plan, "").raw, "billing")
+	}
 	if !shows(root, released) {
 		t.Error("the plan of a released version does not open")
 	}

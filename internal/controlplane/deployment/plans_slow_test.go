@@ -347,7 +347,9 @@ func TestRolloutStopsAtAResourceThatExceedsItsPlan(t *testing.T) {
 func TestPlanDeletesNoLaterObjectOfARecipeThatHasTheSameName(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t).withRecipes()
-	with := func(suffix string) string { return w.stackOf(extender("db", ", recipe: { parameters: { suffix: '"+suffix+"' } }")) }
+	with := func(suffix string) string {
+		return w.stackOf(extender("db", ", recipe: { parameters: { suffix: '"+suffix+"' } }"))
+	}
 	w.mustRun(with("a"))
 	plan := w.savePlan(with("b"))
 	w.mustRun(with("b"))
