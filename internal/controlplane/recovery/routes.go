@@ -219,7 +219,8 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 	if err != nil {
 		return err
 	}
-	names, alive := []string{}, true
+	var names []string
+	alive := true
 	if from == nil {
 		names, err = s.clustersOf(ctx, func(*record) bool { return true })
 	} else if names, err = from.clusterNames(), s.checkApproval(ctx, st, from); err == nil {
