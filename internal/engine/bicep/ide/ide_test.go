@@ -113,7 +113,6 @@ var completions = map[string]string{
 	"type t = ‸":                      "any … -resource",
 	"type t = {a: int}\ntype u = t.‸": "a",
 
-	"param context object\nvar a = context.‸":                                                "resource application environment runtime azure aws",
 	"param context object\nvar a = context.runtime.kubernetes.‸":                             "namespace environmentNamespace owner",
 	"param context object\nvar c = context.resource.?connections ?? {}\nvar a = c['db'].‸":   "id name type properties secrets",
 	"param context object\nvar a = '${context.resource.connections.db.secrets.password.‸}'":  "source key",
@@ -197,6 +196,9 @@ var completions = map[string]string{
 	"using 'lib/db.bicep'\nparam ‸": "tier debug",
 	"using 'lib/db.bicep'\nparam tier = 'free'\nparam ‸": "debug",
 	"using 'lib/db.bicep'\nparam tier = ‸":               "'free' 'paid' … +readEnvironmentVariable",
+
+	// The fields of a recipe's context.
+	"param context object\nvar a = context.‸": "resource application environment runtime azure aws",
 }
 
 func TestCompletionOffersWhatFitsIncompleteText(t *testing.T) {
