@@ -36,6 +36,7 @@ func TestCostlyRepositoriesStayWithinTheMemoryLimit(t *testing.T) {
 	race.SkipMemoryTest(t)
 	cluster := clustertest.Start(t)
 	crdtest.Schemaless(t, cluster.Config, "source.toolkit.fluxcd.io", "v1", "GitRepository")
+	t.Setenv("GOGC", "") // The controller collects garbage as it does in its pod, and not as rarely as the tests do.
 	p, namespace := start(t, servertest.Start(t).URL), cluster.Namespace(t, "costly")
 	create := func(format string, args ...any) *unstructured.Unstructured {
 		o := &unstructured.Unstructured{}
@@ -85,7 +86,8 @@ func TestCostlyRepositoriesStayWithinTheMemoryLimit(t *testing.T) {
 	if found == nil {
 		t.Fatal("the controller has ended")
 	}
-	if kib, _ := strconv.Atoi(string(found[1])); kib>>10 >= ownMemory {
+	kib, _ := strconv.Atoi(string(found[1]))
+	if t.Logf("the controller's peak is %d MiB", kib>>10); kib>>10 >= ownMemory {
 		t.Errorf("the controller has taken %d MiB, want less than %d", kib>>10, ownMemory)
 	}
 }

@@ -64,7 +64,8 @@ func TestCostlyInputsOfOneTenantStayWithinTheMemoryLimit(t *testing.T) {
 	t.Parallel()
 	aliases := "description: &a " + strings.Repeat("x", 100_000) + "\nkeywords: [" + strings.Repeat("*a,", 8000) + "]\n"
 	charts := serveCostlyCharts(t, aliases)
-	ann, bob := launchWithRootsAndEnv(t, "user:ann,user:bob", withHelm(t), "--kubeconfig", cluster.Kubeconfig,
+	// The server collects garbage as it does in its pod, and not as rarely as the tests do.
+	ann, bob := launchWithRootsAndEnv(t, "user:ann,user:bob", append(withHelm(t), "GOGC="), "--kubeconfig", cluster.Kubeconfig,
 		"--allow-private-addresses", strings.TrimPrefix(charts, "http://"))
 	var recipes []string
 	for _, name := range []string{"aliases", "secrets", "large"} {
