@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -28,16 +29,22 @@ func (e *examination) checkRules(ctx context.Context) error {
 	for _, r := range report.Resources {
 		f := Finding{Severity: Warning, Reason: "RuleBroken", Object: Object{Kind: "Resource", Name: r.ID}, Cause: strings.Join(r.Messages, "; "),
 			NextStep: "change the resource or the rule; until then, the resource can be written unchanged, refreshed and deleted"}
-		if o := r.Owner; o != nil {
-			if e.Namespace != "" && e.Namespace != o.Namespace {
-				continue
-			}
-			f.Object = Object{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
-		}
-		e.add(f)
+		e.addForOwner(f, r.Owner)
 	}
 	if report.Truncated {
 		e.skip("rules of further resources", "the server's report has reached its limit")
 	}
 	return err
+}
+
+// addForOwner adds a finding about a resource. If a Kubernetes object owns the resource, the finding names that object, and is left
+// out when another namespace is examined.
+func (e *examination) addForOwner(f Finding, owner *arm.Owner) {
+	if owner != nil {
+		if e.Namespace != "" && e.Namespace != owner.Namespace {
+			return
+		}
+		f.Object = Object{Kind: owner.Kind, Namespace: owner.Namespace, Name: owner.Name}
+	}
+	e.add(f)
 }

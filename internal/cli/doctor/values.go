@@ -20,13 +20,7 @@ func (e *examination) checkValues(ctx context.Context) error {
 			Cause: "its next write or change of its recipe merges the registered values in " + strings.Join(r.Names, ", ") +
 				", which an earlier release has replaced as a whole",
 			NextStep: "compare them with radial recipe show, and set those that the resource must not get in its own parameters"}
-		if o := r.Owner; o != nil {
-			if e.Namespace != "" && e.Namespace != o.Namespace {
-				continue
-			}
-			f.Object = Object{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
-		}
-		e.add(f)
+		e.addForOwner(f, r.Owner)
 	}
 	if report.Truncated {
 		e.skip("values of further resources", "the server's report has reached its limit")
