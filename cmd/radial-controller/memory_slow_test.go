@@ -19,13 +19,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/gitopstest"
 	"github.com/radial-project/radial/internal/testenv/race"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // ownMemory is what the chart's limit leaves to the controller beside its largest build, in MiB.

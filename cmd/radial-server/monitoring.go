@@ -8,10 +8,10 @@ import (
 	"net"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/loopback"
 	"github.com/radial-project/radial/internal/platform/serving"
 	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // These are the defaults of --metrics-listen. In developer mode several servers may share a machine, so each

@@ -34,8 +34,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // maxResponseBytes limits the size of a response body.

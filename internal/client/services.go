@@ -11,7 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // CallJSON calls one of the non-ARM routes for organizations, projects and services. It decodes the response into

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // PageBytes is the size at which a page with a limit ends, even with fewer rows.

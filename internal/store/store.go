@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // Store is the complete persistence interface. Implementations are safe for concurrent use.

@@ -16,15 +16,18 @@ const module = "github.com/radial-project/radial/"
 
 var repository = os.DirFS("../..")
 
-// layers lists the top-level folders from the lowest layer to the highest.
-var layers = [][]string{
-	{"api", "extensionsdk", "installation", "internal/testenv/wait", "recipes"},
-	{"internal/core"},
-	{"internal/platform", "internal/store"},
-	{"internal/client", "internal/engine", "provider"},
-	{"internal/controlplane", "internal/kubernetes", "providers"},
-	{"internal/cli", "internal/testenv"},
-	{"cmd", "devcluster", "examples", "test", "tools"},
+// A part lists the folders whose packages may import each other.
+type part []string
+
+// layers lists the parts from the lowest layer to the highest.
+var layers = [][]part{
+	{{"api"}, {"extensionsdk"}, {"installation"}, {"internal/testenv/wait"}, {"recipes"}},
+	{{"internal/core", "internal/runtime", "internal/text"}},
+	{{"internal/platform"}, {"internal/store"}},
+	{{"internal/client"}, {"internal/engine"}, {"provider"}},
+	{{"internal/controlplane"}, {"internal/kubernetes"}, {"providers"}},
+	{{"internal/cli"}, {"internal/testenv"}},
+	{{"cmd"}, {"devcluster"}, {"examples"}, {"test"}, {"tools"}},
 }
 
 // goFiles returns the path of every Go file outside testdata, node_modules, build output and hidden folders.
@@ -85,19 +88,19 @@ func within(pkg string, folders ...string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(pkg+"/", folder+"/") })
 }
 
-// layerOf returns the layer and the top-level folder of a package, or -1 if it is in none.
+// layerOf returns the layer of a package and the first folder of its part, or -1 if it is in none.
 func layerOf(pkg string) (int, string) {
-	for layer, folders := range layers {
-		for _, folder := range folders {
-			if within(pkg, folder) {
-				return layer, folder
+	for layer, parts := range layers {
+		for _, folders := range parts {
+			if within(pkg, folders...) {
+				return layer, folders[0]
 			}
 		}
 	}
 	return -1, ""
 }
 
-func TestPackagesImportOnlyTheirFolderAndLowerLayers(t *testing.T) {
+func TestPackagesImportOnlyTheirPartAndLowerLayers(t *testing.T) {
 	for pkg, imported := range imports(t) {
 		layer, folder := layerOf(pkg)
 		if layer < 0 {
@@ -128,8 +131,8 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 	for name, rule := range map[string]struct{ packages, forbidden, except []string }{
 		"pure packages do no I/O": {
 			packages: []string{
-				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/core/redact",
-				"internal/core/document", "internal/core/workload", "internal/engine/template", "internal/controlplane/graph", "internal/cli/adopt",
+				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/text/redact",
+				"internal/text/document", "internal/core/workload", "internal/engine/template", "internal/controlplane/graph", "internal/cli/adopt",
 			},
 			forbidden: []string{"os", "net", "database/sql"},
 			except:    []string{"net/url", "net/netip"},

@@ -41,7 +41,7 @@ func TestOneLoopListsAndWatches(t *testing.T) { watchLoop.check(t) }
 
 // yamlReader finds code that decodes YAML with a library, none of which limits the bytes that aliases add.
 var yamlReader = sharedPart{
-	owner: "internal/core/document",
+	owner: "internal/text/document",
 	calls: regexp.MustCompile(`^[\w./-]*yaml[\w./-]*\.(Unmarshal\w*|YAMLToJSON\w*|ToJSON|New\w*Decoder)$|` +
 		`/clientcmd\.(Load|\w+FromBytes|\w+FromKubeConfig)$`),
 	exceptions: map[string]string{

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // This file reads the actions of a template, without knowing its values.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // technology is a kind of server that a Recipe can represent.

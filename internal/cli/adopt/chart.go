@@ -15,8 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Chart is the source of a Helm chart.

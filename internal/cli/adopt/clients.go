@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // This file reads the command lines of database clients, whose short flags mean nothing without the program's name.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // This file says what the name of a variable, a flag or a key in a file means.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // This file decides whether annotations can be added to a template's metadata for every value of the chart. It follows all branches and

@@ -15,11 +15,11 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Plan holds the control plane resources that a template declares.

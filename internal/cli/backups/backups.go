@@ -11,7 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Backup is a complete backup.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/platform/loopback"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Path is the path of the dashboard on a server.

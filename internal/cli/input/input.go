@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/schema/outline"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // File reads a text file, or standard input for "-".

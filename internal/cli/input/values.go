@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // This file reads the values of Helm charts as Helm's --values and --set do.

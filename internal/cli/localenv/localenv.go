@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const loopback = "127.0.0.1"

@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/logline"
+	"github.com/radial-project/radial/internal/text/logline"
 )
 
 // LogOptions select the lines of logs.

@@ -15,11 +15,11 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe/helm"
 	charts "github.com/radial-project/radial/internal/engine/recipe/helm/source"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // File is a test file. docs/guides/recipe-tests.md describes its fields.

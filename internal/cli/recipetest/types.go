@@ -11,8 +11,8 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // readTypes loads the built-in types and those of the file's manifest. The only type of a manifest is the file's default.

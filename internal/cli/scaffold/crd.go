@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/readiness"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // maxCRDValues allows for files that have all definitions of a large project.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const rulesKeyword = "x-kubernetes-validations"

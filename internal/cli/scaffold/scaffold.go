@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/schema/outline"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // The paths of the files within their directory. A module or a chart has its own folder, so that publishing it leaves out the others.

@@ -17,8 +17,8 @@ import (
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 	"github.com/radial-project/radial/recipes"
 )
 

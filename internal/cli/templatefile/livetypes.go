@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/biceptypes"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // firstTypesWait is how long the first compilation waits for the server, so that registered types are not reported as

@@ -18,10 +18,10 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // ParameterOptions are the flags that give values to the parameters of a template.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Describe formats any id as "name (type)" for a reader who expects resources of the given group, which may be empty.

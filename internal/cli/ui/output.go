@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // JSONPathFormat represents all templates in a list of formats.

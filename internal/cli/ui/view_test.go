@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 func TestNoFormatPrintsWhatATerminalActsOn(t *testing.T) {

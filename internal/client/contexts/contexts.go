@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // File is the content of the contexts file.

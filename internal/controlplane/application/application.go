@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // The resource types of applications and environments in both API generations.

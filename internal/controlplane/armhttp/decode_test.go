@@ -7,7 +7,7 @@ import (
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 func TestPutAndPatchRefuseTheSameBodies(t *testing.T) {

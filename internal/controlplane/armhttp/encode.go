@@ -2,7 +2,7 @@ package armhttp
 
 import (
 	wire "github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // appendJSON appends the [encoding/json.Marshal] encoding of v to b. Resources and graph nodes are

@@ -10,8 +10,8 @@ import (
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // envelopeFields are the fields allowed at the top level of a resource body. Those on the second line belong to

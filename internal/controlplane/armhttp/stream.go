@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // flushBytes is how much of a streamed response is collected before it is sent.

@@ -10,8 +10,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/store"
 )
 

@@ -18,8 +18,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/identity"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // renderInput holds the data needed to render a container.

@@ -15,11 +15,11 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // These are the types under which credentials and grants are stored. They are not registered, so no other route reaches them.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // field is a property of a kind of credential. The patterns are strict, because the values become parts of URLs and variables.

@@ -11,13 +11,13 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // azureSpec says where and as whom a request reaches Azure. It grants nothing: each run asks for the identity as its caller.

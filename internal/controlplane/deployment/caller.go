@@ -9,12 +9,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Actor describes on whose behalf, and for which operation, resources are read and written.

@@ -14,11 +14,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // carelessDriver makes no check of its own, and cannot preview. The name of a recipe says what it does.

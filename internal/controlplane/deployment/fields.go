@@ -9,7 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // fieldSet maps the allowed fields of an object to their nested fields, or to nil if those are not checked

@@ -22,11 +22,11 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // requestBody is the body of PUT, validate and whatIf.

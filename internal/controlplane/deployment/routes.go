@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // actionSecureOutputs is the action that returns outputs including their secure values.

@@ -16,10 +16,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // A stack is a deployment that tracks its resources; package stack implements their lifecycle. A stack's row is

@@ -32,14 +32,14 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 const (

@@ -14,10 +14,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // replacements describes the objects that a repair has recreated.

@@ -11,10 +11,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/store"
 )
 

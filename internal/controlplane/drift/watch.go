@@ -15,10 +15,10 @@ import (
 	kubewatch "k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/listwatch"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/store/recent"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 func replace(text, old, with string) string { return strings.ReplaceAll(text, old, with) }

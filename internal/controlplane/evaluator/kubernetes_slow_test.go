@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/rule"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // The limits of the estimated cost of one rule and of the rules of a schema are those of Kubernetes.

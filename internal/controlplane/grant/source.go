@@ -10,10 +10,10 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // This file gives a run the facts about the resources that its workload connects to.

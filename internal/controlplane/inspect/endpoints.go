@@ -18,10 +18,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/logline"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/text/logline"
 )
 
 const (

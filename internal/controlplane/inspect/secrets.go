@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // hidden replaces a value that may be a secret.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/core/schema/outline"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // MaxSize is the maximum size of a manifest in bytes.

@@ -17,10 +17,10 @@ import (
 	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/schema"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Manifest is a validated manifest returned by [Parse]. It must not be modified. Its JSON encoding is itself a

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Earlier releases stored the rules of a schema without effect. Rules therefore refuse requests only in the API versions that have

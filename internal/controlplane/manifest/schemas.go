@@ -5,8 +5,8 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/schema"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Schemas holds schemas as they were registered, keyed by "Namespace/type@version".

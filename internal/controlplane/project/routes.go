@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // operationWait is how long a REST route waits for the operation that it started. Operations finish much sooner

@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // The functions in this file are pure. They convert the status that the operator reports into stored resources.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // SyncStatus copies the status that the operator reports into the stored resources until ctx is done. It watches

@@ -10,8 +10,8 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
 )
 

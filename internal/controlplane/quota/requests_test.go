@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 func TestRequestsAreAdmittedUpToTheLimitOfTheirClass(t *testing.T) {

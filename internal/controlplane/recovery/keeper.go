@@ -16,10 +16,10 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/recovery/window"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
 )
 

@@ -18,11 +18,11 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // pausedKey holds the scale of a workload whose pods an undeletion has stopped, until it starts them again.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // A record is a row of the plane, so that it outlives its resource and that resource's group. Its properties are its summary, and its

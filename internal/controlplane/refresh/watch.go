@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 )

@@ -15,8 +15,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/multiplex"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/platform/multiplex"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/multiplex"
+	"github.com/radial-project/radial/internal/platform/multiplex"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 

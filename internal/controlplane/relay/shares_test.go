@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/store"
 )
 

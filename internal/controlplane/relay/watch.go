@@ -8,8 +8,8 @@ import (
 	"net/http"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/multiplex"
+	"github.com/radial-project/radial/internal/platform/multiplex"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // stream is one watch of a [session], and the body of its response. The mutex of the session guards it.

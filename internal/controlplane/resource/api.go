@@ -13,11 +13,11 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Access is the kind of access that an operation needs to a resource.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // DecodedBytes estimates the memory of a resource whose properties and status are decoded.

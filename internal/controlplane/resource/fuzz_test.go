@@ -7,9 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/testenv/fuzztest"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // referenceMergePatch implements the algorithm in section 2 of RFC 7396 without modifying its arguments.

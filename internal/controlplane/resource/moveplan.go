@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // PlannedWrite is a write of a deployment, as far as it is known before the deployment starts.

@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // Retention explains why a resource and its outputs must not be deleted. The zero value allows the deletion.

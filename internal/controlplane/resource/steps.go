@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // write is one attempt to write a resource.

@@ -12,10 +12,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 var (

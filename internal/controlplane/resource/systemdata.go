@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // encodeSystemData returns what [json.Marshal] would, or nil for the zero value. It writes the times directly, which

@@ -11,10 +11,10 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // toWire returns a resource as it appears in a GET response: the user's properties with sensitive values set to

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // maxBatchBytes is the size of the results after which a batch serves no more reads.

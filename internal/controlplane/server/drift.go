@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/diagnose"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // driftedObjectBytes estimates the memory for encoding one object of a report.

@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // getInstallationGraph serves POST {plane}/getGraph.

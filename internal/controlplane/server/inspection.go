@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/logline"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/logline"
 )
 
 // inspectionTimeout limits a request for objects, so that a cluster that does not answer holds up no page for long.

@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // resourceAPI serves the resources of every registered type.

@@ -8,7 +8,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // Anonymous is the tenant of writes without an owner and without an

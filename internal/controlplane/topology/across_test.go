@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // syncWatches stops the watches that are no longer used, and starts the new ones as far as the limits allow.

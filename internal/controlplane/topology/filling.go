@@ -3,9 +3,9 @@ package topology
 import (
 	"context"
 
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/listwatch"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // maxOvertaken limits the objects that may change during a filling. More changes require a list of all namespaces.

@@ -9,10 +9,10 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // listing is the result of a list for a watch.

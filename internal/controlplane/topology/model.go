@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/graph"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // Between the publications of a series, changes accumulate for pausePerViewer times the number of viewers, within these

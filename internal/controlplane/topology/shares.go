@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 const (

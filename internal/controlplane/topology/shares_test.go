@@ -13,9 +13,9 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/platform/listwatch"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // offlineModel returns a model whose watches never connect, and the function that publishes its changes.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/store"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloud"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // storageVariablePrefix is the prefix of the variables with which a service configures its own object store.

@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // The names by which the admission webhook of Azure Workload Identity gives a pod its identity.

@@ -3,7 +3,7 @@ package readiness
 import (
 	"slices"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Definition has the parts of one version of a CustomResourceDefinition that describe its status. It is decoded from JSON.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // A declaration cannot name what is added to a map of settings, and a chart declares hardly any secret. So names and texts decide too.

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"strconv"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Level says how a value is treated.

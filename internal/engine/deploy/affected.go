@@ -2,8 +2,8 @@ package deploy
 
 import (
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // JournalAffected converts journal entries to the resources that a [Result] would list, for callers that stored

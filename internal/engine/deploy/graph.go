@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // runGraph calls do for each index of needs after the indexes that it depends on, with at most parallel

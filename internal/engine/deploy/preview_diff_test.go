@@ -3,7 +3,7 @@ package deploy
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 func TestSecretDataIsRedactedWholeWhenItContainsAKnownSecret(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // maxEvents limits the events of an explanation.

@@ -15,10 +15,10 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/core/readiness"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/radius"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // ReasonNotFound is the reason of a resource or an object that does not exist.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // visit is the examination of one resource or object. The mutex of the inquiry guards its fields until done is closed.

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/testenv/workloadtest"
 )
 

@@ -8,11 +8,11 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Context holds the authority, the binding, the secrets, the tenant and the budget of one run. Every engine refuses the zero value.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // maxArgumentsSize is below the operating system's limit for a command line.

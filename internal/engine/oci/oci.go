@@ -25,8 +25,8 @@ import (
 	"oras.land/oras-go/v2/registry/remote/errcode"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // LayerType is the media type of the layer that holds a compiled template.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Radius gives a recipe no secret among the properties of a connection, so its recipes copy them all into workloads. A recipe gets

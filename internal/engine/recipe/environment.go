@@ -8,8 +8,8 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/secrecy"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Environment holds the recipe settings of an Applications.Core/environments or Radius.Core/environments

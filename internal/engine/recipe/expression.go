@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // ExpandParameters evaluates the expressions in the parameters of a direct module, which is a module without a

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/jsonvalue"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // The parameters of a run come in layers: the registration's, the environment's and the resource's. A later layer replaces a parameter

@@ -13,9 +13,9 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // These error codes report invalid settings and unreadable secrets.

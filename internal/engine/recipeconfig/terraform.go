@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Terraform holds the settings of OpenTofu and Terraform with their secrets resolved. It must not be logged, or

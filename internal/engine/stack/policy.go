@@ -1,8 +1,8 @@
 package stack
 
 import (
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // These types are the subset of ValidatingAdmissionPolicy that deny settings need. They are declared here

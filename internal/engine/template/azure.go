@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Azure is the scope in Azure that a deployment has beside its resource group in a plane.

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // MaxFileBytes limits the size of a template or parameters file, including white space and comments.

@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Parameter describes a declared parameter.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Values are nil, bool, int64, float64, string, []any and *orderedMap. They are immutable once built, so they

@@ -15,7 +15,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Helm writes a release's workloads before its Recipes. A rollout therefore waits until the Recipes have the changes of the

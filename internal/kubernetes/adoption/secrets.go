@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // A connection Secret is immutable and named by a hash of its content, so that an old revision, or a rollback

@@ -13,11 +13,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/kubernetes/flux"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 const (

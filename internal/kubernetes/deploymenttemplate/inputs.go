@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/kubernetes/flux"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // secretValues is an entry of spec.parametersFrom with its Secret.

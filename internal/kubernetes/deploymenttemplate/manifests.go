@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"path"
 
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/kubernetes/flux"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // maxManifestBytes limits the YAML that the search for manifests decodes in one source.

@@ -17,9 +17,9 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/kubernetes/flux"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // pass is the state of one reconcile.

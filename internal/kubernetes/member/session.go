@@ -11,7 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/multiplex"
+	"github.com/radial-project/radial/internal/platform/multiplex"
 )
 
 const (

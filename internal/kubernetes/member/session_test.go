@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/multiplex"
+	"github.com/radial-project/radial/internal/platform/multiplex"
 )
 
 // startSession returns a session that has one watch, and the receipt of its first report.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/multiplex"
+	"github.com/radial-project/radial/internal/platform/multiplex"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/kubernetes/pairing"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // reservedProperties maps the properties that spec.parameters must not set to the spec fields that set them.

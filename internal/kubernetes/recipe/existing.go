@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // sourceInterval is how often a Secret in spec.valuesFrom is checked. It is short because a rotation waits for it.

@@ -23,10 +23,10 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/share"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/serving"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 const (

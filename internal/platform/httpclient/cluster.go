@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"io"
 	"sync"
 
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 const (

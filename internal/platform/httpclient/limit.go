@@ -5,7 +5,7 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // sizeLimit is a transport whose response bodies fail after maxBytes.

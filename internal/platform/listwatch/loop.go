@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // The callbacks of a [Loop] return these errors to direct it.

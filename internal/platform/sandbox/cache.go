@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // cacheMode is the mode of all files and directories in a cache.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/sandbox/launcher"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // launch runs the launcher, which kills the command when the control pipe is closed.

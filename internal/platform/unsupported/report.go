@@ -13,8 +13,8 @@ import (
 	"k8s.io/client-go/tools/events"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/platform/listwatch"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // renewal is how often a source is listed, so that its events are recorded again before Kubernetes discards them.

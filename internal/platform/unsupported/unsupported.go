@@ -17,8 +17,8 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // Reason is the reason of the event and of the finding about an annotated object.

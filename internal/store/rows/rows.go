@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // ResourceColumns and OperationColumns list the columns of the tables resources and operations, aliased as r

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/store"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // readChartTemplates reads the templates of a chart and of its unpacked dependencies. It does not follow links in it.

@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // createTarget creates the resource that receives a backup, and waits until it is provisioned. It never changes one that exists.

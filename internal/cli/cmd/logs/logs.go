@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/core/logline"
+	"github.com/radial-project/radial/internal/text/logline"
 )
 
 // format says what precedes the text of a line.

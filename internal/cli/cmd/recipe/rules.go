@@ -16,8 +16,8 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/core/rule"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // constraintFlags are the flags with which a registration gets rules, locks and marks.

@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // parameterFlags are the flags that set the parameters of a recipe.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const connectionPrefix = "CONNECTION_"

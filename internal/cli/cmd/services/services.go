@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/descriptor"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // serviceView is a service with its status decoded.

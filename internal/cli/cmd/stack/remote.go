@@ -19,9 +19,9 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // remoteStacks is the stackBackend that uses a control plane.

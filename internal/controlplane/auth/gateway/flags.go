@@ -17,9 +17,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/auth/aggregation"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/config"
 	"github.com/radial-project/radial/internal/platform/serving"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Flags holds the gateway's command-line settings.

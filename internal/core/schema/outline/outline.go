@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Outline describes the top level of a schema.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // AsksFor reports whether the schema declares the value at a path as a boolean or a number, whichever typed is, and nowhere

@@ -14,8 +14,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // DecodeText converts the content of a file to a string. A byte order mark overrides the given encoding, and the

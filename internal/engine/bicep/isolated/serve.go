@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"testing/fstest"
 
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
@@ -19,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/platform/memory"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 const maxShownErrors = 10

@@ -15,8 +15,8 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // ErrNoShutdown is the result of a session that the editor ended without the request shutdown.

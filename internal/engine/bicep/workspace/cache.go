@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // maxCacheBytes limits the downloads in [Options].CacheDir.

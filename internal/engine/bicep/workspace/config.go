@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/diag"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 const (

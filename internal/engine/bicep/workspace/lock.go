@@ -10,8 +10,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 const (

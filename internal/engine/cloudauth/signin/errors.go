@@ -11,8 +11,8 @@ import (
 	"unicode"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // maxReason limits the characters of a cloud's reason in an error.

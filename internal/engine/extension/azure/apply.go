@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // appliedUnknown is the value of [extension.Ref].Applied from the start of an update until it has succeeded.

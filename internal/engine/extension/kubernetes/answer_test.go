@@ -16,8 +16,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // repeater is a cluster that gives one answer to every request.

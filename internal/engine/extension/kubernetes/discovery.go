@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // kind holds the discovery data needed to address the objects of a kind.

@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 func isNotFound(err error) bool { return apierrors.IsNotFound(err) }

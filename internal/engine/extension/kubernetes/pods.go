@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/listwatch"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // Reapplying a template usually changes nothing. When a run applies many objects of one kind in one namespace,

@@ -21,12 +21,12 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Inventory tracks the objects that a program creates through a [Proxy]. Its methods are called concurrently.

@@ -14,9 +14,9 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/extensionsdk/rpc"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // maxAttempts limits how often a call is sent when the process keeps exiting. Every call of the contract is

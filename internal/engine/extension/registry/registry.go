@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
 	"github.com/radial-project/radial/internal/engine/extension/local"
 	"github.com/radial-project/radial/internal/engine/extension/remote"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // builtinExtension is resolved by the base resolver, as are scopes that name no extension.

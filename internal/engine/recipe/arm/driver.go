@@ -14,8 +14,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -23,6 +21,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	lang "github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/redact"
 	"github.com/radial-project/radial/recipes"
 )
 

@@ -16,8 +16,6 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -26,6 +24,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // Kind is the template kind of Helm recipes.

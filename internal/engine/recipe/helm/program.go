@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 	"github.com/radial-project/radial/internal/platform/memory"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/runtime/budget"
 )
 
 // Program is the name of the program that renders charts.

@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/version"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // A chart has no outputs, so each entry of a definition's mapping is a text with references to the release's objects. A reference

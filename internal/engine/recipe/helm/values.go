@@ -13,14 +13,14 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
-	"github.com/radial-project/radial/internal/core/jsonvalue"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/source"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
+	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
+	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // releaseParameter is the one parameter that is no value of the chart. It has the [releaseOptions].

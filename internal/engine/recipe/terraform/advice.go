@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // deadEnd is an error of the program whose own advice is missing, or cannot be followed in a recipe.

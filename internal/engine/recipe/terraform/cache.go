@@ -17,10 +17,10 @@ import (
 	"golang.org/x/mod/sumdb/dirhash"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/runtime/task"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // These are the names of the files in a working directory, and of the path on its server, with which providers sign in.

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 const (

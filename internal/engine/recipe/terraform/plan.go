@@ -16,10 +16,10 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Plan is the plan of a run.

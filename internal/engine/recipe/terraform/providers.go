@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // providerBlocks holds the arguments of provider blocks by the name of their provider.

@@ -19,8 +19,6 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
-	"github.com/radial-project/radial/internal/core/task"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -29,6 +27,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/runtime/task"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // These are the names in a working directory.

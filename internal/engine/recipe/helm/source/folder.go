@@ -14,8 +14,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/document"
 	"github.com/radial-project/radial/internal/platform/unpack"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 const (

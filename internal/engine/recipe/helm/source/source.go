@@ -13,10 +13,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // ContextVariable is the variable through which a module receives the recipe's context.

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Env returns the environment of a program that fetches modules in dir. It has the variables and git logins of the

@@ -16,12 +16,12 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/lazyregexp"
-	"github.com/radial-project/radial/internal/core/share"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
 	"github.com/radial-project/radial/internal/platform/unpack"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // stateFile matches the names of local states, their backups and their lock.

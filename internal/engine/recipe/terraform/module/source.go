@@ -9,7 +9,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 type sourceKind int

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // maxWarnings limits the warnings about a package.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // The Helm provider takes any failure to look a release up for its absence, and drops it from the state. A deletion would then

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/task"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // writePatience is how long a program waits for its state to be stored before it goes on.

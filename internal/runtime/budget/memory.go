@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 // patience is how long a request waits for a slot. It ends before the minute after which many proxies end a request.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Decode decodes a JSON object without losing numeric precision. Empty input and null yield an empty object.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // A search by content cannot tell a copy of the password "postgres" from the name of a database. Code that knows where a field

@@ -18,8 +18,8 @@ import (
 	"unicode"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
-	"github.com/radial-project/radial/internal/core/document"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Mark is the replacement for a redacted secret.

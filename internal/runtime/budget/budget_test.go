@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/share"
+	"github.com/radial-project/radial/internal/runtime/share"
 )
 
 func TestPartsChargeTheirRequestAndGiveBytesBack(t *testing.T) {

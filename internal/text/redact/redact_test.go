@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/budget"
+	"github.com/radial-project/radial/internal/runtime/budget"
 	"pgregory.net/rapid"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/radial-project/radial/internal/core/lazyregexp"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // Line is one line of a log, without its end.
