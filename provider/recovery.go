@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/core/rotation"
+	"github.com/radial-project/radial/internal/services/rotation"
 )
 
 // offerTimeout is how long another provider process may need to write a

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/services/cloud"
 )
 
 // EnvInstallation is the environment variable for the installation id, set in the provider's Deployment. The id

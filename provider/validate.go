@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/services/cloud"
 )
 
 // validate parses a request into the Ask type of its kind and rejects references to anything that does not

@@ -4,8 +4,8 @@ import (
 	"flag"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/internal/platform/kube"
+	"github.com/radial-project/radial/internal/services/cloud"
 )
 
 // config holds the program's flags and the installation's settings from the ANKKA_ variables.

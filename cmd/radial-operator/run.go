@@ -21,9 +21,9 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/service"
 	"github.com/radial-project/radial/internal/platform/apitime"
 	"github.com/radial-project/radial/internal/platform/kube"
+	"github.com/radial-project/radial/internal/services/operator"
 )
 
 // leaseName must match the lease name in the operator's RBAC role.
@@ -35,7 +35,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	clock := apitime.New(nil)
 	cfg.Wrap(clock.Wrap)
 	scheme := runtime.NewScheme()
-	if err := service.AddToScheme(scheme); err != nil {
+	if err := operator.AddToScheme(scheme); err != nil {
 		return err
 	}
 	lock, err := leaseLock(cfg, c)
@@ -43,7 +43,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 		return err
 	}
 	mgr, err := ctrl.NewManager(cfg, manager.Options{
-		Scheme: scheme, Cache: service.CacheOptions(),
+		Scheme: scheme, Cache: operator.CacheOptions(),
 		Metrics: metricsserver.Options{BindAddress: c.MetricsListen}, HealthProbeBindAddress: c.HealthListen,
 		LeaderElection: c.LeaderElect, LeaderElectionResourceLockInterface: lock, LeaderElectionReleaseOnCancel: true,
 		GracefulShutdownTimeout: new(10 * time.Second),
@@ -51,7 +51,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err != nil {
 		return fmt.Errorf("cannot start: %w", err)
 	}
-	if err := service.Setup(mgr, service.Options{Settings: c.settings, Log: log, Now: clock.Now}); err != nil {
+	if err := operator.Setup(mgr, operator.Options{Settings: c.settings, Log: log, Now: clock.Now}); err != nil {
 		return err
 	}
 	if err := addProbes(mgr); err != nil {

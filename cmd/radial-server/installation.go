@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/radial-project/radial/internal/controlplane/project"
-	"github.com/radial-project/radial/internal/core/cloud"
 	"github.com/radial-project/radial/internal/platform/kubeconfig"
+	"github.com/radial-project/radial/internal/services/cloud"
+	"github.com/radial-project/radial/internal/services/project"
 )
 
 // loadInstallation reads the settings for services and the cloud provider from environment variables. It

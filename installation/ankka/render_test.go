@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/installation/ankka"
-	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/services/cloud"
 )
 
 // render runs kustomize over the manifests, with files added to them.

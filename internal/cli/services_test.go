@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/controlplane/project"
-	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/services/cloud"
+	"github.com/radial-project/radial/internal/services/project"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/services/cloud"
 	"github.com/radial-project/radial/provider/scripted"
 )
 

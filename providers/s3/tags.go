@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/services/cloud"
 	"github.com/radial-project/radial/provider"
 )
 

@@ -15,7 +15,7 @@ var deleters = map[string][]string{
 	"passes the deletion on to code that asks": {
 		"internal/controlplane/container/grants.go",
 		"internal/controlplane/draft/children.go",
-		"internal/controlplane/project/routes.go",
+		"internal/services/project/routes.go",
 		"internal/controlplane/provision/controller.go",
 		"internal/controlplane/provision/grants.go",
 		"internal/controlplane/resource/api.go",
@@ -30,7 +30,7 @@ var deleters = map[string][]string{
 	},
 	"carries out a verdict of its caller": {
 		"internal/controlplane/observe/recipe.go",
-		"internal/controlplane/project/cluster.go",
+		"internal/services/project/cluster.go",
 		"internal/engine/extension/contract/delete.go",
 		"internal/engine/extension/controlplane.go",
 		"internal/engine/extension/kubernetes/request.go",
@@ -61,7 +61,8 @@ func TestWhatDeletesAsksTheRule(t *testing.T) {
 		}
 	}
 	for _, file := range goFiles(t) {
-		if strings.HasSuffix(file, "_test.go") || !within(file, "cmd", "internal/controlplane", "internal/engine", "internal/kubernetes") {
+		if strings.HasSuffix(file, "_test.go") ||
+			!within(file, "cmd", "internal/controlplane", "internal/engine", "internal/kubernetes", "internal/services") {
 			continue
 		}
 		text := readFile(t, file)

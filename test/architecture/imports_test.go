@@ -23,9 +23,9 @@ type part []string
 var layers = [][]part{
 	{{"api"}, {"extensionsdk"}, {"installation"}, {"internal/testenv/wait"}, {"recipes"}},
 	{{"internal/core", "internal/runtime", "internal/text"}},
-	{{"internal/platform"}, {"internal/store"}},
+	{{"internal/platform"}, {"internal/services/cloud", "internal/services/descriptor", "internal/services/rotation"}, {"internal/store"}},
 	{{"internal/client"}, {"internal/engine"}, {"provider"}},
-	{{"internal/controlplane"}, {"internal/kubernetes"}, {"providers"}},
+	{{"internal/controlplane", "internal/services/project"}, {"internal/kubernetes"}, {"internal/services/operator"}, {"providers"}},
 	{{"internal/cli"}, {"internal/testenv"}},
 	{{"cmd"}, {"devcluster"}, {"examples"}, {"test"}, {"tools"}},
 }
@@ -154,7 +154,7 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 		},
 		"workers do not depend on the kinds of work": {
 			packages:  []string{"internal/controlplane/worker"},
-			forbidden: []string{"internal/controlplane", "internal/engine"},
+			forbidden: []string{"internal/controlplane", "internal/engine", "internal/services"},
 			except:    []string{"internal/controlplane/tenant"},
 		},
 		"stacks reach clusters only through the deployment engine": {

@@ -27,7 +27,7 @@ var (
 var ownClients = map[string]struct{ name, reason string }{
 	"internal/controlplane/auth/gateway/gateway.go":   {"NewForConfig", "asks the server's own cluster who is calling"},
 	"internal/controlplane/credential/issuer.go":      {"NewForConfig", "asks the server's own cluster for the tokens of environments"},
-	"internal/controlplane/project/cluster.go":        {"NewForConfig", "writes projects to the server's own cluster"},
+	"internal/services/project/cluster.go":            {"NewForConfig", "writes projects to the server's own cluster"},
 	"internal/store/seal/keysource/keysource.go":      {"NewForConfig", "reads the key from the server's own cluster"},
 	"internal/store/seal/keysource/plugin.go":         {"NewClient", "uses the Unix socket of the key plug-in"},
 	"internal/engine/extension/local/process.go":      {"NewClient", "uses the Unix socket of a child process"},

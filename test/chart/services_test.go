@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/installation/ankka"
-	"github.com/radial-project/radial/internal/core/cloud"
+	"github.com/radial-project/radial/internal/services/cloud"
 )
 
 // platformValues returns chart values that give each key of services.platform a distinct value, and the

@@ -21,7 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/descriptor"
+	"github.com/radial-project/radial/internal/services/descriptor"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
