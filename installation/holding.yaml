@@ -73,7 +73,7 @@ spec:
   validationActions: [Deny]
 ---
 # This policy holds the rollouts of workloads with connections. It runs in the API server and needs no Radial
-# process. docs/concepts/holding.md explains it. internal/kubernetes/adoption/admission.go models it in Go, and a test runs
+# process. docs/concepts/holding.md explains it. internal/controllers/adoption/admission.go models it in Go, and a test runs
 # both over the same cases, so change them together.
 #
 # The policy reads only the new and the old object. The annotation radapp.io/held (the mark) distinguishes a hold from
@@ -543,7 +543,7 @@ spec:
 ---
 # The containers of a Job are immutable, so this policy connects them when the Job is created: their first envFrom entry
 # refers to a Secret that the controller writes before it releases the Job. It also restores the entry in an update that
-# replaces the list. internal/kubernetes/adoption/job.go does the same in Go.
+# replaces the list. internal/controllers/adoption/job.go does the same in Go.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:

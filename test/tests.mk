@@ -86,9 +86,9 @@ released:
 	@for commit in $(RELEASES); do tools/build-release.sh $$commit $(BIN)/released/$$commit || exit 1; done
 
 # go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
-LONGEST_GATE := ./internal/cli ./internal/kubernetes/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e \
+LONGEST_GATE := ./internal/cli ./internal/controllers/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e \
 	./test/promises
-LONGEST_SLOW := ./recipes ./test/chart ./internal/kubernetes/adoption ./test/e2e ./test/released ./test/release ./test/install \
+LONGEST_SLOW := ./recipes ./test/chart ./internal/controllers/adoption ./test/e2e ./test/released ./test/release ./test/install \
 	./test/promises ./cmd/radial-server ./providers/s3 ./test/why ./test/fault
 
 # These adoption tests run a second time on OLDER_KUBERNETES.
@@ -130,7 +130,7 @@ ci-dashboard:
 long-main:
 	@$(call slow-tests,-long)
 long-older-kubernetes:
-	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) -retry -tags=$(SLOW_TAGS) ./internal/kubernetes/adoption \
+	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) -retry -tags=$(SLOW_TAGS) ./internal/controllers/adoption \
 	  -- $(GO_TEST_FLAGS) -run='$(OLDER_TESTS)' $(TESTFLAGS)
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.
 long-devcluster: TEST_GOGC :=
@@ -155,7 +155,7 @@ test-realnode: realnode ## Test real pods on this machine (needs root; modifies 
 .PHONY: test-flux
 test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
 	@tools/install.sh iproute2
-	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/kubernetes/adoption ./internal/kubernetes/deploymenttemplate -- \
+	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/controllers/adoption ./internal/controllers/deploymenttemplate -- \
 	  $(GO_TEST_FLAGS) -count=1 -run='^TestFlux$$' $(TESTFLAGS)
 
 .PHONY: test-dashboard

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/kubernetes/member"
+	"github.com/radial-project/radial/internal/controllers/member"
 )
 
 // addAgent runs the server's calls as the ServiceAccount of --calls-account, if that is set.

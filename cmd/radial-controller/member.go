@@ -8,8 +8,8 @@ import (
 
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/client/contexts"
+	"github.com/radial-project/radial/internal/controllers/member"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/member"
 )
 
 // connect returns the client of the server. With --join-secret, it authenticates as a registered cluster.

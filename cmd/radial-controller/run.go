@@ -24,10 +24,10 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/adoption"
+	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/controllers/recipe"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/adoption"
-	"github.com/radial-project/radial/internal/kubernetes/pairing"
-	"github.com/radial-project/radial/internal/kubernetes/recipe"
 	"github.com/radial-project/radial/internal/platform/loopback"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/platform/unsupported"

@@ -10,9 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/deploymenttemplate"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/controlplane/biceptypes"
-	"github.com/radial-project/radial/internal/kubernetes/deploymenttemplate"
-	"github.com/radial-project/radial/internal/kubernetes/pairing"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 

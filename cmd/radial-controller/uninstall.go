@@ -21,10 +21,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/adoption"
+	"github.com/radial-project/radial/internal/controllers/deploymenttemplate"
+	"github.com/radial-project/radial/internal/controllers/recipe"
 	"github.com/radial-project/radial/internal/core/workload"
-	"github.com/radial-project/radial/internal/kubernetes/adoption"
-	"github.com/radial-project/radial/internal/kubernetes/deploymenttemplate"
-	"github.com/radial-project/radial/internal/kubernetes/recipe"
 )
 
 // stopTimeout is longer than a pod's grace period. A pod that still exists afterwards is on an unresponsive

@@ -17,7 +17,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/kubernetes/adoption"
+	"github.com/radial-project/radial/internal/controllers/adoption"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 

@@ -11,8 +11,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/radial-project/radial/internal/kubernetes/adoption"
-	"github.com/radial-project/radial/internal/kubernetes/webhook"
+	"github.com/radial-project/radial/internal/controllers/adoption"
+	"github.com/radial-project/radial/internal/controllers/webhook"
 )
 
 // webhookDrain is how long the webhook outlives the controllers, because a Service still routes to a terminating pod

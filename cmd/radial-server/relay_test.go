@@ -17,8 +17,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/member"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/member"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/testenv/clustertest"

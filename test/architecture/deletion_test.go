@@ -35,16 +35,16 @@ var deleters = map[string][]string{
 		"internal/engine/extension/controlplane.go",
 		"internal/engine/extension/kubernetes/request.go",
 		"internal/engine/scope/connection.go",
-		"internal/kubernetes/adoption/tombstone.go",
-		"internal/kubernetes/deploymenttemplate/delete.go",
-		"internal/kubernetes/pairing/guard.go",
+		"internal/controllers/adoption/tombstone.go",
+		"internal/controllers/deploymenttemplate/delete.go",
+		"internal/controllers/pairing/guard.go",
 	},
 	"deletes only Radial's own records and policies": {
 		"cmd/radial-controller/denypolicies.go",
 		"internal/controlplane/credential/issuer.go",
 		"internal/engine/recipe/terraform/tfstate/secret.go",
 		"internal/engine/stack/clusterrecords/clusterrecords.go",
-		"internal/kubernetes/deploymenttemplate/resources.go",
+		"internal/controllers/deploymenttemplate/resources.go",
 	},
 	"deletes only a claim whose volume it has protected, or a Secret that it has just created": {
 		"internal/controlplane/recovery/objects.go",
@@ -62,7 +62,7 @@ func TestWhatDeletesAsksTheRule(t *testing.T) {
 	}
 	for _, file := range goFiles(t) {
 		if strings.HasSuffix(file, "_test.go") ||
-			!within(file, "cmd", "internal/controlplane", "internal/engine", "internal/kubernetes", "internal/services") {
+			!within(file, "cmd", "internal/controlplane", "internal/engine", "internal/controllers", "internal/services") {
 			continue
 		}
 		text := readFile(t, file)

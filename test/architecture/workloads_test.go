@@ -14,7 +14,7 @@ import (
 func TestOnlyTheTableAndThePauseRulesListKindsOfWorkloads(t *testing.T) {
 	for _, name := range goFiles(t) {
 		if strings.HasSuffix(name, "_test.go") ||
-			within(path.Dir(name), "internal/core/workload", "internal/kubernetes/adoption", "internal/testenv", "test", "devcluster") {
+			within(path.Dir(name), "internal/core/workload", "internal/controllers/adoption", "internal/testenv", "test", "devcluster") {
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, readFile(t, name), parser.SkipObjectResolution)

@@ -16,9 +16,9 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/member"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/member"
-	"github.com/radial-project/radial/internal/kubernetes/pairing"
 )
 
 // namespacesInMember is the number of namespaces with adopted workloads in each member cluster.

@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/flux"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/flux"
 	"github.com/radial-project/radial/internal/testenv/gitopstest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/controllers/adoption"
+	"github.com/radial-project/radial/internal/controllers/webhook"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/kubernetes/adoption"
-	"github.com/radial-project/radial/internal/kubernetes/webhook"
 )
 
 // webhook measures releases and single writes with the webhook in place of the admission policies. It does not

@@ -19,6 +19,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	sdk "github.com/radial-project/radial/extensionsdk"
+	"github.com/radial-project/radial/internal/controllers/flux"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
@@ -34,7 +35,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope/azure"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/engine/templatelink"
-	"github.com/radial-project/radial/internal/kubernetes/flux"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 

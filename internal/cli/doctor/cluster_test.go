@@ -22,9 +22,9 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/adoption"
+	"github.com/radial-project/radial/internal/controllers/webhook"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/kubernetes/adoption"
-	"github.com/radial-project/radial/internal/kubernetes/webhook"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )

@@ -1,0 +1,155 @@
+package adoption
+
+import (
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/pairing"
+)
+
+// report collects the results of a reconcile.
+type report struct {
+	parents pairing.Parents
+	// updating means that an operation on the container resource is running.
+	updating bool
+	// blocked means that nothing may be injected or released.
+	blocked bool
+	// phrase, reason and message describe the first cause of not being Ready, if there is one.
+	phrase          radapp.Phrase
+	reason, message string
+	// account is the ServiceAccount that has the workload's identity after this pass. It is nil if the pass has bound nothing.
+	account *string
+	// blockedBy lists the Recipes that are missing or not Ready.
+	blockedBy []radapp.BlockingRecipe
+	warnings  []metav1.Condition
+	// requeueAfter is the delay before the next reconcile if no watch triggers it sooner. Zero means no timer.
+	requeueAfter time.Duration
+}
+
+// fail records a cause of not being Ready, unless there is one already.
+func (rep *report) fail(phrase radapp.Phrase, reason, message string) {
+	if rep.reason == "" {
+		rep.phrase, rep.reason, rep.message = phrase, reason, message
+	}
+}
+
+// block records a cause that also keeps the rollout held.
+func (rep *report) block(phrase radapp.Phrase, reason, message string) {
+	rep.fail(phrase, reason, message)
+	rep.blocked = true
+}
+
+// writeFailed records a write that the cluster refused. It keeps the rollout held,
+// so it replaces any other reason.
+func (rep *report) writeFailed(err error) {
+	rep.phrase = radapp.PhraseWaiting
+	rep.reason, rep.message = radapp.ReasonWriteFailed, err.Error()+"; this is retried every few seconds"
+}
+
+func (rep *report) warn(kind, message string) {
+	for i, w := range rep.warnings {
+		if w.Type == kind {
+			rep.warnings[i].Message += "; " + message
+			return
+		}
+	}
+	rep.warnings = append(rep.warnings, metav1.Condition{Type: kind, Message: message})
+}
+
+// requeueWithin schedules a reconcile after d unless an earlier one is scheduled. It ignores zero.
+func (rep *report) requeueWithin(d time.Duration) {
+	if d > 0 && (rep.requeueAfter == 0 || d < rep.requeueAfter) {
+		rep.requeueAfter = d
+	}
+}
+
+// recipesReady reports whether all Recipes are Ready. If not, it blocks the rollout and lists those that are
+// not.
+func (rep *report) recipesReady(recipes []recipeView) bool {
+	var reason string
+	var causes []string
+	for _, v := range recipes {
+		if v.cause != "" {
+			causes = append(causes, v.cause)
+			if reason == "" || v.reason != radapp.ReasonRecipeNotReady {
+				reason = v.reason
+			}
+		}
+		if v.cause != "" && v.reason != radapp.ReasonInvalidAnnotation && v.Valid() {
+			rep.blockedBy = append(rep.blockedBy, radapp.BlockingRecipe{Connection: v.Name, Recipe: v.key.String(), Reason: v.reason})
+		}
+	}
+	if reason == radapp.ReasonInvalidAnnotation {
+		rep.block(radapp.PhraseFailed, reason, strings.Join(causes, "; "))
+	} else if reason != "" {
+		rep.block(radapp.PhraseWaiting, reason, strings.Join(causes, "; "))
+	}
+	return reason == ""
+}
+
+func (rep *report) addInjectionProblems(inj injection) {
+	if len(inj.Unknown) > 0 {
+		rep.warn(radapp.ConditionUnknownContainer, radapp.AnnotationContainers+" names "+strings.Join(inj.Unknown, ", ")+
+			", which the pod template does not have")
+	}
+	if inj.NoTarget {
+		rep.block(radapp.PhraseFailed, radapp.ReasonNoSuchContainer, "none of the containers in "+radapp.AnnotationContainers+
+			" exists in the pod template, so nothing would receive the connection data; list at least one that does")
+	}
+	for _, message := range inj.Skipped {
+		rep.warn(radapp.ConditionVariablesSkipped, message)
+	}
+	if len(inj.Overridden) > 0 {
+		rep.warn(radapp.ConditionVariablesOverridden,
+			"the pod template sets these variables, so they were not injected: "+strings.Join(inj.Overridden, ", "))
+	}
+}
+
+func (rep *report) ready() bool { return rep.reason == "" && !rep.updating }
+
+// status turns the report into the content of the status annotation.
+func (rep *report) status(w *Snapshot, record pairing.Record, now time.Time) workloadStatus {
+	before := parseStatus(w)
+	st := workloadStatus{
+		ObservedHash: w.observedHash, Container: record.Resource, Phrase: radapp.PhraseReady, BlockedBy: rep.blockedBy,
+		Scope: before.Scope, Application: before.Application, Environment: before.Environment,
+	}
+	st.ServiceAccount = ptr.Deref(rep.account, before.ServiceAccount)
+	if p := rep.parents; !p.Group.IsZero() {
+		st.Scope, st.Application, st.Environment = p.Group.String(), p.Application.String(), p.Environment.String()
+	}
+	if len(record.Previous) > 0 { // After a restart the controller must find the resource that it has yet to delete.
+		st.Container = record.Previous[0].ID
+	}
+	if op := record.Operation; op != nil {
+		st.Operation = &radapp.DeploymentOperation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind}
+	}
+	add := func(kind string, status metav1.ConditionStatus, reason, message string) {
+		c := metav1.Condition{Type: kind, Status: status, Reason: reason, Message: shorten(message), LastTransitionTime: metav1.NewTime(now)}
+		if old := meta.FindStatusCondition(before.Conditions, kind); old != nil && old.Status == status {
+			c.LastTransitionTime = old.LastTransitionTime
+		}
+		st.Conditions = append(st.Conditions, c)
+	}
+	switch {
+	case rep.reason != "":
+		st.Phrase = rep.phrase
+		add(radapp.ConditionReady, metav1.ConditionFalse, rep.reason, rep.message)
+	case rep.updating:
+		st.Phrase = radapp.PhraseUpdating
+		add(radapp.ConditionReady, metav1.ConditionFalse, radapp.ReasonUpdating, "the control plane is updating the container resource")
+	case w.pause == pausedByUser:
+		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonPausedByUser, "the pod template is up to date, but "+w.kind.userPause)
+	default:
+		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")
+	}
+	for _, w := range rep.warnings {
+		add(w.Type, metav1.ConditionTrue, w.Type, w.Message)
+	}
+	return st
+}

@@ -1,0 +1,138 @@
+package deploymenttemplate
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// errFinalized ends the reconcile of a template that no longer exists.
+var errFinalized = errors.New("the template is deleted")
+
+// isLeaving reports whether the template was deleted, or has lost its entry.
+func (p *pass) isLeaving() bool { return p.unlisted || !p.template.DeletionTimestamp.IsZero() }
+
+// action returns what the stack does with the resources that it no longer manages.
+func (p *pass) action() string {
+	if p.template.Spec.Suspend {
+		return detach
+	}
+	return actionOf(p.template)
+}
+
+// deleteIfUnlisted deletes the stack and then the template, as long as the source has the revision that has dropped its entry.
+func (p *pass) deleteIfUnlisted(ctx context.Context) error {
+	t := p.template
+	digest := t.Annotations[radapp.AnnotationUnlisted]
+	if digest == "" || !isListed(t) {
+		return nil
+	}
+	if err := p.readSource(ctx); err != nil || p.source.Artifact.Digest != digest {
+		return err
+	}
+	p.unlisted = true
+	if err := p.deleteStack(ctx); err != nil {
+		return err
+	}
+	if err := p.removeFinalizer(ctx); err != errFinalized {
+		return err
+	}
+	if err := p.r.cache.Delete(ctx, t, kube.Preconditions{UID: &t.UID}); kube.IgnoreNotFound(err) != nil {
+		return err
+	}
+	return errFinalized
+}
+
+// keepIfListed lets a deleted template go without its stack if its configuration still lists it. The repository creates it again,
+// and the new object takes the stack over.
+func (p *pass) keepIfListed(ctx context.Context) error {
+	t := p.template
+	if !isListed(t) {
+		return nil
+	}
+	var namespace corev1.Namespace
+	if err := p.r.live.Get(ctx, kube.ObjectKey{Name: t.Namespace}, &namespace); err != nil || !namespace.DeletionTimestamp.IsZero() {
+		return err
+	}
+	err := p.readSource(ctx)
+	var entries []entry
+	if err == nil {
+		entries, err = p.readEntries(ctx)
+	}
+	if s, ok := errors.AsType[*stop](err); ok && s.reason == radapp.ReasonArtifactFailed && s.state == retrying {
+		s.after = accessRetry
+	} else if ok { // Nothing asks for the template again.
+		p.source, err = nil, nil
+	}
+	if err != nil || !slices.ContainsFunc(entries, func(e entry) bool { return e.describes(t) }) {
+		return err
+	}
+	return p.removeFinalizer(ctx)
+}
+
+// deleteStack returns nil when the template has no stack left. The server decides about each resource.
+func (p *pass) deleteStack(ctx context.Context) (err error) {
+	if p.id, err = core.ParseID(p.stored.Stack); err != nil {
+		p.id, err = stackID(p.r.Cluster, p.template) // The status may have been lost.
+	}
+	if err != nil || isOfRadius(&p.stored) {
+		return nil
+	}
+	p.track(p.id)
+	p.inputs = "delete-" + hashOf(p.template.Spec, p.template.Annotations[radapp.AnnotationRequestedAt],
+		p.template.Annotations[radapp.AnnotationUnlisted])
+	if err := p.observeStack(ctx); err != nil {
+		return err
+	}
+	if s := p.pendingFailure(); s != nil && p.stack != nil {
+		return s
+	}
+	if err := p.awaitNewPeers(); err != nil {
+		return err
+	}
+	if err := p.declarePeers(ctx); err != nil {
+		return err
+	}
+	if p.unlisted { // If the entry returns, the template is sent again, which withdraws the plan of the deletion.
+		p.template.Status.StatusHash = awaitsApproval
+	}
+	written, err := p.r.Server.RemoveOwnedStack(ctx, p.id, p.action(), string(p.template.UID))
+	switch {
+	case core.IsCode(err, core.CodeNameConflict), core.IsCode(err, core.CodeNotFound), err == nil && written.Missing:
+		return nil
+	case err != nil:
+		return p.refusedDeletion(err)
+	}
+	p.log.Info("deleting the stack because its owner was deleted", "stack", p.id.String(), "resources", p.action())
+	return p.started(pairing.DELETE, written)
+}
+
+// refusedDeletion is [pass.refused], and adds to the message about a plan how the resources can be kept.
+func (p *pass) refusedDeletion(refusal error) error {
+	err := p.refused(refusal)
+	s, ok := errors.AsType[*stop](err)
+	switch {
+	case !ok || s.reason != radapp.ReasonWaitingForApproval && s.reason != radapp.ReasonPlanRejected:
+	case p.unlisted:
+		s.message += ". To keep the resources, restore the entry in " + configName
+	default:
+		s.message += ". To keep the resources, set spec.deletionPolicy to Retain; a new template then takes them over"
+	}
+	return err
+}
+
+// removeFinalizer returns errFinalized if it succeeds.
+func (p *pass) removeFinalizer(ctx context.Context) error {
+	if err := p.patchFinalizer(ctx, controllerutil.RemoveFinalizer); kube.IgnoreNotFound(err) != nil {
+		return err
+	}
+	return errFinalized
+}

@@ -1,0 +1,38 @@
+package deploymenttemplate
+
+import (
+	"bytes"
+	"path"
+
+	"github.com/radial-project/radial/internal/controllers/flux"
+	"github.com/radial-project/radial/internal/text/document"
+)
+
+// maxManifestBytes limits the YAML that the search for manifests decodes in one source.
+const maxManifestBytes = 1 << 20
+
+// templatesIn returns the names of the DeploymentTemplates that the manifests in a source may create in a namespace. It skips
+// what it cannot read, such as the templates of a chart.
+func templatesIn(files *flux.Files, namespace string) (names []string) {
+	var yaml document.KubernetesYAML
+	left := maxManifestBytes
+	for name, text := range files.All() {
+		if extension := path.Ext(name); extension != ".yaml" && extension != ".yml" {
+			continue
+		}
+		for part := range bytes.SplitSeq(text, []byte("\n---")) {
+			if len(part) > left || !bytes.Contains(part, []byte(Kind)) {
+				continue
+			}
+			var o struct {
+				Kind     string
+				Metadata struct{ Name, Namespace string }
+			}
+			left -= len(part)
+			if yaml.Unmarshal(part, &o) == nil && o.Kind == Kind && (o.Metadata.Namespace == "" || o.Metadata.Namespace == namespace) {
+				names = append(names, o.Metadata.Name)
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,290 @@
+// Package recipe implements the Recipe controller. For each Recipe it provisions a resource in the control
+// plane and writes the resource's connection data to a Secret.
+//
+// A reconcile runs a short list of steps (steps.go). A step either succeeds or stops the reconcile with an
+// error: a [stalledError] if something must change first, a [waitingError] if work is in progress, or any other
+// error, which is retried with backoff. The status is written at the end if it changed.
+//
+// # Guarantees
+//
+//   - The status is written before the first PUT of an id and after every response. If the status is lost, ids
+//     are derived from the spec.
+//   - Nothing is written to the cluster or the control plane when nothing changed.
+//   - Secrets are read by name and never cached. Only keys that the controller's field manager owns are changed
+//     or removed. Secret values never appear in a status, an event or a log.
+//   - Progress is driven by the control plane's change stream.
+package recipe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
+)
+
+// Kind is the Kubernetes kind that this controller reconciles.
+const Kind = "Recipe"
+
+// fieldManager is the field manager of the controller's writes.
+const fieldManager = "radial-controller"
+
+// Server is the part of the control plane's API that the controller uses; *client.Client implements it.
+type Server interface {
+	pairing.API
+	pairing.ActionAPI
+	Type(ctx context.Context, resourceType string) (client.Type, error)
+	Supersede(ctx context.Context, operation string) error
+}
+
+// Options configures the controller.
+type Options struct {
+	// Cluster is the name of the controller's cluster.
+	Cluster string
+	Server  Server
+	// Waker requeues Recipes when their resources change.
+	Waker *pairing.Waker
+	// OutdatedWorkload, if set, names an object whose pods may still use a Recipe's earlier data, or returns "". Nothing that
+	// was replaced is deleted while there is one. It should wake the Recipe when that object changes.
+	OutdatedWorkload func(context.Context, *radapp.Recipe) (string, error)
+	// WorkerProbe, if set, detects when the workers have started.
+	WorkerProbe *pairing.WorkerProbe
+	// Log receives the controller's logs. If it is nil, they are discarded.
+	Log *slog.Logger
+	// Now returns the current time. It defaults to time.Now.
+	Now func() time.Time
+	// FirstRetry and MaxRetry are the initial and maximum delay after a failed reconcile. They default to 500
+	// ms and one minute.
+	FirstRetry, MaxRetry time.Duration
+}
+
+// Setup registers the controller with a manager.
+func Setup(mgr manager.Manager, o Options) error {
+	o.Cluster = cmp.Or(o.Cluster, core.LocalCluster)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	o.FirstRetry, o.MaxRetry = cmp.Or(o.FirstRetry, 500*time.Millisecond), cmp.Or(o.MaxRetry, time.Minute)
+	o.WorkerProbe = cmp.Or(o.WorkerProbe, pairing.NewWorkerProbe())
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	r := &reconciler{
+		Options: o,
+		cache:   pairing.Guard(mgr.GetClient()),
+		live:    mgr.GetAPIReader(),
+		events:  mgr.GetEventRecorder(fieldManager),
+	}
+	r.sources.Interval = sourceInterval
+	r.runner = pairing.Runner{API: o.Server, Supersede: o.Server.Supersede, OwnerGone: OwnerGone(r.live, o.Cluster), Log: o.Log, Now: o.Now}
+	return ctrl.NewControllerManagedBy(mgr).
+		Named("recipe").
+		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.needsReconcile})).
+		Watches(&radapp.Recipe{}, r.secretConflictHandler()).
+		WatchesRawSource(o.Waker.Source(Kind)).
+		WatchesRawSource(r.secrets.Source(r.live)).
+		WatchesRawSource(r.sources.Source(r.live)).
+		WatchesRawSource(o.WorkerProbe.Source()).
+		WithOptions(controller.Options{
+			MaxConcurrentReconciles: 4,
+			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](o.FirstRetry, o.MaxRetry),
+		}).
+		Complete(o.WorkerProbe.Wrap(pairing.Traced(Kind, r)))
+}
+
+type reconciler struct {
+	Options
+	cache  kube.Client
+	live   kube.Reader
+	events events.EventRecorder
+	runner pairing.Runner
+	// secrets monitors the Secrets that Recipes write, and sources those that they read.
+	secrets, sources pairing.SecretMonitor
+	// written maps a Recipe's UID to the resourceVersion of the controller's last write. An older cached object
+	// is read again from the API server, so that a reconcile never acts on a stale status.
+	written sync.Map
+	// verified maps a Recipe's UID to the live hash in its status, once this process has compared it with the resource.
+	verified sync.Map
+	// outageRetries counts, by UID, consecutive reconciles that could not reach the control plane.
+	outageRetries sync.Map
+	// histories maps a Recipe's UID to its *secretHistory.
+	histories sync.Map
+}
+
+// needsReconcile filters out update events caused by the controller's own last write. The change stream
+// triggers any follow-up.
+func (r *reconciler) needsReconcile(e event.UpdateEvent) bool {
+	before, ok := e.ObjectOld.(*radapp.Recipe)
+	after, newOK := e.ObjectNew.(*radapp.Recipe)
+	if !ok || !newOK || before.ResourceVersion == after.ResourceVersion {
+		return true // A resync reconciles every object.
+	}
+	last, written := r.written.Load(after.UID)
+	return !written || last != after.ResourceVersion || after.Status.ObservedGeneration != after.Generation ||
+		before.DeletionTimestamp.IsZero() != after.DeletionTimestamp.IsZero() || !maps.Equal(before.Annotations, after.Annotations)
+}
+
+// nextOutageDelay counts a reconcile that could not reach the control plane and returns the delay before the
+// next one.
+func (r *reconciler) nextOutageDelay(uid types.UID) time.Duration {
+	n, _ := r.outageRetries.LoadOrStore(uid, 0)
+	count := n.(int)
+	r.outageRetries.Store(uid, count+1)
+	return core.Backoff{Initial: r.FirstRetry, Max: r.MaxRetry}.Delay(count)
+}
+
+// forget discards the state of a deleted Recipe.
+func (r *reconciler) forget(o pairing.Object, uid types.UID) {
+	r.Waker.Forget(o)
+	r.written.Delete(uid)
+	r.verified.Delete(uid)
+	r.outageRetries.Delete(uid)
+	r.histories.Delete(uid)
+}
+
+// secretConflictHandler requeues Recipes with a SecretConflict when another Recipe in their namespace stops
+// using its Secret.
+func (r *reconciler) secretConflictHandler() handler.EventHandler {
+	wake := func(ctx context.Context, gone kube.Object, q pairing.Queue) {
+		var list radapp.RecipeList
+		if err := r.cache.List(ctx, &list, kube.InNamespace(gone.GetNamespace())); err != nil {
+			return
+		}
+		for _, s := range list.Items {
+			if ready := condition(&s, radapp.ConditionReady); ready != nil && ready.Reason == radapp.ReasonSecretConflict {
+				q.Add(reconcile.Request{NamespacedName: kube.ObjectKeyFromObject(&s)})
+			}
+		}
+	}
+	return handler.Funcs{
+		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q pairing.Queue) {
+			before, ok := e.ObjectOld.(*radapp.Recipe)
+			after, newOK := e.ObjectNew.(*radapp.Recipe)
+			if ok && newOK && (before.Spec.SecretName != after.Spec.SecretName || secretName(before) != secretName(after)) {
+				wake(ctx, after, q)
+			}
+		},
+		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q pairing.Queue) {
+			wake(ctx, e.Object, q)
+		},
+	}
+}
+
+// fetch reads a Recipe from the cache, or from the API server if the cache is behind the controller's last
+// write.
+func (r *reconciler) fetch(ctx context.Context, key types.NamespacedName) (*radapp.Recipe, error) {
+	var recipe radapp.Recipe
+	if err := r.cache.Get(ctx, key, &recipe); err != nil {
+		return nil, err
+	}
+	if last, ok := r.written.Load(recipe.UID); ok {
+		if c, err := resourceversion.CompareResourceVersion(recipe.ResourceVersion, last.(string)); err != nil || c < 0 {
+			var fresh radapp.Recipe
+			if err := r.live.Get(ctx, key, &fresh); err != nil {
+				return nil, err
+			}
+			return &fresh, nil
+		}
+	}
+	return recipe.DeepCopy(), nil
+}
+
+func (r *reconciler) recordWrite(uid types.UID, version string) { r.written.Store(uid, version) }
+
+// Reconcile advances one Recipe as far as it can without blocking.
+func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+	ctx = client.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
+	object := pairing.Object{Kind: Kind, Namespace: req.Namespace, Name: req.Name}
+	recipe, err := r.fetch(ctx, req.NamespacedName)
+	if apierrors.IsNotFound(err) {
+		r.Waker.Forget(object)
+		r.secrets.Forget(req.NamespacedName)
+		r.sources.Forget(req.NamespacedName)
+		return reconcile.Result{}, nil
+	}
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	p := newPass(r, recipe)
+	if !recipe.DeletionTimestamp.IsZero() && !hasFinalizer(recipe) {
+		r.forget(object, recipe.UID)
+		return reconcile.Result{}, nil
+	}
+	r.Waker.Track(object, true, p.trackedIDs()...)
+	return r.Waker.Reconcile(ctx, object, p.plannedReads, func(ctx context.Context) (reconcile.Result, error) { return r.run(ctx, object, p) })
+}
+
+// run runs the steps of a pass and writes the status.
+func (r *reconciler) run(ctx context.Context, object pairing.Object, p *pass) (_ reconcile.Result, err error) {
+	recipe := p.recipe
+	for _, s := range stepsFor(recipe) {
+		if err = s.do(p, ctx); err != nil {
+			p.log.Debug("step stopped the reconcile", "step", s.name, "error", err)
+			break
+		}
+	}
+	if p.finalized {
+		r.forget(object, recipe.UID)
+		return reconcile.Result{}, err
+	}
+	result, err := p.finish(ctx, err)
+	if stored := p.before.Status.Pairing; stored != nil && p.outcome.State == pairing.Done {
+		r.verified.Store(recipe.UID, stored.LiveHash)
+	}
+	r.Waker.Track(object, !p.settled, p.trackedIDs()...)
+	return result, err
+}
+
+// OwnerGone returns a function that reports whether an owner is confirmed to be deleted. It reports false for
+// owners in other clusters and for kinds that the controller cannot read.
+func OwnerGone(live kube.Reader, cluster string) func(context.Context, arm.Owner) (bool, error) {
+	return func(ctx context.Context, o arm.Owner) (bool, error) {
+		m := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: workload.OwnerAPIVersion(o.Kind), Kind: o.Kind}}
+		if o.Cluster != cluster || m.APIVersion == "" {
+			return false, nil
+		}
+		err := live.Get(ctx, types.NamespacedName{Namespace: o.Namespace, Name: o.Name}, m)
+		if apierrors.IsNotFound(err) {
+			return true, nil
+		}
+		if err != nil {
+			return false, fmt.Errorf("cannot check whether %s %s/%s still exists: %w", o.Kind, o.Namespace, o.Name, err)
+		}
+		return string(m.UID) != o.UID, nil
+	}
+}
+
+func condition(r *radapp.Recipe, kind string) *metav1.Condition {
+	return meta.FindStatusCondition(r.Status.Conditions, kind)
+}
+
+func secretName(r *radapp.Recipe) string {
+	if r.Status.Secret == nil {
+		return ""
+	}
+	return r.Status.Secret.Name
+}

@@ -1,0 +1,318 @@
+package recipe
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
+	"k8s.io/utils/ptr"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/deletion"
+)
+
+// annotationRecipe names the Recipe that writes to the Secret. It is only a hint, and is verified against that Recipe.
+//
+//radial:annotation on Secrets; by the controller
+const annotationRecipe = "radapp.io/recipe"
+
+// secretData converts values to Secret data. Keys are property names with invalid characters replaced by "_".
+// It returns an error if two properties map to the same key.
+func secretData(values map[string]any) (map[string][]byte, error) {
+	data := make(map[string][]byte, len(values))
+	from := make(map[string]string, len(values))
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] == nil {
+			continue
+		}
+		key := strings.Map(func(r rune) rune {
+			if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' || r == '.' {
+				return r
+			}
+			return '_'
+		}, name)
+		if other, taken := from[key]; taken {
+			return nil, fmt.Errorf("properties %q and %q both map to Secret key %q; rename one of them in the resource type",
+				other, name, key)
+		}
+		from[key] = name
+		data[key] = []byte(connection.Text(values[name]))
+	}
+	return data, nil
+}
+
+// ownedKeys returns the keys of a Secret that the controller's field manager owns.
+func ownedKeys(s *corev1.Secret) map[string]bool {
+	owned := map[string]bool{}
+	for _, m := range s.ManagedFields {
+		var fields fieldpath.Set
+		if m.Manager != fieldManager || m.FieldsV1 == nil || fields.FromJSON(bytes.NewReader(m.FieldsV1.GetRawBytes())) != nil {
+			continue
+		}
+		for key := range s.Data {
+			if fields.Has(fieldpath.MakePathOrDie("data", key)) {
+				owned[key] = true
+			}
+		}
+	}
+	return owned
+}
+
+// isOwnedBy reports whether the Secret was created for the Recipe and is therefore deleted with it.
+func isOwnedBy(s *corev1.Secret, recipe *radapp.Recipe) bool {
+	return slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == recipe.UID })
+}
+
+// secretPlan lists the changes that a Secret needs.
+type secretPlan struct {
+	create bool
+	apply  bool
+	drop   []string // These owned keys are no longer in the connection data.
+}
+
+// planSecret compares a Secret with the desired data. s is nil if the Secret does not exist.
+func planSecret(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte) secretPlan {
+	if s == nil {
+		return secretPlan{create: true}
+	}
+	owned := ownedKeys(s)
+	w := secretPlan{apply: s.Annotations[annotationRecipe] != recipe.Name}
+	for key, value := range data {
+		if !owned[key] || !bytes.Equal(s.Data[key], value) {
+			w.apply = true
+		}
+	}
+	for key := range owned {
+		if _, wanted := data[key]; !wanted {
+			w.drop = append(w.drop, key)
+		}
+	}
+	slices.Sort(w.drop)
+	return w
+}
+
+// applySecret writes the resource's connection data to the Secret. If the Secret's name changed, it then cleans
+// up the previous one.
+func (p *pass) applySecret(ctx context.Context) error {
+	name, old := p.recipe.Spec.SecretName, secretName(p.recipe)
+	var wrote *radapp.SecretStatus
+	p.r.secrets.Forget(kube.ObjectKeyFromObject(p.recipe))
+	if name != "" {
+		values, err := pairing.Values(ctx, p.r.Server, p.outcome.Resource, p.desired.ID, p.desired.APIVersion)
+		if err != nil {
+			return err
+		}
+		data, err := secretData(values)
+		if err != nil {
+			return &stalledError{radapp.ReasonSecretFailed, err.Error()}
+		}
+		if err := p.writeSecret(ctx, name, data); err != nil {
+			return err
+		}
+		wrote = &radapp.SecretStatus{Name: name, Keys: slices.Sorted(maps.Keys(data))}
+	}
+	if old != "" && old != name {
+		if err := p.cleanUpSecret(ctx, old); err != nil {
+			return err
+		}
+	}
+	// The status must name the old Secret until it has been cleaned up.
+	p.recipe.Status.Secret, p.recipe.Status.Binding = wrote, nil
+	if wrote != nil {
+		p.recipe.Status.Binding = &radapp.Binding{Name: name}
+	}
+	return nil
+}
+
+func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]byte) error {
+	s, err := p.getSecret(ctx, name)
+	if err != nil {
+		return err
+	}
+	var version string
+	if s != nil {
+		version = s.ResourceVersion
+		if err := p.checkSecretConflict(ctx, s); err != nil {
+			return err
+		}
+	}
+	w, history := planSecret(s, p.recipe, data), p.historyOf(name)
+	if w.create || w.apply {
+		if err := p.admitWrite(history, s, data); err != nil {
+			return err
+		}
+	}
+	switch {
+	case w.create:
+		s = p.newSecret(name, data)
+		err = p.r.cache.Create(ctx, s, kube.FieldOwner(fieldManager))
+		version = s.ResourceVersion
+		if apierrors.IsAlreadyExists(err) {
+			// The Secret was created after the read. The next reconcile handles it.
+			return apierrors.NewConflict(corev1.Resource("secrets"), name, err)
+		}
+	case len(w.drop) > 0 || w.apply:
+		if len(w.drop) > 0 {
+			if version, err = p.removeKeys(ctx, s, w.drop, false); err != nil {
+				break
+			}
+		}
+		// The resourceVersion precondition ensures that when two Recipes race for a Secret, the second sees the
+		// first.
+		apply := corev1ac.Secret(name, p.recipe.Namespace).WithUID(s.UID).WithResourceVersion(version).
+			WithAnnotations(map[string]string{annotationRecipe: p.recipe.Name}).WithData(data)
+		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(fieldManager))
+		version = ptr.Deref(apply.ResourceVersion, "")
+	}
+	if err != nil {
+		return p.secretError(name, err)
+	}
+	p.r.secrets.Track(kube.ObjectKeyFromObject(p.recipe), name, version)
+	if history.digest, history.lost = digestOf(data), false; w.create || w.apply {
+		history.written = p.r.Now()
+	}
+	return history.conflict(p.r.Now())
+}
+
+func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
+	return &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: name, Namespace: p.recipe.Namespace,
+			Annotations:     map[string]string{annotationRecipe: p.recipe.Name},
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(p.recipe, radapp.GroupVersion.WithKind(Kind))},
+		},
+		Data: data,
+	}
+}
+
+// checkSecretConflict returns a stalledError if another Recipe writes to the Secret.
+func (p *pass) checkSecretConflict(ctx context.Context, s *corev1.Secret) error {
+	name := s.Annotations[annotationRecipe]
+	if name == "" || name == p.recipe.Name {
+		return nil
+	}
+	var other radapp.Recipe
+	err := p.r.live.Get(ctx, types.NamespacedName{Namespace: s.Namespace, Name: name}, &other)
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if other.Spec.SecretName != s.Name && secretName(&other) != s.Name {
+		return nil
+	}
+	return &stalledError{radapp.ReasonSecretConflict, fmt.Sprintf(
+		"Secret %s is already used by Recipe %s; change spec.secretName, or this Recipe takes over when the other stops using it",
+		s.Name, name)}
+}
+
+// cleanUpSecret deletes a Secret that was created for the Recipe. From any other Secret it removes only the
+// Recipe's keys. A Secret that is kept on purpose keeps them too.
+func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
+	s, err := p.getSecret(ctx, name)
+	if err != nil || s == nil {
+		return err
+	}
+	candidate := deletion.Candidate{Cause: deletion.Removed, Made: isOwnedBy(s, p.recipe), Keep: deletion.KeptBy(s.Annotations)}
+	if !candidate.Made && s.Annotations[annotationRecipe] != p.recipe.Name {
+		return nil // Another Recipe or the user has taken the Secret over.
+	}
+	if from := p.recipe.Spec.ValuesFrom; from != nil && from.SecretName == name {
+		candidate.Keep = deletion.Source
+	}
+	verdict := deletion.Decide(candidate)
+	switch {
+	case verdict.Action == deletion.Delete:
+		err = p.r.cache.Delete(ctx, s, kube.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
+	case candidate.Keep != "":
+		patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
+		s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == p.recipe.UID })
+		delete(s.Annotations, annotationRecipe)
+		err = p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
+	default:
+		_, err = p.removeKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
+	}
+	if err == nil {
+		p.reportVerdict(verdict, "Secret "+name)
+	}
+	return p.secretError(name, kube.IgnoreNotFound(err))
+}
+
+// removeKeys removes keys from a Secret, and optionally the Recipe annotation. It returns the new
+// resourceVersion.
+func (p *pass) removeKeys(ctx context.Context, s *corev1.Secret, keys []string, removeAnnotation bool) (string, error) {
+	data := map[string]any{}
+	for _, k := range keys {
+		data[k] = nil
+	}
+	metadata := map[string]any{"uid": string(s.UID), "resourceVersion": s.ResourceVersion}
+	if removeAnnotation {
+		metadata["annotations"] = map[string]any{annotationRecipe: nil}
+	}
+	raw, err := json.Marshal(map[string]any{"metadata": metadata, "data": data})
+	if err != nil {
+		return "", err
+	}
+	patched := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: s.Name, Namespace: s.Namespace}}
+	err = p.r.cache.Patch(ctx, patched, kube.RawPatch(types.MergePatchType, raw), kube.FieldOwner(fieldManager))
+	return patched.ResourceVersion, err
+}
+
+// getSecret reads a Secret from the API server. It returns nil if the Secret does not exist.
+func (p *pass) getSecret(ctx context.Context, name string) (*corev1.Secret, error) {
+	var s corev1.Secret
+	err := p.r.live.Get(ctx, types.NamespacedName{Namespace: p.recipe.Namespace, Name: name}, &s)
+	if apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, p.secretError(name, err)
+	}
+	return &s, nil
+}
+
+// secretError adds the Secret's name to an API server error. Conflicts are returned unchanged, so that they are
+// retried.
+func (p *pass) secretError(name string, err error) error {
+	if err == nil || apierrors.IsConflict(err) {
+		return err
+	}
+	wrapped := core.Errorf(core.CodeInternal, "cannot write Secret %s/%s: %w", p.recipe.Namespace, name, err)
+	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) || apierrors.IsBadRequest(err) {
+		return &waitingError{
+			reason: radapp.ReasonSecretFailed, message: wrapped.Message, after: min(p.r.MaxRetry, pairing.RefusalRetry), failed: true,
+		}
+	}
+	return wrapped
+}
+
+// removeSecrets removes the Recipe's data from every Secret that it may have written.
+func (p *pass) removeSecrets(ctx context.Context) error {
+	names := []string{p.recipe.Spec.SecretName, secretName(p.recipe)}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if name == "" {
+			continue
+		}
+		if err := p.cleanUpSecret(ctx, name); err != nil {
+			return err
+		}
+	}
+	p.recipe.Status.Secret, p.recipe.Status.Binding = nil, nil
+	return nil
+}

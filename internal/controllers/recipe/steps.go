@@ -1,0 +1,339 @@
+package recipe
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/platform/radius"
+)
+
+// pass holds the state of one reconcile of a Recipe.
+type pass struct {
+	r      *reconciler
+	log    *slog.Logger
+	before *radapp.Recipe // This is the last stored version.
+	recipe *radapp.Recipe // This is the working copy.
+	record pairing.Record
+
+	parents pairing.Parents
+	desired pairing.Desired
+	outcome pairing.Outcome
+
+	requeueAfter time.Duration // It applies after a successful reconcile.
+	settled      bool          // Nothing is in progress or has failed.
+	finalized    bool          // The finalizer has been removed.
+}
+
+func newPass(r *reconciler, recipe *radapp.Recipe) *pass {
+	return &pass{r: r, before: recipe.DeepCopy(), recipe: recipe, record: recordFromStatus(&recipe.Status),
+		log: r.Log.With("recipe", recipe.Namespace+"/"+recipe.Name)}
+}
+
+type step struct {
+	name string
+	do   func(*pass, context.Context) error
+}
+
+// The steps for a live Recipe, for one that is being deleted, and for one that Radius provisioned.
+var (
+	provisionSteps = []step{
+		{"finalizer", (*pass).addFinalizer},
+		{"parents", (*pass).resolveParents},
+		{"desired state", (*pass).computeDesiredState},
+		{"intent", (*pass).recordIntent},
+		{"resource", (*pass).applyResource},
+		{"secret", (*pass).applySecret},
+		{"previous", (*pass).removePrevious},
+	}
+	deleteSteps = []step{
+		{"resource", (*pass).removeResource},
+		{"secret", (*pass).removeSecrets},
+		{"finalizer", (*pass).removeFinalizer},
+	}
+	radiusSteps = []step{{"radius", (*pass).leaveToRadius}}
+)
+
+func stepsFor(recipe *radapp.Recipe) []step {
+	switch {
+	case radius.Provisioned(recipe):
+		return radiusSteps
+	case !recipe.DeletionTimestamp.IsZero():
+		return deleteSteps
+	}
+	return provisionSteps
+}
+
+// leaveToRadius neither provisions nor deletes anything for a Recipe of Radius. It only lets a deleted one disappear.
+func (p *pass) leaveToRadius(ctx context.Context) error {
+	if p.recipe.DeletionTimestamp.IsZero() {
+		p.record.Operation = nil // Radius' operation has no start time, without which it cannot be written again.
+		return &stalledError{radapp.ReasonProvisionedByRadius, radius.RecipeCause + "; " + radius.RecipeNextStep}
+	}
+	if err := p.removeFinalizer(ctx); err != nil {
+		return err
+	}
+	p.reportVerdict(deletion.Decide(deletion.Candidate{Cause: deletion.OwnerDeleted}), "the Recipe's resource")
+	return nil
+}
+
+// reportVerdict logs what happened to an object of the Recipe. One that is left also gets an event.
+func (p *pass) reportVerdict(verdict deletion.Verdict, object string) {
+	p.log.Info(verdict.Describe(object))
+	if verdict.Action == deletion.Leave {
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeNormal, "NotDeleted", "Delete", "%s", verdict.Describe(object))
+	}
+}
+
+// trackedIDs returns the ids whose changes requeue the Recipe.
+func (p *pass) trackedIDs() []core.ID {
+	ref := reference(p.recipe, p.r.Cluster)
+	ids := append(ref.Candidates(), providerID(p.recipe.Spec.Type))
+	return append(ids, p.record.IDs(ref.ResourceID(p.recipe.Spec.Type, p.recipe.Name))...)
+}
+
+// plannedReads returns the requests that confirm a Ready Recipe, and none for a Recipe that is known to need work.
+func (p *pass) plannedReads() []arm.BatchRead {
+	spec, ref := p.recipe.Spec, reference(p.recipe, p.r.Cluster)
+	id := ref.ResourceID(spec.Type, p.recipe.Name)
+	if !p.wasReady() || p.record.Operation != nil || len(p.record.Previous) > 0 || id.IsZero() || radius.Provisioned(p.recipe) {
+		return nil
+	}
+	namespace := core.Namespace{Cluster: p.r.Cluster, Name: p.recipe.Namespace}
+	reads := append(ref.Reads(), client.TypeRead(spec.Type), client.GetRead(namespace, id, p.record.APIVersion))
+	if spec.SecretName != "" {
+		reads = append(reads, client.SecretsRead(namespace, id, p.record.APIVersion))
+	}
+	return reads
+}
+
+func hasFinalizer(r *radapp.Recipe) bool {
+	return slices.Contains(r.Finalizers, radapp.RecipeFinalizer)
+}
+
+// addFinalizer runs first, so that everything created later is cleaned up on deletion.
+func (p *pass) addFinalizer(ctx context.Context) error {
+	if hasFinalizer(p.recipe) {
+		return nil
+	}
+	return p.patchFinalizers(ctx, append(slices.Clone(p.recipe.Finalizers), radapp.RecipeFinalizer))
+}
+
+func (p *pass) removeFinalizer(ctx context.Context) error {
+	remaining := slices.DeleteFunc(slices.Clone(p.recipe.Finalizers), func(f string) bool { return f == radapp.RecipeFinalizer })
+	err := p.patchFinalizers(ctx, remaining)
+	p.finalized = err == nil || apierrors.IsNotFound(err)
+	return kube.IgnoreNotFound(err)
+}
+
+// patchFinalizers replaces the finalizers. It fails with a conflict if the Recipe has changed since it was
+// read.
+func (p *pass) patchFinalizers(ctx context.Context, finalizers []string) error {
+	raw, err := json.Marshal(map[string]any{"metadata": map[string]any{
+		"resourceVersion": p.recipe.ResourceVersion, "finalizers": finalizers}})
+	if err != nil {
+		return err
+	}
+	patched := &radapp.Recipe{ObjectMeta: *p.recipe.ObjectMeta.DeepCopy()}
+	if err := p.r.cache.Patch(ctx, patched, kube.RawPatch("application/merge-patch+json", raw), kube.FieldOwner(fieldManager)); err != nil {
+		return err
+	}
+	p.r.recordWrite(patched.UID, patched.ResourceVersion)
+	p.recipe.ObjectMeta, p.before.ObjectMeta = patched.ObjectMeta, *patched.ObjectMeta.DeepCopy()
+	return nil
+}
+
+// resolveParents resolves the environment, the application and the group.
+func (p *pass) resolveParents(ctx context.Context) error {
+	parents, err := pairing.FindParents(ctx, p.r.Server, reference(p.recipe, p.r.Cluster))
+	if err == nil {
+		err = p.checkFixedEnvironment(ctx, parents)
+	}
+	switch core.CodeOf(err) {
+	case "":
+	case core.CodeNotFound:
+		return &waitingError{reason: radapp.ReasonEnvironmentNotFound, message: err.Error(), failed: true}
+	case core.CodeConflict:
+		return &stalledError{radapp.ReasonEnvironmentAmbiguous, err.Error()}
+	case core.CodeBadRequest:
+		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
+	case core.CodeForbidden:
+		return &waitingError{reason: radapp.ReasonEnvironmentRefused, message: err.Error(), after: p.r.MaxRetry, failed: true}
+	default:
+		return err
+	}
+	p.parents = parents
+	s := &p.recipe.Status
+	s.Environment, s.Application, s.Scope = parents.Environment.String(), parents.Application.String(), parents.Group.String()
+	return nil
+}
+
+// checkFixedEnvironment asks the namespace about parents that the status does not have yet.
+func (p *pass) checkFixedEnvironment(ctx context.Context, parents pairing.Parents) error {
+	s, from := p.recipe.Status, p.record.Resource
+	if strings.EqualFold(s.Environment, parents.Environment.String()) && strings.EqualFold(s.Application, parents.Application.String()) {
+		return nil
+	}
+	if s.Environment == "" { // A status that has lost its parents does not show a move.
+		from = ""
+	}
+	return pairing.CheckFixedEnvironment(ctx, p.r.live, p.recipe.Namespace, parents, from)
+}
+
+// computeDesiredState builds the resource that the Recipe requests.
+func (p *pass) computeDesiredState(ctx context.Context) error {
+	t, err := p.r.Server.Type(ctx, p.recipe.Spec.Type)
+	if core.IsCode(err, core.CodeInvalidResourceType) || core.IsCode(err, core.CodeInvalidAPIVersion) {
+		// Not every registration of a type appears in the change stream, so retry on a timer too.
+		return &waitingError{reason: radapp.ReasonTypeNotFound, message: err.Error(), after: p.r.MaxRetry, failed: true}
+	}
+	if err != nil {
+		return err
+	}
+	if t, err = p.keepRecipeParameters(ctx, t); err != nil {
+		return err
+	}
+	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
+		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
+	}
+	return p.addExistingValues(ctx, t)
+}
+
+// keepRecipeParameters returns t without the composed properties that the existing resource passes to its recipe as
+// parameters. The first release sent them there, and moving one would run the recipe again with its default instead.
+func (p *pass) keepRecipeParameters(ctx context.Context, t client.Type) (client.Type, error) {
+	if len(t.Composed) == 0 {
+		return t, nil
+	}
+	live, _, err := p.r.Server.Get(ctx, p.parents.Group.Resource(p.recipe.Spec.Type, p.recipe.Name), t.APIVersion)
+	if core.IsCode(err, core.CodeNotFound) {
+		return t, nil
+	} else if err != nil {
+		return t, err
+	}
+	chosen, _ := live.Properties["recipe"].(map[string]any)
+	passed, _ := chosen["parameters"].(map[string]any)
+	t.Declared = maps.Clone(t.Declared)
+	for _, name := range t.Composed {
+		if _, ok := passed[name]; ok {
+			delete(t.Declared, name)
+		}
+	}
+	return t, nil
+}
+
+// beingProvisioned is the message of a Recipe that waits for its resource, whose id is in its status.
+const beingProvisioned = "its resource is being provisioned"
+
+// recordIntent stores the resource's id in the status before its first PUT, so that the resource cannot leak.
+func (p *pass) recordIntent(ctx context.Context) error {
+	if !pairing.RecordIntent(p.desired, &p.record) {
+		return nil
+	}
+	p.copyRecordToStatus()
+	p.setConditions(&waitingError{reason: radapp.ReasonProvisioning, message: beingProvisioned})
+	return p.writeStatus(ctx)
+}
+
+// applyResource advances the paired resource towards the desired state.
+func (p *pass) applyResource(ctx context.Context) error {
+	verified, _ := p.r.verified.Load(p.recipe.UID)
+	p.record.Unverified = verified != p.record.LiveHash
+	out, err := p.r.runner.Apply(ctx, p.desired, &p.record)
+	p.outcome = out
+	p.reportDrift(ctx, out.Resource)
+	if out.Diverged {
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "ResourceDiverged", "Provision",
+			"the resource changed while the controller was stopped, or a backup was restored; the recipe runs again to match the cluster")
+	}
+	if err != nil {
+		return err
+	}
+	switch out.State {
+	case pairing.Done:
+		return nil
+	case pairing.InProgress:
+		if f := p.record.Failure; f != nil { // Keep reporting the failure until a retry succeeds.
+			return p.provisioningError(&core.Error{Code: f.Code, Message: f.Message}, out)
+		}
+		return &waitingError{reason: radapp.ReasonProvisioning, message: beingProvisioned, after: out.RetryAfter}
+	}
+	if out.Conflict != nil {
+		return &stalledError{radapp.ReasonNameConflict, out.Err.Message}
+	}
+	return p.provisioningError(out.Err, out)
+}
+
+func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
+	if wait := waitForPlan(out); wait != nil {
+		return wait
+	}
+	reason := radapp.ReasonProvisioningFailed
+	switch err.Code {
+	case core.CodeForbidden:
+		reason = radapp.ReasonEnvironmentRefused
+	case core.CodeRecipeNotFound:
+		reason = radapp.ReasonRecipeNotFound
+	case core.CodeInvalidResourceType:
+		reason = radapp.ReasonTypeNotFound
+	}
+	return &waitingError{reason: reason, message: fmt.Sprintf("%s: %s", err.Code, err.Message), after: out.RetryAfter, failed: true}
+}
+
+// remover returns the runner for deletions. It passes on the Recipe's current policy, which the resource lacks if
+// the policy was set together with a replacement, or just before the deletion.
+func (p *pass) remover() *pairing.Runner {
+	runner := p.r.runner
+	runner.Retain = p.recipe.Spec.DeletionPolicy == radapp.DeletionPolicyRetain || isProtected(p.recipe)
+	runner.Interrupt = !runner.Retain
+	return &runner
+}
+
+// removeResource advances the deletion of the Recipe's current and previous resources.
+func (p *pass) removeResource(ctx context.Context) error {
+	id := reference(p.recipe, p.r.Cluster).ResourceID(p.recipe.Spec.Type, p.recipe.Name)
+	version := p.record.APIVersion
+	if version == "" {
+		t, err := p.r.Server.Type(ctx, p.recipe.Spec.Type)
+		switch {
+		case core.IsCode(err, core.CodeInvalidResourceType), core.IsCode(err, core.CodeInvalidAPIVersion):
+			if p.record.Resource == "" && len(p.record.Previous) == 0 {
+				return nil // An unknown type has no resources.
+			}
+		case err != nil:
+			return err
+		}
+		version = t.APIVersion
+	}
+	out, err := p.remover().Remove(ctx, id, version, string(p.recipe.UID), &p.record)
+	if err != nil {
+		return err
+	}
+	switch out.State {
+	case pairing.Done:
+		return nil
+	case pairing.InProgress:
+		return &waitingError{reason: radapp.ReasonDeleting, message: "the control plane is deleting " + id.String(), after: out.RetryAfter}
+	}
+	if wait := waitForPlan(out); wait != nil {
+		return wait
+	}
+	return &waitingError{
+		reason: radapp.ReasonDeletionFailed, message: fmt.Sprintf("%s: %s", out.Err.Code, out.Err.Message), after: out.RetryAfter, failed: true,
+	}
+}
