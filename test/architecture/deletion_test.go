@@ -50,7 +50,6 @@ var deleters = map[string][]string{
 		"internal/controlplane/recovery/objects.go",
 		"internal/controlplane/recovery/operation.go",
 	},
-	"serves only tests": {"internal/engine/scope/armtest/cluster.go"},
 }
 
 func TestWhatDeletesAsksTheRule(t *testing.T) {

@@ -26,7 +26,8 @@ func TestServerStartsGoroutinesOnlyThroughPackageTask(t *testing.T) {
 	positions, files := token.NewFileSet(), map[string][]*ast.File{}
 	for _, name := range goFiles(t) {
 		pkg := path.Dir(name)
-		if !slices.Contains(server, pkg) || strings.HasSuffix(name, "_test.go") || pkg == "internal/runtime/task" || within(pkg, ownProcesses...) {
+		if !slices.Contains(server, pkg) || strings.HasSuffix(name, "_test.go") || pkg == "internal/runtime/task" ||
+			within(pkg, ownProcesses...) {
 			continue
 		}
 		file, err := parser.ParseFile(positions, name, readFile(t, name), parser.SkipObjectResolution)

@@ -46,7 +46,6 @@ var yamlReader = sharedPart{
 		`/clientcmd\.(Load|\w+FromBytes|\w+FromKubeConfig)$`),
 	exceptions: map[string]string{
 		"internal/engine/scope/kubeconfig.go":          "lets the reader check a text before client-go parses it",
-		"internal/engine/scope/armtest/cluster.go":     "reads the kubeconfig of a test's cluster",
 		"internal/cli/dev/start.go":                    "reads the kubeconfig of its own cluster",
 		"internal/cli/setup/install.go":                "reads the manifests that are part of the program",
 		"internal/engine/bicep/builtins/data.go":       "expands aliases itself, within the limits of a template",

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/cloudauth/cloudauthtest"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
+	"github.com/radial-project/radial/internal/testenv/cloudauthtest"
 	"github.com/radial-project/radial/recipes"
 )
 

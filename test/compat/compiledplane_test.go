@@ -33,7 +33,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"

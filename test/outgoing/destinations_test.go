@@ -31,11 +31,11 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/helm/source"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/engine/templatelink"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 )
 
 // destinations has every kind of server that the control plane connects to. visit

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/test/promises/oracle"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 	"github.com/radial-project/radial/internal/testenv/proctest"

@@ -31,7 +31,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/granttest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 	"github.com/radial-project/radial/internal/testenv/wait"

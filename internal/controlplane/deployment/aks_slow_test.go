@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	api "github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )

@@ -15,9 +15,9 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 

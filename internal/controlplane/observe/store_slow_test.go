@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 // This test takes as long as the store's own suite, so it runs only with the other long tests.

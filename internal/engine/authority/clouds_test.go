@@ -9,7 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/cloudauth/cloudauthtest"
+	"github.com/radial-project/radial/internal/testenv/cloudauthtest"
 )
 
 // tenants is a policy under which tenants have written everything, and the authors of a pack may read no secrets.

@@ -8,8 +8,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/testenv/authoritytest"
 )
 
 // nestingTarget says that the object "a-b" is inside "a", and that "a-lock" protects "a".

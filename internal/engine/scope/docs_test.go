@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 )
 
 func TestDocumentedTemplatesPlan(t *testing.T) {

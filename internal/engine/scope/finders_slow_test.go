@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/text/redact"
 )

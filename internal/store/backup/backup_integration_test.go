@@ -20,8 +20,8 @@ import (
 	"github.com/radial-project/radial/internal/store/backup"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 func TestMain(m *testing.M) { pgtest.Main(m) }

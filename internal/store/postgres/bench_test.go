@@ -10,8 +10,8 @@ import (
 
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
-	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 // Benchmark measures the store on a real PostgreSQL server with fsync enabled.

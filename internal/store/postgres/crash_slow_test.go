@@ -7,8 +7,8 @@ import (
 
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
-	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 // TestStoreSurvivesClientCrash kills a process before and during its writes to the server. The queue must drain

@@ -17,8 +17,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
-	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
-	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 // TestFeedHandlesReusedTransactionIDs crashes the server so that it reuses transaction ids that the feed's

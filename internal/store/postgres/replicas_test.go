@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
-	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 func resource(group, name string) core.ID {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
-	"github.com/radial-project/radial/internal/store/storetest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 // databases maps the suite's directories to databases, so that a reopened store finds its data.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 // Benchmark measures the SQLite store.

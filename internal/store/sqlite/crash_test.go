@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 func TestMain(m *testing.M) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
-	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 // open opens a store that is closed when the test ends.

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rows"
-	"github.com/radial-project/radial/internal/store/storetest"
+	"github.com/radial-project/radial/internal/testenv/storetest"
 )
 
 func openStore(t *testing.T, o Options) *Store {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/azure"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 )
 
 func TestStackTakesOverNoForeignResource(t *testing.T) {

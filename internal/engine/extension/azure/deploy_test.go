@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/azure"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 )
 
 const grant = `resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' = {

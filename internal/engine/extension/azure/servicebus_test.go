@@ -3,7 +3,7 @@ package azure_test
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 )
 
 func TestSubscriptionOfTopicIsNotTakenForThatOfAzure(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/binding"
-	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/authoritytest"
 )
 
 // strictPlan lists no deletion, and the chart with a digest if it has one.

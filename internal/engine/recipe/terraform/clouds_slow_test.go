@@ -14,10 +14,10 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/cloudauth/cloudauthtest"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/testenv/authoritytest"
+	"github.com/radial-project/radial/internal/testenv/cloudauthtest"
 )
 
 // countedTokens issues assertions that differ.

@@ -21,8 +21,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
+	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )
 

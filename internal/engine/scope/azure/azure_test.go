@@ -9,11 +9,11 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/cloudauth/cloudauthtest"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/scope/armtest"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
+	"github.com/radial-project/radial/internal/testenv/armtest"
+	"github.com/radial-project/radial/internal/testenv/cloudauthtest"
 )
 
 // fixture provides a fake ARM and resolvers that use it. The resolvers share no state.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
-	"github.com/radial-project/radial/internal/engine/stack/recordstest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/recordstest"
 )
 
 func TestMain(m *testing.M) { clustertest.Engine.Main(m) }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
-	"github.com/radial-project/radial/internal/engine/stack/recordstest"
+	"github.com/radial-project/radial/internal/testenv/recordstest"
 )
 
 func TestRecordsPassConformanceSuite(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/cloudauth/cloudauthtest"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/testenv/authoritytest"
+	"github.com/radial-project/radial/internal/testenv/cloudauthtest"
 )
 
 // storageTokens has a token only for storage, unless it has an error.

@@ -17,11 +17,11 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/authority/authoritytest"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/testenv/authoritytest"
 )
 
 // fixture plays the driver of one resource.

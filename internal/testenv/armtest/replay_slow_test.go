@@ -32,7 +32,7 @@ func count(m map[string]map[string]int, key, value string) {
 // TestAnswersAgreeWithAzure replays Microsoft's recordings and API examples. Azure itself answers one situation in several
 // ways, depending on the API version and on timing, so the fake must give one of the answers that Azure gave.
 func TestAnswersAgreeWithAzure(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/development/comparisons.md")
+	page, err := os.ReadFile("../../../docs/development/comparisons.md")
 	if err != nil {
 		t.Fatal(err)
 	}
