@@ -136,23 +136,23 @@ func (s *Server) review(w http.ResponseWriter, r *http.Request) {
 }
 
 // chargeBody charges the copies of a body that a review makes to the share of the sender's address.
-func chargeBody(funds *budget.Budget, r *http.Request) error {
+func chargeBody(workBudget *budget.Budget, r *http.Request) error {
 	const copies = 3
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
-	funds.Assign("address " + host)
+	workBudget.Assign("address " + host)
 	if r.ContentLength < 0 || r.ContentLength > maxBytes {
-		return funds.Charge(copies * maxBytes)
+		return workBudget.Charge(copies * maxBytes)
 	}
-	return funds.Charge(copies * int(r.ContentLength))
+	return workBudget.Charge(copies * int(r.ContentLength))
 }
 
 // mutate calls Mutate within the shares of the request's namespace. decoded estimates the memory of the decoded objects.
 func (s *Server) mutate(ctx context.Context, request *admissionv1.AdmissionRequest, decoded int) (patch []byte, err error) {
 	tenant := share.Namespace(core.Namespace{Name: request.Namespace})
-	funds := budget.Start(ctx, s.objects)
-	defer funds.End()
-	funds.Assign(tenant)
-	if err := funds.Charge(decoded); err != nil {
+	workBudget := budget.Start(ctx, s.objects)
+	defer workBudget.End()
+	workBudget.Assign(tenant)
+	if err := workBudget.Charge(decoded); err != nil {
 		return nil, err
 	}
 	if err := s.reviews.AcquireWithin(ctx, tenant, requestTimeout); err != nil {

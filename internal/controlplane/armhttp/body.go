@@ -46,8 +46,8 @@ func ReadLarge(w http.ResponseWriter, r *Request, maxBytes int64, accepted ...st
 	// Some writers, such as httptest's recorder, do not support deadlines.
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(BodyTimeout))
-	funds := budget.From(r.Context())
-	source := &chargedBody{Reader: http.MaxBytesReader(w, r.Body, maxBytes), funds: funds, control: control}
+	workBudget := budget.From(r.Context())
+	source := &chargedBody{Reader: http.MaxBytesReader(w, r.Body, maxBytes), workBudget: workBudget, control: control}
 	body, err := io.ReadAll(source)
 	var limit *http.MaxBytesError
 	switch {
@@ -60,7 +60,7 @@ func ReadLarge(w http.ResponseWriter, r *Request, maxBytes int64, accepted ...st
 	}
 	// The deadline is cleared only on success, because net/http drains the rest of the body before it responds.
 	_ = control.SetReadDeadline(time.Time{})
-	if err := funds.Charge(decodedBytes(body, accepted)); err != nil {
+	if err := workBudget.Charge(decodedBytes(body, accepted)); err != nil {
 		return nil, err
 	}
 	return body, nil
@@ -69,21 +69,21 @@ func ReadLarge(w http.ResponseWriter, r *Request, maxBytes int64, accepted ...st
 // chargedBody charges a body to the budget of its request as it arrives, so that a slow client holds no more than it has sent.
 type chargedBody struct {
 	io.Reader
-	funds     *budget.Budget
-	control   *http.ResponseController
-	uncharged int
-	refusal   error
+	workBudget *budget.Budget
+	control    *http.ResponseController
+	uncharged  int
+	refusal    error
 }
 
 func (b *chargedBody) Read(p []byte) (int, error) {
 	const unit, copies = 64 << 10, 3
 	if b.uncharged >= unit {
-		if errors.Is(b.funds.TryNeed(copies*b.uncharged), budget.ErrMustWait) {
+		if errors.Is(b.workBudget.TryNeed(copies*b.uncharged), budget.ErrMustWait) {
 			// The wait for memory does not count against the client.
 			_ = b.control.SetReadDeadline(time.Time{})
 			defer func() { _ = b.control.SetReadDeadline(time.Now().Add(BodyTimeout)) }()
 		}
-		if b.refusal = b.funds.Charge(copies * b.uncharged); b.refusal != nil {
+		if b.refusal = b.workBudget.Charge(copies * b.uncharged); b.refusal != nil {
 			return 0, b.refusal
 		}
 		b.uncharged = 0

@@ -115,7 +115,7 @@ func (s *Service) propose(a *request, source plan.Source, response *any) plan.Pr
 			v.Environments, err = s.concernedBy(ctx, a, stored)
 		}
 		if err == nil && IsStack(stored.ID) {
-			v.Harm, err = s.departure(ctx, a, stored, v.Changes)
+			v.Destruction, err = s.departure(ctx, a, stored, v.Changes)
 		}
 		v.Environments = slices.DeleteFunc(v.Environments, func(id core.ID) bool { return !core.IsEnvironment(id.Type()) })
 		return v, err

@@ -42,7 +42,7 @@ type RefreshPreview struct {
 	Changes []change.Change
 	// Outputs names the values and secrets that would change.
 	Outputs []string
-	// Rows, if the outputs may change, holds the resource after the refresh and its catalog after the proposal, for a [Draft].
+	// Rows, if the outputs may change, holds the resource after the refresh and its recipe set after the proposal, for a [Draft].
 	// They contain secrets.
 	Rows []Row
 }
@@ -95,18 +95,18 @@ func PreviewRefresh(
 
 // rowsAfter returns the value of [RefreshPreview].Rows. The result is nil if it is not known.
 func (v *previewRun) rowsAfter(ctx context.Context, r *resource.Opened, result *recipe.Result) ([]Row, error) {
-	catalog, _, err := v.Provider().Store.Get(ctx, v.proposal.Catalog)
+	recipeSet, _, err := v.Provider().Store.Get(ctx, v.proposal.RecipeSet)
 	if err != nil {
 		return nil, err
 	}
-	if catalog, err = v.openCatalog(ctx, catalog); err != nil {
+	if recipeSet, err = v.openRecipeSet(ctx, recipeSet); err != nil {
 		return nil, err
 	}
 	row, status := Row{Resource: r.Resource, Uses: targetsOf(r.Edges), Unknown: result == nil}, r.Decoded
 	if row.Resource.State = core.StateSucceeded; result != nil {
 		err = v.StoreResult(&row.Resource, r.Type, &status, *result)
 	}
-	return []Row{row, {Resource: catalog}}, err
+	return []Row{row, {Resource: recipeSet}}, err
 }
 
 // withChildren adds the changes inside the control plane resources that the recipe of r writes or deletes.
@@ -157,7 +157,7 @@ func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *resource.O
 	if r == nil || err != nil {
 		return nil, req, false, cmp.Or(err, errors.New("it no longer has a recipe"))
 	}
-	inputs, req, err := v.InputsWith(ctx, r, v.openCatalog)
+	inputs, req, err := v.InputsWith(ctx, r, v.openRecipeSet)
 	if err != nil {
 		return nil, req, false, refreshes.BlameChange(ctx, r, err)
 	}
@@ -174,10 +174,10 @@ func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *resource.O
 	return r, req, true, err
 }
 
-// openCatalog implements [recipe.Request].OpenParameters as if the proposal were registered.
-func (v *previewRun) openCatalog(ctx context.Context, r core.Resource) (core.Resource, error) {
+// openRecipeSet implements [recipe.Request].OpenParameters as if the proposal were registered.
+func (v *previewRun) openRecipeSet(ctx context.Context, r core.Resource) (core.Resource, error) {
 	r, err := v.Provider().WithOpenParameters(ctx, r)
-	if err != nil || !r.ID.Equal(v.proposal.Catalog) {
+	if err != nil || !r.ID.Equal(v.proposal.RecipeSet) {
 		return r, err
 	}
 	redact.Mask(ctx, v.proposal.Secrets)
@@ -199,7 +199,7 @@ func (v *previewRun) completeRequest(ctx context.Context, r *resource.Opened, re
 	if err := ReadOnly(v.Controller).CompletePreview(ctx, r, req); err != nil {
 		return err
 	}
-	proposed, err := v.openCatalog(ctx, req.Environment)
+	proposed, err := v.openRecipeSet(ctx, req.Environment)
 	req.Environment.Status, req.Batch, req.Confined = proposed.Status, v.batch, v.proposal.Authorship.Writers == resource.WritersOthers
 	return err
 }

@@ -87,7 +87,7 @@ func (it item) expectation() expectation {
 }
 
 // isMet reports whether an object certainly is as it was applied. An earlier release may have stored no mark.
-func (e expectation) isMet(s kubernetes.Sighting) bool {
+func (e expectation) isMet(s kubernetes.Observation) bool {
 	return s.UID == e.uid && (e.mark == "" || s.Mark == e.mark) && (e.mark != "" && !e.planned || !s.Touched)
 }
 

@@ -113,8 +113,8 @@ func (in *inspection) probe(ctx context.Context) (suspects map[string]bool, rest
 			live, err := in.readAsServer(ctx, it)
 			in.mu.Lock()
 			defer in.mu.Unlock()
-			if err == nil && (!live.Exists() || !it.expectation().isMet(live.Sighting())) {
-				suspects[it.ID.Key()], restored = true, restored || live.IsOwn() && live.Sighting().UID != it.handle.Ref.UID && !it.planned
+			if err == nil && (!live.Exists() || !it.expectation().isMet(live.Observation())) {
+				suspects[it.ID.Key()], restored = true, restored || live.IsOwn() && live.Observation().UID != it.handle.Ref.UID && !it.planned
 			}
 			return err
 		})

@@ -70,7 +70,7 @@ func startAutomatic(state *baseline.State, in *inspection, now time.Time) bool {
 	for _, f := range todo[:min(len(todo), maxObjects)] {
 		others := slices.DeleteFunc(slices.Clone(attempts), func(a baseline.Attempt) bool { return a.Object == f.ID })
 		if len(attempts)-len(others) >= maxAttempts {
-			reason := fmt.Sprintf("%s was repaired %d times within an hour, but %s", title(f.DriftedObject), maxAttempts, opponent(f))
+			reason := fmt.Sprintf("%s was repaired %d times within an hour, but %s", title(f.DriftedObject), maxAttempts, describeReverter(f))
 			if state.Failed {
 				reason = fmt.Sprintf("%d repairs have failed: %s", maxAttempts, last.Reason)
 			}
@@ -83,8 +83,8 @@ func startAutomatic(state *baseline.State, in *inspection, now time.Time) bool {
 	return true
 }
 
-// opponent says who undoes the repairs of an object, and what to do about it.
-func opponent(f finding) string {
+// describeReverter says who undoes the repairs of an object, and what to do about it.
+func describeReverter(f finding) string {
 	if len(f.Fields) == 0 {
 		return "another client keeps deleting it: stop that client, and repair it again"
 	}

@@ -25,8 +25,8 @@ const (
 	// maxWatches is the share of a lone tenant in the watches. maxPolledWatches is that in the watches of registered clusters
 	// with the controller of an earlier version, each of which writes to the store every few seconds.
 	maxWatches, maxPolledWatches = 1000, 32
-	// maxSightings limits the objects of one watch.
-	maxSightings = 200_000
+	// maxObservations limits the objects of one watch.
+	maxObservations = 200_000
 	// maxFailedLists is the number of failures in a row after which the objects of a watch are checked on the schedule.
 	maxFailedLists = 5
 )
@@ -63,9 +63,9 @@ const (
 type watch struct {
 	source source
 	state  watchState
-	// divided is true for a whole cluster's watch that was refused. Its namespaces are watched instead.
-	divided   bool
-	sightings map[types.NamespacedName]kubernetes.Sighting
+	// split is true for a whole cluster's watch that was refused. Its namespaces are watched instead.
+	split        bool
+	observations map[types.NamespacedName]kubernetes.Observation
 	// users holds the objects that are followed. One of them is there twice while its owner is read again.
 	users map[types.NamespacedName][]*object
 	stop  context.CancelFunc
@@ -81,9 +81,9 @@ type object struct {
 	expectation
 }
 
-// suspicion reports whether the object may differ from what was applied, and returns a stamp that changes when the object does.
-func (o *object) suspicion() (stamp string, suspect bool) {
-	s, exists := o.watch.sightings[o.name]
+// mayHaveDrifted reports whether the object may differ from what was applied, and returns a stamp that changes when the object does.
+func (o *object) mayHaveDrifted() (stamp string, suspect bool) {
+	s, exists := o.watch.observations[o.name]
 	switch {
 	case o.watch.state != synced:
 		return "", false
@@ -96,7 +96,7 @@ func (o *object) suspicion() (stamp string, suspect bool) {
 // follow makes a watch cover an item. The caller holds the mutex.
 func (t *tracker) follow(ctx context.Context, owner *tracked, it item) *object {
 	s := source{cluster: strings.ToLower(it.handle.Ref.ID.Plane.Name), kind: it.kind}
-	if w := t.watches[s]; w != nil && w.divided {
+	if w := t.watches[s]; w != nil && w.split {
 		s.namespace = it.name.Namespace
 	}
 	w := t.watches[s]
@@ -117,7 +117,7 @@ func (t *tracker) unfollow(o *object) {
 	if w.users[o.name] = slices.DeleteFunc(w.users[o.name], func(other *object) bool { return other == o }); len(w.users[o.name]) == 0 {
 		delete(w.users, o.name)
 	}
-	if len(w.users) == 0 && !w.divided {
+	if len(w.users) == 0 && !w.split {
 		w.stop()
 		delete(t.watches, w.source)
 	}
@@ -142,7 +142,7 @@ func (w *watcher) run(ctx context.Context) {
 			return w.objects.Watch(ctx, options)
 		},
 		Changed: func(_ context.Context, u *unstructured.Unstructured, deleted bool) error {
-			if w.t.sight(w.watch, kubernetes.SightingOf(u), deleted) > maxSightings {
+			if w.t.record(w.watch, kubernetes.Observe(u), deleted) > maxObservations {
 				return errTooMany
 			}
 			return nil
@@ -192,11 +192,11 @@ func (w *watcher) list(ctx context.Context) (string, error) {
 	return version, w.listed(all)
 }
 
-func (w *watcher) listed(all []kubernetes.Sighting) error {
+func (w *watcher) listed(all []kubernetes.Observation) error {
 	switch {
-	case len(all) > maxSightings:
+	case len(all) > maxObservations:
 		return errTooMany
-	case w.t.reunite(w.watch):
+	case w.t.mergeNamespaces(w.watch):
 		return listwatch.ErrDone
 	}
 	w.failures = 0
@@ -207,10 +207,10 @@ func (w *watcher) listed(all []kubernetes.Sighting) error {
 func (w *watcher) fail(f listwatch.Failure) error {
 	w.objects = nil
 	switch t, s := w.t, w.watch.source; {
-	case t.isDivided(w.watch):
+	case t.isSplit(w.watch):
 	case f.Reason == listwatch.NotServed:
 		t.replace(w.watch, nil, synced)
-	case f.FallsBack() && !errors.Is(f.Err, errNoShare) && t.divide(w.watch):
+	case f.FallsBack() && !errors.Is(f.Err, errNoShare) && t.splitByNamespace(w.watch):
 		if f.Reason != listwatch.Forbidden { // Only a permission can be probed without another long list.
 			return f.Err
 		}
@@ -251,8 +251,8 @@ func (s *Service) watchPool(polled bool) *share.Pool {
 	return s.streamed
 }
 
-// divide gives up the watch of a whole cluster for those of its namespaces, and reports whether that is possible.
-func (t *tracker) divide(w *watch) bool {
+// splitByNamespace gives up the watch of a whole cluster for those of its namespaces, and reports whether that is possible.
+func (t *tracker) splitByNamespace(w *watch) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for name := range w.users {
@@ -260,7 +260,7 @@ func (t *tracker) divide(w *watch) bool {
 			return false
 		}
 	}
-	w.divided, w.state, w.sightings = true, starting, nil
+	w.split, w.state, w.observations = true, starting, nil
 	for _, users := range w.users {
 		for _, o := range users {
 			t.wake(o.owner.id)
@@ -269,17 +269,17 @@ func (t *tracker) divide(w *watch) bool {
 	return true
 }
 
-func (t *tracker) isDivided(w *watch) bool {
+func (t *tracker) isSplit(w *watch) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return w.divided
+	return w.split
 }
 
-// reunite has the objects in the namespaces of a divided watch followed by a new one, and reports whether it was divided.
-func (t *tracker) reunite(w *watch) bool {
+// mergeNamespaces replaces the watches of single namespaces by a new one of the whole cluster. It reports whether w was split.
+func (t *tracker) mergeNamespaces(w *watch) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !w.divided {
+	if !w.split {
 		return false
 	}
 	w.stop()
@@ -298,17 +298,17 @@ func (t *tracker) reunite(w *watch) bool {
 }
 
 // replace stores the result of a list, and queues the owners for which that is news.
-func (t *tracker) replace(w *watch, all []kubernetes.Sighting, state watchState) {
+func (t *tracker) replace(w *watch, all []kubernetes.Observation, state watchState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	changed := w.state != state && (state == unavailable || w.state == unavailable)
-	w.state, w.sightings = state, make(map[types.NamespacedName]kubernetes.Sighting, len(all))
+	w.state, w.observations = state, make(map[types.NamespacedName]kubernetes.Observation, len(all))
 	for _, s := range all {
-		w.sightings[s.Name] = s
+		w.observations[s.Name] = s
 	}
 	for _, users := range w.users {
 		for _, o := range users {
-			if _, exists := w.sightings[o.name]; !exists && state == synced && !o.owner.reported[o.id] {
+			if _, exists := w.observations[o.name]; !exists && state == synced && !o.owner.reported[o.id] {
 				delete(o.owner.checked, o.key) // Its last check may have found an object that no watch has seen.
 			}
 			if changed && state == synced && !o.owner.retry.IsZero() {
@@ -321,24 +321,24 @@ func (t *tracker) replace(w *watch, all []kubernetes.Sighting, state watchState)
 	}
 }
 
-// sight stores the event of a watch, and returns the number of its objects.
-func (t *tracker) sight(w *watch, s kubernetes.Sighting, deleted bool) int {
+// record stores the event of a watch, and returns the number of its objects.
+func (t *tracker) record(w *watch, s kubernetes.Observation, deleted bool) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if w.sightings[s.Name] = s; deleted {
-		delete(w.sightings, s.Name)
+	if w.observations[s.Name] = s; deleted {
+		delete(w.observations, s.Name)
 	}
 	for _, o := range w.users[s.Name] {
 		if _, due := o.needsCheck(); due {
 			t.wake(o.owner.id)
 		}
 	}
-	return len(w.sightings)
+	return len(w.observations)
 }
 
 // needsCheck reports whether the object has changed since its last check, and is suspect or reported. It returns its stamp.
 func (o *object) needsCheck() (stamp string, due bool) {
-	stamp, suspect := o.suspicion()
+	stamp, suspect := o.mayHaveDrifted()
 	if stamp == "" || stamp == o.owner.checked[o.key] {
 		return stamp, false
 	}

@@ -21,11 +21,11 @@ import (
 
 func TestDeletionIsNoticedAfterACheckThatWasAheadOfTheWatch(t *testing.T) {
 	name := types.NamespacedName{Name: "a"}
-	intact := kubernetes.Sighting{Name: name, UID: "uid", Mark: "mark", Stamp: "stamp"}
+	intact := kubernetes.Observation{Name: name, UID: "uid", Mark: "mark", Stamp: "stamp"}
 	for how, deleteIt := range map[string]func(*tracker, *watch){
 		"by events": func(t *tracker, w *watch) {
-			t.sight(w, intact, false)
-			t.sight(w, intact, true)
+			t.record(w, intact, false)
+			t.record(w, intact, true)
 		},
 		"by a list": func(t *tracker, w *watch) { t.replace(w, nil, synced) },
 	} {
@@ -44,8 +44,8 @@ func TestDeletionIsNoticedAfterACheckThatWasAheadOfTheWatch(t *testing.T) {
 	}
 }
 
-func TestDividedWatchIsReplacedOnceItIsAllowed(t *testing.T) {
-	whole, owner := &watch{source: source{cluster: "east"}, divided: true, stop: func() {}}, &tracked{id: core.GroupID("g")}
+func TestSplitWatchIsReplacedOnceItIsAllowed(t *testing.T) {
+	whole, owner := &watch{source: source{cluster: "east"}, split: true, stop: func() {}}, &tracked{id: core.GroupID("g")}
 	part := &watch{source: source{cluster: "east", namespace: "shop"}, users: map[types.NamespacedName][]*object{{}: {{owner: owner}}}}
 	tr := &tracker{queue: workqueue.NewTypedDelayingQueue[string](), watches: map[source]*watch{whole.source: whole, part.source: part}}
 	t.Cleanup(tr.queue.ShutDown)
@@ -67,7 +67,7 @@ func TestDividedWatchIsReplacedOnceItIsAllowed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if refusals >= 0 || tr.watches[whole.source] != nil {
-		t.Errorf("got the watches %v with %d refusals to come, want the divided one gone after the last", tr.watches, refusals)
+		t.Errorf("got the watches %v with %d refusals to come, want the split one gone after the last", tr.watches, refusals)
 	}
 	wait.Until(t, "the owner in the namespace is examined again", func() bool { return tr.queue.Len() == 1 })
 }

@@ -65,12 +65,12 @@ func (s *Service) guardFor(ctx context.Context, resource core.ID) extension.Guar
 	return guard
 }
 
-func (s *Service) belongings(ctx context.Context, id core.ID) ([]topology.Belonging, error) {
+func (s *Service) ownedObjects(ctx context.Context, id core.ID) ([]topology.OwnedObject, error) {
 	stored, _, err := s.Store.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	return s.Topology.Belongings(ctx, store.Node{ID: stored.ID.String(), State: stored.State})
+	return s.Topology.OwnedObjects(ctx, store.Node{ID: stored.ID.String(), State: stored.State})
 }
 
 // open reads an object of a resource if the caller may inspect it, and audits the decision.
@@ -87,7 +87,7 @@ func (s *Service) open(ctx context.Context, resource, object core.ID) (*kubernet
 func (s *Service) find(ctx context.Context, resource, object core.ID) (*kubernetes.Target, *unstructured.Unstructured, error) {
 	// The answer is the same for an object of somebody else and for one that does not exist.
 	foreign := core.Errorf(core.CodeNotFound, "%s %q does not exist, or does not belong to %s", object.Type(), object.Name(), resource)
-	all, err := s.belongings(ctx, resource)
+	all, err := s.ownedObjects(ctx, resource)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -108,8 +108,8 @@ func (s *Service) find(ctx context.Context, resource, object core.ID) (*kubernet
 	return nil, nil, foreign
 }
 
-// read returns the object of a belonging if the caller may inspect it. It is nil if the object does not exist.
-func (s *Service) read(ctx context.Context, b topology.Belonging) (*kubernetes.Target, *unstructured.Unstructured, error) {
+// read returns the live state of an owned object if the caller may inspect it. It is nil if the object does not exist.
+func (s *Service) read(ctx context.Context, b topology.OwnedObject) (*kubernetes.Target, *unstructured.Unstructured, error) {
 	if b.IsSecret() {
 		return nil, nil, errSecret
 	}
@@ -124,8 +124,8 @@ func (s *Service) read(ctx context.Context, b topology.Belonging) (*kubernetes.T
 	return cluster, live, err
 }
 
-// readLive returns the object of a belonging, or nil if it does not exist.
-func readLive(ctx context.Context, cluster *kubernetes.Target, b topology.Belonging) (*unstructured.Unstructured, error) {
+// readLive returns the live state of an owned object, or nil if it does not exist.
+func readLive(ctx context.Context, cluster *kubernetes.Target, b topology.OwnedObject) (*unstructured.Unstructured, error) {
 	live, err := cluster.Inspect(ctx, b.Kind, b.Namespace, b.Object.Name())
 	if core.IsCode(err, core.CodeNotFound) || err == nil && !b.Is(live) {
 		return nil, nil

@@ -35,7 +35,7 @@ const (
 // names and states to every reader of the resource.
 func (s *Service) List(ctx context.Context, id core.ID) (arm.ObjectList, error) {
 	list := arm.ObjectList{Objects: []arm.ClusterObject{}}
-	all, err := s.belongings(ctx, id)
+	all, err := s.ownedObjects(ctx, id)
 	if err != nil {
 		return list, err
 	}
@@ -74,7 +74,7 @@ func (s *Service) List(ctx context.Context, id core.ID) (arm.ObjectList, error) 
 
 // describe returns an object, if it exists, and its pods. It may return some of them together with an error.
 func describe(
-	ctx context.Context, connect func() (*kubernetes.Target, error), guard extension.Guard, b topology.Belonging, known *entrances,
+	ctx context.Context, connect func() (*kubernetes.Target, error), guard extension.Guard, b topology.OwnedObject, known *entrances,
 ) ([]arm.ClusterObject, error) {
 	o := arm.ClusterObject{
 		ID: b.Object.String(), Resource: b.Resource.String(), Cluster: b.Object.Plane.Name, Namespace: b.Namespace, Name: b.Object.Name(),

@@ -329,7 +329,7 @@ func (s *Service) moved(ctx context.Context, p Proposal, r *record) (found []dif
 	}
 	found, assessed := r.content.compare(now), &record{content: now}
 	if r.Destructive { // It stays so if a Job that it deletes has finished since.
-		now.Harm = cmp.Or(now.Harm, "was destructive")
+		now.Destruction = cmp.Or(now.Destruction, "was destructive")
 	}
 	assessed.assess(policies)
 	if !slices.Equal(assessed.Environments, r.Environments) {

@@ -30,8 +30,8 @@ func (r row) isConnectionSecret(object string) bool {
 	return r.Stateless && err == nil && strings.EqualFold(id.Type(), "core/Secret")
 }
 
-// harmOf says what a forecast destroys or may destroy, or returns "".
-func (r row) harmOf(f arm.ResourceForecast) string {
+// destructionOf says what a forecast destroys or may destroy, or returns "".
+func (r row) destructionOf(f arm.ResourceForecast) string {
 	for _, o := range f.Objects {
 		switch {
 		case r.isConnectionSecret(o.ID):
@@ -58,8 +58,8 @@ func (r row) changes() bool {
 	return r.Deleted || r.Before == nil || r.After != nil && !maps.Equal(r.Before, r.After)
 }
 
-// harm names the first destructive change of a plan, or returns "". What cannot be predicted counts.
-func (c *content) harm(mayName func(core.ID) bool) string {
+// destruction names the first destructive change of a plan, or returns "". What cannot be predicted counts.
+func (c *content) destruction(mayName func(core.ID) bool) string {
 	var found []difference
 	for _, e := range c.Changes {
 		switch action := e.action(); {
@@ -70,8 +70,8 @@ func (c *content) harm(mayName func(core.ID) bool) string {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Rows)) {
-		if harm := cmp.Or(c.Rows[key].Harm, c.Rows[key].harmOf(c.Forecasts[key])); harm != "" {
-			found = append(found, difference{c.Rows[key].ID, harm})
+		if destruction := cmp.Or(c.Rows[key].Destruction, c.Rows[key].destructionOf(c.Forecasts[key])); destruction != "" {
+			found = append(found, difference{c.Rows[key].ID, destruction})
 		}
 	}
 	if i := slices.IndexFunc(found, func(d difference) bool { return d.about.IsZero() || mayName(d.about) }); i >= 0 {
@@ -80,7 +80,7 @@ func (c *content) harm(mayName func(core.ID) bool) string {
 	if len(found) > 0 {
 		return "deletes, replaces or moves something in another resource group, or may do so"
 	}
-	return c.Harm
+	return c.Destruction
 }
 
 // changesAnything reports whether applying the plan may change something.
@@ -93,7 +93,7 @@ func (c *content) changesAnything() bool {
 	return slices.ContainsFunc(c.Changes, func(c entry) bool { return c.action() != change.None && c.action() != change.Ignore })
 }
 
-// deletesAnything reports whether the plan lists a deletion, even one that does no harm.
+// deletesAnything reports whether the plan lists a deletion, even one that destroys nothing.
 func (c *content) deletesAnything() bool {
 	for key, f := range c.Forecasts {
 		if slices.ContainsFunc(f.Objects, func(o arm.ObjectForecast) bool { return deletes(o) && !c.Rows[key].isConnectionSecret(o.ID) }) {
@@ -116,15 +116,15 @@ func (c *content) isIncomplete() bool {
 
 // assess fills in what follows from the content of a new plan.
 func (r *record) assess(policies Policies) {
-	harm, changes := r.content.harm(r.mayName), r.content.changesAnything()
-	r.State, r.Destructive, r.Summary = arm.PlanReady, harm != "", r.content.count()
+	destruction, changes := r.content.destruction(r.mayName), r.content.changesAnything()
+	r.State, r.Destructive, r.Summary = arm.PlanReady, destruction != "", r.content.count()
 	for _, p := range policies.of(r.content.concerned...) {
-		if !p.demands(changes, harm != "") {
+		if !p.demands(changes, destruction != "") {
 			continue
 		}
 		r.State, r.Environments = arm.PlanWaiting, append(r.Environments, p.environment.String())
-		if harm != "" {
-			r.Reason = "it " + harm
+		if destruction != "" {
+			r.Reason = "it " + destruction
 		} else {
 			r.Reason = "environment " + p.environment.Name() + " demands approval of every change"
 		}
@@ -134,8 +134,8 @@ func (r *record) assess(policies Policies) {
 // explain gives a waiting plan the reason that the caller may see, which can name more than the stored one.
 func (r *record) explain(ctx context.Context) {
 	visible := r.viewer(ctx)
-	if harm := r.content.harm(func(id core.ID) bool { return r.mayName(id) || visible(id) }); harm != "" && r.State == arm.PlanWaiting {
-		r.Reason = "it " + harm
+	if destruction := r.content.destruction(func(id core.ID) bool { return r.mayName(id) || visible(id) }); destruction != "" && r.State == arm.PlanWaiting {
+		r.Reason = "it " + destruction
 	}
 }
 

@@ -36,8 +36,8 @@ type Preview struct {
 	Environments []core.ID
 	// Recipe is set for a rollout.
 	Recipe arm.RecipeRef
-	// Harm says why the request is destructive apart from its changes, if it is.
-	Harm string
+	// Destruction says why the request is destructive apart from its changes, if it is.
+	Destruction string
 }
 
 // Start holds the values from which a template derives newGuid() and utcNow(). They are the same in the previews and the run of
@@ -70,9 +70,9 @@ type content struct {
 	Recipe    arm.RecipeRef                   `json:"recipe,omitzero"`
 	// Created holds the times of creation of what the plan is for, in microseconds by key. It is nil in the plans of released versions.
 	Created map[string]int64 `json:"created"`
-	// Harm is that of the [Preview], and Writers those of the [Proposal].
-	Harm    string   `json:"harm,omitempty"`
-	Writers []string `json:"writers,omitempty"`
+	// Destruction is that of the [Preview], and Writers those of the [Proposal].
+	Destruction string   `json:"harm,omitempty"`
+	Writers     []string `json:"writers,omitempty"`
 
 	// concerned lists the ids whose policies apply.
 	concerned []core.ID
@@ -89,8 +89,8 @@ type row struct {
 	Deleted bool   `json:"deleted,omitempty"`
 	// Estimated means that an input of its recipe is not known exactly.
 	Estimated bool `json:"estimated,omitempty"`
-	// Harm says why the change of the row itself is destructive, if it is.
-	Harm string `json:"harm,omitempty"`
+	// Destruction says why the change of the row itself is destructive, if it is.
+	Destruction string `json:"harm,omitempty"`
 	// Protects means that the row is an environment that begins to demand approval, or may do so.
 	Protects bool `json:"protects,omitempty"`
 	// Foreign means that the row only follows from the request, in an environment that the request does not concern. Its refresh
@@ -174,7 +174,7 @@ func (s *Service) preview(ctx context.Context, p Proposal, key []byte, at time.T
 		return nil, secrets.Error(err)
 	}
 	c.Request, c.Recipe, c.concerned, c.unfinished = c.hash(p.Parts), v.Recipe, v.Environments, secrets.Error(v.Unfinished)
-	c.Harm, c.Writers, c.Forecasts = v.Harm, p.Writers, map[string]arm.ResourceForecast{}
+	c.Destruction, c.Writers, c.Forecasts = v.Destruction, p.Writers, map[string]arm.ResourceForecast{}
 	for _, f := range v.Forecasts {
 		c.Forecasts[keyOf(f.ID)] = f
 	}
@@ -240,7 +240,7 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 		}
 		if isPartial && core.IsEnvironment(next.ID.Type()) {
 			if r.Protects = levelOf(stored) == none; !r.Protects {
-				r.Harm = "may weaken the approval of environment " + next.ID.Name()
+				r.Destruction = "may weaken the approval of environment " + next.ID.Name()
 			}
 		}
 		r.Foreign = foreign[key]
@@ -318,11 +318,11 @@ func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, d
 	}
 	switch r.Protects = levelOf(stored) == none && levelOf(next) != none; {
 	case drafted.Deleted:
-		r.Harm = "deletes " + nameOf(next.ID)
+		r.Destruction = "deletes " + nameOf(next.ID)
 	case levelOf(next) < levelOf(stored):
-		r.Harm = "weakens the approval of environment " + next.ID.Name()
+		r.Destruction = "weakens the approval of environment " + next.ID.Name()
 	case !stored.Environment.IsZero() && !stored.Environment.Equal(next.Environment):
-		r.Harm = fmt.Sprintf("moves %s out of environment %s", nameOf(next.ID), stored.Environment.Name())
+		r.Destruction = fmt.Sprintf("moves %s out of environment %s", nameOf(next.ID), stored.Environment.Name())
 	}
 	return r
 }

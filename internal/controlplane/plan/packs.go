@@ -73,16 +73,16 @@ func (s *Service) recipesOf(ctx context.Context, pack core.Resource) any {
 
 // HoldForRollout holds a pack for the environments that approve every change, before its rollout starts. The other environments take part
 // in the rollout, as far as its refreshes need no approval.
-func (s *Service) HoldForRollout(ctx context.Context, catalog core.ID) error {
+func (s *Service) HoldForRollout(ctx context.Context, recipeSet core.ID) error {
 	policies, err := s.Policies(ctx)
-	if err != nil || !recipe.IsPack(catalog.Type()) {
+	if err != nil || !recipe.IsPack(recipeSet.Type()) {
 		return err
 	}
-	pack, _, err := s.o.Store.Get(ctx, catalog)
+	pack, _, err := s.o.Store.Get(ctx, recipeSet)
 	if err != nil {
 		return err
 	}
-	return s.hold(ctx, pack, slices.DeleteFunc(policies.sharing(catalog), func(p policy) bool { return p.level != all }))
+	return s.hold(ctx, pack, slices.DeleteFunc(policies.sharing(recipeSet), func(p policy) bool { return p.level != all }))
 }
 
 // hold gives environments a copy of a pack, unless they have one. Only an outage is an error, so that no environment can stop the change.

@@ -52,7 +52,7 @@ func (s *Service) admitRefresh(ctx context.Context, c admission.Pending, concern
 		switch found := bound.row.exceeding(r.content.Forecasts[id.Key()], now, false); {
 		case len(found) > 0 && step:
 			return a, false, bound.refuse(found...)
-		case len(found) == 0 && bound.checkApproved(concerned, changesObjects(now), bound.row.harmOf(now), "") == nil:
+		case len(found) == 0 && bound.checkApproved(concerned, changesObjects(now), bound.row.destructionOf(now), "") == nil:
 			return Admission{binds: r.Name}, true, nil
 		}
 	}
@@ -107,9 +107,9 @@ func (s *Service) hasCaused(ctx context.Context, r *record, c admission.Pending,
 	return true, nil
 }
 
-// changesRecipesOf reports whether the plan changes the recipes of a catalog without writing its properties.
-func (r *record) changesRecipesOf(catalog core.ID) bool {
-	return catalog.Equal(r.target()) && (r.Kind == arm.PlanOfRollout || r.Kind == arm.PlanOfRefresh)
+// changesRecipesOf reports whether the plan changes the recipes of a recipe set without writing its properties.
+func (r *record) changesRecipesOf(recipeSet core.ID) bool {
+	return recipeSet.Equal(r.target()) && (r.Kind == arm.PlanOfRollout || r.Kind == arm.PlanOfRefresh)
 }
 
 // settingsOf returns the resources that a cause of a refresh stands for.
@@ -205,11 +205,11 @@ func (s *Service) Decided(ctx context.Context, c store.Change) (target store.Cha
 	return store.Change{Seq: c.Seq, ID: r.target(), Owner: r.owner().Namespace}, true
 }
 
-// PreviewRollout returns the preview of a rollout from the change of its catalog and the forecasts of the recipe's resources.
+// PreviewRollout returns the preview of a rollout from the change of its recipe set and the forecasts of the recipe's resources.
 func (s *Service) PreviewRollout(
-	ctx context.Context, catalog change.Change, ref arm.RecipeRef, forecasts []arm.ResourceForecast,
+	ctx context.Context, recipeSet change.Change, ref arm.RecipeRef, forecasts []arm.ResourceForecast,
 ) (v Preview, _ error) {
-	v.Recipe, v.Environments = ref, []core.ID{catalog.ID}
+	v.Recipe, v.Environments = ref, []core.ID{recipeSet.ID}
 	var effects []arm.ResourceForecast
 	for seen := map[string]bool{}; len(forecasts) > 0; forecasts = forecasts[1:] {
 		f := forecasts[0]
@@ -230,6 +230,6 @@ func (s *Service) PreviewRollout(
 			effects = append(effects, f)
 		}
 	}
-	v.Changes, v.Effects = []change.Change{catalog}, func(core.ID) []arm.ResourceForecast { return effects }
+	v.Changes, v.Effects = []change.Change{recipeSet}, func(core.ID) []arm.ResourceForecast { return effects }
 	return v, nil
 }

@@ -130,13 +130,13 @@ func (r *run) CheckContent(subject, digest string) error {
 }
 
 // checkApproved refuses a change if one of the policies demands an approval that the operation does not have. A plan that makes an
-// environment demand approval needs none from it. what describes a change that does no harm.
-func (r *run) checkApproved(policies []policy, changes bool, harm, what string) error {
+// environment demand approval needs none from it. what describes a change that destroys nothing.
+func (r *run) checkApproved(policies []policy, changes bool, destruction, what string) error {
 	for _, p := range policies {
 		approved := r.plan != nil &&
 			(slices.Contains(r.plan.Environments, p.environment.String()) || r.plan.content.Rows[p.environment.Key()].Protects)
-		if !approved && p.demands(changes, harm != "") {
-			return unapproved(cmp.Or(harm, what) + " in environment " + p.environment.Name())
+		if !approved && p.demands(changes, destruction != "") {
+			return unapproved(cmp.Or(destruction, what) + " in environment " + p.environment.Name())
 		}
 	}
 	return nil
@@ -149,13 +149,13 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 		planned = r.plan.content
 	}
 	now := s.rowOf(ctx, planned, c.Stored, draft.RowOf(c))
-	if err := r.checkApproved(concerned, now.changes(), now.Harm, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
+	if err := r.checkApproved(concerned, now.changes(), now.Destruction, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
 		return err
 	}
 	then, listed := planned.Rows[now.ID.Key()]
 	switch names := then.After.differing(now.After); {
-	case now.Harm != "" && (then.Harm == "" || then.Deleted != now.Deleted) && !r.mayDelete(now):
-		return r.refuse(differs(now.ID, "the operation %s, which the plan does not list", now.Harm))
+	case now.Destruction != "" && (then.Destruction == "" || then.Deleted != now.Deleted) && !r.mayDelete(now):
+		return r.refuse(differs(now.ID, "the operation %s, which the plan does not list", now.Destruction))
 	case !listed && now.changes() && !planned.isIncomplete():
 		return r.refuse(differs(now.ID, "it does not list the change of %s", nameOf(now.ID)))
 	case !listed || !now.changes():
@@ -271,8 +271,8 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 	if err != nil {
 		return err
 	}
-	harm := r.row.harmOf(now) // The row has no earlier state, so only certain deletions count. Each is checked again.
-	err = r.checkApproved(concerned, changesObjects(now) && !resumed, harm, "changes objects of "+nameOf(r.row.ID))
+	destruction := r.row.destructionOf(now) // The row has no earlier state, so only certain deletions count. Each is checked again.
+	err = r.checkApproved(concerned, changesObjects(now) && !resumed, destruction, "changes objects of "+nameOf(r.row.ID))
 	if err != nil || r.plan == nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func (r *rollouts) advanceAll(ctx context.Context) (failure error) {
 		r.stale = false
 	}
 	for key, id := range r.active {
-		if active, err := r.advanceCatalog(ctx, id); err != nil {
+		if active, err := r.advanceRecipeSet(ctx, id); err != nil {
 			failure = err
 		} else if !active {
 			delete(r.active, key)

@@ -39,7 +39,7 @@ type Page struct {
 
 // Preview predicts the effect of a proposal on the resources that use the recipe, starting at offset. It writes nothing.
 func (s *Service) Preview(ctx context.Context, proposal registration.Proposal, offset int) (page Page, err error) {
-	users, err := s.Catalogs.UsersOf(ctx, proposal.Catalog, proposal.Change.RecipeRef)
+	users, err := s.Registrations.UsersOf(ctx, proposal.RecipeSet, proposal.Change.RecipeRef)
 	if err != nil {
 		return page, err
 	}
@@ -80,7 +80,7 @@ func (s *Service) previewResource(
 	preview, err := s.previewRefresh(ctx, id, proposal, batch)
 	s.ExplainUndo(ctx, id, preview.Changes)
 	if out = Forecast(ctx, preview); err == nil && len(preview.Rows) > 0 {
-		out.Dependents, unfinished, err = s.Follow(ctx, proposal.Catalog, id, preview.Rows)
+		out.Dependents, unfinished, err = s.Follow(ctx, proposal.RecipeSet, id, preview.Rows)
 	}
 	switch err = cmp.Or(outage(), err); {
 	case err == nil:

@@ -1,5 +1,5 @@
 // Package recipechange previews a change of a registered recipe, for `radial recipe what-if`, and rolls it out in
-// stages, for `radial recipe rollout`. The catalog of a recipe is the environment or the recipe pack in which it is
+// stages, for `radial recipe rollout`. The recipe set of a recipe is the environment or the recipe pack in which it is
 // registered.
 //
 // The package decides for all the resources that use a recipe: their order, the stages, and when to stop. Packages
@@ -24,11 +24,11 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// Catalogs stores recipes and their rollouts. It is implemented by [registration.Catalogs], which documents the methods.
-type Catalogs interface {
-	Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (registration.Proposal, error)
-	UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) ([]core.ID, error)
-	LoadRollout(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (*registration.LoadedRollout, error)
+// Registrations stores recipes and their rollouts. It is implemented by [registration.Registrations], which documents the methods.
+type Registrations interface {
+	Propose(ctx context.Context, recipeSet core.ID, change arm.RecipeChange) (registration.Proposal, error)
+	UsersOf(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) ([]core.ID, error)
+	LoadRollout(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) (*registration.LoadedRollout, error)
 	SaveRollout(ctx context.Context, r *registration.LoadedRollout) error
 	CompleteRollout(ctx context.Context, r *registration.LoadedRollout) (refusal string, err error)
 }
@@ -41,12 +41,12 @@ type Resources interface {
 
 // Service previews and rolls out changes of recipes. All fields are required. It is safe for concurrent use.
 type Service struct {
-	Catalogs  Catalogs
-	Resources Resources
+	Registrations Registrations
+	Resources     Resources
 	// Controller previews their recipes.
 	Controller *provision.Controller
 	// Follow previews the refreshes that changed outputs cause. Package whatif implements it.
-	Follow func(ctx context.Context, catalog, id core.ID, rows []draft.Row) (_ []arm.ResourceForecast, unfinished bool, _ error)
+	Follow func(ctx context.Context, recipeSet, id core.ID, rows []draft.Row) (_ []arm.ResourceForecast, unfinished bool, _ error)
 	// ExplainUndo adds to the changes of a resource whether its deletions can be undone. Package recovery implements it.
 	ExplainUndo func(ctx context.Context, owner core.ID, changes []change.Change)
 	Store       store.Reader

@@ -16,8 +16,8 @@ const (
 )
 
 // Rollout returns the newest rollout of a recipe.
-func (s *Service) Rollout(ctx context.Context, catalog core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
-	r, err := s.Catalogs.LoadRollout(ctx, catalog, q.RecipeRef)
+func (s *Service) Rollout(ctx context.Context, recipeSet core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
+	r, err := s.Registrations.LoadRollout(ctx, recipeSet, q.RecipeRef)
 	if err != nil {
 		return arm.Rollout{}, err
 	}
@@ -28,16 +28,16 @@ func (s *Service) Rollout(ctx context.Context, catalog core.ID, q arm.RolloutReq
 }
 
 // StartRollout stores a rollout, which [Service.Run] then carries out.
-func (s *Service) StartRollout(ctx context.Context, catalog core.ID, q arm.RolloutStart, author core.SystemData) (arm.Rollout, error) {
+func (s *Service) StartRollout(ctx context.Context, recipeSet core.ID, q arm.RolloutStart, author core.SystemData) (arm.Rollout, error) {
 	stages, err := stagesOf(q)
 	if err != nil {
 		return arm.Rollout{}, err
 	}
-	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *registration.LoadedRollout) error {
+	return s.editRollout(ctx, recipeSet, q.RecipeRef, func(r *registration.LoadedRollout) error {
 		if err := requireFinished(r); err != nil {
 			return err
 		}
-		proposal, err := s.Catalogs.Propose(ctx, catalog, q.RecipeChange)
+		proposal, err := s.Registrations.Propose(ctx, recipeSet, q.RecipeChange)
 		if err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (s *Service) CheckStart(ctx context.Context, proposal registration.Proposal
 	if _, err := stagesOf(q); err != nil {
 		return err
 	}
-	r, err := s.Catalogs.LoadRollout(ctx, proposal.Catalog, q.RecipeRef)
+	r, err := s.Registrations.LoadRollout(ctx, proposal.RecipeSet, q.RecipeRef)
 	if err == nil {
 		err = requireFinished(r)
 	}
@@ -71,8 +71,8 @@ func (s *Service) CheckStart(ctx context.Context, proposal registration.Proposal
 }
 
 // CheckUndo is [Service.CheckStart] for [Service.UndoRollout].
-func (s *Service) CheckUndo(ctx context.Context, catalog core.ID, ref arm.RecipeRef) error {
-	r, err := s.Catalogs.LoadRollout(ctx, catalog, ref)
+func (s *Service) CheckUndo(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) error {
+	r, err := s.Registrations.LoadRollout(ctx, recipeSet, ref)
 	if err != nil {
 		return err
 	}
@@ -92,8 +92,8 @@ func stagesOf(q arm.RolloutStart) ([]int, error) {
 }
 
 // PauseRollout starts no further stage of a rollout.
-func (s *Service) PauseRollout(ctx context.Context, catalog core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
-	return s.editRollout(ctx, catalog, q.RecipeRef, pause)
+func (s *Service) PauseRollout(ctx context.Context, recipeSet core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
+	return s.editRollout(ctx, recipeSet, q.RecipeRef, pause)
 }
 
 func pause(r *registration.LoadedRollout) error {
@@ -104,8 +104,8 @@ func pause(r *registration.LoadedRollout) error {
 }
 
 // ResumeRollout continues a rollout, and retries or skips the resources that stopped it.
-func (s *Service) ResumeRollout(ctx context.Context, catalog core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
-	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *registration.LoadedRollout) error {
+func (s *Service) ResumeRollout(ctx context.Context, recipeSet core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
+	return s.editRollout(ctx, recipeSet, q.RecipeRef, func(r *registration.LoadedRollout) error {
 		retry, err := resume(r, q.SkipFailed)
 		for _, id := range retry {
 			if err := s.Resources.RetryFailed(ctx, id); err != nil {
@@ -135,8 +135,8 @@ func resume(r *registration.LoadedRollout, skipFailed bool) (retry []core.ID, er
 }
 
 // UndoRollout returns the resources that a rollout has reached to the registered recipe.
-func (s *Service) UndoRollout(ctx context.Context, catalog core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
-	return s.editRollout(ctx, catalog, q.RecipeRef, func(r *registration.LoadedRollout) error {
+func (s *Service) UndoRollout(ctx context.Context, recipeSet core.ID, q arm.RolloutRequest) (arm.Rollout, error) {
+	return s.editRollout(ctx, recipeSet, q.RecipeRef, func(r *registration.LoadedRollout) error {
 		r.Plan = s.plan
 		return undo(r)
 	})
@@ -150,19 +150,19 @@ func undo(r *registration.LoadedRollout) error {
 	return nil
 }
 
-// editRollout changes a rollout and stores it. It calls edit again if the catalog changes concurrently.
+// editRollout changes a rollout and stores it. It calls edit again if the recipe set changes concurrently.
 func (s *Service) editRollout(
-	ctx context.Context, catalog core.ID, ref arm.RecipeRef, edit func(*registration.LoadedRollout) error,
+	ctx context.Context, recipeSet core.ID, ref arm.RecipeRef, edit func(*registration.LoadedRollout) error,
 ) (out arm.Rollout, err error) {
-	err = store.Retry(ctx, "", catalog, func() error {
-		r, err := s.Catalogs.LoadRollout(ctx, catalog, ref)
+	err = store.Retry(ctx, "", recipeSet, func() error {
+		r, err := s.Registrations.LoadRollout(ctx, recipeSet, ref)
 		if err != nil {
 			return err
 		}
 		if err := edit(r); err != nil {
 			return err
 		}
-		err = s.Catalogs.SaveRollout(ctx, r)
+		err = s.Registrations.SaveRollout(ctx, r)
 		out = r.Rollout.Rollout
 		return err
 	})
@@ -183,7 +183,7 @@ func requireUnfinished(r *registration.LoadedRollout) error {
 	switch {
 	case r.State == "":
 		return core.Errorf(core.CodeNotFound, "recipe %.80q for %.200q in %s has no rollout: start one with radial recipe rollout",
-			r.Name, r.ResourceType, r.Catalog)
+			r.Name, r.ResourceType, r.RecipeSet)
 	case !r.Applies():
 		return core.Errorf(core.CodeConflict, "the rollout from %s to %s is %s: to change the recipe again, start another rollout",
 			r.From, r.To, r.State)

@@ -14,12 +14,12 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// advanceCatalog takes the next step of each rollout in a catalog, and reports whether one is in progress. It must
-// then be called again when a resource or the catalog changes. It decides from the stored state alone, so any number
+// advanceRecipeSet takes the next step of each rollout in a recipe set, and reports whether one is in progress. It must
+// then be called again when a resource or the recipe set changes. It decides from the stored state alone, so any number
 // of processes can call it.
-func (s *Service) advanceCatalog(ctx context.Context, catalog core.ID) (active bool, err error) {
+func (s *Service) advanceRecipeSet(ctx context.Context, recipeSet core.ID) (active bool, err error) {
 	ctx, secrets := redact.With(ctx)
-	stored, _, err := s.Store.Get(ctx, catalog)
+	stored, _, err := s.Store.Get(ctx, recipeSet)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return false, err
 	}
@@ -27,14 +27,14 @@ func (s *Service) advanceCatalog(ctx context.Context, catalog core.ID) (active b
 	for _, rollout := range rollouts {
 		active = active || rollout.State == arm.RolloutRunning || rollout.State == arm.RolloutUndoing
 		if rollout.Applies() || rollout.State == arm.RolloutUndoing {
-			err = cmp.Or(err, store.Retry(ctx, "", catalog, func() error { return s.advance(ctx, catalog, rollout.RecipeRef) }))
+			err = cmp.Or(err, store.Retry(ctx, "", recipeSet, func() error { return s.advance(ctx, recipeSet, rollout.RecipeRef) }))
 		}
 	}
 	return active, secrets.Error(err)
 }
 
-func (s *Service) advance(ctx context.Context, catalog core.ID, ref arm.RecipeRef) error {
-	r, err := s.Catalogs.LoadRollout(ctx, catalog, ref)
+func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) error {
+	r, err := s.Registrations.LoadRollout(ctx, recipeSet, ref)
 	switch {
 	case err != nil:
 		return err
@@ -42,7 +42,7 @@ func (s *Service) advance(ctx context.Context, catalog core.ID, ref arm.RecipeRe
 		return s.finishUndo(ctx, r)
 	case r.Applies() && r.Superseded:
 		r.State, r.Failures = arm.RolloutSuperseded, nil
-		return s.Catalogs.SaveRollout(ctx, r)
+		return s.Registrations.SaveRollout(ctx, r)
 	case r.State != arm.RolloutRunning:
 		return nil
 	}
@@ -58,14 +58,14 @@ func (s *Service) advance(ctx context.Context, catalog core.ID, ref arm.RecipeRe
 	case !endStage(r.Rollout, stage):
 		return nil
 	case r.State == arm.RolloutStopped:
-		return s.Catalogs.SaveRollout(ctx, r)
+		return s.Registrations.SaveRollout(ctx, r)
 	}
-	users, err := s.Catalogs.UsersOf(ctx, r.Catalog, r.RecipeRef)
+	users, err := s.Registrations.UsersOf(ctx, r.RecipeSet, r.RecipeRef)
 	if err != nil {
 		return err
 	}
 	if nextStage(r.Rollout, users) {
-		return s.Catalogs.SaveRollout(ctx, r)
+		return s.Registrations.SaveRollout(ctx, r)
 	}
 	return s.complete(ctx, r)
 }
@@ -74,7 +74,7 @@ func (s *Service) advance(ctx context.Context, catalog core.ID, ref arm.RecipeRe
 // so a resource that lacks it is skipped, and follows when its own plan is approved.
 func (s *Service) catchUp(ctx context.Context, r *registration.LoadedRollout, id core.ID) (refresh.Progress, error) {
 	progress, err := s.Resources.CatchUp(ctx, id, r.Name)
-	if progress.Unapproved && recipe.IsPack(r.Catalog.Type()) {
+	if progress.Unapproved && recipe.IsPack(r.RecipeSet.Type()) {
 		return refresh.Progress{State: refresh.ProgressSkipped}, err
 	}
 	return progress, err
@@ -130,19 +130,19 @@ func nextStage(r *registration.Rollout, users []core.ID) (more bool) {
 	return true
 }
 
-// complete registers the change of a rollout. It stops the rollout if the catalog no longer accepts the change.
+// complete registers the change of a rollout. It stops the rollout if the recipe set no longer accepts the change.
 func (s *Service) complete(ctx context.Context, r *registration.LoadedRollout) error {
-	refusal, err := s.Catalogs.CompleteRollout(ctx, r)
+	refusal, err := s.Registrations.CompleteRollout(ctx, r)
 	if refusal == "" {
 		return err
 	}
-	r.State, r.Failures = arm.RolloutStopped, []arm.RolloutFailure{{ID: r.Catalog.String(), Message: refusal}}
-	return s.Catalogs.SaveRollout(ctx, r)
+	r.State, r.Failures = arm.RolloutStopped, []arm.RolloutFailure{{ID: r.RecipeSet.String(), Message: refusal}}
+	return s.Registrations.SaveRollout(ctx, r)
 }
 
 // finishUndo ends a rollout once the resources that it had reached have run the registered recipe.
 func (s *Service) finishUndo(ctx context.Context, r *registration.LoadedRollout) error {
-	users, err := s.Catalogs.UsersOf(ctx, r.Catalog, r.RecipeRef)
+	users, err := s.Registrations.UsersOf(ctx, r.RecipeSet, r.RecipeRef)
 	if err != nil {
 		return err
 	}
@@ -159,5 +159,5 @@ func (s *Service) finishUndo(ctx context.Context, r *registration.LoadedRollout)
 	}
 	r.State, r.Updated, r.Skipped = arm.RolloutUndone, 0, 0
 	r.Failures = result.failures[:min(len(result.failures), maxStageSize)]
-	return s.Catalogs.SaveRollout(ctx, r)
+	return s.Registrations.SaveRollout(ctx, r)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// checkTimeout limits how long [Catalogs.Check] waits for all its templates. A write waits for [resource.TemplateTimeout].
+// checkTimeout limits how long [Registrations.Check] waits for all its templates. A write waits for [resource.TemplateTimeout].
 const checkTimeout = 10 * time.Second
 
 // recipeChecker is implemented by [recipe.Engine].
@@ -24,7 +24,7 @@ type recipeChecker interface {
 	Check(ctx context.Context, environment core.Resource, resourceType string, d recipe.Definition) (recipe.Finding, error)
 }
 
-// proposedRecipe is a recipe that a catalog would register.
+// proposedRecipe is a recipe that a recipe set would register.
 type proposedRecipe struct {
 	arm.RecipeCheck
 	definition recipe.Definition
@@ -32,14 +32,14 @@ type proposedRecipe struct {
 	losesSecrets bool
 }
 
-// Check says what registering recipes in a catalog would do, and fails for a parameter that a template refuses. The
-// catalog need not exist. It stores nothing.
-func (c Catalogs) Check(ctx context.Context, catalog core.ID, recipes map[string]any) ([]arm.RecipeCheck, error) {
-	stored, _, err := c.provider.Store.Get(ctx, catalog)
+// Check says what registering recipes in a recipe set would do, and fails for a parameter that a template refuses. The
+// recipe set need not exist. It stores nothing.
+func (c Registrations) Check(ctx context.Context, recipeSet core.ID, recipes map[string]any) ([]arm.RecipeCheck, error) {
+	stored, _, err := c.provider.Store.Get(ctx, recipeSet)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
-	next := core.Resource{ID: catalog}
+	next := core.Resource{ID: recipeSet}
 	if next.Properties, err = jsonvalue.Encode(map[string]any{"recipes": recipes}); err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func CheckWrite(ctx context.Context, p *resource.Provider, stored, next core.Res
 }
 
 // compare lists the recipes of next, whose parameters are open, and counts the resources that each would affect.
-func (c Catalogs) compare(ctx context.Context, stored, next core.Resource) (all []proposedRecipe, err error) {
+func (c Registrations) compare(ctx context.Context, stored, next core.Resource) (all []proposedRecipe, err error) {
 	var before recipe.Environment
 	if opened, err := c.provider.WithOpenParameters(ctx, stored); err == nil { // Unreadable recipes count as changed.
 		before.Recipes = c.recipesOf(ctx, opened)
@@ -126,8 +126,8 @@ func (c Catalogs) compare(ctx context.Context, stored, next core.Resource) (all 
 
 // recipesOf returns the recipes of an opened environment or recipe pack. It omits malformed ones, which the schema
 // and the run report.
-func (c Catalogs) recipesOf(ctx context.Context, catalog core.Resource) map[string]map[string]recipe.Definition {
-	return recipe.Registered(ctx, catalog, c.provider.Types.Canonical, func(ctx context.Context, id core.ID) (core.Resource, error) {
+func (c Registrations) recipesOf(ctx context.Context, recipeSet core.Resource) map[string]map[string]recipe.Definition {
+	return recipe.Registered(ctx, recipeSet, c.provider.Types.Canonical, func(ctx context.Context, id core.ID) (core.Resource, error) {
 		pack, _, err := c.provider.Store.Get(ctx, id)
 		if err != nil {
 			return pack, err
@@ -146,7 +146,7 @@ func runsAlike(a, b recipe.Definition) bool {
 
 // checkRecipe compares a recipe with its template, and returns a warning or "". The template of a pack is fetched
 // without logins, which belong to environments.
-func (c Catalogs) checkRecipe(ctx context.Context, stored core.Resource, r proposedRecipe) (string, error) {
+func (c Registrations) checkRecipe(ctx context.Context, stored core.Resource, r proposedRecipe) (string, error) {
 	checker, ok := c.provider.Templates.(recipeChecker)
 	if !ok {
 		return "this server does not run recipes, so the template was not checked", nil

@@ -1,4 +1,4 @@
-// Package registration checks and changes the registrations of recipes, and stores their rollouts. The catalog of a recipe is the
+// Package registration checks and changes the registrations of recipes, and stores their rollouts. The recipe set of a recipe is the
 // environment or the recipe pack in which it is registered.
 package registration
 
@@ -22,32 +22,32 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// Catalogs reads and changes the recipes that are registered in catalogs.
-type Catalogs struct{ provider *resource.Provider }
+// Registrations reads and changes the recipes that are registered in recipe sets.
+type Registrations struct{ provider *resource.Provider }
 
-// New returns the catalogs in a provider's store.
-func New(p *resource.Provider) Catalogs { return Catalogs{p} }
+// New returns the registrations in a provider's store.
+func New(p *resource.Provider) Registrations { return Registrations{p} }
 
 // Proposal is a validated change of a registered recipe. It contains secrets.
 type Proposal struct {
-	Catalog core.ID          `json:"catalog"`
-	Change  arm.RecipeChange `json:"change"`
-	// Secrets holds the parameter values that the catalog would seal.
+	RecipeSet core.ID          `json:"catalog"`
+	Change    arm.RecipeChange `json:"change"`
+	// Secrets holds the parameter values that the recipe set would seal.
 	Secrets []any `json:"secrets,omitempty"`
-	// Sealed names the changed parameters of which the catalog would seal a part.
+	// Sealed names the changed parameters of which the recipe set would seal a part.
 	Sealed []string `json:"sealed,omitempty"`
 	// Current is false if an earlier release has stored the proposal. It then replaces the values of a chart instead of merging
 	// them, and its new source gets the secret values of connections.
 	Current bool `json:"current,omitempty"`
-	// Authorship is what the catalog would record if the caller registered the change.
+	// Authorship is what the recipe set would record if the caller registered the change.
 	Authorship resource.Authorship `json:"authorship"`
 	// Empty means that the change equals the registration.
 	Empty bool `json:"empty,omitempty"`
-	// From and To describe the template before and after the change. Only [Catalogs.Propose] sets them.
+	// From and To describe the template before and after the change. Only [Registrations.Propose] sets them.
 	From, To string `json:"-"`
 }
 
-// addsSecret reports whether the change sets a parameter that the catalog would seal.
+// addsSecret reports whether the change sets a parameter that the recipe set would seal.
 func (p Proposal) addsSecret() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(p.Change.Parameters)), p.isSecret)
 }
@@ -62,7 +62,7 @@ func (p Proposal) isSecret(parameter string) bool {
 	return v != nil && (slices.Contains(p.Sealed, parameter) || slices.ContainsFunc(p.Secrets, isGiven))
 }
 
-// Shown returns the new value of a parameter, or a mark if the catalog would seal it.
+// Shown returns the new value of a parameter, or a mark if the recipe set would seal it.
 func (p Proposal) Shown(parameter string) any {
 	if !p.isSecret(parameter) {
 		return p.Change.Parameters[parameter]
@@ -70,7 +70,7 @@ func (p Proposal) Shown(parameter string) any {
 	return redact.Mark
 }
 
-// entry is the registration of a recipe in the properties of its catalog.
+// entry is the registration of a recipe in the properties of its recipe set.
 type entry struct {
 	fields map[string]any
 	// kind and path are the names of two fields, which differ between environments and packs.
@@ -78,7 +78,7 @@ type entry struct {
 }
 
 // canonicalRecipe returns ref with its default name and canonical type.
-func (c Catalogs) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
+func (c Registrations) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
 	if name, ok := c.provider.Types.Canonical(ref.ResourceType); ok {
 		ref.ResourceType = name
 	}
@@ -87,22 +87,22 @@ func (c Catalogs) canonicalRecipe(ref arm.RecipeRef) arm.RecipeRef {
 }
 
 // findRegistration returns the entry of a recipe. Changing it changes props.
-func (c Catalogs) findRegistration(catalog core.ID, props map[string]any, ref arm.RecipeRef) (entry, error) {
+func (c Registrations) findRegistration(recipeSet core.ID, props map[string]any, ref arm.RecipeRef) (entry, error) {
 	recipes, _ := props["recipes"].(map[string]any)
 	for resourceType, v := range recipes {
 		if c.canonicalRecipe(arm.RecipeRef{ResourceType: resourceType, Name: ref.Name}) != ref {
 			continue
 		}
 		fields, _ := v.(map[string]any)
-		if named, _ := fields[ref.Name].(map[string]any); named != nil && !recipe.IsPack(catalog.Type()) {
+		if named, _ := fields[ref.Name].(map[string]any); named != nil && !recipe.IsPack(recipeSet.Type()) {
 			return entry{named, "templateKind", "templatePath"}, nil
 		}
-		if fields != nil && recipe.IsPack(catalog.Type()) && ref.Name == recipe.DefaultName {
+		if fields != nil && recipe.IsPack(recipeSet.Type()) && ref.Name == recipe.DefaultName {
 			return entry{fields, "kind", "source"}, nil
 		}
 	}
 	return entry{}, core.Errorf(core.CodeNotFound, "%s has no recipe %.80q for %.200q: register it first",
-		catalog, ref.Name, ref.ResourceType).WithTarget(catalog.String())
+		recipeSet, ref.Name, ref.ResourceType).WithTarget(recipeSet.String())
 }
 
 // text returns the first of the fields that is set.
@@ -168,9 +168,9 @@ func (r entry) applyParameters(p Proposal) {
 	}
 }
 
-// Propose validates a change as if the caller wrote it to the catalog. It stores nothing.
-func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.RecipeChange) (Proposal, error) {
-	if recipe.IsPack(catalog.Type()) && change.TemplateVersion != nil {
+// Propose validates a change as if the caller wrote it to the recipe set. It stores nothing.
+func (c Registrations) Propose(ctx context.Context, recipeSet core.ID, change arm.RecipeChange) (Proposal, error) {
+	if recipe.IsPack(recipeSet.Type()) && change.TemplateVersion != nil {
 		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
 			WithTarget("templateVersion")
 	}
@@ -178,12 +178,12 @@ func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.Recip
 		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a parameter has the placeholder %q: give the value of its secret",
 			secrecy.Placeholder).WithTarget("parameters")
 	}
-	stored, _, err := c.provider.Store.Get(ctx, catalog)
+	stored, _, err := c.provider.Store.Get(ctx, recipeSet)
 	if err != nil {
 		return Proposal{}, err
 	}
 	change.RecipeRef = c.canonicalRecipe(change.RecipeRef)
-	proposal := Proposal{Catalog: stored.ID, Change: change, Current: true}
+	proposal := Proposal{RecipeSet: stored.ID, Change: change, Current: true}
 	w, empty, err := c.prepareRegistration(ctx, stored, proposal, resource.Request{})
 	if err != nil {
 		return Proposal{}, err
@@ -212,82 +212,82 @@ func (c Catalogs) Propose(ctx context.Context, catalog core.ID, change arm.Recip
 	return proposal, nil
 }
 
-// sealedOf returns the value of [Proposal].Sealed for a catalog that has the change.
-func (c Catalogs) sealedOf(catalog core.Resource, change arm.RecipeChange) []string {
-	entry, _ := c.storedRegistration(catalog, change.RecipeRef) // The change has found it.
+// sealedOf returns the value of [Proposal].Sealed for a recipe set that has the change.
+func (c Registrations) sealedOf(recipeSet core.Resource, change arm.RecipeChange) []string {
+	entry, _ := c.storedRegistration(recipeSet, change.RecipeRef) // The change has found it.
 	stored, _ := entry.fields["parameters"].(map[string]any)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(change.Parameters)), func(name string) bool { return !seal.IsSealed(stored[name]) })
 }
 
 // storedRegistration returns a copy of the entry of a recipe, with its parameters still sealed.
-func (c Catalogs) storedRegistration(catalog core.Resource, ref arm.RecipeRef) (entry, error) {
-	props, _ := jsonvalue.Decode(catalog.Properties) // Unreadable properties have no registration.
-	return c.findRegistration(catalog.ID, props, ref)
+func (c Registrations) storedRegistration(recipeSet core.Resource, ref arm.RecipeRef) (entry, error) {
+	props, _ := jsonvalue.Decode(recipeSet.Properties) // Unreadable properties have no registration.
+	return c.findRegistration(recipeSet.ID, props, ref)
 }
 
 // prepareRegistration returns the write that registers a change, and whether the registration stays the same.
-func (c Catalogs) prepareRegistration(
-	ctx context.Context, catalog core.Resource, proposal Proposal, req resource.Request,
+func (c Registrations) prepareRegistration(
+	ctx context.Context, recipeSet core.Resource, proposal Proposal, req resource.Request,
 ) (w store.Write, empty bool, err error) {
-	tv, err := c.provider.Types.Lookup(catalog.ID.Type(), catalog.APIVersion)
+	tv, err := c.provider.Types.Lookup(recipeSet.ID.Type(), recipeSet.APIVersion)
 	if err != nil {
 		return w, false, err
 	}
-	props, err := c.provider.Plaintext(catalog, tv)
+	props, err := c.provider.Plaintext(recipeSet, tv)
 	if err != nil {
 		return w, false, err
 	}
-	opened, err := c.provider.OpenParameters(ctx, catalog.ID, props)
+	opened, err := c.provider.OpenParameters(ctx, recipeSet.ID, props)
 	if err != nil {
 		return w, false, err
 	}
-	entry, err := c.findRegistration(catalog.ID, props, proposal.Change.RecipeRef)
+	entry, err := c.findRegistration(recipeSet.ID, props, proposal.Change.RecipeRef)
 	if err != nil {
 		return w, false, err
 	}
 	before := jsonvalue.Clone(entry.fields)
 	entry.apply(proposal)
 	empty = reflect.DeepEqual(jsonvalue.Normalize(before), jsonvalue.Normalize(entry.fields))
-	resource.ClearUnchangedParameters(catalog.ID, props, opened)
-	body := arm.Resource{Location: catalog.Location, Tags: catalog.Tags, Properties: props, Owner: (*arm.Owner)(&catalog.Owner)}
-	w, err = c.provider.Prepare(ctx, catalog.ID, tv, req, catalog, arm.Put{Resource: body})
+	resource.ClearUnchangedParameters(recipeSet.ID, props, opened)
+	body := arm.Resource{Location: recipeSet.Location, Tags: recipeSet.Tags, Properties: props, Owner: (*arm.Owner)(&recipeSet.Owner)}
+	w, err = c.provider.Prepare(ctx, recipeSet.ID, tv, req, recipeSet, arm.Put{Resource: body})
 	return w, empty, err
 }
 
-// WithProposal returns an opened catalog with a proposal applied.
-func (c Catalogs) WithProposal(ctx context.Context, catalog core.Resource, proposal Proposal) (core.Resource, error) {
+// WithProposal returns an opened recipe set with a proposal applied.
+func (c Registrations) WithProposal(ctx context.Context, recipeSet core.Resource, proposal Proposal) (core.Resource, error) {
 	redact.Mask(ctx, proposal.Secrets)
-	props, err := jsonvalue.Decode(catalog.Properties)
+	props, err := jsonvalue.Decode(recipeSet.Properties)
 	if err != nil {
-		return catalog, err
+		return recipeSet, err
 	}
-	entry, err := c.findRegistration(catalog.ID, props, proposal.Change.RecipeRef)
+	entry, err := c.findRegistration(recipeSet.ID, props, proposal.Change.RecipeRef)
 	if err != nil {
-		return catalog, err
+		return recipeSet, err
 	}
 	if entry.apply(proposal) && entry.fields[recipe.FieldConnectionSecrets] == nil {
-		entry.fields[recipe.FieldConnectionSecrets] = false // The catalog's status may be that of an earlier release.
+		entry.fields[recipe.FieldConnectionSecrets] = false // The recipe set's status may be that of an earlier release.
 	}
-	if recipe.IsPack(catalog.ID.Type()) && proposal.addsSecret() {
+	if recipe.IsPack(recipeSet.ID.Type()) && proposal.addsSecret() {
 		entry.fields[recipe.SealedField] = true
 	}
-	catalog.Properties, err = jsonvalue.Encode(props)
-	return catalog, err
+	recipeSet.Properties, err = jsonvalue.Encode(props)
+	return recipeSet, err
 }
 
 // UsersOf returns the resources that use a recipe, ordered by key.
-func (c Catalogs) UsersOf(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
-	err = c.visitUsers(ctx, catalog, ref, func(r core.Resource) { users = append(users, r.ID) })
+func (c Registrations) UsersOf(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) (users []core.ID, err error) {
+	err = c.visitUsers(ctx, recipeSet, ref, func(r core.Resource) { users = append(users, r.ID) })
 	slices.SortFunc(users, func(a, b core.ID) int { return strings.Compare(a.Key(), b.Key()) })
 	return users, err
 }
 
 // visitUsers calls visit for each resource that uses a recipe.
-func (c Catalogs) visitUsers(ctx context.Context, catalog core.ID, ref arm.RecipeRef, visit func(core.Resource)) error {
-	environments := []core.ID{catalog}
-	if recipe.IsPack(catalog.Type()) {
+func (c Registrations) visitUsers(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef, visit func(core.Resource)) error {
+	environments := []core.ID{recipeSet}
+	if recipe.IsPack(recipeSet.Type()) {
 		var err error
-		if environments, err = c.environmentsOf(ctx, catalog, ref); err != nil {
+		if environments, err = c.environmentsOf(ctx, recipeSet, ref); err != nil {
 			return err
 		}
 	}
@@ -311,7 +311,7 @@ func (c Catalogs) visitUsers(ctx context.Context, catalog core.ID, ref arm.Recip
 }
 
 // environmentsOf returns the environments that get a recipe from a pack, because they neither register it nor hold another version.
-func (c Catalogs) environmentsOf(ctx context.Context, pack core.ID, ref arm.RecipeRef) (environments []core.ID, err error) {
+func (c Registrations) environmentsOf(ctx context.Context, pack core.ID, ref arm.RecipeRef) (environments []core.ID, err error) {
 	dependents, err := c.provider.Store.Dependents(ctx, store.DependentsQuery{Of: pack})
 	if err != nil {
 		return nil, err
@@ -332,7 +332,7 @@ func (c Catalogs) environmentsOf(ctx context.Context, pack core.ID, ref arm.Reci
 }
 
 // UsesRecipe reports whether r is provisioned by the recipe of its type that has the given name.
-func (c Catalogs) UsesRecipe(r core.Resource, name string) bool {
+func (c Registrations) UsesRecipe(r core.Resource, name string) bool {
 	props, err := jsonvalue.Decode(r.Properties)
 	status, _ := resource.ReadStatus(r) // A run reports a status that cannot be read.
 	tv := c.provider.StoredVersion(r, nil)

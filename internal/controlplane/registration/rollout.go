@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// A rollout is stored in the row of its recipe's catalog. The resources that it has reached see the changed recipe
+// A rollout is stored in the row of its recipe's recipe set. The resources that it has reached see the changed recipe
 // and are refreshed as after any other change. The transaction that finishes the rollout registers the change.
 // Package recipechange decides how a rollout proceeds.
 
@@ -33,15 +33,15 @@ type Rollout struct {
 	Through string `json:"through,omitempty"`
 	// Current lists the resources of the unfinished stage.
 	Current []core.ID `json:"current,omitempty"`
-	// Author becomes the last writer of the catalog.
+	// Author becomes the last writer of the recipe set.
 	Author core.SystemData `json:"author"`
 	// Plan names the plan that binds the refreshes of the rollout, or of its undoing, if one does.
 	Plan string `json:"plan,omitempty"`
 }
 
-// RolloutsOf returns the newest rollout of each recipe of a catalog.
-func RolloutsOf(catalog core.Resource) (rollouts []*Rollout, err error) {
-	status, err := resource.ReadStatus(catalog)
+// RolloutsOf returns the newest rollout of each recipe of a recipe set.
+func RolloutsOf(recipeSet core.Resource) (rollouts []*Rollout, err error) {
+	status, err := resource.ReadStatus(recipeSet)
 	if err == nil && status.Rollouts != nil {
 		err = document.Unmarshal(status.Rollouts, &rollouts)
 	}
@@ -56,63 +56,63 @@ func (r *Rollout) Applies() bool {
 func (r *Rollout) secretName() string { return resource.RolloutSecret + r.ResourceType + "/" + r.Name }
 
 // OpenFor returns [recipe.Request].OpenParameters for a resource. It applies the rollouts that have reached it.
-func (c Catalogs) OpenFor(id core.ID) func(context.Context, core.Resource) (core.Resource, error) {
-	return func(ctx context.Context, catalog core.Resource) (core.Resource, error) {
-		catalog, err := c.provider.WithOpenParameters(ctx, catalog)
-		if err != nil || len(catalog.Secrets) == 0 {
-			return catalog, err
+func (c Registrations) OpenFor(id core.ID) func(context.Context, core.Resource) (core.Resource, error) {
+	return func(ctx context.Context, recipeSet core.Resource) (core.Resource, error) {
+		recipeSet, err := c.provider.WithOpenParameters(ctx, recipeSet)
+		if err != nil || len(recipeSet.Secrets) == 0 {
+			return recipeSet, err
 		}
-		rollouts, err := RolloutsOf(catalog)
+		rollouts, err := RolloutsOf(recipeSet)
 		for _, r := range rollouts {
-			if !r.Applies() || id.Key() > r.Through || !strings.EqualFold(r.ResourceType, id.Type()) || c.superseded(catalog, r) {
+			if !r.Applies() || id.Key() > r.Through || !strings.EqualFold(r.ResourceType, id.Type()) || c.superseded(recipeSet, r) {
 				continue
 			}
-			proposal, err := c.openProposal(catalog, r)
+			proposal, err := c.openProposal(recipeSet, r)
 			if err != nil {
-				return catalog, err
+				return recipeSet, err
 			}
-			if catalog, err = c.WithProposal(ctx, catalog, proposal); err != nil {
-				return catalog, err
+			if recipeSet, err = c.WithProposal(ctx, recipeSet, proposal); err != nil {
+				return recipeSet, err
 			}
 		}
-		return catalog, err
+		return recipeSet, err
 	}
 }
 
 // superseded reports whether the template that a rollout replaces is no longer registered.
-func (c Catalogs) superseded(catalog core.Resource, r *Rollout) bool {
-	entry, err := c.storedRegistration(catalog, r.RecipeRef)
+func (c Registrations) superseded(recipeSet core.Resource, r *Rollout) bool {
+	entry, err := c.storedRegistration(recipeSet, r.RecipeRef)
 	return err != nil || entry.template() != r.From
 }
 
-func (c Catalogs) openProposal(catalog core.Resource, r *Rollout) (proposal Proposal, err error) {
-	v, err := c.provider.OpenSecret(catalog.ID, r.secretName(), catalog.Secrets[r.secretName()])
+func (c Registrations) openProposal(recipeSet core.Resource, r *Rollout) (proposal Proposal, err error) {
+	v, err := c.provider.OpenSecret(recipeSet.ID, r.secretName(), recipeSet.Secrets[r.secretName()])
 	if text, _ := v.(string); err == nil {
 		err = document.Unmarshal([]byte(text), &proposal)
 	}
 	return proposal, err
 }
 
-// LoadedRollout is the newest rollout of a recipe at one version of its catalog. Its State is empty if the recipe has
-// had no rollout. Saving it fails with [store.CodeChanged] if the catalog has changed since.
+// LoadedRollout is the newest rollout of a recipe at one version of its recipe set. Its State is empty if the recipe has
+// had no rollout. Saving it fails with [store.CodeChanged] if the recipe set has changed since.
 type LoadedRollout struct {
 	*Rollout
-	Catalog core.ID
+	RecipeSet core.ID
 	// Superseded means that the template which the rollout replaces is no longer registered.
 	Superseded bool
 	// Starts is the change of a rollout that the caller starts. It is nil after loading.
 	Starts *Proposal
 
 	row resource.Opened
-	// all holds the rollouts of the catalog, including this one.
+	// all holds the rollouts of the recipe set, including this one.
 	all []*Rollout
 }
 
 // LoadRollout reads the newest rollout of a recipe.
-func (c Catalogs) LoadRollout(ctx context.Context, catalog core.ID, ref arm.RecipeRef) (r *LoadedRollout, err error) {
+func (c Registrations) LoadRollout(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) (r *LoadedRollout, err error) {
 	p, r := c.provider, &LoadedRollout{}
 	row := &r.row
-	if row.Resource, _, err = p.Store.Get(ctx, catalog); err != nil {
+	if row.Resource, _, err = p.Store.Get(ctx, recipeSet); err != nil {
 		return nil, err
 	}
 	if row.Decoded, err = resource.ReadStatus(row.Resource); err != nil {
@@ -128,11 +128,11 @@ func (c Catalogs) LoadRollout(ctx context.Context, catalog core.ID, ref arm.Reci
 		r.Rollout = &Rollout{Rollout: arm.Rollout{RecipeRef: ref}}
 		r.all = append(r.all, r.Rollout)
 	}
-	r.Catalog, r.Superseded = row.ID, c.superseded(row.Resource, r.Rollout)
+	r.RecipeSet, r.Superseded = row.ID, c.superseded(row.Resource, r.Rollout)
 	secrets := map[string]json.RawMessage{}
 	maps.Copy(secrets, row.Secrets)
 	row.Secrets = secrets
-	if row.Type, err = p.Types.Lookup(catalog.Type(), row.APIVersion); err != nil {
+	if row.Type, err = p.Types.Lookup(recipeSet.Type(), row.APIVersion); err != nil {
 		return nil, err
 	}
 	if row.Plaintext, err = jsonvalue.Decode(row.Properties); err != nil {
@@ -153,14 +153,14 @@ func (r *LoadedRollout) nextRevision() (err error) {
 }
 
 // SaveRollout stores the next revision of a rollout.
-func (c Catalogs) SaveRollout(ctx context.Context, r *LoadedRollout) error {
+func (c Registrations) SaveRollout(ctx context.Context, r *LoadedRollout) error {
 	if r.Starts != nil {
 		raw, err := json.Marshal(r.Starts)
 		if err != nil {
 			return err
 		}
 		name := r.secretName()
-		if r.row.Secrets[name], err = c.provider.Sealer.Seal(r.Catalog, seal.SecretPath(name), string(raw)); err != nil {
+		if r.row.Secrets[name], err = c.provider.Sealer.Seal(r.RecipeSet, seal.SecretPath(name), string(raw)); err != nil {
 			return err
 		}
 		r.row.Decoded.Authorship = r.Starts.Authorship // The first stage must already run with the caller's permissions.
@@ -171,9 +171,9 @@ func (c Catalogs) SaveRollout(ctx context.Context, r *LoadedRollout) error {
 	return c.provider.SaveStatus(ctx, &r.row, nil)
 }
 
-// CompleteRollout stores a rollout as succeeded and registers its change, in one transaction. If the catalog no longer
+// CompleteRollout stores a rollout as succeeded and registers its change, in one transaction. If the recipe set no longer
 // accepts the change, it stores nothing and returns the reason.
-func (c Catalogs) CompleteRollout(ctx context.Context, r *LoadedRollout) (refusal string, err error) {
+func (c Registrations) CompleteRollout(ctx context.Context, r *LoadedRollout) (refusal string, err error) {
 	var w store.Write
 	proposal, err := c.openProposal(r.row.Resource, r.Rollout)
 	if err == nil {

@@ -157,10 +157,10 @@ func (q WorkerQueue[_, _]) contextFor(ctx context.Context, call store.Call) (_ c
 		}
 		return nil
 	}, nil)
-	funds := budget.Start(ctx, q.Memory)
-	funds.Assign(tenant)
-	return funds, func() {
+	workBudget := budget.Start(ctx, q.Memory)
+	workBudget.Assign(tenant)
+	return workBudget, func() {
 		cancel()
-		funds.End()
+		workBudget.End()
 	}
 }

@@ -96,11 +96,11 @@ func (s Status) ShowManagedSecret(props map[string]any) {
 	}
 }
 
-func isCatalog(id core.ID) bool { return recipe.IsPack(id.Type()) || core.IsEnvironment(id.Type()) }
+func isRecipeSet(id core.ID) bool { return recipe.IsPack(id.Type()) || core.IsEnvironment(id.Type()) }
 
 // RecordAskers stores in the write of an environment or a recipe pack which of its recipes get the secret values of connections.
 func RecordAskers(stored core.Resource, next *core.Resource) error {
-	if !isCatalog(next.ID) {
+	if !isRecipeSet(next.ID) {
 		return nil
 	}
 	status, err := ReadStatus(*next)

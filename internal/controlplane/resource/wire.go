@@ -65,7 +65,7 @@ func (p *Provider) toWireWithOutputs(
 	status.Warning = warning(r, tv, props, status)
 	status.ShowIdentity(r, props)
 	status.ShowManagedSecret(props)
-	if status.Askers == nil && isCatalog(r.ID) {
+	if status.Askers == nil && isRecipeSet(r.ID) {
 		status.Askers = recipe.Asking(r)
 	}
 	wire := statusToWire(status, computed, outputs)

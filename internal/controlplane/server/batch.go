@@ -66,18 +66,18 @@ func (s *Server) serveRead(w http.ResponseWriter, batch *armhttp.Request, read w
 	if read.Method != http.MethodGet && read.Method != http.MethodPost || read.Path == "" || strings.Contains(read.Path, "?") {
 		return core.Errorf(core.CodeBadRequest, `a read needs the "method" GET or POST, and a "path" without a query`)
 	}
-	funds := budget.Part(batch.Context(), budget.Limits{})
-	defer funds.End()
+	workBudget := budget.Part(batch.Context(), budget.Limits{})
+	defer workBudget.End()
 	inner := &http.Request{
 		Method: read.Method, URL: &url.URL{Path: read.Path, RawQuery: "api-version=" + url.QueryEscape(read.APIVersion)},
 		Header: http.Header{wire.HeaderOwnerNamespace: {read.Namespace}}, Body: http.NoBody,
 	}
-	r, endpoint := s.Route(inner.WithContext(funds))
+	r, endpoint := s.Route(inner.WithContext(workBudget))
 	if !isBatchable(r) {
 		return core.Errorf(core.CodeBadRequest,
 			"a batch can only get a resource, list its secrets, or get the summary of a namespace: send this request by itself")
 	}
-	if caller := auth.From(funds); caller != nil {
+	if caller := auth.From(workBudget); caller != nil {
 		if err := caller.AdmitPart(w, r, endpoint.Permission); err != nil {
 			return err
 		}

@@ -69,9 +69,9 @@ func wantsCascade(r *armhttp.Request) bool { return strings.EqualFold(r.Query("c
 // cascader starts and runs cascading deletions.
 type cascader struct {
 	deps
-	catalog     *catalog
-	deployments *deployment.Service
-	whatIf      *whatif.Service
+	manifestStore *manifestStore
+	deployments   *deployment.Service
+	whatIf        *whatif.Service
 }
 
 // start accepts a cascading deletion and returns 202 with the headers to poll it.
@@ -298,7 +298,7 @@ func (s *cascader) deleteSynchronous(ctx context.Context, job *worker.Job, synch
 // deleteUnused deletes the target. It returns Conflict if the target is still in use.
 func (s *cascader) deleteUnused(ctx context.Context, t deleteTarget) error {
 	if t.ID == "" {
-		_, err := s.catalog.remove(ctx, t, false)
+		_, err := s.manifestStore.remove(ctx, t, false)
 		return err
 	}
 	id, err := core.ParseID(t.ID)

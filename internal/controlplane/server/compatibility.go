@@ -21,7 +21,7 @@ const maxListedDependents = 10
 const scanPageSize = 500
 
 // checkUnused returns a Conflict that lists the resources matching use, if there are any.
-func (s *catalog) checkUnused(ctx context.Context, use store.DependentsQuery, what, remedy string) error {
+func (s *manifestStore) checkUnused(ctx context.Context, use store.DependentsQuery, what, remedy string) error {
 	use.Limit = maxListedDependents
 	d, err := s.store.Dependents(ctx, use)
 	if err != nil || d.Count == 0 {
@@ -58,7 +58,7 @@ func changedTypes(m, other *manifest.Manifest) (names []string) {
 
 // checkRemoved rejects the removal of types and API versions that stored resources use. old is nil for a new
 // manifest, and next is nil for a deleted one.
-func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest) error {
+func (s *manifestStore) checkRemoved(ctx context.Context, old, next *manifest.Manifest) error {
 	if old == nil {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (s *catalog) checkRemoved(ctx context.Context, old, next *manifest.Manifest
 
 // checkSchemaChanges rejects changed schemas that stored resources violate. It reads the resources page by page
 // and opens their sealed values, but does not modify them.
-func (s *catalog) checkSchemaChanges(ctx context.Context, old, next *manifest.Manifest) error {
+func (s *manifestStore) checkSchemaChanges(ctx context.Context, old, next *manifest.Manifest) error {
 	if next == nil {
 		return nil
 	}
@@ -130,7 +130,7 @@ func sameSchema(old, next *manifest.Manifest, name, version string) bool {
 	return bytes.Equal(old.Types[name].APIVersions[version].Schema, next.Types[name].APIVersions[version].Schema)
 }
 
-func (s *catalog) validateStoredResources(ctx context.Context, current, next *manifest.TypeVersion) error {
+func (s *manifestStore) validateStoredResources(ctx context.Context, current, next *manifest.TypeVersion) error {
 	var invalid store.Dependents
 	var details []core.Error
 	q := store.Query{Scope: localPlane, Type: next.Type, Limit: scanPageSize}

@@ -44,15 +44,15 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}()
 	ctx, outage := store.WatchOutages(r.Context())
-	funds := budget.Start(ctx, s.memory)
-	defer funds.End()
-	req, endpoint := s.Route(r.WithContext(funds))
+	workBudget := budget.Start(ctx, s.memory)
+	defer workBudget.End()
+	req, endpoint := s.Route(r.WithContext(workBudget))
 	err := s.serve(w, req, endpoint, id)
 	if err != nil && !core.IsCode(err, core.CodeUnavailable) {
 		err = cmp.Or(outage(), err)
 	}
 	if err != nil {
-		err = cmp.Or(funds.Refusal(), err)
+		err = cmp.Or(workBudget.Refusal(), err)
 	}
 	switch {
 	case err != nil && len(req.Segments) > 0 && slices.Contains(flatErrorPaths, strings.ToLower(req.Segments[0])):

@@ -126,7 +126,7 @@ func (s *registrationAPI) deleteLocation(w http.ResponseWriter, r *armhttp.Reque
 	case len(m.Location) == 0 || !slices.Contains(locations(m), name):
 		return core.Errorf(core.CodeConflict, "location %q serves all types and cannot be deleted: delete the types instead", name)
 	}
-	err = s.catalog.edit(r.Context(), m.Namespace, false, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+	err = s.manifestStore.edit(r.Context(), m.Namespace, false, func(m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m != nil {
 			delete(m.Location, name)
 		}

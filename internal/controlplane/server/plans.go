@@ -126,14 +126,14 @@ func (s *cascader) preview(ctx context.Context, doomed []core.Resource, concerne
 // savePlan serves the action planRollout.
 func (s recipeChangeAPI) savePlan(w http.ResponseWriter, r *armhttp.Request) error {
 	var q wire.RolloutStart
-	catalog, err := s.read(w, r, &q)
+	recipeSet, err := s.read(w, r, &q)
 	if err == nil {
-		err = s.authorizeLinks(r.Context(), catalog, q.RecipeChange)
+		err = s.authorizeLinks(r.Context(), recipeSet, q.RecipeChange)
 	}
 	if err != nil {
 		return err
 	}
-	p, err := s.proposeStart(r, catalog, q)
+	p, err := s.proposeStart(r, recipeSet, q)
 	if err != nil {
 		return err
 	}
@@ -145,8 +145,8 @@ func (s recipeChangeAPI) savePlan(w http.ResponseWriter, r *armhttp.Request) err
 	return armhttp.WriteJSON(w, http.StatusOK, saved)
 }
 
-func (s recipeChangeAPI) proposeStart(r *armhttp.Request, catalog core.ID, q wire.RolloutStart) (plan.Proposal, error) {
-	proposal, err := s.changes.Catalogs.Propose(r.Context(), catalog, q.RecipeChange)
+func (s recipeChangeAPI) proposeStart(r *armhttp.Request, recipeSet core.ID, q wire.RolloutStart) (plan.Proposal, error) {
+	proposal, err := s.changes.Registrations.Propose(r.Context(), recipeSet, q.RecipeChange)
 	if err == nil {
 		err = s.changes.CheckStart(r.Context(), proposal, q)
 	}
@@ -156,25 +156,25 @@ func (s recipeChangeAPI) proposeStart(r *armhttp.Request, catalog core.ID, q wir
 // undo serves the action undoRollout. Its preview is that of the registered recipe.
 func (s recipeChangeAPI) undo(w http.ResponseWriter, r *armhttp.Request) error {
 	var q wire.RolloutRequest
-	catalog, err := s.read(w, r, &q)
+	recipeSet, err := s.read(w, r, &q)
 	if err != nil {
 		return err
 	}
 	propose := func() (p plan.Proposal, _ error) {
-		if err := s.changes.CheckUndo(r.Context(), catalog, q.RecipeRef); err != nil {
+		if err := s.changes.CheckUndo(r.Context(), recipeSet, q.RecipeRef); err != nil {
 			return p, err
 		}
-		proposal, err := s.changes.Catalogs.Propose(r.Context(), catalog, wire.RecipeChange{RecipeRef: q.RecipeRef})
+		proposal, err := s.changes.Registrations.Propose(r.Context(), recipeSet, wire.RecipeChange{RecipeRef: q.RecipeRef})
 		return s.propose(r, proposal, q), err
 	}
-	return s.changeRollout(w, r, catalog, propose, func(changes *recipechange.Service) (wire.Rollout, error) {
-		return changes.UndoRollout(withoutCancel(r), catalog, q)
+	return s.changeRollout(w, r, recipeSet, propose, func(changes *recipechange.Service) (wire.Rollout, error) {
+		return changes.UndoRollout(withoutCancel(r), recipeSet, q)
 	})
 }
 
 // changeRollout starts or undoes a rollout, under a plan if it has one or needs one.
 func (s recipeChangeAPI) changeRollout(
-	w http.ResponseWriter, r *armhttp.Request, catalog core.ID,
+	w http.ResponseWriter, r *armhttp.Request, recipeSet core.ID,
 	propose func() (plan.Proposal, error), change func(*recipechange.Service) (wire.Rollout, error),
 ) error {
 	policies, err := s.plans.Policies(r.Context())
@@ -182,7 +182,7 @@ func (s recipeChangeAPI) changeRollout(
 		return err
 	}
 	var admitted plan.Admission
-	if r.Query("plan") != "" || policies.Concern(catalog) {
+	if r.Query("plan") != "" || policies.Concern(recipeSet) {
 		p, err := propose()
 		if err == nil {
 			admitted, err = s.plans.Admit(withoutCancel(r), p)
@@ -191,7 +191,7 @@ func (s recipeChangeAPI) changeRollout(
 			return err
 		}
 	}
-	if err := s.plans.HoldForRollout(withoutCancel(r), catalog); err != nil {
+	if err := s.plans.HoldForRollout(withoutCancel(r), recipeSet); err != nil {
 		return err
 	}
 	var rollout wire.Rollout
@@ -208,13 +208,13 @@ func (s recipeChangeAPI) changeRollout(
 // propose describes a rollout for its plan.
 func (s recipeChangeAPI) propose(r *armhttp.Request, proposal registration.Proposal, body any) plan.Proposal {
 	return plan.Proposal{
-		Kind: wire.PlanOfRollout, Target: proposal.Catalog, Source: plan.Source{HTTP: r, Body: body},
+		Kind: wire.PlanOfRollout, Target: proposal.RecipeSet, Source: plan.Source{HTTP: r, Body: body},
 		Parts:   map[string]any{"the change of the recipe": proposal.Change, "the stages": body},
 		Preview: func(ctx context.Context, _ plan.Start) (plan.Preview, error) { return s.previewRollout(ctx, proposal) },
 	}
 }
 
-// previewRollout returns all pages of a recipe's preview as one change of its catalog. It shows no values of parameters.
+// previewRollout returns all pages of a recipe's preview as one change of its recipe set. It shows no values of parameters.
 func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal registration.Proposal) (v plan.Preview, _ error) {
 	previewPage := s.previewPage
 	if s.o.NoWorkers {
@@ -234,8 +234,8 @@ func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal registrati
 			break
 		}
 	}
-	ref, id := proposal.Change.RecipeRef, proposal.Catalog.String()
-	c := change.Change{ID: proposal.Catalog, Affected: change.Affected{ID: id}, Action: change.Update}
+	ref, id := proposal.Change.RecipeRef, proposal.RecipeSet.String()
+	c := change.Change{ID: proposal.RecipeSet, Affected: change.Affected{ID: id}, Action: change.Update}
 	at := "recipes." + ref.ResourceType + "." + ref.Name
 	if proposal.Empty {
 		c.Detail = "the resources return to the registered recipe " + at

@@ -32,7 +32,7 @@ type recipeChangeAPI struct {
 
 func (s *Server) recipeChanges() recipeChangeAPI {
 	return recipeChangeAPI{s, &recipechange.Service{
-		Catalogs: registration.New(s.provider), Resources: refresh.New(s.resources), Controller: s.resources,
+		Registrations: registration.New(s.provider), Resources: refresh.New(s.resources), Controller: s.resources,
 		Follow: s.whatIf().Follow, Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Log: s.o.Log, Now: s.o.Now, Previews: s.previews,
 		ExplainUndo: s.recovery.Explain,
 	}}
@@ -87,8 +87,8 @@ func (s recipeChangeAPI) read(w http.ResponseWriter, r *armhttp.Request, body an
 	return id.WithType(tv.Type), nil
 }
 
-// authorizeLinks checks the caller's access to the resources that a change names, as a write of the catalog does.
-func (s recipeChangeAPI) authorizeLinks(ctx context.Context, catalog core.ID, change wire.RecipeChange) error {
+// authorizeLinks checks the caller's access to the resources that a change names, as a write of the recipe set does.
+func (s recipeChangeAPI) authorizeLinks(ctx context.Context, recipeSet core.ID, change wire.RecipeChange) error {
 	properties := map[string]any{"recipes": []any{change.Parameters, change.TemplatePath}}
 	if change.TemplateVersion != nil {
 		properties["templateVersion"] = *change.TemplateVersion
@@ -97,16 +97,16 @@ func (s recipeChangeAPI) authorizeLinks(ctx context.Context, catalog core.ID, ch
 	if caller == nil || len(auth.Links(properties)) == 0 {
 		return nil
 	}
-	return s.o.Auth.Allow(ctx, caller.Identity, auth.Act{Verb: auth.Write, ID: catalog, Properties: properties})
+	return s.o.Auth.Allow(ctx, caller.Identity, auth.Act{Verb: auth.Write, ID: recipeSet, Properties: properties})
 }
 
 func (s recipeChangeAPI) check(w http.ResponseWriter, r *armhttp.Request) error {
 	var q wire.RecipeCheckRequest
-	catalog, err := s.read(w, r, &q)
+	recipeSet, err := s.read(w, r, &q)
 	if err != nil {
 		return err
 	}
-	checks, err := registration.New(s.provider).Check(r.Context(), catalog, q.Recipes)
+	checks, err := registration.New(s.provider).Check(r.Context(), recipeSet, q.Recipes)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (s recipeChangeAPI) servePreviews(ctx context.Context) {
 
 func (s recipeChangeAPI) preview(w http.ResponseWriter, r *armhttp.Request) error {
 	var q wire.RecipeWhatIf
-	catalog, err := s.read(w, r, &q)
+	recipeSet, err := s.read(w, r, &q)
 	if err != nil {
 		return err
 	}
@@ -148,10 +148,10 @@ func (s recipeChangeAPI) preview(w http.ResponseWriter, r *armhttp.Request) erro
 	if s.o.NoWorkers {
 		previewPage = s.previewQueue().Ask
 	}
-	if err := s.authorizeLinks(ctx, catalog, q.RecipeChange); err != nil {
+	if err := s.authorizeLinks(ctx, recipeSet, q.RecipeChange); err != nil {
 		return err
 	}
-	proposal, err := s.changes.Catalogs.Propose(ctx, catalog, q.RecipeChange)
+	proposal, err := s.changes.Registrations.Propose(ctx, recipeSet, q.RecipeChange)
 	if err != nil {
 		return err
 	}
@@ -175,16 +175,16 @@ func hideForecasts(list []wire.ResourceForecast, visible func(core.ID) bool) {
 
 func (s recipeChangeAPI) start(w http.ResponseWriter, r *armhttp.Request) error {
 	var q wire.RolloutStart
-	catalog, err := s.read(w, r, &q)
+	recipeSet, err := s.read(w, r, &q)
 	if err != nil {
 		return err
 	}
-	if err := s.authorizeLinks(r.Context(), catalog, q.RecipeChange); err != nil {
+	if err := s.authorizeLinks(r.Context(), recipeSet, q.RecipeChange); err != nil {
 		return err
 	}
-	propose := func() (plan.Proposal, error) { return s.proposeStart(r, catalog, q) }
-	return s.changeRollout(w, r, catalog, propose, func(changes *recipechange.Service) (wire.Rollout, error) {
-		return changes.StartRollout(withoutCancel(r), catalog, q, r.SystemData())
+	propose := func() (plan.Proposal, error) { return s.proposeStart(r, recipeSet, q) }
+	return s.changeRollout(w, r, recipeSet, propose, func(changes *recipechange.Service) (wire.Rollout, error) {
+		return changes.StartRollout(withoutCancel(r), recipeSet, q, r.SystemData())
 	})
 }
 
@@ -192,11 +192,11 @@ func (s recipeChangeAPI) start(w http.ResponseWriter, r *armhttp.Request) error 
 func (s recipeChangeAPI) edit(action func(context.Context, core.ID, wire.RolloutRequest) (wire.Rollout, error)) armhttp.Handler {
 	return func(w http.ResponseWriter, r *armhttp.Request) error {
 		var q wire.RolloutRequest
-		catalog, err := s.read(w, r, &q)
+		recipeSet, err := s.read(w, r, &q)
 		if err != nil {
 			return err
 		}
-		rollout, err := action(withoutCancel(r), catalog, q)
+		rollout, err := action(withoutCancel(r), recipeSet, q)
 		if err != nil {
 			return err
 		}
@@ -207,7 +207,7 @@ func (s recipeChangeAPI) edit(action func(context.Context, core.ID, wire.Rollout
 // get returns a rollout. With `Prefer: wait=<seconds>` it first waits for a revision other than the client's.
 func (s recipeChangeAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	var q wire.RolloutRequest
-	catalog, err := s.read(w, r, &q)
+	recipeSet, err := s.read(w, r, &q)
 	if err != nil {
 		return err
 	}
@@ -216,7 +216,7 @@ func (s recipeChangeAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 	task.CancelOn(wait, s.stopping, cancel)
 	changes := s.o.Feed.SubscribeFromNow()
 	for {
-		rollout, err := s.changes.Rollout(r.Context(), catalog, q)
+		rollout, err := s.changes.Rollout(r.Context(), recipeSet, q)
 		if err != nil {
 			return err
 		}
@@ -225,7 +225,7 @@ func (s recipeChangeAPI) get(w http.ResponseWriter, r *armhttp.Request) error {
 		}
 		for changed := false; !changed && wait.Err() == nil; {
 			batch, _ := changes.Next(wait)
-			changed = batch.Reset || slices.ContainsFunc(batch.Changes, func(c store.Change) bool { return c.ID.Equal(catalog) })
+			changed = batch.Reset || slices.ContainsFunc(batch.Changes, func(c store.Change) bool { return c.ID.Equal(recipeSet) })
 		}
 	}
 }

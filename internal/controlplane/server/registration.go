@@ -18,9 +18,9 @@ import (
 // registrationAPI serves resource providers and their types, API versions and locations. Writes return 200 with
 // provisioningState Succeeded, which ARM pollers treat as complete.
 type registrationAPI struct {
-	types    *manifest.Registry
-	catalog  *catalog
-	cascader *cascader
+	types         *manifest.Registry
+	manifestStore *manifestStore
+	cascader      *cascader
 	// described belongs to the OpenAPI document that was built last.
 	described atomic.Pointer[describedTypes]
 }
@@ -79,7 +79,7 @@ func (s *registrationAPI) editProvider(r *armhttp.Request, namespace string, for
 	if m, ok := s.types.Manifest(namespace); ok {
 		namespace = m.Namespace
 	}
-	return s.catalog.edit(r.Context(), namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
+	return s.manifestStore.edit(r.Context(), namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m == nil {
 			m = emptyManifest(namespace)
 		}
@@ -151,7 +151,7 @@ func (s *registrationAPI) putManifest(w http.ResponseWriter, r *armhttp.Request)
 	if err != nil {
 		return err
 	}
-	err = s.catalog.edit(r.Context(), next.Namespace, wantsForce(r), func(*manifest.Manifest) (*manifest.Manifest, error) { return next, nil })
+	err = s.manifestStore.edit(r.Context(), next.Namespace, wantsForce(r), func(*manifest.Manifest) (*manifest.Manifest, error) { return next, nil })
 	if err != nil {
 		return err
 	}
@@ -202,7 +202,7 @@ func (s *registrationAPI) getType(w http.ResponseWriter, r *armhttp.Request) err
 
 // editManifest changes the manifest of the namespace that a request names.
 func (s *registrationAPI) editManifest(r *armhttp.Request, change func(m *manifest.Manifest) error) error {
-	return s.catalog.edit(r.Context(), r.Vars["namespace"], wantsForce(r), func(m *manifest.Manifest) (*manifest.Manifest, error) {
+	return s.manifestStore.edit(r.Context(), r.Vars["namespace"], wantsForce(r), func(m *manifest.Manifest) (*manifest.Manifest, error) {
 		if m == nil {
 			// A built-in namespace has no stored manifest until a custom type is added to it.
 			builtin, err := s.find(r.Vars["namespace"])

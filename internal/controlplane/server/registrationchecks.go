@@ -61,7 +61,7 @@ func (t deleteTarget) findIn(m *manifest.Manifest) (deleteTarget, bool) {
 func (s *registrationAPI) unregister(w http.ResponseWriter, r *armhttp.Request) error {
 	t := targetOf(r)
 	if wantsCascade(r) {
-		m, err := s.catalog.storedManifest(r.Context(), t.Namespace)
+		m, err := s.manifestStore.storedManifest(r.Context(), t.Namespace)
 		if err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (s *registrationAPI) unregister(w http.ResponseWriter, r *armhttp.Request) 
 			return s.cascader.start(w, r, stored)
 		}
 	}
-	found, err := s.catalog.remove(r.Context(), t, wantsForce(r))
+	found, err := s.manifestStore.remove(r.Context(), t, wantsForce(r))
 	if err == nil && !found && s.isBuiltin(t) {
 		return core.Errorf(core.CodeConflict, "%s is built in and cannot be deleted", t).WithTarget(t.Namespace)
 	}

@@ -198,7 +198,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		return nil, err
 	}
 	d := deps{store: s.store, feed: o.Feed, types: o.Types, provider: s.provider, plans: s.plans, log: o.Log, now: o.Now, stopping: s.stopping}
-	types := &catalog{deps: d, rules: s.rules, loaded: map[string]loadedManifest{}, changes: o.Feed.Subscribe(0)}
+	types := &manifestStore{deps: d, rules: s.rules, loaded: map[string]loadedManifest{}, changes: o.Feed.Subscribe(0)}
 	cascades := &cascader{d, types, s.deployments, s.whatIf()}
 	scopes := &scopeAPI{d, cascades, s.deployments}
 	if _, err := types.loadTypes(ctx); err != nil {
@@ -226,7 +226,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.ruleRoutes,
 		s.batchRoutes,
 		plan.API{Service: s.plans, Send: s.sendStored}.Routes,
-		(&registrationAPI{types: o.Types, catalog: types, cascader: cascades}).routes,
+		(&registrationAPI{types: o.Types, manifestStore: types, cascader: cascades}).routes,
 		(&adminAPI{o.Store, rotator}).routes,
 		(&operationAPI{d}).routes,
 		s.projects.Routes,

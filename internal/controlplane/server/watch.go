@@ -22,8 +22,8 @@ import (
 // changeAPI serves the change stream.
 type changeAPI struct {
 	deps
-	catalog *catalog
-	metrics *telemetry.Metrics
+	manifestStore *manifestStore
+	metrics       *telemetry.Metrics
 }
 
 // heartbeat is the interval between keep-alive messages on an idle change stream.
@@ -98,7 +98,7 @@ func (s *changeAPI) visibleChanges(ctx context.Context, batch changefeed.Batch) 
 			changes = append(changes, wire.Change{Seq: c.Seq, ID: target.ID.String()})
 		}
 		if c.Kind == store.ChangeManifests { // The client may request the new type from this replica next.
-			if err := s.catalog.syncTypes(ctx); err != nil {
+			if err := s.manifestStore.syncTypes(ctx); err != nil {
 				return nil, err
 			}
 		} else if !visible(c) {

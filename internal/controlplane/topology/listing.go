@@ -42,14 +42,14 @@ func (l *listing) add(holder *watch, key string, o *object) {
 }
 
 // read reads the objects page by page, so that only the summaries of those that are needed accumulate.
-func (l *listing) read(funds *budget.Budget, client dynamic.ResourceInterface) error {
+func (l *listing) read(workBudget *budget.Budget, client dynamic.ResourceInterface) error {
 	options, sizes := metav1.ListOptions{Limit: 100}, l.sizes
 	if l.watch.scope.isEvents() {
 		options.Limit = 1 // Only later events matter.
 	}
 	for range kubernetes.MaxPages {
 		l.pages++
-		page, err := readPage(funds, client, options)
+		page, err := readPage(workBudget, client, options)
 		if tooLarge(err) && options.Limit > 1 { // The large objects of one namespace must not hide those of the others.
 			options.Limit /= 10
 			continue
@@ -74,7 +74,7 @@ func (l *listing) read(funds *budget.Budget, client dynamic.ResourceInterface) e
 		if options.Continue = page.GetContinue(); options.Continue == "" {
 			return nil
 		}
-		if err := funds.Charge(free - sizes.Free()); err != nil {
+		if err := workBudget.Charge(free - sizes.Free()); err != nil {
 			return err
 		}
 	}

@@ -36,8 +36,8 @@ type watcher struct {
 	// client is that of the last list, and pages counts the pages of that list.
 	client kindClient
 	pages  int
-	// filling is nil unless new parts are being listed.
-	filling *filling
+	// backfill is nil unless new parts are being listed.
+	backfill *backfill
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -48,7 +48,7 @@ func (w *watcher) loop(ctx context.Context) listwatch.Loop[*unstructured.Unstruc
 	return listwatch.Loop[*unstructured.Unstructured]{
 		List: w.listAll, Watch: w.open, Wake: w.watch.newParts, Woken: w.fill,
 		Changed: func(ctx context.Context, u *unstructured.Unstructured, deleted bool) error {
-			if w.report(ctx, u, deleted); w.filling != nil && len(w.filling.overtaken) > maxOvertaken {
+			if w.report(ctx, u, deleted); w.backfill != nil && len(w.backfill.overtaken) > maxOvertaken {
 				return listwatch.ErrRelist
 			}
 			return nil
@@ -90,15 +90,15 @@ func (w *watcher) update(ctx context.Context, change func()) {
 
 // listAll replaces all objects, and returns the version to watch from.
 func (w *watcher) listAll(ctx context.Context) (version string, err error) {
-	w.filling = nil
-	err = w.withSlot(ctx, func(funds *budget.Budget) (err error) {
+	w.backfill = nil
+	err = w.withSlot(ctx, func(workBudget *budget.Budget) (err error) {
 		limited, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		if w.client, err = connect(limited, w.model.o.Resolver, w.scope); err != nil {
 			return err
 		}
 		l := newListing(w.watch, w.parts(func(*watch) bool { return true }))
-		if err := l.read(funds, w.client); err != nil {
+		if err := l.read(workBudget, w.client); err != nil {
 			return err
 		}
 		w.update(ctx, func() { w.model.replace(l) })
@@ -121,10 +121,10 @@ func (w *watcher) withSlot(ctx context.Context, list func(*budget.Budget) error)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	funds := budget.Start(ctx, w.model.o.Memory)
-	defer funds.End()
-	funds.Assign("the topology of cluster " + w.scope.cluster)
-	return list(funds)
+	workBudget := budget.Start(ctx, w.model.o.Memory)
+	defer workBudget.End()
+	workBudget.Assign("the topology of cluster " + w.scope.cluster)
+	return list(workBudget)
 }
 
 // parts returns some of the parts of the watch.
@@ -146,7 +146,7 @@ func (w *watcher) open(ctx context.Context, options metav1.ListOptions) (kubewat
 
 // report passes the change of an object on to the watch that holds it.
 func (w *watcher) report(ctx context.Context, u *unstructured.Unstructured, deleted bool) {
-	m, part, coming := w.model, w.filledPart(u.GetNamespace()), w.filling.partIn(u.GetNamespace())
+	m, part, coming := w.model, w.filledPart(u.GetNamespace()), w.backfill.partIn(u.GetNamespace())
 	if w.scope.isEvents() {
 		if !deleted && (part != nil || !w.scope.across) {
 			w.update(ctx, func() { m.addEvent(cmp.Or(part, w.watch).scope, u) })
@@ -161,7 +161,7 @@ func (w *watcher) report(ctx context.Context, u *unstructured.Unstructured, dele
 		holder, o = nil, nil
 	}
 	if coming != nil {
-		w.filling.overtaken[key] = placed{holder, o}
+		w.backfill.overtaken[key] = placed{holder, o}
 	}
 	w.update(ctx, func() {
 		for _, other := range []*watch{w.watch, part} {

@@ -65,18 +65,18 @@ func (p *Prediction) effects(ctx context.Context, visible func(core.ID) bool) Ef
 }
 
 // Follow returns the effects on the resources that are refreshed because a proposed recipe changes the outputs of one. rows
-// are those of [draft.RefreshPreview]. The caller must govern the catalog. unfinished reports that time ran out.
+// are those of [draft.RefreshPreview]. The caller must govern the recipe set. unfinished reports that time ran out.
 func (s *Service) Follow(
-	ctx context.Context, catalog, id core.ID, rows []draft.Row,
+	ctx context.Context, recipeSet, id core.ID, rows []draft.Row,
 ) (_ []arm.ResourceForecast, unfinished bool, _ error) {
 	p := s.Start()
 	p.draft.Merge(rows)
-	p.changed[id.Key()] = caused{id, catalog}
+	p.changed[id.Key()] = caused{id, recipeSet}
 	effects, err := p.Finish(ctx)
 	if err != nil {
 		return nil, false, err
 	}
-	return effects(catalog), p.unfinished != nil, nil
+	return effects(recipeSet), p.unfinished != nil, nil
 }
 
 // withoutUnchanged returns a forecast with only the objects that change. What is unknown about no particular object becomes

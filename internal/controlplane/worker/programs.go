@@ -43,16 +43,16 @@ func (j *Job) leaseID() leaseID { return leaseID{j.Operation.ID, j.Operation.Fen
 // program has been killed, and a worker that an outage kept away has had that long to come back.
 type programWatch struct {
 	pool *Pool
-	// sightings holds the leases at the latest check, and checked is its time.
-	sightings map[leaseID]sighting
-	checked   time.Time
+	// observations holds the leases at the latest check, and checked is its time.
+	observations map[leaseID]observation
+	checked      time.Time
 }
 
-// sighting says since when a lease has had the same expiry, and when its worker was last seen with a session.
-type sighting struct{ until, since, session time.Time }
+// observation says since when a lease has had the same expiry, and when its worker was last seen with a session.
+type observation struct{ until, since, session time.Time }
 
 // abandoned reports whether a lease has gone unrenewed for long enough to be revoked.
-func (s sighting) abandoned(now time.Time, lease time.Duration) bool {
+func (s observation) abandoned(now time.Time, lease time.Duration) bool {
 	if now.Sub(s.session) < lease { // A worker that thaws may have to open its session again.
 		return now.Sub(s.since) >= frozenLeases*lease
 	}
@@ -64,10 +64,10 @@ func (p *Pool) watchPrograms(ctx context.Context) {
 	w := programWatch{pool: p}
 	for {
 		if w.check(ctx) != nil { // The loop that leases operations logs the outage.
-			w.sightings = nil
+			w.observations = nil
 		}
 		delay := p.opts.Lease / 2
-		if len(w.sightings) > 0 {
+		if len(w.observations) > 0 {
 			delay = p.opts.Lease / 10
 		}
 		if core.Sleep(ctx, delay) != nil {
@@ -82,11 +82,11 @@ func (w *programWatch) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	now, earlier := time.Now(), w.sightings
+	now, earlier := time.Now(), w.observations
 	if now.Sub(w.checked) > 2*o.Lease { // The store did not respond, or this process was frozen.
 		earlier = nil
 	}
-	w.sightings, w.checked = map[leaseID]sighting{}, now
+	w.observations, w.checked = map[leaseID]observation{}, now
 	for _, l := range leases {
 		id := leaseID{l.Operation, l.Fence}
 		if _, own := w.pool.programs.Load(id); own {
@@ -94,12 +94,12 @@ func (w *programWatch) check(ctx context.Context) error {
 		}
 		seen := earlier[id]
 		if !seen.until.Equal(l.Until) {
-			seen = sighting{until: l.Until, since: now}
+			seen = observation{until: l.Until, since: now}
 		}
 		if l.HasSession {
 			seen.session = now
 		}
-		w.sightings[id] = seen
+		w.observations[id] = seen
 		// The stored expiry also counts, because the other worker may be configured with a longer lease.
 		if seen.abandoned(now, o.Lease) && !o.Now().Before(l.Until) {
 			if err := w.revoke(ctx, l); err != nil {

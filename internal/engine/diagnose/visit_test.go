@@ -68,8 +68,8 @@ func TestExplanationHasFewGoroutinesAndEndsWithItsCallerOrBudget(t *testing.T) {
 		if _, err := Explain(ctx, s, extender("top")); err == nil || reads.Load() > 1+maxGoroutines+1 {
 			t.Errorf("after the caller has left: %d reads and the error %v", reads.Load(), err)
 		}
-		funds := budget.Part(t.Context(), budget.Limits{Bytes: 1 << 20})
-		if e, err := Explain(funds, s, extender("top")); err != nil || len(e.Skipped) == 0 {
+		workBudget := budget.Part(t.Context(), budget.Limits{Bytes: 1 << 20})
+		if e, err := Explain(workBudget, s, extender("top")); err != nil || len(e.Skipped) == 0 {
 			t.Errorf("with a small budget: skipped %q (%v), want an answer that is marked as partial", e.Skipped, err)
 		}
 	})

@@ -16,15 +16,15 @@ import (
 // Registered returns the readable recipes of an environment or a recipe pack, as in [Environment].Recipes. They include
 // the parameters that an environment sets for the recipes of its packs, which load reads.
 func Registered(
-	ctx context.Context, catalog core.Resource, canonical func(string) (string, bool),
+	ctx context.Context, recipeSet core.Resource, canonical func(string) (string, bool),
 	load func(context.Context, core.ID) (core.Resource, error),
 ) map[string]map[string]Definition {
-	if IsPack(catalog.ID.Type()) {
+	if IsPack(recipeSet.ID.Type()) {
 		env := Environment{Recipes: map[string]map[string]Definition{}}
-		_ = env.readPacks(ctx, []string{catalog.ID.String()}, func(context.Context, core.ID) (core.Resource, error) { return catalog, nil })
+		_ = env.readPacks(ctx, []string{recipeSet.ID.String()}, func(context.Context, core.ID) (core.Resource, error) { return recipeSet, nil })
 		return env.Recipes
 	}
-	env, _ := ReadEnvironment(ctx, catalog, load)
+	env, _ := ReadEnvironment(ctx, recipeSet, load)
 	for resourceType, byName := range env.Recipes {
 		for name, d := range byName {
 			d.Parameters = MergeParameters(d.Kind, d.Parameters, env.parametersFor(d, resourceType, canonical))

@@ -33,11 +33,11 @@ type Askers map[string]string
 func AskerKey(resourceType, name string) string { return strings.ToLower(resourceType) + "/" + name }
 
 // askersOf returns the record of an environment or a recipe pack.
-func askersOf(catalog core.Resource) Askers {
+func askersOf(recipeSet core.Resource) Askers {
 	var status struct {
 		Askers Askers `json:"connectionSecrets"`
 	}
-	if len(catalog.Status) > 0 && json.Unmarshal(catalog.Status, &status) != nil {
+	if len(recipeSet.Status) > 0 && json.Unmarshal(recipeSet.Status, &status) != nil {
 		return Askers{}
 	}
 	return status.Askers
@@ -64,9 +64,9 @@ func AskersAfter(stored, next core.Resource) Askers {
 }
 
 // Asking returns the registrations of an environment or a recipe pack that get secret values.
-func Asking(catalog core.Resource) Askers {
+func Asking(recipeSet core.Resource) Askers {
 	askers := Askers{}
-	for resourceType, byName := range Registered(context.Background(), catalog, nil, NoPacks) { // It reads nothing.
+	for resourceType, byName := range Registered(context.Background(), recipeSet, nil, NoPacks) { // It reads nothing.
 		for name, d := range byName {
 			if d.ConnectionSecrets {
 				askers[AskerKey(resourceType, name)] = d.Path

@@ -129,8 +129,8 @@ func (e *Engine) preview(ctx context.Context, r Request) (Preview, error) {
 	}
 	kept.keepListed(stale)
 	r.Cause, r.Keep = deletion.Removed, kept.Keep
-	fates, err := e.previewDelete(ctx, stale, r)
-	preview.Changes = append(preview.Changes, fates...)
+	removals, err := e.previewDelete(ctx, stale, r)
+	preview.Changes = append(preview.Changes, removals...)
 	return preview, err
 }
 

@@ -14,16 +14,16 @@ func TestGraphStopsAtItsBudgetAndWaitsOutsideTheStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		memory, properties, reading := budget.NewMemory(), make([]byte, 1<<20), false
 		read := func(nodes int) (*budget.Budget, error) {
-			funds := budget.Start(t.Context(), memory)
-			funds.Assign("eve")
-			_, err := BuildGraph(funds, func(gb *GraphBuilder) error {
+			workBudget := budget.Start(t.Context(), memory)
+			workBudget.Assign("eve")
+			_, err := BuildGraph(workBudget, func(gb *GraphBuilder) error {
 				for reading = true; gb.Len() < nodes && gb.Err() == nil; {
 					gb.AddNode(store.Node{ID: fmt.Sprint(gb.Len()), Properties: properties})
 				}
 				reading = false
 				return gb.Err()
 			})
-			return funds, err
+			return workBudget, err
 		}
 		first, err := read(1000)
 		if !core.IsCode(err, core.CodeTooLarge) {

@@ -23,8 +23,8 @@ type GraphBuilder struct {
 	index     map[uint64]int32
 	interned  map[string]string
 	keyBuffer []byte // keyBuffer is reused so that lookups do not allocate.
-	// bytes estimates the memory of the graph, of which funds has allowed some. err is its refusal of more.
-	funds          *budget.Budget
+	// bytes estimates the memory of the graph, of which the budget has allowed some. err is its refusal of more.
+	workBudget     *budget.Budget
 	bytes, allowed int
 	err            error
 }
@@ -46,16 +46,16 @@ const (
 // [GraphBuilder.Err]. It holds a connection of the store, so a request that must wait for memory does that afterwards, and
 // reads again.
 func BuildGraph(ctx context.Context, read func(*GraphBuilder) error) (store.Graph, error) {
-	for funds := budget.From(ctx); ; {
+	for workBudget := budget.From(ctx); ; {
 		gb := NewGraphBuilder()
-		gb.funds = funds
+		gb.workBudget = workBudget
 		err := read(gb)
 		if errors.Is(gb.err, budget.ErrMustWait) {
-			if err = funds.Need(gb.allowed); err == nil {
+			if err = workBudget.Need(gb.allowed); err == nil {
 				continue
 			}
 		} else if err = cmp.Or(gb.err, err); err == nil {
-			err = funds.Charge(gb.bytes)
+			err = workBudget.Charge(gb.bytes)
 		}
 		if err != nil {
 			return store.Graph{}, err
@@ -70,7 +70,7 @@ func (gb *GraphBuilder) Err() error { return gb.err }
 func (gb *GraphBuilder) count(bytes int) {
 	if gb.bytes += bytes; gb.bytes > gb.allowed && gb.err == nil {
 		gb.allowed = gb.bytes + graphUnit
-		gb.err = gb.funds.TryNeed(gb.allowed)
+		gb.err = gb.workBudget.TryNeed(gb.allowed)
 	}
 }
 

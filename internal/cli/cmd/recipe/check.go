@@ -18,17 +18,17 @@ import (
 
 // Checked is what the server has found out about recipes that are about to be registered.
 type Checked struct {
-	catalog core.ID
+	recipeSet core.ID
 	// recipes is nil if the server has not checked them.
 	recipes []arm.RecipeCheck
 }
 
 // CheckRecipes has the server check recipes before they are written to an environment or a recipe pack, and prints its
 // warnings.
-func CheckRecipes(ctx context.Context, cp *cmdutil.ControlPlane, catalog core.ID, version string, recipes map[string]any) (Checked, error) {
+func CheckRecipes(ctx context.Context, cp *cmdutil.ControlPlane, recipeSet core.ID, version string, recipes map[string]any) (Checked, error) {
 	var checks arm.RecipeChecks
 	stop := cp.Term.StartSpinner("checking the templates")
-	err := cp.API.Action(ctx, catalog, "checkRecipes", version, arm.RecipeCheckRequest{Recipes: recipes}, &checks)
+	err := cp.API.Action(ctx, recipeSet, "checkRecipes", version, arm.RecipeCheckRequest{Recipes: recipes}, &checks)
 	stop()
 	if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) {
 		return Checked{}, nil // An older server has no such action, and the write reports any other cause.
@@ -39,7 +39,7 @@ func CheckRecipes(ctx context.Context, cp *cmdutil.ControlPlane, catalog core.ID
 				c.Name, c.ResourceType, ui.Pluralize(c.AffectedResources, "resource"), c.Warning)))
 		}
 	}
-	return Checked{catalog, ui.OrEmpty(checks.Recipes)}, err
+	return Checked{recipeSet, ui.OrEmpty(checks.Recipes)}, err
 }
 
 // Affected returns the lines for the result of a command that is about to register the checked recipes. They say how many
@@ -51,7 +51,7 @@ func Affected(ctx context.Context, res *resolve.Resolver, all ...Checked) string
 		known = known || checked.recipes != nil
 		for _, c := range checked.recipes {
 			if count += c.AffectedResources; c.AffectedResources > 0 {
-				lines = append(lines, unreached(ctx, res, checked.catalog, c.RecipeRef)...)
+				lines = append(lines, unreached(ctx, res, checked.recipeSet, c.RecipeRef)...)
 			}
 		}
 	}

@@ -112,7 +112,7 @@ func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) 
 		}
 	}
 	for _, r := range registered {
-		all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, r.catalog, env.ParsedID, r.Kind})
+		all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, r.recipeSet, env.ParsedID, r.Kind})
 	}
 	return all, nil
 }

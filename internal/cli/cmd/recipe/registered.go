@@ -27,8 +27,8 @@ type Registered struct {
 	// Digest is set only by recipe show --digest.
 	Digest string `json:"digest,omitempty"`
 
-	// catalog is the environment or the recipe pack in which the recipe is registered.
-	catalog resolve.Resource
+	// recipeSet is the environment or the recipe pack in which the recipe is registered.
+	recipeSet resolve.Resource
 }
 
 // Argument implements [ui.Named].
@@ -52,8 +52,8 @@ func Registrations(env *arm.Resource) []Registered {
 
 // connectionSecrets returns true if a recipe of an environment or a pack gets the secret values of connections, and otherwise nil.
 // Only the status says so for a registration that has kept the setting without stating it.
-func connectionSecrets(catalog *arm.Resource, resourceType, name string) *bool {
-	status, _ := catalog.Properties["status"].(map[string]any)
+func connectionSecrets(recipeSet *arm.Resource, resourceType, name string) *bool {
+	status, _ := recipeSet.Properties["status"].(map[string]any)
 	keys, _ := status[recipe.FieldConnectionSecrets].([]any)
 	if asks := slices.Contains(keys, any(recipe.AskerKey(resourceType, name))); asks {
 		return &asks
@@ -121,7 +121,7 @@ func PackRecipes(pack resolve.Resource) (all []Registered) {
 		t.Kind = cmp.Or(core.StringAt(entry, "kind"), core.StringAt(entry, "recipeKind"))
 		t.Path = cmp.Or(core.StringAt(entry, "source"), core.StringAt(entry, "recipeLocation"))
 		all = append(all, Registered{
-			Name: recipe.DefaultName, ResourceType: resourceType, Template: t, Pack: pack.ID, catalog: pack,
+			Name: recipe.DefaultName, ResourceType: resourceType, Template: t, Pack: pack.ID, recipeSet: pack,
 		})
 	}
 	return all
@@ -132,7 +132,7 @@ func PackRecipes(pack resolve.Resource) (all []Registered) {
 func InEffect(ctx context.Context, res *resolve.Resolver, env resolve.Resource) (all []Registered, unread []error, err error) {
 	own := Registrations(env.Resource)
 	for i := range own {
-		own[i].catalog = env
+		own[i].recipeSet = env
 	}
 	all = slices.Clone(own)
 	overrides, _ := env.Properties["recipeParameters"].(map[string]any)

@@ -15,15 +15,15 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// environmentsOf returns the environments in which a recipe of a catalog runs: the catalog itself, or those that use the pack.
-func environmentsOf(ctx context.Context, res *resolve.Resolver, catalog core.ID, ref arm.RecipeRef) (ids []core.ID, err error) {
-	if core.IsEnvironment(catalog.Type()) {
-		return []core.ID{catalog}, nil
+// environmentsOf returns the environments in which a recipe of a recipe set runs: the recipe set itself, or those that use the pack.
+func environmentsOf(ctx context.Context, res *resolve.Resolver, recipeSet core.ID, ref arm.RecipeRef) (ids []core.ID, err error) {
+	if core.IsEnvironment(recipeSet.Type()) {
+		return []core.ID{recipeSet}, nil
 	}
 	all, err := res.ListKind(ctx, resolve.Environment, resolve.AnyGroup)
 	replaces := func(r Registered) bool { return r.Name == ref.Name && sameType(r.ResourceType, ref.ResourceType) }
 	for _, env := range all {
-		if slices.ContainsFunc(PackIDs(&env), catalog.Equal) && !slices.ContainsFunc(Registrations(&env), replaces) {
+		if slices.ContainsFunc(PackIDs(&env), recipeSet.Equal) && !slices.ContainsFunc(Registrations(&env), replaces) {
 			id, _ := core.ParseID(env.ID) // The server has returned it.
 			ids = append(ids, id)
 		}
@@ -62,8 +62,8 @@ const maxUnreached = 5
 
 // unreached returns advice for the users of a recipe that a new registration does not provision again by itself. A running
 // operation keeps the recipe with which it started. The advice is optional, so errors only shorten it.
-func unreached(ctx context.Context, res *resolve.Resolver, catalog core.ID, ref arm.RecipeRef) (lines []string) {
-	environments, _ := environmentsOf(ctx, res, catalog, ref)
+func unreached(ctx context.Context, res *resolve.Resolver, recipeSet core.ID, ref arm.RecipeRef) (lines []string) {
+	environments, _ := environmentsOf(ctx, res, recipeSet, ref)
 	users, _ := usersOf(ctx, res, environments, ref)
 	users = slices.DeleteFunc(users, func(r arm.Resource) bool { return client.State(&r) == core.StateSucceeded })
 	for i, r := range users {

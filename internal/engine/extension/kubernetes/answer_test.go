@@ -79,8 +79,8 @@ func TestAnswersAreLimitedInCount(t *testing.T) {
 	if _, err := withValues(1<<20).client.Get(t.Context(), "a", metav1.GetOptions{}); !errors.Is(err, httpclient.ErrTooManyValues) {
 		t.Errorf("a million objects in one answer: got %v, want a refusal", err)
 	}
-	funds := budget.Part(t.Context(), budget.Limits{Bytes: 1 << 20})
-	if _, err := withValues(10_000).client.Get(funds, "a", metav1.GetOptions{}); !core.IsCode(err, core.CodeTooLarge) {
+	workBudget := budget.Part(t.Context(), budget.Limits{Bytes: 1 << 20})
+	if _, err := withValues(10_000).client.Get(workBudget, "a", metav1.GetOptions{}); !core.IsCode(err, core.CodeTooLarge) {
 		t.Errorf("an answer beyond the budget: got %v, want a refusal", err)
 	}
 }

@@ -75,8 +75,8 @@ func (l Live) IsRewritten(d extension.Difference) bool {
 	return rewritesSelector(l.object, manager{name: d.Manager}, strings.Join(steps[:min(len(steps), 4)], "/"), d.Expected, d.Actual)
 }
 
-// Sighting returns what the metadata of an object that exists says.
-func (l Live) Sighting() Sighting { return SightingOf(l.object) }
+// Observation returns what the metadata of an object that exists says.
+func (l Live) Observation() Observation { return Observe(l.object) }
 
 // Comparison is the difference between a live object and the preview of applying it again.
 type Comparison struct {

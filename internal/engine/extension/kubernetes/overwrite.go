@@ -212,7 +212,7 @@ func (w *overwrite) whileUnchanged(
 	result, err := write(w.live)
 	for attempt := 1; apierrors.IsConflict(err) && attempt < 2*maxAttempts; attempt++ {
 		live, readErr := w.t.getLive(ctx, w.a)
-		if readErr != nil || live == nil || SightingOf(live).Stamp != SightingOf(w.live).Stamp {
+		if readErr != nil || live == nil || Observe(live).Stamp != Observe(w.live).Stamp {
 			break
 		}
 		result, err = write(live)

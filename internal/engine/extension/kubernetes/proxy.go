@@ -92,10 +92,10 @@ var (
 // ServeHTTP implements [http.Handler].
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	funds := budget.Start(r.Context(), p.Memory)
-	defer funds.End()
-	funds.Assign(share.TenantOf(funds))
-	err := p.serve(w, r.WithContext(funds))
+	workBudget := budget.Start(r.Context(), p.Memory)
+	defer workBudget.End()
+	workBudget.Assign(share.TenantOf(workBudget))
+	err := p.serve(w, r.WithContext(workBudget))
 	if err == nil {
 		return
 	}
@@ -169,20 +169,20 @@ func (c *proxyCall) passSchema(w http.ResponseWriter, r *http.Request) error {
 // readBody reads the body of a write, and charges it to the budget of the request before it is read and before it is decoded.
 func (c *proxyCall) readBody(w http.ResponseWriter, r *http.Request) (err error) {
 	const copies, yamlFactor = 3, 100
-	funds, length := budget.From(r.Context()), r.ContentLength
+	workBudget, length := budget.From(r.Context()), r.ContentLength
 	if length < 0 || length > maxProxyBody {
 		length = maxProxyBody
 	}
-	if err := funds.Charge(copies * int(length)); err != nil {
+	if err := workBudget.Charge(copies * int(length)); err != nil {
 		return err
 	}
 	if c.body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, maxProxyBody)); err != nil {
 		return err
 	}
 	if strings.HasSuffix(c.contentType, "yaml") && !json.Valid(c.body) {
-		return funds.Charge(yamlFactor * len(c.body))
+		return workBudget.Charge(yamlFactor * len(c.body))
 	}
-	return funds.Charge(copies * budget.OfJSON(c.body))
+	return workBudget.Charge(copies * budget.OfJSON(c.body))
 }
 
 // resolve finds the kind that the path addresses, and checks the address with the guard.

@@ -111,12 +111,12 @@ func (f *fixture) migrationUID() types.UID {
 	return must(f.kube.BatchV1().Jobs(f.namespace).Get(f.Context(), "migrate", metav1.GetOptions{})).UID
 }
 
-func (f *fixture) endMigration(fate string) {
+func (f *fixture) endMigration(outcome string) {
 	pods := f.kube.CoreV1().Pods(f.namespace)
 	wait.Until(f.T, "the end of the migration", func() bool {
 		for _, pod := range must(pods.List(f.Context(), metav1.ListOptions{})).Items {
 			_, _ = pods.Patch(f.Context(), pod.Name, types.MergePatchType,
-				fmt.Appendf(nil, `{"metadata":{"annotations":{"fakenode/fate":%q}}}`, fate), metav1.PatchOptions{})
+				fmt.Appendf(nil, `{"metadata":{"annotations":{"fakenode/fate":%q}}}`, outcome), metav1.PatchOptions{})
 		}
 		status := must(f.kube.BatchV1().Jobs(f.namespace).Get(f.Context(), "migrate", metav1.GetOptions{})).Status
 		return len(status.Conditions) > 1

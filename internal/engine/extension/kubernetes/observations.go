@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Sighting is what the metadata of an object says about changes by other clients.
-type Sighting struct {
+// Observation is what the metadata of an object says about changes by other clients.
+type Observation struct {
 	Name types.NamespacedName
 	UID  string
 	// Mark equals the [extension.State].Mark of the last apply until another client changes an applied field.
@@ -27,10 +27,10 @@ type Sighting struct {
 	Touched bool
 }
 
-// SightingOf reads the metadata of an object.
-func SightingOf(o *unstructured.Unstructured) Sighting {
+// Observe reads the metadata of an object.
+func Observe(o *unstructured.Unstructured) Observation {
 	managers := managersOf(o)
-	s := Sighting{
+	s := Observation{
 		Name: types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}, UID: string(o.GetUID()), Mark: markOf(o),
 		Touched: o.GetDeletionTimestamp() != nil || len(laterOutsiders(managers)) > 0,
 	}
@@ -88,7 +88,7 @@ func (o OwnedObjects) request() *rest.Request {
 }
 
 // List returns the objects, and the version from which to watch them.
-func (o OwnedObjects) List(ctx context.Context) (all []Sighting, version string, err error) {
+func (o OwnedObjects) List(ctx context.Context) (all []Observation, version string, err error) {
 	next := ""
 	for range MaxPages {
 		resp := o.request().SetHeader("Accept", metadataOnly).Param("limit", "500").Param("continue", next).Do(ctx)
@@ -102,7 +102,7 @@ func (o OwnedObjects) List(ctx context.Context) (all []Sighting, version string,
 		}
 		all = slices.Grow(all, len(page.Items))
 		for i := range page.Items {
-			all = append(all, SightingOf(&page.Items[i]))
+			all = append(all, Observe(&page.Items[i]))
 		}
 		if next = page.GetContinue(); next == "" {
 			return all, page.GetResourceVersion(), nil

@@ -8,12 +8,12 @@ import (
 	"github.com/radial-project/radial/internal/runtime/task"
 )
 
-// maxOvertaken limits the objects that may change during a filling. More changes require a list of all namespaces.
+// maxOvertaken limits the objects that may change during a backfill. More changes require a list of all namespaces.
 const maxOvertaken = 10_000
 
-// filling is a list of the namespaces that have come into use. It runs beside the watch across the cluster, so that the changes
+// backfill is a list of the namespaces that have come into use. It runs beside the watch across the cluster, so that the changes
 // in the other namespaces do not wait.
-type filling struct {
+type backfill struct {
 	// listing belongs to the list until done has its error.
 	listing *listing
 	done    chan error
@@ -27,24 +27,24 @@ type placed struct {
 	object *object
 }
 
-// fill ends the filling once its list is done, and then starts the next.
+// fill ends the backfill once its list is done, and then starts the next.
 func (w *watcher) fill(ctx context.Context) error {
-	if w.filling != nil {
+	if w.backfill != nil {
 		select {
-		case err := <-w.filling.done:
+		case err := <-w.backfill.done:
 			if err != nil {
 				return err
 			}
-			w.endFilling(ctx)
+			w.endBackfill(ctx)
 		default:
 			return nil
 		}
 	}
-	return w.startFilling(ctx)
+	return w.startBackfill(ctx)
 }
 
-// startFilling begins to list the new parts, if there are any. It asks for a list of all if that takes fewer requests.
-func (w *watcher) startFilling(ctx context.Context) error {
+// startBackfill begins to list the new parts, if there are any. It asks for a list of all if that takes fewer requests.
+func (w *watcher) startBackfill(ctx context.Context) error {
 	parts := w.parts(func(part *watch) bool { return !part.filled })
 	l, client := newListing(w.watch, parts), w.client.all
 	switch {
@@ -54,12 +54,12 @@ func (w *watcher) startFilling(ctx context.Context) error {
 	case len(parts) > max(w.pages, minParts):
 		return listwatch.ErrRelist
 	default:
-		f := &filling{listing: l, done: make(chan error, 1), overtaken: map[string]placed{}}
-		w.filling = f
+		f := &backfill{listing: l, done: make(chan error, 1), overtaken: map[string]placed{}}
+		w.backfill = f
 		task.Go(func() error {
-			return w.withSlot(ctx, func(funds *budget.Budget) error {
+			return w.withSlot(ctx, func(workBudget *budget.Budget) error {
 				for namespace := range parts {
-					if err := l.read(funds, client.Namespace(namespace)); err != nil {
+					if err := l.read(workBudget, client.Namespace(namespace)); err != nil {
 						return err
 					}
 				}
@@ -73,18 +73,18 @@ func (w *watcher) startFilling(ctx context.Context) error {
 	return nil
 }
 
-// partIn returns the part of a namespace that is being filled, or nil. The filling may be nil.
-func (f *filling) partIn(namespace string) *watch {
+// partIn returns the part of a namespace that is being filled, or nil. The backfill may be nil.
+func (f *backfill) partIn(namespace string) *watch {
 	if f == nil {
 		return nil
 	}
 	return f.listing.parts[namespace]
 }
 
-// endFilling sets the listed objects. Each change after those that have overtaken the list is still to arrive.
-func (w *watcher) endFilling(ctx context.Context) {
-	m, l := w.model, w.filling.listing
-	for key, change := range w.filling.overtaken {
+// endBackfill sets the listed objects. Each change after those that have overtaken the list is still to arrive.
+func (w *watcher) endBackfill(ctx context.Context) {
+	m, l := w.model, w.backfill.listing
+	for key, change := range w.backfill.overtaken {
 		for _, objects := range l.objects {
 			delete(objects, key)
 		}
@@ -92,7 +92,7 @@ func (w *watcher) endFilling(ctx context.Context) {
 			l.add(change.holder, key, change.object)
 		}
 	}
-	w.filling = nil
+	w.backfill = nil
 	w.update(ctx, func() {
 		m.fillParts(l)
 		for key, o := range l.objects[l.watch] {

@@ -22,8 +22,8 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
-// catalog edits the stored manifests and keeps this process's type registry in sync with them.
-type catalog struct {
+// manifestStore edits the stored manifests and keeps this process's type registry in sync with them.
+type manifestStore struct {
 	deps
 	rules rule.Evaluator
 	mu    sync.Mutex
@@ -45,7 +45,7 @@ type loadedManifest struct {
 var manifestSeed = maphash.MakeSeed()
 
 // watchTypes reloads the registered types whenever any process changes them, until ctx is done.
-func (s *catalog) watchTypes(ctx context.Context) {
+func (s *manifestStore) watchTypes(ctx context.Context) {
 	changed, stop := s.feed.Watch(store.ChangeManifests, "")
 	defer stop()
 	var retry <-chan time.Time
@@ -65,7 +65,7 @@ func (s *catalog) watchTypes(ctx context.Context) {
 }
 
 // syncTypes reloads the registered types whose changes the feed has published since the last call.
-func (s *catalog) syncTypes(ctx context.Context) error {
+func (s *manifestStore) syncTypes(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	done, cancel := context.WithCancel(ctx)
@@ -89,7 +89,7 @@ func (s *catalog) syncTypes(ctx context.Context) error {
 
 // loadTypes makes the registry match the stored manifests of some namespaces, or of all if none is given, and returns
 // them. A manifest that cannot be parsed is logged and skipped, which leaves its types unchanged. The caller must hold mu.
-func (s *catalog) loadTypes(ctx context.Context, namespaces ...string) (map[string]json.RawMessage, error) {
+func (s *manifestStore) loadTypes(ctx context.Context, namespaces ...string) (map[string]json.RawMessage, error) {
 	stored, err := s.store.Manifests(ctx, namespaces...)
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (s *catalog) loadTypes(ctx context.Context, namespaces ...string) (map[stri
 }
 
 // unload removes the types of a namespace whose manifest has been deleted.
-func (s *catalog) unload(namespace string) {
+func (s *manifestStore) unload(namespace string) {
 	if _, ok := s.loaded[strings.ToLower(namespace)]; ok {
 		delete(s.loaded, strings.ToLower(namespace))
 		s.types.Remove(namespace)
@@ -133,7 +133,7 @@ func (s *catalog) unload(namespace string) {
 
 // storedManifest returns the stored manifest of a namespace, or nil if there is none. The namespace is
 // case-insensitive.
-func (s *catalog) storedManifest(ctx context.Context, namespace string) (*manifest.Manifest, error) {
+func (s *manifestStore) storedManifest(ctx context.Context, namespace string) (*manifest.Manifest, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	m, _, err := s.reload(ctx, namespace)
@@ -141,7 +141,7 @@ func (s *catalog) storedManifest(ctx context.Context, namespace string) (*manife
 }
 
 // reload is storedManifest for callers that hold mu. It also returns the stored JSON.
-func (s *catalog) reload(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
+func (s *manifestStore) reload(ctx context.Context, namespace string) (*manifest.Manifest, json.RawMessage, error) {
 	stored, err := s.loadTypes(ctx, namespace)
 	for _, raw := range stored { // There is at most one.
 		loaded := s.loaded[strings.ToLower(namespace)]
@@ -161,7 +161,7 @@ const maxEditAttempts = 100
 //
 // Types and API versions that stored resources use cannot be removed. A schema that a stored resource violates
 // is rejected unless force is set.
-func (s *catalog) edit(
+func (s *manifestStore) edit(
 	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
 ) error {
 	s.mu.Lock()
@@ -178,7 +178,7 @@ func (s *catalog) edit(
 	}
 }
 
-func (s *catalog) editOnce(
+func (s *manifestStore) editOnce(
 	ctx context.Context, namespace string, force bool, change func(*manifest.Manifest) (*manifest.Manifest, error),
 ) error {
 	old, stored, err := s.reload(ctx, namespace)
@@ -233,7 +233,7 @@ func (s *catalog) editOnce(
 }
 
 // remove deletes a provider, a type or an API version from the stored manifests and reports whether it existed.
-func (s *catalog) remove(ctx context.Context, t deleteTarget, force bool) (found bool, err error) {
+func (s *manifestStore) remove(ctx context.Context, t deleteTarget, force bool) (found bool, err error) {
 	err = s.edit(ctx, t.Namespace, force, func(m *manifest.Manifest) (*manifest.Manifest, error) {
 		var stored deleteTarget
 		switch stored, found = t.findIn(m); {
@@ -256,7 +256,7 @@ func (s *catalog) remove(ctx context.Context, t deleteTarget, force bool) (found
 
 // replaceManifest replaces the stored manifest with next, or deletes it if next is nil, and updates the
 // registry. It returns the newly stored JSON.
-func (s *catalog) replaceManifest(
+func (s *manifestStore) replaceManifest(
 	ctx context.Context, namespace string, next *manifest.Manifest, stored json.RawMessage,
 ) (json.RawMessage, error) {
 	switch {

@@ -16,8 +16,8 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Belonging is a Kubernetes object that owns a resource, or that Radial creates for one.
-type Belonging struct {
+// OwnedObject is a Kubernetes object that owns a resource, or that Radial creates for one.
+type OwnedObject struct {
 	Resource, Object core.ID
 	// Kind and Namespace locate the object. The kind may be in any case.
 	Kind      schema.GroupKind
@@ -28,12 +28,12 @@ type Belonging struct {
 }
 
 // IsSecret reports whether the object is a Secret.
-func (b Belonging) IsSecret() bool {
+func (b OwnedObject) IsSecret() bool {
 	return b.Kind.Group == "" && strings.EqualFold(b.Kind.Kind, "Secret")
 }
 
-// Is reports whether a live object with the name of the belonging is that object, and not a namesake of somebody else.
-func (b Belonging) Is(live *unstructured.Unstructured) bool {
+// Is reports whether a live object with this name is that object, and not a namesake of somebody else.
+func (b OwnedObject) Is(live *unstructured.Unstructured) bool {
 	if b.ownerUID != "" {
 		return string(live.GetUID()) == b.ownerUID
 	}
@@ -41,9 +41,9 @@ func (b Belonging) Is(live *unstructured.Unstructured) bool {
 	return strings.EqualFold(createdFor, b.Resource.Key()) || createdFor == "" && b.relation == verified
 }
 
-// Belongings returns the objects of a resource and of those that its recipe has created, or the objects of all members of
+// OwnedObjects returns the objects of a resource and of those that its recipe has created, or the objects of all members of
 // an application. It leaves out the resources that the caller may not read, and the objects that a resource only lists.
-func (h *Hub) Belongings(ctx context.Context, subject store.Node) ([]Belonging, error) {
+func (h *Hub) OwnedObjects(ctx context.Context, subject store.Node) ([]OwnedObject, error) {
 	r, err := rightsOf(ctx)
 	if err != nil {
 		return nil, err
@@ -56,10 +56,10 @@ func (h *Hub) Belongings(ctx context.Context, subject store.Node) ([]Belonging, 
 	if err := m.catchUp(ctx, []store.Node{subject}); err != nil {
 		return nil, err
 	}
-	var all []Belonging
+	var all []OwnedObject
 	for _, record := range m.recordsOf(strings.ToLower(subject.ID)) {
 		if r.plane || r.mayRead(record.id) {
-			all = append(all, record.belongings()...)
+			all = append(all, record.ownedObjects()...)
 		}
 	}
 	return all, nil
@@ -93,19 +93,19 @@ func (m *model) recordsOf(key string) (records []*record) {
 	return records
 }
 
-func (r *record) belongings() (all []Belonging) {
-	add := func(id core.ID, b Belonging) {
+func (r *record) ownedObjects() (all []OwnedObject) {
+	add := func(id core.ID, b OwnedObject) {
 		if s, ok := scopeOf(id); ok && !s.isEvents() {
 			b.Resource, b.Object, b.Kind, b.Namespace = r.id, id, schema.GroupKind{Group: s.group, Kind: id.Types[0].Type}, s.namespace
 			all = append(all, b)
 		}
 	}
 	if r.owner.UID != "" {
-		add(workload.OwnerID(r.owner), Belonging{ownerUID: r.owner.UID})
+		add(workload.OwnerID(r.owner), OwnedObject{ownerUID: r.owner.UID})
 	}
 	for _, l := range r.links {
 		if id, err := core.ParseID(l.id); err == nil && l.relation != listed {
-			add(id, Belonging{relation: l.relation})
+			add(id, OwnedObject{relation: l.relation})
 		}
 	}
 	return all
