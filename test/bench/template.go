@@ -65,7 +65,7 @@ func evaluateTemplate(text []byte) ([]map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := t.Plan(template.Options{})
+	p, err := t.Expand(template.Options{})
 	if err != nil {
 		return nil, err
 	}

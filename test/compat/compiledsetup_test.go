@@ -143,7 +143,7 @@ func (r *clusterPlane) createNamespaces(raw []byte, group string, parameters map
 	if err != nil {
 		return []string{}
 	}
-	p, err := tmpl.Plan(template.Options{
+	p, err := tmpl.Expand(template.Options{
 		Azure:      template.Azure{Scope: azureScope},
 		Parameters: parameters, Deployment: "spaces", At: group, Now: time.Now(), NewGUID: func() string { return "spaces" },
 	})

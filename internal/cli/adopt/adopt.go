@@ -108,8 +108,8 @@ func (o Options) Selects(w Workload) bool {
 	return (o.Release == "" || o.Release == w.Release()) && (o.Selector == nil || o.Selector.Matches(labels.Set(w.Labels)))
 }
 
-// Plan is the proposal for a namespace.
-type Plan struct {
+// Proposal is the proposal for a namespace.
+type Proposal struct {
 	Namespace string      `json:"namespace"`
 	Workloads []*Adoption `json:"workloads"`
 	Recipes   []*Recipe   `json:"recipes"`
@@ -125,13 +125,13 @@ type Plan struct {
 }
 
 // Disconnect withdraws the missing annotations for a Recipe that could not be created.
-func (p *Plan) Disconnect(r *Recipe) {
+func (p *Proposal) Disconnect(r *Recipe) {
 	for _, a := range p.Workloads {
 		maps.DeleteFunc(a.Missing, func(key, value string) bool { return strings.HasPrefix(key, radapp.AnnotationUses) && value == r.Name })
 	}
 }
 
-func (p *Plan) note(format string, args ...any) {
+func (p *Proposal) note(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(p.Notes, text) {
 		p.Notes = append(p.Notes, text)
 	}
@@ -157,9 +157,9 @@ type Connection struct {
 	Reason string `json:"reason"`
 }
 
-// Propose returns the plan for a namespace. It only adds: existing annotations and the specs of Recipes are never changed.
-func Propose(ns Namespace, o Options) *Plan {
-	p := &Plan{Namespace: ns.Name, Workloads: []*Adoption{}, Recipes: []*Recipe{}, Notes: []string{}, used: map[Object]bool{}}
+// Propose returns the proposal for a namespace. It only adds: existing annotations and the specs of Recipes are never changed.
+func Propose(ns Namespace, o Options) *Proposal {
+	p := &Proposal{Namespace: ns.Name, Workloads: []*Adoption{}, Recipes: []*Recipe{}, Notes: []string{}, used: map[Object]bool{}}
 	owners := map[[3]string]Object{}
 	for _, w := range ns.Workloads {
 		if o.Release == "" || o.Release == w.Release() {
@@ -191,7 +191,7 @@ func Propose(ns Namespace, o Options) *Plan {
 	return p
 }
 
-func (p *Plan) markUsed(service *corev1.Service, backends []Workload) {
+func (p *Proposal) markUsed(service *corev1.Service, backends []Workload) {
 	if service != nil {
 		p.used[Object{kindService, service.Name}] = true
 	}
@@ -201,7 +201,7 @@ func (p *Plan) markUsed(service *corev1.Service, backends []Workload) {
 }
 
 // unusedServices omits a Service whose workloads are all used through another, and those that Radial or Kubernetes made.
-func (p *Plan) unusedServices(ns Namespace, o Options) []string {
+func (p *Proposal) unusedServices(ns Namespace, o Options) []string {
 	names := []string{}
 	for _, s := range ns.Services {
 		_, backends := ns.resolve(s.Name)

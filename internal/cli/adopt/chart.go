@@ -53,9 +53,9 @@ func ReleaseSources(record string) map[Object]string {
 	return sources
 }
 
-// Edit returns the new content of the files that the plan changes or adds, and a message for each part of the plan
+// Edit returns the new content of the files that the proposal changes or adds, and a message for each part of the proposal
 // that needs a manual edit.
-func (c Chart) Edit(p *Plan) (changed map[string]string, problems []string) {
+func (c Chart) Edit(p *Proposal) (changed map[string]string, problems []string) {
 	var all []*manifest
 	for _, path := range slices.Sorted(maps.Keys(c.Files)) {
 		all = append(all, splitManifests(path, c.Files[path])...)
@@ -65,7 +65,7 @@ func (c Chart) Edit(p *Plan) (changed map[string]string, problems []string) {
 	for _, a := range p.Workloads {
 		matches[a] = c.match(all, a.Object)
 	}
-	for _, o := range p.all { // A workload that is not in the plan must not get the annotations of another.
+	for _, o := range p.all { // A workload that is not in the proposal must not get the annotations of another.
 		for _, m := range c.match(all, o) {
 			users[m]++
 		}

@@ -13,7 +13,7 @@ func template(name, metadata string) string {
 }
 
 // planFor puts each workload into an application of its own.
-func planFor(t testing.TB, names ...string) *Plan {
+func planFor(t testing.TB, names ...string) *Proposal {
 	var ns Namespace
 	for _, name := range names {
 		w := deployment(t, name, "image: a")

@@ -38,7 +38,7 @@ func (d dependency) reason() string {
 
 // discover connects a workload to other workloads and to the Recipes whose outputs it uses. It returns the
 // dependencies that need a Recipe.
-func (p *Plan) discover(ns Namespace, a *Adoption) (found []dependency) {
+func (p *Proposal) discover(ns Namespace, a *Adoption) (found []dependency) {
 	groups := a.workload.settings(func(o Object) (map[string]string, bool) {
 		data, known := ns.Data[o]
 		return data, known
@@ -72,7 +72,7 @@ func (p *Plan) discover(ns Namespace, a *Adoption) (found []dependency) {
 }
 
 // place connects the user of a dependency, or reports that the dependency needs a Recipe.
-func (p *Plan) place(ns Namespace, d dependency) (needsRecipe bool) {
+func (p *Proposal) place(ns Namespace, d dependency) (needsRecipe bool) {
 	a, s := d.user, d.setting
 	p.markUsed(d.service, d.backends)
 	switch name := ns.recipeThatCreated(ns.target(d.service)); {

@@ -52,8 +52,8 @@ func namespaceOf(t *testing.T, manifests []byte) Namespace {
 	}
 }
 
-// connectionsOf lists a plan's connections as "user>server". A Recipe stands for the workloads behind it, if it has any.
-func connectionsOf(p *Plan) (all []string) {
+// connectionsOf lists a proposal's connections as "user>server". A Recipe stands for the workloads behind it, if it has any.
+func connectionsOf(p *Proposal) (all []string) {
 	for _, a := range p.Workloads {
 		for _, c := range a.Connections {
 			i := slices.IndexFunc(p.Recipes, func(r *Recipe) bool { return c.Object == Object{kindRecipe, r.Name} && len(r.servers) > 0 })

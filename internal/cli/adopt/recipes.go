@@ -49,7 +49,7 @@ func (r *Recipe) Manifest(namespace string) map[string]any {
 }
 
 // addRecipes proposes one Recipe for each database or server, and connects its users to it.
-func (p *Plan) addRecipes(ns Namespace, all []dependency) {
+func (p *Proposal) addRecipes(ns Namespace, all []dependency) {
 	// The most complete description of a server comes first and provides the Recipe's values.
 	slices.SortStableFunc(all, func(a, b dependency) int { return b.completeness() - a.completeness() })
 	var groups [][]dependency
@@ -91,7 +91,7 @@ func (d dependency) groupIn(groups [][]dependency, namespace string) int {
 	return -1
 }
 
-func (p *Plan) hasRecipe(name string) bool {
+func (p *Proposal) hasRecipe(name string) bool {
 	return slices.ContainsFunc(p.Recipes, func(r *Recipe) bool { return r.Name == name })
 }
 
@@ -108,7 +108,7 @@ func (d dependency) completeness() int {
 }
 
 // recipeFor returns the existing or a new Recipe for dependencies on the same server.
-func (p *Plan) recipeFor(ns Namespace, group []dependency) *Recipe {
+func (p *Proposal) recipeFor(ns Namespace, group []dependency) *Recipe {
 	d := group[0]
 	spec, omitted := d.spec()
 	// The graph connects a Recipe to the workloads behind it only within one application.
@@ -224,7 +224,7 @@ func (d dependency) representedBy(r radapp.Recipe, ns Namespace) bool {
 }
 
 // values divides the connection data into public values, references to one Secret, and the settings that fit neither.
-// This is the only function that copies values into a plan.
+// This is the only function that copies values into a proposal.
 func (d dependency) values() (public map[string]any, from *radapp.ValuesSource, omitted []setting) {
 	public = map[string]any{}
 	refer := func(property string, s setting) {

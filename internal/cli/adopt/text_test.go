@@ -14,7 +14,7 @@ func mounting(t testing.TB, kind, text string) Namespace {
 	return ns
 }
 
-func withFile(t testing.TB, kind, text string) *Plan {
+func withFile(t testing.TB, kind, text string) *Proposal {
 	return Propose(mounting(t, kind, text), Options{})
 }
 

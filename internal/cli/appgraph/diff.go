@@ -35,7 +35,7 @@ type ConnectionChange struct {
 	Change string `json:"change"`
 }
 
-// comparison is the state of one [Plan.Diff].
+// comparison is the state of one [Declared.Diff].
 type comparison struct {
 	api *client.Client
 	// live holds the nodes of the deployed applications by the key of their id.
@@ -43,8 +43,8 @@ type comparison struct {
 	schemas map[string]*schema.Schema
 }
 
-// Diff compares the plan with the deployed applications. It only reads from the control plane.
-func (p *Plan) Diff(ctx context.Context, api *client.Client) ([]Change, error) {
+// Diff compares the declared resources with the deployed applications. It only reads from the control plane.
+func (p *Declared) Diff(ctx context.Context, api *client.Client) ([]Change, error) {
 	c := &comparison{api: api, live: map[string]arm.GraphResource{}, schemas: map[string]*schema.Schema{}}
 	for _, application := range p.applications {
 		if err := c.readGraph(ctx, application); err != nil {
@@ -162,7 +162,7 @@ func compareConnections(before, after arm.GraphResource, missing string) (change
 }
 
 // markRemoved marks the deployed resources that the template neither declares nor uses.
-func (p *Plan) markRemoved(changes []Change) {
+func (p *Declared) markRemoved(changes []Change) {
 	if p.incomplete {
 		return // Any of them may be a resource whose name is not known.
 	}

@@ -10,8 +10,8 @@ import (
 
 var signs = map[string]string{graph.Added: "+", graph.Removed: "-", graph.Modified: "~", graph.Unchanged: "="}
 
-// FormatDiff returns the result of [Plan.Diff] in the format "mermaid" or "dot", or else as text.
-func (p *Plan) FormatDiff(format string, changes []Change) string {
+// FormatDiff returns the result of [Declared.Diff] in the format "mermaid" or "dot", or else as text.
+func (p *Declared) FormatDiff(format string, changes []Change) string {
 	if format != "mermaid" && format != "dot" {
 		return diffText(changes)
 	}

@@ -80,11 +80,11 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 
 // Preview implements [recipe.Driver].
 func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
-	plan, err := d.plan(ctx, run)
+	desired, err := d.plan(ctx, run)
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	granted, err := d.granter().Preview(ctx, run, plan)
+	granted, err := d.granter().Preview(ctx, run, desired)
 	if err != nil || isManual(run.Request.Properties) {
 		return recipe.Preview{Changes: granted.Changes, Result: &recipe.Result{Identity: granted.Identity}}, err
 	}

@@ -22,18 +22,18 @@ func (d *Renderer) granter() grant.Granter {
 }
 
 // plan returns the grants of a run. It fails if a rendered container cannot have them, before anything is created in a cloud.
-func (d *Renderer) plan(ctx context.Context, run recipe.Run) (grant.Plan, error) {
-	plan, err := grant.NewPlan(run, d.opts.Cluster)
-	if err == nil && plan.Kind != "" && !isManual(run.Request.Properties) {
-		_, _, err = deploymentOf(ctx, run, &arm.WorkloadIdentity{Kind: plan.Kind}, false)
+func (d *Renderer) plan(ctx context.Context, run recipe.Run) (grant.Desired, error) {
+	desired, err := grant.NewDesired(run, d.opts.Cluster)
+	if err == nil && desired.Kind != "" && !isManual(run.Request.Properties) {
+		_, _, err = deploymentOf(ctx, run, &arm.WorkloadIdentity{Kind: desired.Kind}, false)
 	}
-	return plan, err
+	return desired, err
 }
 
 // grant gives the container its identity and its roles. A role that it had and that is now refused is deleted at once.
 func (d *Renderer) grant(ctx context.Context, run recipe.Run) (grant.Outcome, error) {
-	plan, err := d.plan(ctx, run)
-	if roles := plan.Refused(run.Previous); len(roles) > 0 {
+	desired, err := d.plan(ctx, run)
+	if roles := desired.Refused(run.Previous); len(roles) > 0 {
 		q := deploy.DeleteRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
 		if _, failure := d.engine(run).Delete(ctx, q); failure != nil {
 			return grant.Outcome{}, core.Errorf(core.CodeOf(err), "%w. The role that it had remains: %v", err, failure)
@@ -42,7 +42,7 @@ func (d *Renderer) grant(ctx context.Context, run recipe.Run) (grant.Outcome, er
 	if err != nil {
 		return grant.Outcome{}, err
 	}
-	return d.granter().Grant(ctx, run, plan, func(ctx context.Context) (string, error) {
+	return d.granter().Grant(ctx, run, desired, func(ctx context.Context) (string, error) {
 		if isManual(run.Request.Properties) {
 			return run.Request.Resource.Owner.UID, nil
 		}

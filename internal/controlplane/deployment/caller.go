@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
@@ -21,8 +21,8 @@ import (
 type Actor struct {
 	// Caller is nil in developer mode.
 	Caller *auth.Identity
-	// Binding is what the plan of the run allows.
-	Binding binding.Binding
+	// PlanCheck is what the plan of the run allows.
+	PlanCheck plancheck.Checker
 	// Operation is the parent operation of all writes. It is empty in a dry run.
 	Operation string
 	// Group is the resource group of the deployment or stack.
@@ -84,7 +84,7 @@ func (s *Service) authorship(actor Actor) resource.AuthorshipFunc {
 
 // engine returns a deployment engine that acts with the caller's permissions.
 func (s *Service) engine(ctx context.Context, actor Actor) *deploy.Engine {
-	return deploy.New(execution.New(ctx, s.authority(actor), actor.Binding), deploy.EngineOptions{
+	return deploy.New(execution.New(ctx, s.authority(actor), actor.PlanCheck), deploy.EngineOptions{
 		Resolver: s.targets(actor), Resources: s.Resources(actor), Link: s.o.Link, Parallel: s.o.Parallel, Now: s.o.Now,
 	})
 }

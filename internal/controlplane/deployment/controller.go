@@ -50,7 +50,7 @@ func (s *Service) runDeployment(ctx context.Context, job *worker.Job) (worker.Ou
 	}
 	actor := Actor{
 		Caller: f.Caller, Operation: job.Operation.ID, Group: r.ID.Scope(), Scope: f.scope(r.ID), SystemData: byLastModifier(r.SystemData),
-		Drift: f.forMembers(r.Tags), Move: f.Move, Binding: job.Binding,
+		Drift: f.forMembers(r.Tags), Move: f.Move, PlanCheck: job.PlanCheck,
 	}
 	inventory := worker.NewInventory(job)
 	req.Previous, req.Record = job.Outputs, inventory.Record

@@ -116,8 +116,8 @@ func looksLikeID(text string) bool {
 }
 
 // environmentIn returns the text of the parameter in a plan. known is false if the plan has not evaluated it.
-func environmentIn(plan *template.Plan) (text string, known bool) {
-	v, known := plan.Parameter(environmentParameter)
+func environmentIn(expansion *template.Expansion) (text string, known bool) {
+	v, known := expansion.Parameter(environmentParameter)
 	text, _ = v.(string)
 	return text, known
 }
@@ -167,8 +167,8 @@ func (s *Service) storedEnvironments(ctx context.Context, stored core.Resource) 
 			o.Parameters[name] = template.Unknown
 		}
 	}
-	plan, _ := t.Plan(o) // Parameters are evaluated first, and the rest may need values that were not stored.
-	value, _ := environmentIn(plan)
+	expansion, _ := t.Expand(o) // Parameters are evaluated first, and the rest may need values that were not stored.
+	value, _ := environmentIn(expansion)
 	named, err := s.resolveEnvironment(ctx, o.Scope, value)
 	return distinct(append(EnvironmentsOf(stored), named)...), err
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -21,7 +21,7 @@ const predictionTimeout = 10 * time.Second
 // actor returns the actor for the checks and dry runs of a request.
 func (a *request) actor(ctx context.Context) Actor {
 	actor := Actor{
-		Caller: caller(ctx), Group: a.id.Scope(), Scope: a.id.Scope(), Move: a.spec.Move, Binding: cmp.Or(a.links, binding.None),
+		Caller: caller(ctx), Group: a.id.Scope(), Scope: a.id.Scope(), Move: a.spec.Move, PlanCheck: cmp.Or(a.links, plancheck.None),
 		Drift: a.spec.forMembers(a.tags),
 	}
 	if a.stack != nil {
@@ -67,8 +67,8 @@ func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resour
 }
 
 // mayWriteResources reports whether a plan has a control plane resource or a nested deployment.
-func mayWriteResources(plan *template.Plan) bool {
-	return slices.ContainsFunc(plan.Resources, func(r *template.Resource) bool {
+func mayWriteResources(expansion *template.Expansion) bool {
+	return slices.ContainsFunc(expansion.Resources, func(r *template.Resource) bool {
 		return !r.Existing && (r.Extension == nil || extension.ImportsControlPlane(r.Extension.Provider))
 	})
 }
@@ -86,12 +86,12 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 	if s.o.Link != nil {
 		o.Link = func(l template.Link) ([]byte, error) { return s.o.Link(ctx, l) }
 	}
-	plan, err := a.template.Plan(o)
+	expansion, err := a.template.Expand(o)
 	if err != nil {
 		return nil, nil
 	}
-	_ = plan.Predict(func(p template.Prediction) map[string]any {
-		if text, _ := environmentIn(p.Plan); p.Plan != plan && !p.Resource.Existing {
+	_ = expansion.Predict(func(p template.Prediction) map[string]any {
+		if text, _ := environmentIn(p.Expansion); p.Expansion != expansion && !p.Resource.Existing {
 			named = append(named, environmentID(text))
 		}
 		r := p.Resource

@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -157,7 +157,7 @@ func (a *request) parts() map[string]any {
 	}
 	name := "the template"
 	if link := a.spec.TemplateLink; link != nil {
-		name = binding.Link(link.URI)
+		name = plancheck.Link(link.URI)
 	}
 	parts := map[string]any{
 		name: text, "the external inputs": a.in.ExternalInputs, "the environment": a.environment, "--move": a.spec.Move,
@@ -267,7 +267,7 @@ func (s *Service) previewRemoval(
 	for _, secrets := range credentials {
 		redact.Add(ctx, map[string]any(secrets))
 	}
-	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope(), Binding: binding.None}
+	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope(), PlanCheck: plancheck.None}
 	changes, err := s.stackPreviewer(ctx, actor).PreviewRemoval(ctx, record, journal, stack.Removal{
 		Unmanage: cmp.Or(f.Removal.Unmanage, stack.Delete),
 		Request: deploy.Request{

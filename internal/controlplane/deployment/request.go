@@ -21,7 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -90,7 +90,7 @@ type request struct {
 	// observe, if set, receives the changes of a preview. admission is that of a PUT.
 	observe func(ctx context.Context, changes []change.Change, p *whatif.Prediction)
 	// links is set in the preview for a plan; see [plan.Start].
-	links     binding.Binding
+	links     plancheck.Checker
 	admission plan.Admission
 	// undeletion is the data that a PUT brings back.
 	undeletion admission.Undeletion
@@ -515,9 +515,9 @@ func (s *Service) plan(ctx context.Context, a *request) error {
 		return core.Errorf(core.CodeInvalidTemplate, "the template's $schema targets a %s, but this deployment targets a resource group; "+
 			"a subscription needs an environment with providers.azure", level).WithTarget("$schema")
 	}
-	plan, err := a.template.Plan(s.planOptions(ctx, a))
+	expansion, err := a.template.Expand(s.planOptions(ctx, a))
 	var known bool
-	if a.environmentValue, known = environmentIn(plan); err != nil && a.azureUnread && known {
+	if a.environmentValue, known = environmentIn(expansion); err != nil && a.azureUnread && known {
 		return ctx.Err() // The run reports it, with Azure's reason.
 	}
 	if err != nil {
@@ -526,8 +526,8 @@ func (s *Service) plan(ctx context.Context, a *request) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	a.spec.Providers, a.spec.Dependencies, a.spec.Extensions = summarizePlan(plan)
-	a.writesResources = mayWriteResources(plan)
+	a.spec.Providers, a.spec.Dependencies, a.spec.Extensions = summarizePlan(expansion)
+	a.writesResources = mayWriteResources(expansion)
 	return nil
 }
 

@@ -41,7 +41,7 @@ func wireParameters(t *template.Template, given map[string]any) map[string]arm.T
 
 // summarizePlan returns the providers, dependencies and extensions of a plan.
 func summarizePlan(
-	plan *template.Plan,
+	expansion *template.Expansion,
 ) (providers []arm.DeploymentProvider, dependencies []arm.Dependency, extensions []arm.TemplateExtension) {
 	types := map[string][]string{}
 	name := func(r *template.Resource) arm.ResourceReference {
@@ -50,12 +50,12 @@ func summarizePlan(
 			return d
 		}
 		d.ResourceName = r.Symbol
-		if id, known, err := plan.ExtensionID(r, nil); err == nil && known {
+		if id, known, err := expansion.ExtensionID(r, nil); err == nil && known {
 			d.ID = id.String()
 		}
 		return d
 	}
-	for _, r := range plan.Resources {
+	for _, r := range expansion.Resources {
 		namespace, kind, ok := strings.Cut(r.Type, "/")
 		if r.Extension == nil && ok && !r.Existing &&
 			!slices.ContainsFunc(types[namespace], func(t string) bool { return strings.EqualFold(t, kind) }) {
@@ -79,7 +79,7 @@ func summarizePlan(
 		providers = append(providers, p)
 	}
 	slices.SortFunc(providers, func(a, b arm.DeploymentProvider) int { return cmp.Compare(a.Namespace, b.Namespace) })
-	for _, x := range plan.Extensions {
+	for _, x := range expansion.Extensions {
 		extensions = append(extensions, arm.TemplateExtension{Alias: x.Alias, Name: x.Provider, Version: x.Version})
 	}
 	return providers, dependencies, extensions

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -102,7 +102,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	req.Progress = s.progress(ctx, job, root, f.spec)
 	actor := Actor{
 		Caller: f.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(),
-		SystemData: byLastModifier(job.Resource.SystemData), Drift: f.forMembers(job.Resource.Tags), Move: f.Move, Binding: job.Binding,
+		SystemData: byLastModifier(job.Resource.SystemData), Drift: f.forMembers(job.Resource.Tags), Move: f.Move, PlanCheck: job.PlanCheck,
 	}
 	var applied baseline.Collector
 	req.Begin, req.Applied = s.nestedStartCheck(actor), applied.Add
@@ -127,7 +127,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 // stackManager returns a stack manager that acts as the caller for one operation.
 func (s *Service) stackManager(ctx context.Context, job *worker.Job, actor Actor, f stackSpec, root core.Resource) *stack.Manager {
 	policies := actor
-	policies.denySettings, policies.Binding = true, binding.None // They follow from the request, and no plan lists them.
+	policies.denySettings, policies.PlanCheck = true, plancheck.None // They follow from the request, and no plan lists them.
 	onResult := func(ctx context.Context, result *deploy.Result, err error) {
 		s.recordRootResult(ctx, root, f, result, err)
 		if result != nil && !result.Waiting {
@@ -211,7 +211,7 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackSpec,
 	}
 	actor := Actor{
 		Caller: deletion.Caller, Stack: job.Resource.ID, Operation: job.Operation.ID, Group: job.Resource.ID.Scope(),
-		SystemData: byLastModifier(job.Resource.SystemData), Binding: job.Binding,
+		SystemData: byLastModifier(job.Resource.SystemData), PlanCheck: job.PlanCheck,
 	}
 	outcome, err := s.stackManager(ctx, job, actor, f, core.Resource{}).Remove(ctx, session, stack.Removal{
 		Unmanage: cmp.Or(deletion.Unmanage, stack.Delete), Phase: s.phaseLogger(ctx, job),

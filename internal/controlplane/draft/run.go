@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
@@ -80,7 +80,7 @@ func (d *Draft) run(ctx context.Context, id core.ID, depth int) ([]Outcome, erro
 
 // predictRow predicts the pending operation of a row, without those of its children. It changes nothing in the draft.
 func (d *Draft) predictRow(ctx context.Context, row Row, depth int) (*draftRun, error) {
-	v := &draftRun{Draft: d, job: worker.Job{Binding: binding.None}, out: Outcome{Row: row}}
+	v := &draftRun{Draft: d, job: worker.Job{PlanCheck: plancheck.None}, out: Outcome{Row: row}}
 	v.job.Resource, v.job.Operation = row.Resource, core.Operation{Verb: row.Pending, Kind: row.Kind, Created: d.Provider().Now()}
 	store.AddReleasedKind(&v.job.Operation, row.Resource) // A replica of an earlier release may have sent the row.
 	err := v.predict(ctx, depth)

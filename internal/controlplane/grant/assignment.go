@@ -49,7 +49,7 @@ func (p Policy) Withdrawn(outputs []core.Output) []core.Output {
 }
 
 // Refused returns the role assignments among a container's outputs that the planning has refused.
-func (p Plan) Refused(outputs []core.Output) []core.Output {
+func (p Desired) Refused(outputs []core.Output) []core.Output {
 	return selectAssignments(outputs, func(r role) bool {
 		is := func(other role) bool {
 			return strings.EqualFold(other.Role, r.Role) && strings.EqualFold(other.Scope, r.Scope)

@@ -69,7 +69,7 @@ func (j *job) fromAzure(ctx context.Context) error {
 	case !j.preview:
 		return core.Errorf(core.CodeTarget, "Azure returned the managed identity %s without its client and principal IDs: try again", name)
 	}
-	for _, r := range j.plan.roles {
+	for _, r := range j.desired.roles {
 		j.out.Changes = append(j.out.Changes, change.Change{Address: symbolRole, Action: change.Create, Detail: identity.Describe(r.Grant)})
 	}
 	return nil
@@ -86,7 +86,7 @@ func (j *job) createIdentity(ctx context.Context, group, id string) (object, err
 		Body: object{"location": described["location"]},
 	}, deploy.Item{
 		Name: symbolCredential, ID: id + credentials + "/kubernetes", Type: typeIdentity + credentials, APIVersion: versionIdentity,
-		Body:      object{"properties": object{"issuer": j.plan.issuer, "subject": j.subject(), "audiences": []any{audience}}},
+		Body:      object{"properties": object{"issuer": j.desired.issuer, "subject": j.subject(), "audiences": []any{audience}}},
 		DependsOn: []string{symbolIdentity},
 	})
 	properties, _ := state["properties"].(object)
@@ -95,13 +95,13 @@ func (j *job) createIdentity(ctx context.Context, group, id string) (object, err
 
 // subject returns the subject of the tokens of the workload's ServiceAccount.
 func (j *job) subject() string {
-	return "system:serviceaccount:" + j.run.Scope.Namespace + ":" + j.plan.account
+	return "system:serviceaccount:" + j.run.Scope.Namespace + ":" + j.desired.account
 }
 
 // identityName returns the name of the managed identity. It depends on all that decides who can sign in, so that an identity
 // is never shared or repointed. A workload that moves gets a new one, while its old pods keep the old.
 func (j *job) identityName() string {
-	parts := []string{j.run.Owner.Key(), j.run.Request.Environment.ID.Key(), j.plan.issuer, j.subject()}
+	parts := []string{j.run.Owner.Key(), j.run.Request.Environment.ID.Key(), j.desired.issuer, j.subject()}
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\n")))
 	readable := strings.Map(func(c rune) rune {
 		if 'a' <= c && c <= 'z' || '0' <= c && c <= '9' {
@@ -112,13 +112,13 @@ func (j *job) identityName() string {
 	return fmt.Sprintf("radial-%.40s-%x", readable, sum[:10])
 }
 
-// findRoles returns the ID of the definition of each role of the plan.
+// findRoles returns the ID of the definition of each role of the desired state.
 func (j *job) findRoles(ctx context.Context, account cloudauth.Azure) (definitions []string, _ error) {
 	target, err := azure.New(account)
 	if err != nil {
 		return nil, err
 	}
-	for _, r := range j.plan.roles {
+	for _, r := range j.desired.roles {
 		definition, err := target.FindRole(ctx, r.Scope, r.Role)
 		if j.preview && core.IsCode(err, core.CodeNotFound) { // The same deployment may create the scope's group.
 			definition, err = target.FindRole(ctx, "/subscriptions/"+account.Subscription, r.Role)
@@ -135,7 +135,7 @@ func (j *job) findRoles(ctx context.Context, account cloudauth.Azure) (definitio
 func (j *job) assignRoles(ctx context.Context, definitions []string) error {
 	id := j.out.Identity
 	var items []deploy.Item
-	for i, r := range j.plan.roles {
+	for i, r := range j.desired.roles {
 		name := uuid.NewSHA1(uuid.NameSpaceURL, []byte(strings.ToLower(id.PrincipalID+"\n"+r.Scope+"\n"+path.Base(definitions[i])))).String()
 		output, err := extension.AzureID(r.Scope + assignments + name)
 		if err != nil {

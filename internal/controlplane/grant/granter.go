@@ -13,16 +13,16 @@ import (
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
-// Granter creates the identity and the roles of a plan. It is safe for concurrent use.
+// Granter creates the identity and the roles of a desired state. It is safe for concurrent use.
 type Granter struct {
 	Resolver extension.Resolver
 	// Provider is the name of the installation's cloud provider, which serves Cluster. It is empty if there is none.
 	Provider, Cluster string
 }
 
-// Outcome is the result of a plan.
+// Outcome is the result of a desired state.
 type Outcome struct {
-	// Identity is nil if the plan asks for none. In a preview, it lacks what only the creation returns.
+	// Identity is nil if the desired state asks for none. In a preview, it lacks what only the creation returns.
 	Identity *arm.WorkloadIdentity
 	// Outputs are the container's entries for the identity and the roles. A preview has Changes instead.
 	Outputs []core.Output
@@ -32,21 +32,21 @@ type Outcome struct {
 // Workload returns the UID of the workload's Deployment, which a cloud provider's requests must name as their owner.
 type Workload func(context.Context) (uid string, err error)
 
-// Grant carries out a plan, and returns when the identity has all its roles. It deletes nothing.
-func (g Granter) Grant(ctx context.Context, run recipe.Run, plan Plan, w Workload) (Outcome, error) {
-	return (&job{Granter: g, run: run, plan: plan, workload: w}).do(ctx)
+// Grant carries out a desired state, and returns when the identity has all its roles. It deletes nothing.
+func (g Granter) Grant(ctx context.Context, run recipe.Run, desired Desired, w Workload) (Outcome, error) {
+	return (&job{Granter: g, run: run, desired: desired, workload: w}).do(ctx)
 }
 
 // Preview predicts what [Granter.Grant] would do.
-func (g Granter) Preview(ctx context.Context, run recipe.Run, plan Plan) (Outcome, error) {
-	return (&job{Granter: g, run: run, plan: plan, preview: true}).do(ctx)
+func (g Granter) Preview(ctx context.Context, run recipe.Run, desired Desired) (Outcome, error) {
+	return (&job{Granter: g, run: run, desired: desired, preview: true}).do(ctx)
 }
 
 // job is the state of one call of a [Granter].
 type job struct {
 	Granter
 	run      recipe.Run
-	plan     Plan
+	desired  Desired
 	workload Workload
 	preview  bool
 	// cache, if set, lets the steps share one sign-in.
@@ -55,10 +55,10 @@ type job struct {
 }
 
 func (j *job) do(ctx context.Context) (_ Outcome, err error) {
-	if j.plan.Kind == "" {
+	if j.desired.Kind == "" {
 		return Outcome{}, nil
 	}
-	if j.out.Identity = j.plan.newIdentity(j.run); j.plan.Kind == arm.GrantAzure {
+	if j.out.Identity = j.desired.newIdentity(j.run); j.desired.Kind == arm.GrantAzure {
 		err = j.fromAzure(ctx)
 	} else {
 		err = j.fromProvider(ctx)
@@ -67,7 +67,8 @@ func (j *job) do(ctx context.Context) (_ Outcome, err error) {
 		return j.out, err
 	}
 	e := core.AsError(err)
-	return Outcome{}, core.Errorf(arm.CodeGrantFailed, "cannot give ServiceAccount %s its cloud identity and roles: %w", j.plan.account, err).
+	return Outcome{}, core.Errorf(arm.CodeGrantFailed, "cannot give ServiceAccount %s its cloud identity and roles: %w",
+		j.desired.account, err).
 		WithTarget(e.Target).WithDetails(e.Details...)
 }
 

@@ -30,7 +30,7 @@ func (j *job) fromProvider(ctx context.Context) error {
 		return err
 	}
 	access := j.requestID(subject, v1alpha1.SuffixSecretAccess)
-	for _, r := range j.plan.roles {
+	for _, r := range j.desired.roles {
 		j.out.Identity.Grants = append(j.out.Identity.Grants, r.granted(access))
 	}
 	if j.preview {
@@ -41,7 +41,7 @@ func (j *job) fromProvider(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	parameters, err := v1alpha1.IdentityAsk{ServiceAccount: j.plan.account}.Parameters()
+	parameters, err := v1alpha1.IdentityAsk{ServiceAccount: j.desired.account}.Parameters()
 	if err != nil {
 		return err
 	}

@@ -134,7 +134,8 @@ func (r *record) assess(policies Policies) {
 // explain gives a waiting plan the reason that the caller may see, which can name more than the stored one.
 func (r *record) explain(ctx context.Context) {
 	visible := r.viewer(ctx)
-	if destruction := r.content.destruction(func(id core.ID) bool { return r.mayName(id) || visible(id) }); destruction != "" && r.State == arm.PlanWaiting {
+	destruction := r.content.destruction(func(id core.ID) bool { return r.mayName(id) || visible(id) })
+	if destruction != "" && r.State == arm.PlanWaiting {
 		r.Reason = "it " + destruction
 	}
 }

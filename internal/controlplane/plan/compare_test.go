@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 )
 
 // forecastOf returns a forecast from texts such as "Create batch/Job/a".
@@ -49,7 +49,7 @@ func TestOnlyADeletedResourceLosesObjectsThatItsPlanCouldNotList(t *testing.T) {
 	} {
 		r := &run{plan: &record{}, row: row{Deleted: c.deleted}, forecast: c.planned}
 		now := forecastOf("Delete core/Secret/a")
-		found, err := r.row.exceeding(c.planned, now, false), r.CheckDeletion(binding.Object{Key: keyOf(now.Objects[0].ID)})
+		found, err := r.row.exceeding(c.planned, now, false), r.CheckDeletion(plancheck.Object{Key: keyOf(now.Objects[0].ID)})
 		if (len(found) == 0) != c.allowed || (err == nil) != c.allowed {
 			t.Errorf("%s: got %v and %v, want it to be allowed: %t", name, found, err, c.allowed)
 		}

@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
@@ -45,8 +45,8 @@ type Preview struct {
 type Start struct {
 	Seed []byte
 	Time time.Time
-	// Links is the binding of a preview, which records its linked templates for the plan.
-	Links binding.Binding
+	// Links is the plan check of a preview, which records its linked templates for the plan.
+	Links plancheck.Checker
 }
 
 // hashes holds keyed hashes by the names of what was hashed.
@@ -142,19 +142,19 @@ func unionOfKeys[V any](a, b map[string]V) []string {
 	return slices.Compact(keys)
 }
 
-// linkRecorder is the binding of a preview. It allows everything, and remembers the linked templates.
+// linkRecorder is the plan check of a preview. It allows everything, and remembers the linked templates.
 type linkRecorder struct {
 	mu    sync.Mutex
 	links map[string][]string
 }
 
-func (*linkRecorder) CheckDeletion(binding.Object) error                      { return nil }
-func (*linkRecorder) CheckWrite(string, func() (binding.Object, error)) error { return nil }
+func (*linkRecorder) CheckDeletion(plancheck.Object) error                      { return nil }
+func (*linkRecorder) CheckWrite(string, func() (plancheck.Object, error)) error { return nil }
 
 func (r *linkRecorder) CheckContent(subject, digest string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if subject != binding.Recipe && !slices.Contains(r.links[subject], digest) {
+	if subject != plancheck.Recipe && !slices.Contains(r.links[subject], digest) {
 		r.links[subject] = append(r.links[subject], digest)
 		slices.Sort(r.links[subject])
 	}

@@ -14,12 +14,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// run is the [binding.Binding] of an operation. The zero value allows what needs no approval, and deletes nothing.
+// run is the [plancheck.Checker] of an operation. The zero value allows what needs no approval, and deletes nothing.
 type run struct {
 	// plan is nil if the operation has none.
 	plan *record
@@ -53,8 +53,8 @@ func unapproved(what string) error {
 		"Send the request again, or make its plan with --save-plan", what)
 }
 
-// CheckDeletion implements [binding.Binding].
-func (r *run) CheckDeletion(o binding.Object) error {
+// CheckDeletion implements [plancheck.Checker].
+func (r *run) CheckDeletion(o plancheck.Object) error {
 	if r.row.isConnectionSecret(o.Key) || slices.ContainsFunc(r.replaced, func(id string) bool { return keyOf(id) == o.Key }) {
 		return nil
 	}
@@ -83,9 +83,9 @@ func (r *run) CheckDeletion(o binding.Object) error {
 	return nil
 }
 
-// CheckWrite implements [binding.Binding]. An object that is as the template wants it passes, because an earlier attempt of the
+// CheckWrite implements [plancheck.Checker]. An object that is as the template wants it passes, because an earlier attempt of the
 // operation may have written it.
-func (r *run) CheckWrite(key string, observe func() (binding.Object, error)) error {
+func (r *run) CheckWrite(key string, observe func() (plancheck.Object, error)) error {
 	planned, listed := r.objects[key]
 	if !listed || planned.action() == change.Unknown {
 		return nil
@@ -115,12 +115,12 @@ func (r *run) CheckWrite(key string, observe func() (binding.Object, error)) err
 	return r.refuse(differs(core.ID{}, "%s %s", readable(o.Name), moved))
 }
 
-// CheckContent implements [binding.Binding].
+// CheckContent implements [plancheck.Checker].
 func (r *run) CheckContent(subject, digest string) error {
 	switch {
 	case r.plan == nil:
 		return nil
-	case subject == binding.Recipe:
+	case subject == plancheck.Recipe:
 		return r.refuse(r.row.compareDigest(r.forecast.Digest, digest)...)
 	}
 	if planned, listed := r.plan.content.Links[subject]; listed && !slices.Contains(planned, digest) {
@@ -172,7 +172,7 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 
 // mayDelete reports whether the plan lists the deletion of a resource as possible, or as that of a recipe's output.
 func (r *run) mayDelete(now row) bool {
-	return now.Deleted && (r.CheckDeletion(binding.Object{Key: now.ID.Key()}) == nil ||
+	return now.Deleted && (r.CheckDeletion(plancheck.Object{Key: now.ID.Key()}) == nil ||
 		slices.ContainsFunc(r.plan.content.Changes, func(c entry) bool {
 			return c.action() == change.Unknown && (c.Key == now.ID.Key() || c.Resource.Equal(now.ID))
 		}))
@@ -193,7 +193,7 @@ func (s *Service) Bind(next worker.Controller) worker.Controller {
 func (s *Service) BindRecipes(next worker.Controller) worker.Controller {
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 		bound, concerned, err := s.bind(ctx, job)
-		if r, ok := job.Binding.(*run); ok && err == nil {
+		if r, ok := job.PlanCheck.(*run); ok && err == nil {
 			err = s.checkRun(ctx, r, job, concerned)
 		}
 		if err != nil {
@@ -207,7 +207,7 @@ func (s *Service) BindRecipes(next worker.Controller) worker.Controller {
 // one, the gate refuses every nested write that needs approval.
 type boundKey struct{}
 
-// bind sets the binding of a job. It returns the context for the job, and the policies that concern its resource.
+// bind sets the plan check of a job. It returns the context for the job, and the policies that concern its resource.
 func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, []policy, error) {
 	policies, err := s.Policies(ctx)
 	if err != nil {
@@ -219,7 +219,7 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 		return ctx, nil, err
 	}
 	if name == "" && len(concerned) == 0 || !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored) {
-		job.Binding = binding.None
+		job.PlanCheck = plancheck.None
 		return ctx, nil, nil
 	}
 	r := &run{row: row{ID: stored.ID, Stateless: s.o.Provider.DriverOf(stored.ID).Stateless}}
@@ -239,7 +239,7 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 			}
 		}
 	}
-	job.Binding = r
+	job.PlanCheck = r
 	return context.WithValue(ctx, boundKey{}, r), concerned, nil
 }
 

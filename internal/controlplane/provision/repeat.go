@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -85,20 +85,20 @@ func (c *Controller) PreviewLastRun(
 	return preview, a.Record(), err
 }
 
-// repetition is the [binding.Binding] of a repair that runs a recipe. It allows only the template of the last run, and no deletion.
+// repetition is the [plancheck.Checker] of a repair that runs a recipe. It allows only the template of the last run, and no deletion.
 type repetition struct{ digest string }
 
-// CheckDeletion implements [binding.Binding].
-func (repetition) CheckDeletion(o binding.Object) error {
+// CheckDeletion implements [plancheck.Checker].
+func (repetition) CheckDeletion(o plancheck.Object) error {
 	return core.Errorf(core.CodeConflict, "the recipe would delete or replace %s, which a repair never does", o.Name)
 }
 
-// CheckWrite implements [binding.Binding].
-func (repetition) CheckWrite(string, func() (binding.Object, error)) error { return nil }
+// CheckWrite implements [plancheck.Checker].
+func (repetition) CheckWrite(string, func() (plancheck.Object, error)) error { return nil }
 
-// CheckContent implements [binding.Binding].
+// CheckContent implements [plancheck.Checker].
 func (r repetition) CheckContent(subject, digest string) error {
-	if subject == binding.Recipe && digest != r.digest {
+	if subject == plancheck.Recipe && digest != r.digest {
 		return recipe.ErrOutdated
 	}
 	return nil
@@ -116,7 +116,7 @@ func (c *Controller) RepeatLastRun(ctx context.Context, job *worker.Job) (core.R
 	if err := c.provider.PrepareRun(&job.Resource, true); err != nil {
 		return stored, err
 	}
-	job.Binding = repetition{status.Recipe.Digest}
+	job.PlanCheck = repetition{status.Recipe.Digest}
 	outcome, err := c.Run(ctx, job)
 	switch {
 	case err != nil:

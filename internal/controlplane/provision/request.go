@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -45,7 +45,7 @@ func (c *Controller) BaseRequest(
 	ctx context.Context, job *worker.Job, props map[string]any, status resource.Status, deleting bool,
 ) (recipe.Request, error) {
 	req := recipe.Request{
-		Execution: execution.New(ctx, authority.None, job.Binding),
+		Execution: execution.New(ctx, authority.None, job.PlanCheck),
 		Resource:  job.Resource, Properties: jsonvalue.Normalize(props).(map[string]any), Previous: job.Outputs,
 		Recorded: status.Recipe, Record: job.SaveOutputs, State: c.StateOf(job.Resource.ID, &job.Operation),
 		Progress: job.Log, Permit: job.Permit,
@@ -127,7 +127,7 @@ func (c *Controller) CompletePreview(ctx context.Context, r *resource.Opened, re
 	if err != nil {
 		return err
 	}
-	req.Execution = execution.New(ctx, authority.None, binding.None)
+	req.Execution = execution.New(ctx, authority.None, plancheck.None)
 	req.Recorded, req.Retention, req.State = r.Decoded.Recipe, keep.Reason, c.StateOf(r.ID, nil)
 	req.Conflicts = conflictsOf(core.KindRefresh, *req, r.Decoded)
 	req.Resources, _, _, err = c.RecipeAPI(&worker.Job{Leased: store.Leased{Resource: r.Resource}})

@@ -151,7 +151,9 @@ func (s *registrationAPI) putManifest(w http.ResponseWriter, r *armhttp.Request)
 	if err != nil {
 		return err
 	}
-	err = s.manifestStore.edit(r.Context(), next.Namespace, wantsForce(r), func(*manifest.Manifest) (*manifest.Manifest, error) { return next, nil })
+	err = s.manifestStore.edit(r.Context(), next.Namespace, wantsForce(r), func(*manifest.Manifest) (*manifest.Manifest, error) {
+		return next, nil
+	})
 	if err != nil {
 		return err
 	}

@@ -124,13 +124,13 @@ func (m *model) relatives(key string) []claim {
 
 // wasCreatedFor reports whether a live object names a resource as the one that it was created for.
 func (h *Hub) wasCreatedFor(ctx context.Context, id core.ID, resourceKey string) (bool, error) {
-	scope, ok := scopeOf(id)
-	if !ok || scope.isSecrets() {
+	watchKey, ok := scopeOf(id)
+	if !ok || watchKey.isSecrets() {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	client, err := connect(ctx, h.o.Resolver, scope)
+	client, err := connect(ctx, h.o.Resolver, watchKey)
 	if err != nil {
 		return false, err
 	}

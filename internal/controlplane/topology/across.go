@@ -13,7 +13,7 @@ const minParts = 10
 func (w *watch) isRefused() bool { return w.state == forbidden || w.state == overLimit }
 
 // feederOf returns the watch across the cluster that can feed the watch of a scope, or nil.
-func (m *model) feederOf(s scope) *watch {
+func (m *model) feederOf(s watchKey) *watch {
 	if across := m.watches[s.acrossCluster()]; s.namespace != "" && across != nil && across.stop != nil && !across.isRefused() {
 		return across
 	}
@@ -22,12 +22,12 @@ func (m *model) feederOf(s scope) *watch {
 
 // partsOf returns the parts of a watch by namespace, whether it feeds them yet or not. It omits those that exceed a limit.
 func (m *model) partsOf(across *watch) map[string]*watch {
-	if !across.scope.across {
+	if !across.watchKey.across {
 		return nil
 	}
 	parts := map[string]*watch{}
 	for s, w := range m.watches {
-		if s.namespace != "" && s.acrossCluster() == across.scope && w.isActive() {
+		if s.namespace != "" && s.acrossCluster() == across.watchKey && w.isActive() {
 			parts[s.namespace] = w
 		}
 	}
@@ -60,7 +60,7 @@ func (m *model) fillParts(l *listing) {
 		}
 		part.fed, part.filled = true, true
 		incomplete := tenants{}
-		if tenant := namespaceTenant(part.scope.cluster, namespace); l.incomplete.has(tenant) {
+		if tenant := namespaceTenant(part.watchKey.cluster, namespace); l.incomplete.has(tenant) {
 			incomplete.add(tenant)
 		}
 		m.setObjects(part, l.objects[part], incomplete)
@@ -83,21 +83,21 @@ func (m *model) releaseParts(across *watch) {
 // The key is empty if no watch can have the object. part is the part for the object's namespace, or nil. A watch across the
 // cluster holds only the objects that ask to be registered.
 func (w *watch) place(u *unstructured.Unstructured, part *watch) (holder *watch, key string, o *object) {
-	s := w.scope
+	s := w.watchKey
 	if s.across {
 		if s = s.in(u.GetNamespace()); part == nil && !s.isOwners() {
 			return nil, "", nil
 		}
 	}
 	key, o = s.keyOf(u.GetNamespace(), u.GetName()), summarize(s, u)
-	if w.scope.across && o.registration == nil {
+	if w.watchKey.across && o.registration == nil {
 		return part, key, o
 	}
 	return w, key, o
 }
 
 // owner returns a workload or a Recipe as the watches have it, or nil.
-func (m *model) owner(s scope, key string) *object {
+func (m *model) owner(s watchKey, key string) *object {
 	for _, w := range []*watch{m.watches[s.acrossCluster()], m.watches[s]} {
 		if w != nil && w.objects[key] != nil {
 			return w.objects[key]

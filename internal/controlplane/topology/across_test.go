@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
-var configMaps = scope{cluster: "local", kind: "configmap", across: true}
+var configMaps = watchKey{cluster: "local", kind: "configmap", across: true}
 
 // usedNamespaces returns a model with a ConfigMap in each of the namespaces n0, n1 and so on.
 func usedNamespaces(t *testing.T, n int, created bool) (*model, func()) {
@@ -71,9 +71,9 @@ func TestWatchersDoNotGrowWithTheNamespaces(t *testing.T) {
 
 func TestWatchAcrossTheClusterKeepsOnlyWhatIsInUse(t *testing.T) {
 	m, _ := usedNamespaces(t, minParts, true)
-	deployments := scope{cluster: "local", group: "apps", kind: "deployment", across: true}
-	for _, s := range []scope{configMaps, deployments} {
-		w, n := &watcher{model: m, watch: m.watches[s], scope: s}, 0
+	deployments := watchKey{cluster: "local", group: "apps", kind: "deployment", across: true}
+	for _, s := range []watchKey{configMaps, deployments} {
+		w, n := &watcher{model: m, watch: m.watches[s], watchKey: s}, 0
 		l := newListing(w.watch, m.partsOf(w.watch))
 		err := l.read(budget.Start(t.Context(), nil), pages{next: func() (string, string, bool) {
 			n++
@@ -93,7 +93,7 @@ func TestWatchAcrossTheClusterKeepsOnlyWhatIsInUse(t *testing.T) {
 	adopted.SetNamespace("foreign")
 	adopted.SetName("web")
 	adopted.SetAnnotations(map[string]string{radapp.AnnotationEnabled: "true"})
-	(&watcher{model: m, watch: m.watches[deployments], scope: deployments}).report(t.Context(), adopted, false)
+	(&watcher{model: m, watch: m.watches[deployments], watchKey: deployments}).report(t.Context(), adopted, false)
 	kept := 0
 	for _, w := range m.watches {
 		kept += len(w.objects)
@@ -108,7 +108,7 @@ func TestListAcrossTheClusterDoesNotWaitForThoseOfNamespaces(t *testing.T) {
 	m, _ := offlineModel(t, 10)
 	ctx, cancel := context.WithCancel(wait.Context(t))
 	defer cancel()
-	w := &watcher{model: m, scope: configMaps, cluster: cluster}
+	w := &watcher{model: m, watchKey: configMaps, cluster: cluster}
 	if err := w.withSlot(ctx, func(*budget.Budget) error { return nil }); err != nil {
 		t.Errorf("got %v while the namespaces have no free slot, want the list to run", err)
 	}
@@ -134,7 +134,7 @@ func TestChangesOvertakeTheListOfANewNamespace(t *testing.T) {
 	publish()
 	list, events := heldList{items: make(chan []unstructured.Unstructured)}, kubewatch.NewFake()
 	defer events.Stop()
-	w := &watcher{model: m, watch: m.watches[configMaps], scope: configMaps, cluster: m.watches[configMaps].cluster}
+	w := &watcher{model: m, watch: m.watches[configMaps], watchKey: configMaps, cluster: m.watches[configMaps].cluster}
 	w.client.all = list
 	loop := w.loop(t.Context())
 	loop.List = func(context.Context) (string, error) { return "1", nil }

@@ -36,8 +36,8 @@ func (m *model) syncWatches(ctx context.Context) {
 }
 
 // endUnusedWatches returns the remaining trusted watches of namespaces, by the scope across their cluster.
-func (m *model) endUnusedWatches() map[scope][]*watch {
-	trustedParts := map[scope][]*watch{}
+func (m *model) endUnusedWatches() map[watchKey][]*watch {
+	trustedParts := map[watchKey][]*watch{}
 	for s, w := range m.watches {
 		switch {
 		case s.across:
@@ -56,7 +56,7 @@ func (m *model) endUnusedWatches() map[scope][]*watch {
 	return trustedParts
 }
 
-func (m *model) endWatch(s scope, w *watch) {
+func (m *model) endWatch(s watchKey, w *watch) {
 	if delete(m.watches, s); w.stop != nil {
 		w.stop()
 	}
@@ -88,12 +88,12 @@ func newAdmission(m *model) admission {
 
 func (a admission) count(w *watch) {
 	if w.stop != nil {
-		a.clusters[w.scope.cluster] = w.cluster
+		a.clusters[w.watchKey.cluster] = w.cluster
 	}
 	if w.stop != nil && !w.permanent {
 		a.all.Add(w.tenant, 1)
 	}
-	if !w.trusted && (w.stop != nil || w.fed && !w.scope.isOwners()) {
+	if !w.trusted && (w.stop != nil || w.fed && !w.watchKey.isOwners()) {
 		a.listed.Add(w.tenant, 1)
 	}
 }
@@ -105,18 +105,18 @@ func (a admission) start(ctx context.Context, w *watch, served []*watch) {
 		a.m.setState(w, overLimit)
 		return
 	}
-	if w.cluster = a.clusters[w.scope.cluster]; w.cluster == nil {
+	if w.cluster = a.clusters[w.watchKey.cluster]; w.cluster == nil {
 		w.cluster = &clusterState{slots: make(chan struct{}, maxLists), slotsAcross: make(chan struct{}, maxListsAcross)}
 	}
 	ctx, w.stop = context.WithCancel(ctx)
 	a.count(w)
 	a.m.markStarting(w)
-	new(task.Group).Supervise(ctx, (&watcher{model: a.m, watch: w, scope: w.scope, cluster: w.cluster}).run)
+	new(task.Group).Supervise(ctx, (&watcher{model: a.m, watch: w, watchKey: w.watchKey, cluster: w.cluster}).run)
 }
 
 // feed has the watch across the cluster feed a watch, which takes no watcher.
 func (a admission) feed(w, across *watch) {
-	if !w.trusted && !w.scope.isOwners() && !a.findPayer(w, w, func(tenant string) bool { return a.listed.Left(tenant) > 0 }) {
+	if !w.trusted && !w.watchKey.isOwners() && !a.findPayer(w, w, func(tenant string) bool { return a.listed.Left(tenant) > 0 }) {
 		a.m.setState(w, overLimit)
 		return
 	}

@@ -49,7 +49,7 @@ func (w *watcher) startBackfill(ctx context.Context) error {
 	l, client := newListing(w.watch, parts), w.client.all
 	switch {
 	case len(parts) == 0:
-	case w.scope.isEvents():
+	case w.watchKey.isEvents():
 		w.update(ctx, func() { w.model.fillParts(l) })
 	case len(parts) > max(w.pages, minParts):
 		return listwatch.ErrRelist

@@ -211,7 +211,7 @@ func serviceHealth(status json.RawMessage) health {
 }
 
 // missingOwnerHealth returns the health that a resource gets from an owner that no longer exists in a scope.
-func missingOwnerHealth(r *record, s scope) health {
+func missingOwnerHealth(r *record, s watchKey) health {
 	switch {
 	case s.isRecipes(): // A deletion policy can retain the resource.
 		return health{value: arm.HealthReady, detail: "Recipe deleted"}

@@ -44,7 +44,7 @@ func (l *listing) add(holder *watch, key string, o *object) {
 // read reads the objects page by page, so that only the summaries of those that are needed accumulate.
 func (l *listing) read(workBudget *budget.Budget, client dynamic.ResourceInterface) error {
 	options, sizes := metav1.ListOptions{Limit: 100}, l.sizes
-	if l.watch.scope.isEvents() {
+	if l.watch.watchKey.isEvents() {
 		options.Limit = 1 // Only later events matter.
 	}
 	for range kubernetes.MaxPages {
@@ -57,7 +57,7 @@ func (l *listing) read(workBudget *budget.Budget, client dynamic.ResourceInterfa
 		if err != nil {
 			return err
 		}
-		if l.version = page.GetResourceVersion(); l.watch.scope.isEvents() {
+		if l.version = page.GetResourceVersion(); l.watch.watchKey.isEvents() {
 			return nil
 		}
 		free := sizes.Free()

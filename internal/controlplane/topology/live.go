@@ -17,7 +17,7 @@ type liveState struct {
 func (b builder) read(key string) { b.node.inputs = append(b.node.inputs, key) }
 
 // use records that the node depends on the objects of a scope, and returns their watch.
-func (b builder) use(s scope, trusted bool) *watch {
+func (b builder) use(s watchKey, trusted bool) *watch {
 	w := b.m.watchOf(s, trusted)
 	if !slices.Contains(b.node.watches, w) {
 		b.node.watches = append(b.node.watches, w)
@@ -27,14 +27,14 @@ func (b builder) use(s scope, trusted bool) *watch {
 
 // discover has the owners of a scope's kind watched, in order to find those that are not registered: across the cluster where
 // that is allowed, and otherwise in the scope.
-func (b builder) discover(s scope) {
+func (b builder) discover(s watchKey) {
 	if b.use(s.acrossCluster(), true).isRefused() {
 		b.use(s, true)
 	}
 }
 
 // holderOf records that the node depends on an object, and returns the watch that knows about it.
-func (b builder) holderOf(s scope, key string, trusted bool) *watch {
+func (b builder) holderOf(s watchKey, key string, trusted bool) *watch {
 	w := b.use(s, trusted)
 	if !s.isOwners() || s.namespace == "" {
 		return w
@@ -47,7 +47,7 @@ func (b builder) holderOf(s scope, key string, trusted bool) *watch {
 }
 
 // live returns the state of an object, with that of its pods.
-func (b builder) live(s scope, key string, trusted bool) liveState {
+func (b builder) live(s watchKey, key string, trusted bool) liveState {
 	w := b.holderOf(s, key, trusted)
 	var pods *watch
 	if s.namespace != "" && s.hasPods() {

@@ -45,7 +45,7 @@ type model struct {
 	rolesChanged         bool
 	progress             progress
 
-	watches map[scope]*watch
+	watches map[watchKey]*watch
 	// watchesChanged is true if a watch may have to be started or stopped.
 	watchesChanged bool
 	// events holds the version of the newest event of the objects that nodes show.
@@ -100,7 +100,7 @@ type notices struct {
 func newModel(o Options) *model {
 	m := &model{
 		o: o, wake: make(chan struct{}, 1), records: map[string]*record{}, owned: index{}, linked: index{}, hosts: index{},
-		watches: map[scope]*watch{}, events: map[string]string{},
+		watches: map[watchKey]*watch{}, events: map[string]string{},
 		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: map[string]string{}, selections: map[filter]*selection{},
 		shown: share.NewUsage("nodes of the topology", share.SizeFor(o.MaxNodes)), objectBytes: newObjectUsage(),
 		tracker: newTracker(), progress: newProgress(),

@@ -53,7 +53,7 @@ type connection struct {
 }
 
 // summarize returns the compact state of an object of a scope.
-func summarize(s scope, u *unstructured.Unstructured) *object {
+func summarize(s watchKey, u *unstructured.Unstructured) *object {
 	o := &object{uid: string(u.GetUID()), version: u.GetResourceVersion(), tenant: namespaceTenant(s.cluster, u.GetNamespace())}
 	o.createdFor = strings.ToLower(text(u, "metadata", "annotations", radapp.AnnotationOwner))
 	id := core.KubernetesID(s.cluster, u.GetNamespace(), s.group, u.GetKind(), u.GetName())
@@ -91,7 +91,7 @@ func readiness(u *unstructured.Unstructured) health {
 	}
 }
 
-func detailOf(s scope, u *unstructured.Unstructured) string {
+func detailOf(s watchKey, u *unstructured.Unstructured) string {
 	switch s.group + "/" + s.kind {
 	case v1alpha1.Group + "/cloudresource":
 		kind := v1alpha1.Clean(text(u, "spec", "kind"))
@@ -115,7 +115,7 @@ func text(u *unstructured.Unstructured, path ...string) string {
 	return value
 }
 
-func (o *object) summarizePod(s scope, u *unstructured.Unstructured) {
+func (o *object) summarizePod(s watchKey, u *unstructured.Unstructured) {
 	if p := workload.ProblemOf(u); p != nil && p.Failing {
 		o.failure = v1alpha1.Clean(fmt.Sprintf("In pod %s, %s.", u.GetName(), p))
 		o.health = failed(o.failure)
@@ -126,7 +126,7 @@ func (o *object) summarizePod(s scope, u *unstructured.Unstructured) {
 }
 
 // workloadKey returns the key of an object in the namespace of a scope, or that of its Deployment for a ReplicaSet.
-func workloadKey(s scope, apiVersion, kind, name string) string {
+func workloadKey(s watchKey, apiVersion, kind, name string) string {
 	group, _, found := strings.Cut(apiVersion, "/")
 	if !found {
 		group = ""

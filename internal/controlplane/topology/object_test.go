@@ -17,7 +17,7 @@ import (
 func TestHealthPassesTheTableOfWorkloads(t *testing.T) {
 	healthOf := map[workload.State]string{workload.Ready: arm.HealthReady, workload.Failed: arm.HealthFailed}
 	workloadtest.Run(t, func(t *testing.T, c workloadtest.Case, w *workload.Workload, cluster workloadtest.Cluster) {
-		s := scope{cluster: "local", group: w.Kind.Group, kind: w.Kind.Singular(), namespace: w.GetNamespace()}
+		s := watchKey{cluster: "local", group: w.Kind.Group, kind: w.Kind.Singular(), namespace: w.GetNamespace()}
 		o := summarize(s, w.Unstructured)
 		got := o.health
 		for _, u := range cluster.OfKind("Pod") {
@@ -67,7 +67,7 @@ func TestOneRunOfASchedulerDoesNotDecideTheHealthOfItsApplication(t *testing.T) 
 		})
 		w.Annotations[radapp.AnnotationStatus] = string(report)
 		job.SetAnnotations(w.Annotations)
-		o := summarize(scope{cluster: "local", group: "batch", kind: "job", namespace: "shop"}, job)
+		o := summarize(watchKey{cluster: "local", group: "batch", kind: "job", namespace: "shop"}, job)
 		s := &subject{own: resourceHealth(&record{status: provisioning}, o.health)}
 		if h := overallHealth(s, surroundings{}); h.Value == arm.HealthReady || affectsSummary(s, h) != c.counts {
 			t.Errorf("%s: got %+v, want a health other than Ready that counts for the application: %t", name, h, c.counts)

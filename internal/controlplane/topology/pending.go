@@ -69,7 +69,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 	if err != nil || a.Revision == q.After || len(a.Value) != 1 || a.Value[0].Health != arm.HealthReady {
 		return a, err
 	}
-	var scopes []scope
+	var scopes []watchKey
 	for _, member := range a.Value[0].Members {
 		near := ownerScopes(strings.ToLower(member.Cluster), member.Namespace)
 		if member.Owner != "" && isName(member.Namespace) && !slices.Contains(scopes, near[0]) && len(scopes) < maxConfirmed*len(near) {
@@ -80,7 +80,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 		return a, nil
 	}
 	id, _ := core.ParseID(q.Subject.ID) // It was read from the store.
-	behind := slices.ContainsFunc(scopes, func(s scope) bool { return m.isBehind(ctx, s, declarationOf(id)) })
+	behind := slices.ContainsFunc(scopes, func(s watchKey) bool { return m.isBehind(ctx, s, declarationOf(id)) })
 	if err := m.catchUp(ctx, nil); err != nil {
 		return a, err
 	}
@@ -92,7 +92,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 
 // isBehind reports whether an object of a scope names an application and differs from what its watch has. If the objects
 // cannot be read, neither can the watch read them, and the health says so.
-func (m *model) isBehind(ctx context.Context, s scope, application declaration) bool {
+func (m *model) isBehind(ctx context.Context, s watchKey, application declaration) bool {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client, err := connect(ctx, m.o.Resolver, s)
@@ -116,7 +116,7 @@ func (m *model) isBehind(ctx context.Context, s scope, application declaration) 
 }
 
 // watched returns a workload or a Recipe as its watch has it, or nil.
-func (m *model) watched(s scope, key string) *object {
+func (m *model) watched(s watchKey, key string) *object {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.owner(s, key)

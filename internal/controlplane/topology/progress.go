@@ -33,7 +33,7 @@ func newProgress() progress {
 func (m *model) markPublished() {
 	p := &m.progress
 	maps.DeleteFunc(p.starting, func(w *watch, since time.Time) bool {
-		return w.state != starting || w.scope.isEvents() || time.Since(since) > maxCatchUp
+		return w.state != starting || w.watchKey.isEvents() || time.Since(since) > maxCatchUp
 	})
 	close(p.advanced)
 	p.published, p.advanced = p.updates, make(chan struct{})

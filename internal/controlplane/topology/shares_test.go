@@ -142,7 +142,7 @@ func FuzzSummary(f *testing.F) {
 			return
 		}
 		m, publish := offlineModel(t, 10)
-		for _, s := range append(ownerScopes("local", ""), scope{cluster: "local"}.pods()) {
+		for _, s := range append(ownerScopes("local", ""), watchKey{cluster: "local"}.pods()) {
 			m.setObject(m.watchOf(s, true), s.keyOf(u.GetNamespace(), u.GetName()), summarize(s, &u))
 			m.setState(m.watches[s], synced)
 			m.addEvent(s, &u)

@@ -35,8 +35,8 @@ const (
 
 // watch holds the objects of one scope. Its fields are guarded by the mutex of the model.
 type watch struct {
-	scope scope
-	state watchState
+	watchKey watchKey
+	state    watchState
 	// objects are indexed by key, and failing indexes the keys of failing pods by their workload.
 	objects map[string]*object
 	failing index
@@ -84,7 +84,7 @@ const overLimitWarning = "The server has reached its limit of watches or of watc
 
 // warning says what a node lacks because of the watch, or returns "" if nothing is wrong.
 func (w *watch) warning() string {
-	s := w.scope
+	s := w.watchKey
 	switch w.state {
 	case forbidden:
 		where := "cluster " + s.cluster
@@ -102,10 +102,10 @@ func (w *watch) warning() string {
 }
 
 // watchOf returns the watch of a scope. The next publication starts a new one, if a node uses it.
-func (m *model) watchOf(s scope, trusted bool) *watch {
+func (m *model) watchOf(s watchKey, trusted bool) *watch {
 	w := m.watches[s]
 	if w == nil {
-		w = &watch{scope: s, objects: map[string]*object{}, failing: index{}, users: keySet{}, incomplete: tenants{}}
+		w = &watch{watchKey: s, objects: map[string]*object{}, failing: index{}, users: keySet{}, incomplete: tenants{}}
 		if s.across {
 			w.newParts = make(chan struct{}, 1)
 		}
@@ -214,7 +214,7 @@ func (m *model) setObject(w *watch, key string, o *object) {
 }
 
 // addEvent changes the revision of the nodes that show the subject of an event, or the workload of that subject.
-func (m *model) addEvent(s scope, event *unstructured.Unstructured) {
+func (m *model) addEvent(s watchKey, event *unstructured.Unstructured) {
 	subject := func(field string) string { return text(event, "involvedObject", field) }
 	keys := []string{workloadKey(s, subject("apiVersion"), subject("kind"), subject("name"))}
 	if pods := m.watches[s.pods()]; pods != nil && pods.objects[keys[0]] != nil {
@@ -230,5 +230,5 @@ func (m *model) addEvent(s scope, event *unstructured.Unstructured) {
 
 // mayLack reports whether the watch may lack existing objects of a namespace.
 func (w *watch) mayLack(namespace string) bool {
-	return len(w.incomplete) > 0 && w.incomplete.has(namespaceTenant(w.scope.cluster, namespace))
+	return len(w.incomplete) > 0 && w.incomplete.has(namespaceTenant(w.watchKey.cluster, namespace))
 }

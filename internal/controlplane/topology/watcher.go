@@ -29,10 +29,10 @@ const (
 
 // watcher lists and watches the objects of one scope, and reports them to the model.
 type watcher struct {
-	model   *model
-	watch   *watch
-	scope   scope
-	cluster *clusterState
+	model    *model
+	watch    *watch
+	watchKey watchKey
+	cluster  *clusterState
 	// client is that of the last list, and pages counts the pages of that list.
 	client kindClient
 	pages  int
@@ -73,7 +73,7 @@ func (w *watcher) fail(ctx context.Context, f listwatch.Failure) {
 	default:
 		w.update(ctx, func() { m.markUnreachable(w.watch) })
 		if !w.cluster.logged.Swap(true) {
-			m.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.scope.cluster, "kind", w.scope.kind,
+			m.o.Log.Warn("cannot watch a cluster for the topology; will retry", "cluster", w.watchKey.cluster, "kind", w.watchKey.kind,
 				"error", f.Err.Error())
 		}
 	}
@@ -94,7 +94,7 @@ func (w *watcher) listAll(ctx context.Context) (version string, err error) {
 	err = w.withSlot(ctx, func(workBudget *budget.Budget) (err error) {
 		limited, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		if w.client, err = connect(limited, w.model.o.Resolver, w.scope); err != nil {
+		if w.client, err = connect(limited, w.model.o.Resolver, w.watchKey); err != nil {
 			return err
 		}
 		l := newListing(w.watch, w.parts(func(*watch) bool { return true }))
@@ -112,7 +112,7 @@ func (w *watcher) listAll(ctx context.Context) (version string, err error) {
 // they never wait behind those of many namespaces.
 func (w *watcher) withSlot(ctx context.Context, list func(*budget.Budget) error) error {
 	slots := w.cluster.slots
-	if w.scope.across {
+	if w.watchKey.across {
 		slots = w.cluster.slotsAcross
 	}
 	select {
@@ -123,7 +123,7 @@ func (w *watcher) withSlot(ctx context.Context, list func(*budget.Budget) error)
 	}
 	workBudget := budget.Start(ctx, w.model.o.Memory)
 	defer workBudget.End()
-	workBudget.Assign("the topology of cluster " + w.scope.cluster)
+	workBudget.Assign("the topology of cluster " + w.watchKey.cluster)
 	return list(workBudget)
 }
 
@@ -147,9 +147,9 @@ func (w *watcher) open(ctx context.Context, options metav1.ListOptions) (kubewat
 // report passes the change of an object on to the watch that holds it.
 func (w *watcher) report(ctx context.Context, u *unstructured.Unstructured, deleted bool) {
 	m, part, coming := w.model, w.filledPart(u.GetNamespace()), w.backfill.partIn(u.GetNamespace())
-	if w.scope.isEvents() {
-		if !deleted && (part != nil || !w.scope.across) {
-			w.update(ctx, func() { m.addEvent(cmp.Or(part, w.watch).scope, u) })
+	if w.watchKey.isEvents() {
+		if !deleted && (part != nil || !w.watchKey.across) {
+			w.update(ctx, func() { m.addEvent(cmp.Or(part, w.watch).watchKey, u) })
 		}
 		return
 	}
@@ -177,12 +177,12 @@ func (w *watcher) report(ctx context.Context, u *unstructured.Unstructured, dele
 
 // filledPart returns the part that gets the changes in a namespace, or nil.
 func (w *watcher) filledPart(namespace string) *watch {
-	if !w.scope.across {
+	if !w.watchKey.across {
 		return nil
 	}
 	w.model.mu.Lock()
 	defer w.model.mu.Unlock()
-	if part := w.model.watches[w.scope.in(namespace)]; part != nil && part.filled {
+	if part := w.model.watches[w.watchKey.in(namespace)]; part != nil && part.filled {
 		return part
 	}
 	return nil
@@ -195,7 +195,7 @@ type kindClient struct {
 }
 
 // connect returns a client for the objects of a scope.
-func connect(ctx context.Context, resolver extension.Resolver, s scope) (none kindClient, _ error) {
+func connect(ctx context.Context, resolver extension.Resolver, s watchKey) (none kindClient, _ error) {
 	if resolver == nil {
 		return none, core.Errorf(core.CodeTarget, "cannot reach cluster %q: the server has no clusters", s.cluster)
 	}

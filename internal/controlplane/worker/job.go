@@ -12,7 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
@@ -35,9 +35,9 @@ func Canceled(ctx context.Context) bool { return errors.Is(context.Cause(ctx), e
 // OperationFenced once another worker holds the operation.
 type Job struct {
 	store.Leased
-	// Binding is what the plan of the operation allows. Package plan sets it, and no engine runs without one.
-	Binding binding.Binding
-	pool    *Pool
+	// PlanCheck is what the plan of the operation allows. Package plan sets it, and no engine runs without one.
+	PlanCheck plancheck.Checker
+	pool      *Pool
 	// requested is when the lease was requested. The lease lasts from then on, however long the store took.
 	requested time.Time
 	// period is the period of the pool's session in which the lease was taken or last confirmed.

@@ -93,7 +93,7 @@ func (r *run) lastApplied(id core.ID) string {
 
 // tracked implements [producer]. It evaluates a resource that an earlier attempt has deployed again.
 func (n *node) tracked(ctx context.Context, sent map[string]any) (map[string]any, error) {
-	switch options, err := n.f.plan.Options(n.res); {
+	switch options, err := n.f.expansion.Options(n.res); {
 	case err != nil || options.OnlyIfNotExists:
 		return nil, err
 	case n.entry.handle.inControlPlane():
@@ -106,9 +106,9 @@ func (n *node) tracked(ctx context.Context, sent map[string]any) (map[string]any
 
 // knownContent returns the properties and tags of a control plane resource that need no other resource.
 func (n *node) knownContent() (map[string]any, error) {
-	known := n.f.plan.Known
+	known := n.f.expansion.Known
 	if n.res.Extension == nil {
-		known = n.f.plan.KnownBody
+		known = n.f.expansion.KnownBody
 	}
 	body, unknown, err := known(n.res)
 	content := map[string]any{"properties": body["properties"], "tags": body["tags"]}

@@ -74,14 +74,14 @@ func (d *deleter) needsApproval(m *removal) bool {
 	return d.during == nil || m.stored.CreatedBy == "" || m.stored.CreatedBy != d.during.Run
 }
 
-// checkApproved asks the operation's binding about the deletion of a resource, which has the given UID.
+// checkApproved asks the operation's plan check about the deletion of a resource, which has the given UID.
 func (d *deleter) checkApproved(m *removal, uid string) error {
 	if !d.needsApproval(m) {
 		return nil
 	}
 	o := m.planned
 	o.UID = uid
-	return d.r.e.execution.Binding().CheckDeletion(o)
+	return d.r.e.execution.PlanCheck().CheckDeletion(o)
 }
 
 // checkRetention refuses a write because of which Kubernetes would delete data that the owner's deletion policy retains.

@@ -41,7 +41,7 @@ func (n *node) check(ctx context.Context) error {
 	for _, field := range ignored {
 		n.warnIgnored(field)
 	}
-	if _, err := n.f.plan.Options(n.res); err != nil && !template.NeedsRuntime(err) {
+	if _, err := n.f.expansion.Options(n.res); err != nil && !template.NeedsRuntime(err) {
 		return err
 	}
 	return n.claimDeploymentName()
@@ -92,10 +92,10 @@ func (n *node) claimDeploymentName() error {
 // checkOutputs evaluates the outputs and asserts as far as they are known before the
 // deployment.
 func (f *frame) checkOutputs() error {
-	if _, _, err := f.plan.KnownOutputs(); err != nil {
+	if _, _, err := f.expansion.KnownOutputs(); err != nil {
 		return err
 	}
-	asserts, err := f.plan.Asserts(nil)
+	asserts, err := f.expansion.Asserts(nil)
 	if err != nil {
 		return err
 	}

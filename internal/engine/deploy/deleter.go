@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -22,7 +22,7 @@ type removal struct {
 	ref extension.Ref
 	// name is for the lines that say what happens to the resource, and planned is the resource as a plan names it.
 	name    string
-	planned binding.Object
+	planned plancheck.Object
 	// keep is what the caller knows to keep the resource.
 	keep deletion.Keep
 	// dependencies holds the indexes of the removals that come after this one.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/authoritytest"
 )
@@ -62,9 +62,9 @@ func TestTargetTellsWhatContainsAResource(t *testing.T) {
 }
 
 // planWithoutDeletions is the binding of an operation whose plan lists no deletion.
-type planWithoutDeletions struct{ binding.Binding }
+type planWithoutDeletions struct{ plancheck.Checker }
 
-func (planWithoutDeletions) CheckDeletion(binding.Object) error {
+func (planWithoutDeletions) CheckDeletion(plancheck.Object) error {
 	return core.Errorf(core.CodePlanRefused, "not approved")
 }
 

@@ -5,7 +5,7 @@
 // deleter (deleter.go) carries out every deletion.
 //
 // Items have two producers. A template (run.go, node.go, nested.go) evaluates its resources on demand, and fetches the live state
-// that expressions read outside the plan's lock (runtime.go). A caller that already has objects passes them as they are (given.go).
+// that expressions read outside the expansion's lock (runtime.go). A caller that already has objects passes them as they are (given.go).
 //
 // A preview (preview.go) is the same run with a dry run in place of each write and each deletion.
 //

@@ -13,7 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/runtime/budget"
@@ -24,7 +24,7 @@ import (
 // clients of registries and clusters, on which the engine must not depend.
 type Execution interface {
 	Enter(ctx context.Context) (context.Context, error)
-	Binding() binding.Binding
+	PlanCheck() plancheck.Checker
 	Resolver(r extension.Resolver) extension.Resolver
 }
 
@@ -118,7 +118,7 @@ func (e *Engine) start(ctx context.Context, q Request) (*run, error) {
 	if len(q.Items) > 0 || len(q.Remove) > 0 {
 		return r, nil
 	}
-	p, err := e.plan(ctx, q, r.azureOptions(ctx))
+	p, err := e.expand(ctx, q, r.azureOptions(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -139,8 +139,8 @@ func (r *run) dropStaleEntries() {
 	}
 }
 
-// plan parses and plans a request's template.
-func (e *Engine) plan(ctx context.Context, q Request, azure template.Azure) (*template.Plan, error) {
+// expand parses and expands a request's template.
+func (e *Engine) expand(ctx context.Context, q Request, azure template.Azure) (*template.Expansion, error) {
 	t := q.Parsed
 	if t == nil {
 		var err error
@@ -161,7 +161,7 @@ func (e *Engine) plan(ctx context.Context, q Request, azure template.Azure) (*te
 	seed := q.Seed
 	if len(seed) == 0 && e.opts.NewGUID != nil {
 		o.NewGUID = e.opts.NewGUID
-		return t.Plan(o)
+		return t.Expand(o)
 	}
 	if len(seed) == 0 {
 		seed = make([]byte, 32)
@@ -169,7 +169,7 @@ func (e *Engine) plan(ctx context.Context, q Request, azure template.Azure) (*te
 	}
 	o.NewGUID = guidGenerator(seed, "")
 	o.ConfigureNested = nestedGUIDs(seed, "")
-	return t.Plan(o)
+	return t.Expand(o)
 }
 
 // loadLink loads a linked template or parameter file, and checks it against the plan of the run.
@@ -178,8 +178,8 @@ func (e *Engine) loadLink(ctx context.Context, l template.Link) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	subject := binding.Link(redact.Text(ctx, template.RedactURI(l.URI)))
-	return text, e.execution.Binding().CheckContent(subject, fmt.Sprintf("%x", sha256.Sum256(text)))
+	subject := plancheck.Link(redact.Text(ctx, template.RedactURI(l.URI)))
+	return text, e.execution.PlanCheck().CheckContent(subject, fmt.Sprintf("%x", sha256.Sum256(text)))
 }
 
 // deploymentName returns the value of deployment().name. A request without an ID is named after a resource or a

@@ -229,7 +229,7 @@ func (it *item) warn(warning string) {
 // write applies the resource and waits until it is ready. If an earlier attempt has started an operation, it only waits for that.
 // The state is nil if the target has returned none.
 func (it *item) write(ctx context.Context, onlyIfNotExists bool) (*extension.State, error) {
-	if it.r.simulation != nil {
+	if it.r.previewState != nil {
 		return it.simulate(ctx, onlyIfNotExists)
 	}
 	if operation := it.entry.handle.Operation; operation != "" {

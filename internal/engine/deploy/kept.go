@@ -69,7 +69,7 @@ func (r *run) findExisting(ctx context.Context) error {
 		}
 	}
 	for _, f := range r.root.frames() {
-		for _, d := range f.plan.Deleted {
+		for _, d := range f.expansion.Deleted {
 			kinds[kindName(d.Type)] = true
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// node is one resource of a plan. It is the [producer] of its item, which only a resource that the template writes ever applies.
+// node is one resource of an expansion. It is the [producer] of its item, which only a resource that the template writes ever applies.
 type node struct {
 	item
 	f     *frame
@@ -75,7 +75,7 @@ func (n *node) execute(ctx context.Context) (err error) {
 
 // deploy writes the resource with its options onlyIfNotExists, retryOn and waitUntil.
 func (n *node) deploy(ctx context.Context) error {
-	options, err := n.f.plan.Options(n.res)
+	options, err := n.f.expansion.Options(n.res)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (n *node) deploy(ctx context.Context) error {
 	if state != nil {
 		n.cacheState(fullReference(n.publicID, state.Properties, n.res.APIVersion), false)
 	}
-	if err != nil || !options.WaitUntil || n.r.simulation != nil {
+	if err != nil || !options.WaitUntil || n.r.previewState != nil {
 		return err
 	}
 	n.record()
@@ -133,10 +133,10 @@ func (n *node) bind(ctx context.Context) error {
 	}
 	var id template.ExtensionID
 	props, err := evaluate(ctx, n.f, func(rt template.Runtime) (_ map[string]any, err error) {
-		if id, _, err = n.f.plan.ExtensionIDIn(n.res, rt, dest.namespace); err != nil {
+		if id, _, err = n.f.expansion.ExtensionIDIn(n.res, rt, dest.namespace); err != nil {
 			return nil, err
 		}
-		return n.f.plan.Properties(n.res, rt)
+		return n.f.expansion.Properties(n.res, rt)
 	})
 	if err != nil {
 		return err
@@ -205,7 +205,7 @@ func (f *frame) destinationOf(ctx context.Context, x *template.Extension) (*dest
 	if lazy.dest != nil && (lazy.dest.target != nil || f.r.partial) {
 		return lazy.dest, nil
 	}
-	config, err := evaluate(ctx, f, func(rt template.Runtime) (map[string]any, error) { return f.plan.Configuration(x, rt) })
+	config, err := evaluate(ctx, f, func(rt template.Runtime) (map[string]any, error) { return f.expansion.Configuration(x, rt) })
 	if err != nil {
 		return nil, err
 	}
@@ -240,12 +240,12 @@ func (n *node) body(ctx context.Context) (map[string]any, error) {
 	}
 	return evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
 		if n.res.Extension == nil {
-			return n.f.plan.Body(n.res, rt)
+			return n.f.expansion.Body(n.res, rt)
 		}
 		if err := n.checkSameID(rt); err != nil {
 			return nil, err
 		}
-		return n.f.plan.Properties(n.res, rt)
+		return n.f.expansion.Properties(n.res, rt)
 	})
 }
 
@@ -262,7 +262,7 @@ func (n *node) waitUntil(ctx context.Context, o template.ResourceOptions) error 
 		if err != nil {
 			return err
 		}
-		ready, err := evaluate(ctx, n.f, func(rt template.Runtime) (bool, error) { return n.f.plan.Ready(n.res, o, live, rt) })
+		ready, err := evaluate(ctx, n.f, func(rt template.Runtime) (bool, error) { return n.f.expansion.Ready(n.res, o, live, rt) })
 		if err != nil {
 			return err
 		}

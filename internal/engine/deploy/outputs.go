@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -52,7 +52,7 @@ func (e *Engine) deleterOf(ctx context.Context, q DeleteRequest) (*deleter, erro
 		o := q.Outputs[i]
 		h, err := readHandle(o)
 		m := &removal{ref: h.Ref, name: extension.PublicID(o.ID), keep: q.Keep[o.ID.Key()], stored: h, scopeID: h.Scope.ID, err: err}
-		list[i], m.planned = m, binding.Object{Key: o.ID.Key(), Name: m.name}
+		list[i], m.planned = m, plancheck.Object{Key: o.ID.Key(), Name: m.name}
 		for _, id := range o.DependsOn {
 			if j, ok := index[id.Key()]; ok {
 				m.dependencies = append(m.dependencies, j)
@@ -136,7 +136,7 @@ func (e *Engine) Delete(ctx context.Context, q DeleteRequest) (waiting bool, err
 // CheckDelete returns the error that [Engine.Delete] would return for a deletion that the plan of its operation lacks. It only reads.
 func (e *Engine) CheckDelete(ctx context.Context, q DeleteRequest) error {
 	ctx, err := e.execution.Enter(ctx)
-	if err != nil || e.execution.Binding() == binding.None {
+	if err != nil || e.execution.PlanCheck() == plancheck.None {
 		return err
 	}
 	d, err := e.deleterOf(ctx, q)

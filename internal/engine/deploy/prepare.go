@@ -113,7 +113,7 @@ func (f *frame) resolveTargets(ctx context.Context) error {
 // readDestinations reads the destinations of the used imports whose configuration is known, and returns those
 // imports.
 func (f *frame) readDestinations(used func(*template.Extension) bool) (known []*template.Extension, err error) {
-	for _, x := range f.plan.Extensions {
+	for _, x := range f.expansion.Extensions {
 		if !used(x) || len(x.Unknown) > 0 {
 			continue
 		}
@@ -194,7 +194,7 @@ func (n *node) bindEarly(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
-	id, known, props, unknown, err := n.f.plan.KnownExtension(n.res, p.namespace)
+	id, known, props, unknown, err := n.f.expansion.KnownExtension(n.res, p.namespace)
 	if err != nil && p.target == nil {
 		return nil // The scope may supply the namespace once it exists.
 	}
@@ -224,7 +224,7 @@ func (n *node) bindEarlyByID(ctx context.Context) error {
 	res.Unevaluated = []string{"/"}
 	// Evaluating the body also registers the secrets that an earlier attempt has computed. Its write reports an error.
 	if group := strings.EqualFold(n.res.Type, extension.AzureGroupType); group || r.resumed || r.req.Preflight {
-		body, unknown, err := n.f.plan.KnownBody(n.res)
+		body, unknown, err := n.f.expansion.KnownBody(n.res)
 		if err != nil && !r.resumed {
 			return err
 		}

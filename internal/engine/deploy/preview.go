@@ -28,8 +28,8 @@ type Draft interface {
 	Explain(ctx context.Context, c change.Change) change.Change
 }
 
-// simulation is the state of a run that only predicts. It is guarded by run.mu.
-type simulation struct {
+// previewState is the state of a run that only predicts. It is guarded by run.mu.
+type previewState struct {
 	// written holds the nodes that have their prediction, by [Affected.Key].
 	written map[string]*node
 	// inexact reports that a real write could do or return more than its dry run. refused reports that a dry run has failed.
@@ -58,10 +58,10 @@ func (e *Engine) Preview(ctx context.Context, q Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.simulation, r.partial = &simulation{written: map[string]*node{}}, !q.Estimate
+	r.previewState, r.partial = &previewState{written: map[string]*node{}}, !q.Estimate
 	res, err := r.execute(ctx)
 	if q.Estimate {
-		res.Changes, res.Inconclusive = r.changes(), err != nil && r.simulation.inexact && !r.simulation.refused
+		res.Changes, res.Inconclusive = r.changes(), err != nil && r.previewState.inexact && !r.previewState.refused
 		return res, err
 	}
 	if err != nil {
@@ -98,14 +98,14 @@ func (r *run) changes() (all []change.Change) {
 		}
 		all = append(all, p.change.WithConsequences(it.ref.ID, p.before, after)...)
 	}
-	return append(all, r.simulation.removals...)
+	return append(all, r.previewState.removals...)
 }
 
 // noteInexact records that a real write could do or return more than its dry run.
 func (r *run) noteInexact() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.simulation.inexact = true
+	r.previewState.inexact = true
 }
 
 // leftovers returns a change for each resource of an earlier deployment that is certainly no longer in the template.

@@ -38,7 +38,7 @@ func (it *item) excuse(err error) error {
 // bindAllPartly is [frame.bindAll] for a preview. It also prepares the nested deployments that have no dependencies, so that
 // the targets know of all objects before the first dry run, and can read them together.
 func (f *frame) bindAllPartly(ctx context.Context) error {
-	f.plan.Assume(func(template.Query) (any, bool) { return nil, false })
+	f.expansion.Assume(func(template.Query) (any, bool) { return nil, false })
 	for _, n := range f.nodes {
 		if n.res.Uncertain {
 			n.err = n.giveUp(change.UnknownValue, "its condition, count or name is only known during deployment")
@@ -83,7 +83,7 @@ func (f *frame) preflight(ctx context.Context) error {
 	if err == nil && slices.ContainsFunc(objects, func(n *node) bool { return n.err != nil }) {
 		return errChildFailed
 	}
-	f.plan.Assume(func(q template.Query) (any, bool) { return f.answer(ctx, q) })
+	f.expansion.Assume(func(q template.Query) (any, bool) { return f.answer(ctx, q) })
 	return err
 }
 
@@ -96,7 +96,7 @@ func (n *node) bindPartly(ctx context.Context) error {
 		return err
 	}
 	n.dest = dest
-	id, known, props, unknown, err := n.f.plan.KnownExtension(n.res, dest.namespace)
+	id, known, props, unknown, err := n.f.expansion.KnownExtension(n.res, dest.namespace)
 	if err != nil && dest.target != nil { // Otherwise the scope may supply the namespace once it exists.
 		return err
 	} else if !known {
@@ -128,9 +128,9 @@ const unknownTarget = "its target is only known during deployment"
 // knownBody returns the part of the node's body that is known, and notes the rest in its prediction.
 func (n *node) knownBody() (body map[string]any, err error) {
 	if n.res.Extension == nil {
-		body, n.predicted.unknown, err = n.f.plan.KnownBody(n.res)
+		body, n.predicted.unknown, err = n.f.expansion.KnownBody(n.res)
 	} else {
-		body, n.predicted.unknown, err = n.f.plan.Known(n.res)
+		body, n.predicted.unknown, err = n.f.expansion.Known(n.res)
 	}
 	return body, err
 }
@@ -159,7 +159,7 @@ func (n *node) executePartly(ctx context.Context) (err error) {
 	}
 	n.r.mu.Lock()
 	defer n.r.mu.Unlock()
-	s := n.r.simulation
+	s := n.r.previewState
 	if p.state = state; p.change != nil && n.writesResource() {
 		s.written[p.change.Affected.Key()] = n
 	}

@@ -53,7 +53,7 @@ func (r *run) predictRemovals(ctx context.Context, cause deletion.Cause, list []
 			changes[i] = list[i].refusal("a resource that depends on it would not be deleted")
 		}
 	}
-	r.simulation.removals = changes
+	r.previewState.removals = changes
 	return context.Cause(ctx)
 }
 

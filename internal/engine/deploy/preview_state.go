@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// answer returns what a query of an expression would return during the deployment; see [template.Plan.Assume].
+// answer returns what a query of an expression would return during the deployment; see [template.Expansion.Assume].
 func (f *frame) answer(ctx context.Context, q template.Query) (value any, known bool) {
 	r, n := f.r, f.byResource[q.Resource]
 	var state func() any
@@ -74,7 +74,7 @@ func fieldsOf(v any) map[string]any {
 	return fields
 }
 
-// predictState returns the function for [prediction].state. That reads resources on demand and does not use the plan.
+// predictState returns the function for [prediction].state. That reads resources on demand and does not use the expansion.
 func (n *node) predictState(ctx context.Context) (func() any, error) {
 	switch {
 	case n.child != nil:
@@ -97,7 +97,7 @@ func (n *node) predictState(ctx context.Context) (func() any, error) {
 func (n *node) writer() *node {
 	n.r.mu.Lock()
 	defer n.r.mu.Unlock()
-	return n.r.simulation.written[n.predicted.change.Affected.Key()]
+	return n.r.previewState.written[n.predicted.change.Affected.Key()]
 }
 
 // azureState returns the state of a resource of Azure.
@@ -119,7 +119,7 @@ func (n *node) azureState(ctx context.Context) any {
 
 // predictOutputs returns the state of a nested deployment.
 func (n *node) predictOutputs() (func() any, error) {
-	outputs, unknown, err := n.child.plan.KnownOutputs()
+	outputs, unknown, err := n.child.expansion.KnownOutputs()
 	public, _ := template.OutputsValue(outputs)
 	all := map[string]any{}
 	for _, o := range outputs {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -73,7 +73,7 @@ func (r *run) removals(ctx context.Context) (list []*reportedRemoval, cause dele
 	var entries []*template.Deletion
 	index, frames := map[*template.Deletion]int{}, map[*template.Deletion]*frame{}
 	for _, f := range r.root.frames() {
-		for _, entry := range f.plan.Deleted {
+		for _, entry := range f.expansion.Deleted {
 			index[entry], frames[entry], entries = len(entries), f, append(entries, entry)
 		}
 	}
@@ -91,7 +91,7 @@ func (r *run) removals(ctx context.Context) (list []*reportedRemoval, cause dele
 // made it and, for a resource without an import, the identity that has.
 func (r *run) recordedRemoval(ctx context.Context, given Removal) *reportedRemoval {
 	m := newRemoval(given.Affected, r.req.Owner)
-	m.keep, m.dependencies, m.planned = given.Keep, given.Dependencies, binding.Object{Key: given.Key(), Name: given.ID}
+	m.keep, m.dependencies, m.planned = given.Keep, given.Dependencies, plancheck.Object{Key: given.Key(), Name: given.ID}
 	stored, err := readHandle(r.previous[cmp.Or(m.ref.UID, m.ref.ID.Key())])
 	switch m.ref.Created = stored.Ref.Created; {
 	case m.err != nil:
@@ -131,7 +131,7 @@ func (f *frame) namedRemoval(ctx context.Context, entry *template.Deletion) *rep
 	if m.names = r.namesOfAffected(m.out, m.ref); r.existing.has(m.names) {
 		m.keep = cmp.Or(m.keep, deletion.Existing)
 	}
-	m.planned = binding.Object{Key: m.out.Key(), Name: m.out.ID}
+	m.planned = plancheck.Object{Key: m.out.Key(), Name: m.out.ID}
 	if id, err := core.ParseID(m.out.Output); err == nil && r.req.Kind != "" { // The preview of a recipe has the inventory's IDs.
 		m.planned.Key = id.Key()
 	}
@@ -199,7 +199,7 @@ func (r *run) remove(ctx context.Context) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	if r.simulation != nil {
+	if r.previewState != nil {
 		return r.predictRemovals(ctx, cause, list)
 	}
 	created := map[string]string{}

@@ -52,7 +52,7 @@ func (f *frame) checkRules(ctx context.Context) error {
 	if len(known) == 0 {
 		return nil
 	}
-	f.plan.Assume(func(q template.Query) (any, bool) {
+	f.expansion.Assume(func(q template.Query) (any, bool) {
 		r, ok := known[q.Resource]
 		if !ok || !strings.EqualFold(q.Function, "reference") || q.Full != (q.Resource.Extension == nil) {
 			return nil, false
@@ -62,7 +62,7 @@ func (f *frame) checkRules(ctx context.Context) error {
 		}
 		return template.Incomplete{"id": r.id.String(), "name": r.id.Name()}, true
 	})
-	defer f.plan.Assume(nil)
+	defer f.expansion.Assume(nil)
 	return f.r.forEach(ctx, len(f.nodes), func(i int) error {
 		n := f.nodes[i]
 		r, ok := known[n.res]
@@ -70,7 +70,7 @@ func (f *frame) checkRules(ctx context.Context) error {
 			return nil
 		}
 		_, body, complete := n.controlPlaneRequest()
-		if options, err := f.plan.Options(n.res); !complete || err != nil || options.OnlyIfNotExists {
+		if options, err := f.expansion.Options(n.res); !complete || err != nil || options.OnlyIfNotExists {
 			return nil
 		}
 		inheritEnvironment(body, known)
@@ -104,7 +104,7 @@ func (n *node) controlPlaneRequest() (id core.ID, body map[string]any, complete 
 		if n.res.ID.IsZero() {
 			return id, nil, false
 		}
-		body, unknown, err := n.f.plan.KnownBody(n.res)
+		body, unknown, err := n.f.expansion.KnownBody(n.res)
 		return n.res.ID, body, err == nil && len(unknown) == 0
 	}
 	dest := n.f.destinations[n.res.Extension].dest
@@ -115,7 +115,7 @@ func (n *node) controlPlaneRequest() (id core.ID, body map[string]any, complete 
 	if !ok {
 		return id, nil, false
 	}
-	props, unknown, err := n.f.plan.Known(n.res)
+	props, unknown, err := n.f.expansion.Known(n.res)
 	if err == nil {
 		id, body, err = plane.Address(extension.Resource{Type: n.res.Type, Properties: props})
 	}

@@ -62,9 +62,9 @@ type run struct {
 	resumed bool
 	// planRecorded reports that this attempt has recorded a planned resource.
 	planRecorded bool
-	// simulation is set for a preview. partial reports that it treats what only a real write returns as unknown.
-	simulation *simulation
-	partial    bool
+	// previewState is set for a preview. partial reports that it treats what only a real write returns as unknown.
+	previewState *previewState
+	partial      bool
 
 	progressMu sync.Mutex
 }
@@ -74,9 +74,9 @@ type frame struct {
 	r *run
 	// parent is the node that declares this nested deployment, and path is its slash-separated name. Both are
 	// zero for the root.
-	parent *node
-	path   string
-	plan   *template.Plan
+	parent    *node
+	path      string
+	expansion *template.Expansion
 
 	nodes        []*node
 	items        []*item // of the nodes
@@ -113,9 +113,9 @@ func (e *Engine) newRun(q Request) *run {
 	return r
 }
 
-func (r *run) newFrame(parent *node, p *template.Plan) (*frame, error) {
+func (r *run) newFrame(parent *node, p *template.Expansion) (*frame, error) {
 	f := &frame{
-		r: r, parent: parent, plan: p, byResource: map[*template.Resource]*node{}, destinations: map[*template.Extension]*lazyDestination{},
+		r: r, parent: parent, expansion: p, byResource: map[*template.Resource]*node{}, destinations: map[*template.Extension]*lazyDestination{},
 	}
 	if parent != nil {
 		f.path = parent.name()
@@ -218,7 +218,7 @@ func (f *frame) finish(ctx context.Context) error {
 	defer f.r.releaseSlot()
 	start := f.r.e.opts.Now()
 	var err error
-	if f.outputs, err = evaluate(ctx, f, f.plan.Outputs); err == nil {
+	if f.outputs, err = evaluate(ctx, f, f.expansion.Outputs); err == nil {
 		err = f.assert(ctx)
 	}
 	if ctx.Err() != nil {
@@ -235,7 +235,7 @@ func (f *frame) finish(ctx context.Context) error {
 
 // assert evaluates the asserts of the template and its resources.
 func (f *frame) assert(ctx context.Context) error {
-	all, err := evaluate(ctx, f, f.plan.Asserts)
+	all, err := evaluate(ctx, f, f.expansion.Asserts)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ const maxCachedStateBytes = 64 << 20
 // errFetchNeeded aborts an evaluation that needs a value that has not been fetched yet.
 var errFetchNeeded = errors.New("value has not been fetched yet")
 
-// runtime supplies live state to one evaluation. A plan holds its lock while evaluating, so a cache miss aborts
+// runtime supplies live state to one evaluation. An expansion holds its lock while evaluating, so a cache miss aborts
 // the evaluation, which is repeated after the value has been fetched.
 type runtime struct {
 	f       *frame
@@ -34,7 +34,7 @@ var _ template.Querier = (*runtime)(nil)
 // evaluate calls do until nothing more has to be fetched for it. do must be repeatable.
 func evaluate[T any](ctx context.Context, f *frame, do func(template.Runtime) (T, error)) (T, error) {
 	if f.r.partial {
-		return do(nil) // The plan reads predicted values; see [frame.answer].
+		return do(nil) // The expansion reads predicted values; see [frame.answer].
 	}
 	rt := &runtime{f: f, results: map[string]any{}}
 	for {
@@ -139,7 +139,7 @@ func (n *node) checkSameID(rt template.Runtime) error {
 	if !n.namedWithoutState {
 		return nil
 	}
-	id, _, err := n.f.plan.ExtensionIDIn(n.res, rt, n.dest.namespace)
+	id, _, err := n.f.expansion.ExtensionIDIn(n.res, rt, n.dest.namespace)
 	if err == nil && !id.Equal(n.id) {
 		err = n.res.Errorf("the name and namespace of %s may not depend on target()", n.res.Symbol)
 	}
@@ -299,7 +299,7 @@ func (n *node) loadState(ctx context.Context) error {
 
 // getLiveWithRetries calls getLive and retries according to the resource's retryOn option.
 func (n *node) getLiveWithRetries(ctx context.Context) (map[string]any, error) {
-	o, err := n.f.plan.Options(n.res)
+	o, err := n.f.expansion.Options(n.res)
 	if err != nil {
 		return nil, err
 	}

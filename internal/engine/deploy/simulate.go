@@ -99,7 +99,7 @@ func (it *item) simulateWrite(ctx context.Context) (c change.Change, _ *extensio
 func (it *item) reject(err error) error {
 	it.r.mu.Lock()
 	defer it.r.mu.Unlock()
-	it.r.simulation.refused = true
+	it.r.previewState.refused = true
 	return err
 }
 
@@ -167,7 +167,7 @@ func (it *item) writeDraft(ctx context.Context, res extension.Resource) (map[str
 			return after, draft.Complete(ctx, id)
 		}
 		it.r.mu.Lock()
-		inexact := it.r.simulation.inexact
+		inexact := it.r.previewState.inexact
 		it.r.mu.Unlock()
 		n, _ := it.producer.(*node) // Only templates declare resources of the control plane.
 		switch {

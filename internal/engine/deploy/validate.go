@@ -114,7 +114,7 @@ func (f *frame) inDependencyOrder() (ordered []*node) {
 
 // dryRunNested dry-runs a nested deployment, unless planning it requires runtime values.
 func (n *node) dryRunNested(ctx context.Context) error {
-	p, err := n.f.plan.Nested(n.res, nil)
+	p, err := n.f.expansion.Nested(n.res, nil)
 	if template.NeedsRuntime(err) {
 		return nil
 	}
@@ -136,7 +136,7 @@ func (n *node) dryRunNested(ctx context.Context) error {
 func (r *run) credentialParameters() []string {
 	kubeConfigs := map[string]bool{}
 	for _, f := range r.root.frames() {
-		for _, x := range f.plan.Extensions {
+		for _, x := range f.expansion.Extensions {
 			if s, err := x.Scope(x.Config); err == nil && s != nil && s.KubeConfig != "" {
 				kubeConfigs[s.KubeConfig] = true
 			}

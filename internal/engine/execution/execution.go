@@ -7,7 +7,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/runtime/budget"
@@ -15,31 +15,31 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// Context holds the authority, the binding, the secrets, the tenant and the budget of one run. Every engine refuses the zero value.
+// Context holds the authority, the plan check, the secrets, the tenant and the budget of one run. Every engine refuses the zero value.
 type Context struct {
 	// Authority is all that the run may use. The recipe engine sets it to that of the recipe.
 	Authority authority.Authority
 
-	binding binding.Binding
-	secrets *redact.Values
-	tenant  string
-	budget  *budget.Budget
-	local   bool
+	planCheck plancheck.Checker
+	secrets   *redact.Values
+	tenant    string
+	budget    *budget.Budget
+	local     bool
 }
 
 // Local is for a program that acts with its user's own credentials, such as the command line or a test. It has no plan, tenant or budget.
-var Local = Context{Authority: authority.Own, binding: binding.None, local: true}
+var Local = Context{Authority: authority.Own, planCheck: plancheck.None, local: true}
 
 // New describes a run that is part of the request or the operation of ctx, whose tenant pays for it. The caller must have collected
-// the secrets that it has opened in ctx, with [redact.With]. Without that or without a binding, engines refuse the result.
-func New(ctx context.Context, a authority.Authority, b binding.Binding) Context {
+// the secrets that it has opened in ctx, with [redact.With]. Without that or without a plan check, engines refuse the result.
+func New(ctx context.Context, a authority.Authority, b plancheck.Checker) Context {
 	return Context{
-		Authority: a, binding: b, secrets: redact.From(ctx), tenant: cmp.Or(share.TenantOf(ctx), share.Anonymous), budget: budget.ForRun(ctx),
+		Authority: a, planCheck: b, secrets: redact.From(ctx), tenant: cmp.Or(share.TenantOf(ctx), share.Anonymous), budget: budget.ForRun(ctx),
 	}
 }
 
-// Binding returns what the plan of the run allows.
-func (x Context) Binding() binding.Binding { return x.binding }
+// PlanCheck returns what the plan of the run allows.
+func (x Context) PlanCheck() plancheck.Checker { return x.planCheck }
 
 // Resolver returns a resolver whose targets allow only what the authority of the run allows.
 func (x Context) Resolver(r extension.Resolver) extension.Resolver { return x.Authority.Resolver(r) }
@@ -53,8 +53,8 @@ func (x Context) Enter(ctx context.Context) (context.Context, error) {
 		return ctx, nil
 	case x.local:
 		return ctx, nil
-	case x.binding == nil || x.secrets == nil:
-		return ctx, core.Errorf(core.CodeInternal, "the run was refused because it has no binding or no redactor, which is a bug in Radial")
+	case x.planCheck == nil || x.secrets == nil:
+		return ctx, core.Errorf(core.CodeInternal, "the run was refused because it has no plan check or no redactor, which is a bug in Radial")
 	}
 	return budget.Into(share.WithTenant(redact.Into(ctx, x.secrets), x.tenant), x.budget), nil
 }

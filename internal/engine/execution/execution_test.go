@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
@@ -21,8 +21,8 @@ func TestEveryEngineRefusesARunThatIsNotFullyDescribed(t *testing.T) {
 	ctx, _ := redact.With(t.Context())
 	for name, x := range map[string]execution.Context{
 		"the zero value": {},
-		"no binding":     execution.New(ctx, authority.Own, nil),
-		"no redactor":    execution.New(t.Context(), authority.Own, binding.None),
+		"no plan check":  execution.New(ctx, authority.Own, nil),
+		"no redactor":    execution.New(t.Context(), authority.Own, plancheck.None),
 	} {
 		deployments, recipes := deploy.New(x, deploy.EngineOptions{}), recipe.NewEngine(authority.Unconfined, recipe.Options{})
 		r := recipe.Request{Execution: x}
@@ -49,7 +49,7 @@ func TestEveryEngineRefusesARunThatIsNotFullyDescribed(t *testing.T) {
 func TestRunBringsItsGuardsIntoAnyContext(t *testing.T) {
 	operation, secrets := redact.With(share.WithTenant(t.Context(), "user:ann"))
 	secrets.Add("hunter2-canary")
-	ctx, err := execution.New(operation, authority.None, binding.None).Enter(context.Background())
+	ctx, err := execution.New(operation, authority.None, plancheck.None).Enter(context.Background())
 	if text, tenant := redact.Text(ctx, "hunter2-canary"), share.TenantOf(ctx); err != nil || text != redact.Mark || tenant != "user:ann" {
 		t.Errorf("got the text %q, the tenant %q and %v", text, tenant, err)
 	}

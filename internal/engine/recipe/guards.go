@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -62,11 +62,11 @@ func redactError(ctx context.Context, err error) error {
 
 // checkPlanned refuses a fetched recipe that the plan of its run does not have.
 func (r Run) checkPlanned() error {
-	b, def := r.Execution.Binding(), r.Definition
-	if b != binding.None && def.Digest == "" && def.Kind != KindBuiltIn {
+	b, def := r.Execution.PlanCheck(), r.Definition
+	if b != plancheck.None && def.Digest == "" && def.Kind != KindBuiltIn {
 		return core.Errorf(core.CodePlanRefused, "recipes of kind %q have no digest, so no plan can cover them: register another kind", def.Kind)
 	}
-	return b.CheckContent(binding.Recipe, def.Digest)
+	return b.CheckContent(plancheck.Recipe, def.Digest)
 }
 
 // accept charges and redacts the result that a driver has returned, and seals the values that reveal a secret.

@@ -26,7 +26,7 @@ func TestDocumentedTemplatesPlan(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := tpl.Plan(template.Options{Parameters: map[string]any{want[i].parameter: want[i].value}})
+		p, err := tpl.Expand(template.Options{Parameters: map[string]any{want[i].parameter: want[i].value}})
 		if err != nil {
 			t.Fatal(err)
 		}

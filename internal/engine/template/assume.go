@@ -5,8 +5,8 @@ package template
 type Incomplete map[string]any
 
 // Assume lets the evaluations that have no [Runtime] read predicted values. answer returns what a query would return
-// during the deployment, or false if that is not known. It is called with the plan locked, so it must not use the plan.
-func (p *Plan) Assume(answer func(Query) (value any, known bool)) {
+// during the deployment, or false if that is not known. It is called with the expansion locked, so it must not use the expansion.
+func (p *Expansion) Assume(answer func(Query) (value any, known bool)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.assumed = answer
@@ -52,7 +52,7 @@ func importIncomplete(fields Incomplete) (any, error) {
 }
 
 // assumedConfig returns the configuration of an import with the predicted values, or false if some are still unknown.
-func (p *Plan) assumedConfig(x *Extension) (map[string]any, bool) {
+func (p *Expansion) assumedConfig(x *Extension) (map[string]any, bool) {
 	if len(x.Unknown) == 0 {
 		return x.Config, true
 	}

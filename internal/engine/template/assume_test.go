@@ -27,7 +27,7 @@ func TestAssumedStateIsReadOnlyAsFarAsItIsKnown(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := parsed.Plan(Options{})
+		p, err := parsed.Expand(Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

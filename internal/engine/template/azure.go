@@ -18,13 +18,13 @@ type Azure struct {
 	Scope string
 	// Registered, if not nil, reports whether the control plane has a type, which then is not Azure's.
 	Registered func(resourceType string) bool
-	// Describe, if not nil, reads the resource group or the subscription with an ID. It is called with the plan locked.
+	// Describe, if not nil, reads the resource group or the subscription with an ID. It is called with the expansion locked.
 	Describe func(id string) (map[string]any, error)
 	// Query, if not nil, evaluates a function that describes Azure, in the subscription whose ID the query has: deployer(),
 	// providers(), roleDefinitions() or a zone function. For environment(), it returns what differs from the public cloud.
 	Query func(Query) (any, error)
 
-	// used is set once a plan is known to deploy to Azure.
+	// used is set once an expansion is known to deploy to Azure.
 	used bool
 }
 
@@ -67,8 +67,8 @@ func (a Azure) Locate(id, group string) string {
 
 // plan plans a template without its Azure scope, and again with it if the template turns out to deploy to Azure. A template
 // whose Azure resources are all switched off thus gets the same names with and without such a scope.
-func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Plan, error) {
-	p, err := t.planOnce(o, s, secure)
+func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Expansion, error) {
+	p, err := t.expandOnce(o, s, secure)
 	if o.Azure.Scope == "" || o.Azure.used {
 		return p, err
 	}
@@ -83,19 +83,19 @@ func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Plan,
 		o.At = "/subscriptions/" + scopeID(o.Azure.Scope).subscription()
 		o.Azure.Scope = o.At
 	}
-	return t.planOnce(o, s, secure)
+	return t.expandOnce(o, s, secure)
 }
 
 // needsAzure reports whether a resource needs the Azure scope. One that is only read in a subscription that it names does not.
-func (p *Plan) needsAzure(r *Resource) bool {
+func (p *Expansion) needsAzure(r *Resource) bool {
 	if r.Deployment {
 		return p.moduleNeedsAzure(r)
 	}
 	return r.Extension == nil && p.options.Azure.Has(r.Type) && (!r.Existing || !extension.IsARMID(r.ResourceID))
 }
 
-// moduleNeedsAzure is [Plan.needsAzure] for a nested deployment. If conditions decide that, it plans the module with what is known.
-func (p *Plan) moduleNeedsAzure(r *Resource) bool {
+// moduleNeedsAzure is [Expansion.needsAzure] for a nested deployment. If conditions decide that, it plans the module with what is known.
+func (p *Expansion) moduleNeedsAzure(r *Resource) bool {
 	template, a := r.n.get("properties").get("template"), p.options.Azure
 	if !declares(template, a.isDeclared) {
 		return false
@@ -109,7 +109,7 @@ func (p *Plan) moduleNeedsAzure(r *Resource) bool {
 	return err != nil || module.options.Azure.used
 }
 
-// isDeclared is [Plan.needsAzure] for a declaration that has not been evaluated.
+// isDeclared is [Expansion.needsAzure] for a declaration that has not been evaluated.
 func (a Azure) isDeclared(r *node) bool {
 	return a.Has(r.get("type").text) && (!isTrue(r.get("existing")) || r.get("subscriptionId") == nil)
 }
@@ -134,16 +134,16 @@ func declares(root *node, matches func(resource *node) bool) bool {
 	})
 }
 
-// azureScope returns the scope in Azure that belongs to the plan, or "" if there is none.
-func (p *Plan) azureScope() scopeID {
+// azureScope returns the scope in Azure that belongs to the expansion, or "" if there is none.
+func (p *Expansion) azureScope() scopeID {
 	if extension.IsARMID(string(p.scope)) {
 		return p.scope
 	}
 	return scopeID(p.options.Azure.Scope)
 }
 
-// scopeFor returns the scope in which the plan's resources of a type are.
-func (p *Plan) scopeFor(resourceType string) scopeID {
+// scopeFor returns the scope in which the expansion's resources of a type are.
+func (p *Expansion) scopeFor(resourceType string) scopeID {
 	if a := p.options.Azure; a.used && a.Has(resourceType) {
 		return p.azureScope()
 	}
@@ -152,7 +152,7 @@ func (p *Plan) scopeFor(resourceType string) scopeID {
 
 // locate sets the scope of a resource without an import. A nested deployment has one in the plane, where its history is
 // stored, and one in Azure. It leaves the plane with another group, unless it has resources of the control plane.
-func (p *Plan) locate(e *evaluator, r *Resource) error {
+func (p *Expansion) locate(e *evaluator, r *Resource) error {
 	at, err := p.resourceScope(e, r, p.scopeFor(r.Type))
 	if r.At = string(at); err != nil || !r.Deployment || r.Existing || p.azureScope() == "" && !extension.IsARMID(r.At) {
 		return err
@@ -168,9 +168,9 @@ func (p *Plan) locate(e *evaluator, r *Resource) error {
 	return nil
 }
 
-// describeInAzure returns the result of resourceGroup(), subscription() or tenant() from Azure, or nil if the plan's own scope
+// describeInAzure returns the result of resourceGroup(), subscription() or tenant() from Azure, or nil if the expansion's own scope
 // answers.
-func (p *Plan) describeInAzure(name string) (*orderedMap, error) {
+func (p *Expansion) describeInAzure(name string) (*orderedMap, error) {
 	a, at := p.options.Azure, p.azureScope()
 	if at == "" || !a.used && (name != "subscription" || at == p.scope) {
 		return nil, nil
@@ -202,7 +202,7 @@ func (p *Plan) describeInAzure(name string) (*orderedMap, error) {
 	return o, nil
 }
 
-// queryAzure evaluates a function through [Azure].Query. It returns nil if the plan has no subscription or no identity.
+// queryAzure evaluates a function through [Azure].Query. It returns nil if the expansion has no subscription or no identity.
 func (e *evaluator) queryAzure(function string, args []any) (any, error) {
 	query, subscription := e.p.options.Azure.Query, e.p.azureScope().subscription()
 	if query == nil || subscription == "" {

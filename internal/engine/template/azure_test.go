@@ -21,7 +21,7 @@ func TestGroupIsAzuresOnlyIfAModuleDeploysThere(t *testing.T) {
 		t.Fatal(err)
 	}
 	for cloud, want := range map[bool]string{false: "/planes/radius/", true: "/subscriptions/1111/"} {
-		p, err := parsed.Plan(Options{
+		p, err := parsed.Expand(Options{
 			Scope: core.GroupID("shop"), Parameters: map[string]any{"cloud": cloud}, Azure: Azure{Scope: "/subscriptions/1111/resourceGroups/shop"},
 		})
 		if err != nil {

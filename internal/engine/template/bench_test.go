@@ -34,7 +34,7 @@ func BenchmarkEvaluate(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		p, err := t.Plan(Options{})
+		p, err := t.Expand(Options{})
 		if err != nil {
 			b.Fatal(err)
 		}

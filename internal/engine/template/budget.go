@@ -96,16 +96,16 @@ func (e *evaluator) charge(n int) error {
 	return e.p.budget.allocate(n)
 }
 
-// beginEvaluation locks the plan for an evaluation that the engine may repeat. The result
+// beginEvaluation locks the expansion for an evaluation that the engine may repeat. The result
 // replaces the previous one, so the memory recorded in account is refunded.
-func (p *Plan) beginEvaluation(account *int) {
+func (p *Expansion) beginEvaluation(account *int) {
 	p.mu.Lock()
 	p.budget.bytes.Add(-int64(*account))
 	p.charged = 0
 }
 
-// endEvaluation records the memory of the evaluation in account and unlocks the plan.
-func (p *Plan) endEvaluation(account *int) {
+// endEvaluation records the memory of the evaluation in account and unlocks the expansion.
+func (p *Expansion) endEvaluation(account *int) {
 	*account = p.charged
 	p.mu.Unlock()
 }

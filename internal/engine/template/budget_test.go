@@ -67,7 +67,7 @@ func TestEveryFunctionIsChargedForLargeInput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := parsed.Plan(Options{Parameters: inputs, At: "/subscriptions/s/resourceGroups/g"})
+	p, err := parsed.Expand(Options{Parameters: inputs, At: "/subscriptions/s/resourceGroups/g"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestEveryFunctionIsChargedForLargeInput(t *testing.T) {
 }
 
 // checkCharged compares what an expression allocates with what it is charged.
-func checkCharged(t *testing.T, p *Plan, text string) {
+func checkCharged(t *testing.T, p *Expansion, text string) {
 	t.Helper()
 	x, err := p.t.compile(text)
 	if err != nil {
@@ -115,10 +115,10 @@ func TestCostsNameExistingFunctions(t *testing.T) {
 	}
 }
 
-// evaluateAll evaluates the resources, nested deployments and outputs of a plan.
-func evaluateAll(p *Plan, rt Runtime) error {
+// evaluateAll evaluates the resources, nested deployments and outputs of an expansion.
+func evaluateAll(p *Expansion, rt Runtime) error {
 	for _, r := range p.Resources {
-		var nested *Plan
+		var nested *Expansion
 		var err error
 		if !r.Deployment {
 			_, err = p.Body(r, rt)
@@ -170,7 +170,7 @@ func TestOneBudgetLimitsTheWholeRun(t *testing.T) {
 			t.Fatalf("%s: unexpected error: %v", name, err)
 		}
 		before := allocatedBytes()
-		p, err := parsed.Plan(Options{})
+		p, err := parsed.Expand(Options{})
 		if err == nil {
 			err = evaluateAll(p, fakeRuntime{})
 		}
@@ -181,7 +181,7 @@ func TestOneBudgetLimitsTheWholeRun(t *testing.T) {
 }
 
 func TestIntermediateValuesAndRepeatedEvaluationsAreRefunded(t *testing.T) {
-	p := innermostPlan(t, `"variables":{"v":"[padLeft('',20000)]"},"resources":{"a":{"import":"k","type":"t@v1"},
+	p := innermostExpansion(t, `"variables":{"v":"[padLeft('',20000)]"},"resources":{"a":{"import":"k","type":"t@v1"},
 	"r":{"copy":{"name":"r","count":799},"import":"k","type":"t@v1","properties":{"v":"[variables('v')]","host":"[reference('a').host]"}}}`,
 		nil, nil)
 	for range 3 {

@@ -10,7 +10,7 @@ import (
 
 // ConstantEvaluator evaluates whole expressions outside a deployment, as a Bicep parameters file needs. All its
 // evaluations share the limits on the cost of one deployment. Values are those of [Calculator].
-type ConstantEvaluator struct{ plan *Plan }
+type ConstantEvaluator struct{ expansion *Expansion }
 
 // NewConstantEvaluator returns an evaluator whose expressions can use the variables and functions of a template.
 func NewConstantEvaluator(declarations []byte) (*ConstantEvaluator, error) {
@@ -20,26 +20,26 @@ func NewConstantEvaluator(declarations []byte) (*ConstantEvaluator, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan, err := t.Plan(Options{})
-	return &ConstantEvaluator{plan}, err
+	expansion, err := t.Expand(Options{})
+	return &ConstantEvaluator{expansion}, err
 }
 
 // SetVariable adds a variable that later expressions can read.
 func (c *ConstantEvaluator) SetVariable(name string, value any) {
 	name = strings.ToLower(name)
-	c.plan.t.variables[name] = &node{key: name}
-	c.plan.vars[name] = &lazyValue{state: cellDone, value: value}
+	c.expansion.t.variables[name] = &node{key: name}
+	c.expansion.vars[name] = &lazyValue{state: cellDone, value: value}
 }
 
 // Evaluate returns the value of an expression in square brackets. Any value may be a secret, so an error quotes none,
 // except for a literal message of the function fail.
 func (c *ConstantEvaluator) Evaluate(text string) (any, error) {
-	x, err := c.plan.t.compile(text)
+	x, err := c.expansion.t.compile(text)
 	if err != nil {
 		return nil, withoutValues(err)
 	}
 	// The evaluator starts as if it had read a secret already.
-	e, start := &evaluator{p: c.plan, in: inVariable, readsBefore: -1}, c.plan.charged
+	e, start := &evaluator{p: c.expansion, in: inVariable, readsBefore: -1}, c.expansion.charged
 	value, err := e.expr(x)
 	if err == nil {
 		_, err = e.chargeExpanded(start, value)

@@ -139,14 +139,14 @@ func sampleValue(t *Template, def *node, name string, depth int) any {
 type expansion map[string]any
 
 func expand(t *Template, o Options, at string, out expansion) error {
-	p, err := t.Plan(o)
+	p, err := t.Expand(o)
 	if err != nil {
 		return err
 	}
-	return expandPlan(p, at, out)
+	return expandExpansion(p, at, out)
 }
 
-func expandPlan(p *Plan, at string, out expansion) error {
+func expandExpansion(p *Expansion, at string, out expansion) error {
 	for _, r := range p.Resources {
 		if r.Existing {
 			continue
@@ -177,7 +177,7 @@ func expandPlan(p *Plan, at string, out expansion) error {
 				}
 				return fmt.Errorf("%s%s: %w", at, r.Symbol, err)
 			}
-			if err := expandPlan(nested, key+"|", out); err != nil {
+			if err := expandExpansion(nested, key+"|", out); err != nil {
 				return err
 			}
 			body = nil

@@ -14,8 +14,8 @@ func wrapInOuterScopes(levels int, fields string) string {
 	return fields
 }
 
-// innermostPlan plans a template and follows its first nested deployments.
-func innermostPlan(t *testing.T, fields string, parameters map[string]any, rt Runtime) *Plan {
+// innermostExpansion plans a template and follows its first nested deployments.
+func innermostExpansion(t *testing.T, fields string, parameters map[string]any, rt Runtime) *Expansion {
 	t.Helper()
 	p, err := planOf(t, symbolic(fields), Options{Parameters: parameters})
 	for err == nil && len(p.Resources) > 0 && p.Resources[0].Deployment {
@@ -43,7 +43,7 @@ func TestValuesAreNeverEvaluated(t *testing.T) {
 		}
 		for position, want := range positions {
 			for levels := range 5 {
-				p := innermostPlan(t,
+				p := innermostExpansion(t,
 					`"parameters":{"v":{}},`+wrapInOuterScopes(levels, `"resources":{},"outputs":{"o":{"type":"object","value":`+position+`}}`),
 					map[string]any{"v": json.RawMessage(value)}, fakeRuntime{})
 				outs, err := p.Outputs(fakeRuntime{})
@@ -60,7 +60,7 @@ func TestValuesAreNeverEvaluated(t *testing.T) {
 
 func TestUnknownValuesAreNotCompiledByNestedTemplates(t *testing.T) {
 	for levels := range 4 {
-		p := innermostPlan(t, `"variables":{"id":"/a"},`+
+		p := innermostExpansion(t, `"variables":{"id":"/a"},`+
 			wrapInOuterScopes(levels, `"resources":{},"outputs":{"o":{"type":"string","value":"[reference(variables('id'),'1').x]"}}`), nil, nil)
 		if _, unknown, err := p.KnownOutputs(); err != nil || len(unknown) != 1 {
 			t.Errorf("level %d: got unknown outputs %v, error %v; want one unknown output", levels, unknown, err)

@@ -50,7 +50,7 @@ func (d *Deletion) Errorf(format string, args ...any) *core.Error {
 	return d.n.errorAt(d.n.col, format, args...)
 }
 
-func (p *Plan) readDeleted(e *evaluator) error {
+func (p *Expansion) readDeleted(e *evaluator) error {
 	seen := map[string]*Deletion{}
 	for _, n := range p.t.deleted {
 		d, err := p.readDeletion(e, n)
@@ -78,7 +78,7 @@ func (p *Plan) readDeleted(e *evaluator) error {
 	return p.resolveDeletionOrder(e)
 }
 
-func (p *Plan) readDeletion(e *evaluator, n *node) (*Deletion, error) {
+func (p *Expansion) readDeletion(e *evaluator, n *node) (*Deletion, error) {
 	d := &Deletion{n: n}
 	text, err := e.staticString(n.get("id"), "the id")
 	if err != nil {
@@ -142,7 +142,7 @@ func (e *evaluator) staticMap(n *node, what string) (map[string]any, error) {
 }
 
 // resolveDeletionOrder resolves the dependsOn lists in deletedResources.
-func (p *Plan) resolveDeletionOrder(e *evaluator) error {
+func (p *Expansion) resolveDeletionOrder(e *evaluator) error {
 	index := map[string]*Deletion{}
 	for _, d := range p.Deleted {
 		index[d.key()] = d

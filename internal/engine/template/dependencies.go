@@ -6,7 +6,7 @@ import (
 )
 
 // resolveDependencies sets r.DependsOn to the explicit and implicit dependencies of r.
-func (p *Plan) resolveDependencies(r *Resource) error {
+func (p *Expansion) resolveDependencies(r *Resource) error {
 	e := &evaluator{p: p, loops: r.loops}
 	list, err := r.n.section("dependsOn", kindArray)
 	if err != nil {
@@ -50,7 +50,7 @@ func (p *Plan) resolveDependencies(r *Resource) error {
 
 // findDependency returns the resources that an entry of r's dependsOn refers to. If several children share a
 // short name, those closest to r are preferred.
-func (p *Plan) findDependency(r *Resource, name string) []*Resource {
+func (p *Expansion) findDependency(r *Resource, name string) []*Resource {
 	name = strings.TrimRight(name, "/")
 	found := p.find(name)
 	if len(found) == 0 {
@@ -77,7 +77,7 @@ func (p *Plan) findDependency(r *Resource, name string) []*Resource {
 // referencedResources returns the resources that reference(), references() and list*() calls in n refer to by
 // symbol or name. A call with a resource ID and an API version creates no dependency: it reads the current
 // state of the resource.
-func (p *Plan) referencedResources(e *evaluator, n *node) []*Resource {
+func (p *Expansion) referencedResources(e *evaluator, n *node) []*Resource {
 	if n == nil || n.innerScope || n.data || e.step(1+len(n.text)/bytesPerStep) != nil {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (p *Plan) referencedResources(e *evaluator, n *node) []*Resource {
 }
 
 // checkCycles rejects circular dependencies with an error that lists the cycle.
-func (p *Plan) checkCycles() error {
+func (p *Expansion) checkCycles() error {
 	state := map[*Resource]cellState{}
 	var chain []*Resource
 	var visit func(r *Resource) error

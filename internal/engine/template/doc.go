@@ -1,5 +1,5 @@
 // Package template evaluates ARM JSON templates. It turns a template and its
-// parameters into a [Plan] of resources and, once those are deployed, into output
+// parameters into a [Expansion] of resources and, once those are deployed, into output
 // values. The package has no side effects and does not use files, the clock or the
 // network: the time, new GUIDs and the live state of resources are provided through
 // [Options] and [Runtime].
@@ -7,18 +7,18 @@
 // A template is parsed, planned and then evaluated:
 //
 //	t, err := template.Parse(text)    // syntax, structure and function names
-//	p, err := t.Plan(options)         // parameters, conditions, loops and dependencies
+//	p, err := t.Expand(options)       // parameters, conditions, loops and dependencies
 //	props, err := p.Properties(r, rt) // for each resource, after its dependencies are deployed
 //	outs, err := p.Outputs(rt)        // after all resources are deployed
 //
-// A nested deployment is a resource with Deployment set; [Plan.Nested] returns its
-// plan. [Plan.ExtensionID] returns the ID of an extension resource before it is
-// deployed. Previews use [Plan.Known], [Plan.KnownBody], [Plan.KnownOutputs] and
+// A nested deployment is a resource with Deployment set; [Expansion.Nested] returns its
+// plan. [Expansion.ExtensionID] returns the ID of an extension resource before it is
+// deployed. Previews use [Expansion.Known], [Expand.KnownBody], [Expansion.KnownOutputs] and
 // [Options.Partial].
 //
 // # Guarantees
 //
-//   - The same template, options and runtime state produce the same plan.
+//   - The same template, options and runtime state produce the same expansion.
 //   - Sizes, counts, nesting and evaluation cost have [Limits]. A template that
 //     exceeds a limit is rejected with an error that states the limit.
 //   - Computed values are never evaluated as expressions.

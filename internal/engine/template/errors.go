@@ -85,8 +85,8 @@ type unknownInputError struct{ what string }
 func (e *unknownInputError) Error() string        { return e.what + " " + errRuntime.Error() }
 func (e *unknownInputError) Is(target error) bool { return target == errRuntime }
 
-// awaitsParent reports whether err only means that a partial plan lacks an input.
-func (p *Plan) awaitsParent(err error) bool {
+// awaitsParent reports whether err only means that a partial expansion lacks an input.
+func (p *Expansion) awaitsParent(err error) bool {
 	if err == nil || !p.options.Partial {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 // evaluator evaluates nodes and expressions in one lexical scope: the enclosing loops, lambda variables and
 // function arguments. It is created for a single evaluation and is not shared.
 type evaluator struct {
-	p       *Plan
+	p       *Expansion
 	loops   []loop
 	lambdas []binding
 	// resource is the resource whose body is evaluated, for target().
@@ -30,7 +30,7 @@ type evaluator struct {
 	// to find out whether the arguments are secret.
 	caller *call
 	outer  *evaluator
-	// readsBefore is Plan.secretReads at the start of the current expression.
+	// readsBefore is Expansion.secretReads at the start of the current expression.
 	readsBefore int
 }
 
@@ -291,7 +291,7 @@ func (e *evaluator) static(n *node, what string) (any, error) {
 	return v, err
 }
 
-// maxNameBytes limits the length of the names, types and IDs in a plan.
+// maxNameBytes limits the length of the names, types and IDs in an expansion.
 const maxNameBytes = 8192
 
 // staticRaw is like static but returns errRuntime unchanged.
@@ -306,7 +306,7 @@ func (e *evaluator) staticRaw(n *node) (any, error) {
 	return v, err
 }
 
-// staticOrUnresolved is like static but returns unresolved if a partial plan lacks an input.
+// staticOrUnresolved is like static but returns unresolved if a partial expansion lacks an input.
 func (e *evaluator) staticOrUnresolved(n *node, what string) (any, error) {
 	v, err := e.static(n, what)
 	if e.p.awaitsParent(err) {

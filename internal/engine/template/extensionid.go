@@ -366,13 +366,13 @@ func lookup(m map[string]any, name string) any {
 // ExtensionID returns the ID of an extension resource. If rt is nil, it uses only the values known before the
 // deployment, and known is false if those are not enough. An explicit ID in the template must match the one
 // derived from the body.
-func (p *Plan) ExtensionID(r *Resource, rt Runtime) (id ExtensionID, known bool, err error) {
+func (p *Expansion) ExtensionID(r *Resource, rt Runtime) (id ExtensionID, known bool, err error) {
 	return p.ExtensionIDIn(r, rt, p.options.Namespace)
 }
 
-// ExtensionIDIn is like [Plan.ExtensionID] with a default namespace, that of the scope's target, for when
+// ExtensionIDIn is like [Expansion.ExtensionID] with a default namespace, that of the scope's target, for when
 // neither the body nor the import sets one.
-func (p *Plan) ExtensionIDIn(r *Resource, rt Runtime, namespace string) (id ExtensionID, known bool, err error) {
+func (p *Expansion) ExtensionIDIn(r *Resource, rt Runtime, namespace string) (id ExtensionID, known bool, err error) {
 	if rt == nil {
 		id, known, _, _, err = p.KnownExtension(r, namespace)
 		return id, known, err
@@ -393,8 +393,8 @@ func (p *Plan) ExtensionIDIn(r *Resource, rt Runtime, namespace string) (id Exte
 }
 
 // KnownExtension returns the ID and the properties of an extension resource before the deployment, evaluating
-// the properties only once. id is valid only if known is true; props and unknown are as for [Plan.Known].
-func (p *Plan) KnownExtension(
+// the properties only once. id is valid only if known is true; props and unknown are as for [Expansion.Known].
+func (p *Expansion) KnownExtension(
 	r *Resource, namespace string,
 ) (id ExtensionID, known bool, props map[string]any, unknown []string, err error) {
 	if r.Extension == nil {
@@ -422,7 +422,7 @@ func asMap(v any) map[string]any {
 	return m
 }
 
-func (p *Plan) computeExtensionID(r *Resource, config, props map[string]any, namespace string) (ExtensionID, error) {
+func (p *Expansion) computeExtensionID(r *Resource, config, props map[string]any, namespace string) (ExtensionID, error) {
 	var explicit ExtensionID
 	if n := r.n.get("id"); n != nil {
 		p.mu.Lock()

@@ -45,7 +45,7 @@ func (t *Template) checkAllowedFields(n *node, what string, allowed []string) er
 const maxIgnored = 20
 
 // Ignored describes the template's fields that have no effect, apart from those of resources.
-func (p *Plan) Ignored() []string { return p.t.ignored }
+func (p *Expansion) Ignored() []string { return p.t.ignored }
 
 // CheckBodyFields returns the fields and options that neither the template language nor the resource's provider reads.
 // allowed lists the provider's fields. See [MayIgnore] for those that are an error.

@@ -71,8 +71,8 @@ func scopeOfResource(e *evaluator, x expression) (any, error) {
 	return string(e.p.scope.withGroup(toString(group))), err
 }
 
-// hasSubscription reports whether the plan deploys to a subscription.
-func (p *Plan) hasSubscription() bool {
+// hasSubscription reports whether the expansion deploys to a subscription.
+func (p *Expansion) hasSubscription() bool {
 	return p.scope.subscription() != "" || p.options.Azure.used ||
 		containsFold(slices.Collect(maps.Keys(p.options.ContextOverrides)), "subscription")
 }
@@ -168,7 +168,7 @@ func (e *evaluator) deployment() (any, error) {
 	return o, p.budget.allocate(bytes)
 }
 
-func (p *Plan) location() string { return cmp.Or(p.options.Location, "global") }
+func (p *Expansion) location() string { return cmp.Or(p.options.Location, "global") }
 
 // contextObjectFunction returns a function such as resourceGroup() that describes where the deployment runs.
 // Options.ContextOverrides is merged over the defaults derived from the scope.
@@ -216,7 +216,7 @@ func (e *evaluator) completeFromAzure(function string, o *orderedMap) (*orderedM
 	return e.merge(o, live)
 }
 
-func (p *Plan) defaultContextObject(name string, at scopeID) *orderedMap {
+func (p *Expansion) defaultContextObject(name string, at scopeID) *orderedMap {
 	switch name {
 	case "resourceGroup":
 		group := at.group()

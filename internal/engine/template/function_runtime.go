@@ -226,7 +226,7 @@ func reference(e *evaluator, c *call) (any, error) {
 	return e.query(Query{Function: "reference", ID: id, APIVersion: version, Full: full})
 }
 
-// unknownStateError is the errRuntime of a reference() to a resource of the plan.
+// unknownStateError is the errRuntime of a reference() to a resource of the expansion.
 type unknownStateError struct {
 	runtimeError
 	call     *call
@@ -263,7 +263,7 @@ func (e *evaluator) runtimeArguments(c *call) ([]any, error) {
 	return nil, &functionError{msg: reason}
 }
 
-// resolveTarget resolves the first argument to a resource of the plan and its ID, or to just the ID of an
+// resolveTarget resolves the first argument to a resource of the expansion and its ID, or to just the ID of an
 // external resource.
 func (e *evaluator) resolveTarget(args []any) (*Resource, string, error) {
 	name, err := arg[string](args, 0)
@@ -304,7 +304,7 @@ func (e *evaluator) findResource(name string) (*Resource, error) {
 	return nil, failWithRedacted("the template has no such resource", "the template has no resource %q%s", name, e.suggest(name, e.p.names()))
 }
 
-// read returns the live properties of a resource of the plan, or the whole resource if full is set.
+// read returns the live properties of a resource of the expansion, or the whole resource if full is set.
 func (e *evaluator) read(r *Resource, version string, full bool) (any, error) {
 	v, err := e.readLive(r, version, full)
 	if err != nil && r.NullIfNotFound() && core.IsCode(err, core.CodeNotFound) {

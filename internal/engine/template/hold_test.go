@@ -14,10 +14,10 @@ func TestRunReportsItsMemoryAndEndsWhenThatIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	held := 0
-	if _, err := parsed.Plan(Options{Hold: func(n int) error { held += n; return nil }}); err != nil || held < 3<<20 || held > 16<<20 {
+	if _, err := parsed.Expand(Options{Hold: func(n int) error { held += n; return nil }}); err != nil || held < 3<<20 || held > 16<<20 {
 		t.Errorf("the run held %d bytes (%v), want about the 4 MB of its values", held, err)
 	}
-	_, err = parsed.Plan(Options{Hold: func(int) error { return errors.New("no memory") }})
+	_, err = parsed.Expand(Options{Hold: func(int) error { return errors.New("no memory") }})
 	if err == nil || !strings.Contains(err.Error(), "no memory") {
 		t.Errorf("got %v, want the refusal", err)
 	}

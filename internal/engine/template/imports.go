@@ -96,7 +96,7 @@ type Extension struct {
 	Alias    string
 	Provider string
 	Version  string
-	// Config is the part of the configuration that is known before the deployment. [Plan.Configuration] returns
+	// Config is the part of the configuration that is known before the deployment. [Expansion.Configuration] returns
 	// all of it.
 	Config map[string]any
 	// Unknown lists the JSON pointers of the values in Config that are not known yet.
@@ -143,7 +143,7 @@ type Scope struct {
 }
 
 // Scope returns the scope in a configuration, or nil if there is none. config is the result of
-// [Plan.Configuration] or, before the deployment, x.Config. The scope's ID is empty if it is not known yet.
+// [Expansion.Configuration] or, before the deployment, x.Config. The scope's ID is empty if it is not known yet.
 //
 // The newer syntax {clusterType: "Managed", managedClusterId} is equivalent to {type: "AzureResourceManager",
 // id}, and a non-empty kubeConfig (or kubeconfig) to {type: "UserOwned", kubeConfig}.
@@ -254,8 +254,8 @@ func (x *Extension) configErrorf(name, format string, args ...any) *core.Error {
 	return at.errorAt(at.col, format, args...)
 }
 
-// readExtensions adds the imports to the plan and evaluates the known parts of their configurations.
-func (p *Plan) readExtensions() error {
+// readExtensions adds the imports to the expansion and evaluates the known parts of their configurations.
+func (p *Expansion) readExtensions() error {
 	for alias := range p.options.ExtensionConfigs {
 		if p.t.importIndex[strings.ToLower(alias)] == nil {
 			names := p.t.importAliases()
@@ -274,7 +274,7 @@ func (p *Plan) readExtensions() error {
 }
 
 // readConfig evaluates the parts of a configuration that are known before the deployment.
-func (p *Plan) readConfig(x *Extension) (err error) {
+func (p *Expansion) readConfig(x *Extension) (err error) {
 	x.Unknown = []string{}
 	if x.Config, err = p.configure(&evaluator{p: p, unknown: &x.Unknown}, x); err != nil {
 		return err
@@ -284,7 +284,7 @@ func (p *Plan) readConfig(x *Extension) (err error) {
 }
 
 // Configuration evaluates an import's configuration. The resources that it refers to must have been deployed.
-func (p *Plan) Configuration(x *Extension, rt Runtime) (map[string]any, error) {
+func (p *Expansion) Configuration(x *Extension, rt Runtime) (map[string]any, error) {
 	if len(x.Unknown) == 0 {
 		config, err := importValue(x.Config)
 		return asMap(Export(config)), err
@@ -301,7 +301,7 @@ func (p *Plan) Configuration(x *Extension, rt Runtime) (map[string]any, error) {
 }
 
 // configure evaluates a configuration. Values from the deployment override those in the template.
-func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
+func (p *Expansion) configure(e *evaluator, x *Extension) (map[string]any, error) {
 	d := x.d
 	config := map[string]any{}
 	x.Missing, x.Secure = nil, nil
@@ -341,7 +341,7 @@ func (p *Plan) configure(e *evaluator, x *Extension) (map[string]any, error) {
 }
 
 // configureEntry evaluates one entry into config, and records whether it is secret.
-func (p *Plan) configureEntry(e *evaluator, x *Extension, config map[string]any, name string, n *node) error {
+func (p *Expansion) configureEntry(e *evaluator, x *Extension, config map[string]any, name string, n *node) error {
 	reads := p.secretReads
 	v, err := e.result(n, e.join("", name))
 	if err != nil {
@@ -360,7 +360,7 @@ func (p *Plan) configureEntry(e *evaluator, x *Extension, config map[string]any,
 }
 
 // override applies Options.ExtensionConfigs to config.
-func (p *Plan) override(x *Extension, config map[string]any) error {
+func (p *Expansion) override(x *Extension, config map[string]any) error {
 	var overrides map[string]any
 	for alias, c := range p.options.ExtensionConfigs {
 		if strings.EqualFold(alias, x.Alias) {
@@ -395,7 +395,7 @@ func (p *Plan) override(x *Extension, config map[string]any) error {
 }
 
 // resolveConfigEntry returns the value of a {"value": v} or {"keyVaultReference": …} entry.
-func (p *Plan) resolveConfigEntry(entry any, target string) (v any, secure bool, err error) {
+func (p *Expansion) resolveConfigEntry(entry any, target string) (v any, secure bool, err error) {
 	m, ok := entry.(map[string]any)
 	if !ok {
 		return nil, false, core.Errorf(core.CodeInvalidTemplate, "%s must be an object with value or keyVaultReference", target).
@@ -440,7 +440,7 @@ func readSecretReference(v any, target string) (SecretReference, error) {
 }
 
 // resolveSecret resolves a reference to a key vault.
-func (p *Plan) resolveSecret(v any, target string) (any, error) {
+func (p *Expansion) resolveSecret(v any, target string) (any, error) {
 	ref, err := readSecretReference(v, target)
 	if err != nil {
 		return nil, err

@@ -23,13 +23,13 @@ const scopedImportTemplate = `{"$schema":"https://schema.management.azure.com/sc
 
 const cluster = "/subscriptions/s/resourceGroups/g/providers/Microsoft.ContainerService/managedClusters/c1"
 
-func planOf(t *testing.T, text string, o Options) (*Plan, error) {
+func planOf(t *testing.T, text string, o Options) (*Expansion, error) {
 	t.Helper()
 	tpl, err := Parse([]byte(text))
 	if err != nil {
 		return nil, err
 	}
-	return tpl.Plan(o)
+	return tpl.Expand(o)
 }
 
 func TestImportProvidesScopeAndNamespace(t *testing.T) {

@@ -3,8 +3,8 @@ package template
 import "strings"
 
 // Parameter returns the given or the default value of a parameter, or nil if the template has no such parameter. known is false if
-// the value is not known, also in a plan that has failed before it was evaluated.
-func (p *Plan) Parameter(name string) (value any, known bool) {
+// the value is not known, also in an expansion that has failed before it was evaluated.
+func (p *Expansion) Parameter(name string) (value any, known bool) {
 	declared := p.t.paramIndex[strings.ToLower(name)]
 	if declared == nil {
 		return nil, true
@@ -62,7 +62,7 @@ func (e *evaluator) variable(name string) (any, error) {
 }
 
 // fillCell evaluates a variable or a default and caches the result.
-func (p *Plan) fillCell(cell *lazyValue, evaluate func() (any, error)) (any, error) {
+func (p *Expansion) fillCell(cell *lazyValue, evaluate func() (any, error)) (any, error) {
 	cell.state = cellBusy
 	charged, reads := p.charged, p.secretReads
 	v, err := evaluate()
@@ -76,7 +76,7 @@ func (p *Plan) fillCell(cell *lazyValue, evaluate func() (any, error)) (any, err
 }
 
 // readCell returns a cached value. An optional secret that is unset does not count as a secret.
-func (p *Plan) readCell(cell *lazyValue) any {
+func (p *Expansion) readCell(cell *lazyValue) any {
 	p.noteSecret(cell.secret && cell.value != nil && cell.value != "")
 	return cell.value
 }

@@ -32,8 +32,8 @@ type Link struct {
 // evaluated with the parent's values. With inner scope, and for every linked template, it sees only its own
 // parameters. Error positions refer to the file that contains the error.
 //
-// If rt is nil, Nested returns a partial plan; see [Options.Partial].
-func (p *Plan) Nested(r *Resource, rt Runtime) (*Plan, error) {
+// If rt is nil, Nested returns a partial expansion; see [Options.Partial].
+func (p *Expansion) Nested(r *Resource, rt Runtime) (*Expansion, error) {
 	p.beginEvaluation(&r.charged.nested)
 	defer p.endEvaluation(&r.charged.nested)
 	n, err := p.nested(r, rt)
@@ -43,7 +43,7 @@ func (p *Plan) Nested(r *Resource, rt Runtime) (*Plan, error) {
 	return n, nil
 }
 
-func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
+func (p *Expansion) nested(r *Resource, rt Runtime) (*Expansion, error) {
 	if !r.Deployment || r.Existing {
 		return nil, r.Errorf("%s is not a nested deployment", r.Symbol)
 	}
@@ -82,12 +82,12 @@ func (p *Plan) nested(r *Resource, rt Runtime) (*Plan, error) {
 }
 
 // nestedOptions derives the options of a nested deployment from its parent's.
-func (p *Plan) nestedOptions(e *evaluator, r *Resource) Options {
+func (p *Expansion) nestedOptions(e *evaluator, r *Resource) Options {
 	o := p.options
 	o.Parameters, o.ExtensionConfigs, o.ExternalInputs = nil, nil, nil
 	o.Deployment = r.Name
 	o.Scope, o.At = core.ID{}, r.At
-	if p.options.At != "" || !p.options.Scope.IsZero() { // A plan without a scope has nested plans without one.
+	if p.options.At != "" || !p.options.Scope.IsZero() { // An expansion without a scope has nested expansions without one.
 		o.At = cmp.Or(o.At, "/")
 	}
 	o.Partial, o.Azure.Scope = e.previews(), string(r.azureAt)
@@ -107,7 +107,7 @@ func (p *Plan) nestedOptions(e *evaluator, r *Resource) Options {
 
 // nestedTemplate loads a linked template, or instantiates an inline one with the parent's values. It returns
 // nil if the template is not known yet.
-func (p *Plan) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template, string, error) {
+func (p *Expansion) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template, string, error) {
 	if link := props.get("templateLink"); link != nil {
 		l, err := p.link(e, link)
 		if err != nil {
@@ -144,7 +144,7 @@ func (p *Plan) nestedTemplate(e *evaluator, r *Resource, props *node) (*Template
 }
 
 // loadLinked parses a linked template, once for all deployments that link to it.
-func (p *Plan) loadLinked(text []byte) (*Template, error) {
+func (p *Expansion) loadLinked(text []byte) (*Template, error) {
 	if err := p.budget.step(len(text) / (4 * bytesPerStep)); err != nil {
 		return nil, err
 	}
@@ -169,7 +169,7 @@ type linkedKey struct {
 }
 
 // linkedParameters evaluates the file that a parametersLink names.
-func (p *Plan) linkedParameters(e *evaluator, link *node, secure map[string]secrecy) (map[string]any, error) {
+func (p *Expansion) linkedParameters(e *evaluator, link *node, secure map[string]secrecy) (map[string]any, error) {
 	l, err := p.link(e, link)
 	if err != nil {
 		return nil, err
@@ -210,7 +210,7 @@ func RedactURI(uri string) string {
 }
 
 // link evaluates a templateLink or parametersLink.
-func (p *Plan) link(e *evaluator, n *node) (Link, error) {
+func (p *Expansion) link(e *evaluator, n *node) (Link, error) {
 	var l Link
 	var relative string
 	for name, to := range map[string]*string{"uri": &l.URI, "id": &l.ID, "queryString": &l.QueryString, "relativePath": &relative} {
@@ -246,7 +246,9 @@ func (p *Plan) link(e *evaluator, n *node) (Link, error) {
 }
 
 // nestedParameters evaluates the values that the parent passes.
-func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *node, secure map[string]secrecy) (map[string]any, error) {
+func (p *Expansion) nestedParameters(
+	e *evaluator, t *Template, r *Resource, props *node, secure map[string]secrecy,
+) (map[string]any, error) {
 	values := map[string]any{}
 	if link := props.get("parametersLink"); link != nil {
 		var err error
@@ -291,7 +293,7 @@ func (p *Plan) nestedParameters(e *evaluator, t *Template, r *Resource, props *n
 }
 
 // nestedParameter evaluates one parameter: {"value"}, {"reference"}, or an expression that returns one of them.
-func (p *Plan) nestedParameter(e *evaluator, m *node) (any, error) {
+func (p *Expansion) nestedParameter(e *evaluator, m *node) (any, error) {
 	if m.kind == kindObject {
 		if v := m.get("value"); v != nil {
 			return e.result(v, "")
@@ -317,7 +319,7 @@ func (p *Plan) nestedParameter(e *evaluator, m *node) (any, error) {
 	return nil, m.errorf("a deployment parameter must be an object with value or reference")
 }
 
-func (p *Plan) parametersFromExpression(
+func (p *Expansion) parametersFromExpression(
 	e *evaluator, t *Template, ps *node, values map[string]any, secure map[string]secrecy,
 ) (map[string]any, error) {
 	reads := p.secretReads
@@ -359,7 +361,7 @@ func (p *Plan) parametersFromExpression(
 
 // nestedConfigs evaluates extensionConfigs, which maps each alias to an object of entries or to an expression
 // that returns one, such as extensions('k8s').config.
-func (p *Plan) nestedConfigs(e *evaluator, n *node) (map[string]map[string]any, error) {
+func (p *Expansion) nestedConfigs(e *evaluator, n *node) (map[string]map[string]any, error) {
 	if n == nil {
 		return nil, nil
 	}

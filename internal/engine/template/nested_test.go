@@ -126,7 +126,7 @@ func TestNestedErrorsReportCauseAndPosition(t *testing.T) {
 	} {
 		p, err := planOf(t, c.text, Options{Scope: core.GroupID("g")})
 		if err == nil {
-			var n *Plan
+			var n *Expansion
 			if n, err = p.Nested(p.Resources[1], fakeRuntime{"a": {}}); err == nil {
 				_, err = n.Outputs(fakeRuntime{})
 			}
@@ -313,7 +313,7 @@ func TestLimitsAcceptMaximumAndRejectOneMore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := tpl.Plan(Options{Deployment: strings.Repeat("d", 65)}); err == nil ||
+	if _, err := tpl.Expand(Options{Deployment: strings.Repeat("d", 65)}); err == nil ||
 		!strings.Contains(err.Error(), "65 characters; the limit is 64") {
 		t.Errorf("deployment name of 65 characters: got %v, want a limit error", err)
 	}

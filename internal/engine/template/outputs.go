@@ -12,16 +12,16 @@ import (
 // Body evaluates the fields of a resource that are sent to its provider, such as location, tags, sku and
 // properties. An extension resource has only properties. The resource's dependencies must have been deployed.
 // The caller owns the returned map.
-func (p *Plan) Body(r *Resource, rt Runtime) (map[string]any, error) {
+func (p *Expansion) Body(r *Resource, rt Runtime) (map[string]any, error) {
 	p.beginEvaluation(&r.charged.body)
 	defer p.endEvaluation(&r.charged.body)
 	body, err := p.body(&evaluator{p: p, loops: r.loops, rt: rt}, r)
 	return body, p.publicError(err)
 }
 
-// KnownBody returns the part of [Plan.Body] that is known before the deployment. unknown lists the JSON
+// KnownBody returns the part of [Expansion.Body] that is known before the deployment. unknown lists the JSON
 // pointers of the other values.
-func (p *Plan) KnownBody(r *Resource) (body map[string]any, unknown []string, err error) {
+func (p *Expansion) KnownBody(r *Resource) (body map[string]any, unknown []string, err error) {
 	p.beginEvaluation(&r.charged.body)
 	defer p.endEvaluation(&r.charged.body)
 	unknown = []string{}
@@ -29,7 +29,7 @@ func (p *Plan) KnownBody(r *Resource) (body map[string]any, unknown []string, er
 	return body, unknown, p.publicError(err)
 }
 
-func (p *Plan) body(e *evaluator, r *Resource) (map[string]any, error) {
+func (p *Expansion) body(e *evaluator, r *Resource) (map[string]any, error) {
 	e.resource = r
 	body := map[string]any{}
 	for _, m := range r.n.fields {
@@ -49,7 +49,7 @@ func (p *Plan) body(e *evaluator, r *Resource) (map[string]any, error) {
 
 // publicError prepares an error for callers of the package: it adds the position to an unhandled errRuntime and
 // redacts secrets.
-func (p *Plan) publicError(err error) error {
+func (p *Expansion) publicError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -98,7 +98,7 @@ func OutputsValue(outs []Output) (public, secure map[string]any) {
 }
 
 // Outputs evaluates the outputs in template order, omitting those whose condition is false.
-func (p *Plan) Outputs(rt Runtime) ([]Output, error) {
+func (p *Expansion) Outputs(rt Runtime) ([]Output, error) {
 	p.beginEvaluation(&p.chargedOutputs)
 	defer p.endEvaluation(&p.chargedOutputs)
 	outs, _, err := p.outputs(&evaluator{p: p, rt: rt})
@@ -107,14 +107,14 @@ func (p *Plan) Outputs(rt Runtime) ([]Output, error) {
 
 // KnownOutputs evaluates the outputs that are known before the deployment. unknown lists the names of the
 // others.
-func (p *Plan) KnownOutputs() (outs []Output, unknown []string, err error) {
+func (p *Expansion) KnownOutputs() (outs []Output, unknown []string, err error) {
 	p.beginEvaluation(&p.chargedOutputs)
 	defer p.endEvaluation(&p.chargedOutputs)
 	outs, unknown, err = p.outputs(&evaluator{p: p, unknown: &[]string{}})
 	return outs, unknown, p.publicError(err)
 }
 
-func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error) {
+func (p *Expansion) outputs(e *evaluator) (outs []Output, unknown []string, err error) {
 	for _, n := range p.t.outputs {
 		enabled, err := p.evalCondition(e, n.get("condition"))
 		if err == nil && !enabled {
@@ -161,7 +161,7 @@ func (p *Plan) outputs(e *evaluator) (outs []Output, unknown []string, err error
 }
 
 // evalCondition evaluates a condition. A missing condition is true.
-func (p *Plan) evalCondition(e *evaluator, c *node) (bool, error) {
+func (p *Expansion) evalCondition(e *evaluator, c *node) (bool, error) {
 	if c == nil {
 		return true, nil
 	}
@@ -179,7 +179,7 @@ func (p *Plan) evalCondition(e *evaluator, c *node) (bool, error) {
 	return b, nil
 }
 
-func (p *Plan) output(e *evaluator, n *node) (any, error) {
+func (p *Expansion) output(e *evaluator, n *node) (any, error) {
 	c := n.get("copy")
 	if c == nil {
 		return e.node(n.get("value"), "")
@@ -205,7 +205,7 @@ type Assertion struct {
 
 // Asserts evaluates the asserts of the template and its resources. If rt is nil, it omits those that need a
 // running deployment.
-func (p *Plan) Asserts(rt Runtime) ([]Assertion, error) {
+func (p *Expansion) Asserts(rt Runtime) ([]Assertion, error) {
 	p.beginEvaluation(&p.chargedAsserts)
 	defer p.endEvaluation(&p.chargedAsserts)
 	var out []Assertion
@@ -246,7 +246,7 @@ type ResourceOptions struct {
 	// RetryOn lists the error codes on which the resource is retried, at most RetryCount times.
 	RetryOn    []string
 	RetryCount int
-	// WaitUntil is true if the deployment must wait until [Plan.Ready] returns true. MaxWait limits the wait;
+	// WaitUntil is true if the deployment must wait until [Expansion.Ready] returns true. MaxWait limits the wait;
 	// zero selects the engine's default.
 	WaitUntil bool
 	MaxWait   time.Duration
@@ -257,7 +257,7 @@ type ResourceOptions struct {
 
 // Options reads a resource's @options. Each is a list of arguments, as
 // compilers write them, or an object.
-func (p *Plan) Options(r *Resource) (ResourceOptions, error) {
+func (p *Expansion) Options(r *Resource) (ResourceOptions, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var o ResourceOptions
@@ -369,7 +369,7 @@ func (e *evaluator) waitOption(o *ResourceOptions, m *node, args []*node) error 
 }
 
 // Ready evaluates the lambda of waitUntil for the live resource.
-func (p *Plan) Ready(r *Resource, o ResourceOptions, live map[string]any, rt Runtime) (bool, error) {
+func (p *Expansion) Ready(r *Resource, o ResourceOptions, live map[string]any, rt Runtime) (bool, error) {
 	p.beginEvaluation(&r.charged.ready)
 	defer p.endEvaluation(&r.charged.ready)
 	e := &evaluator{p: p, loops: r.loops, rt: rt}

@@ -248,13 +248,13 @@ func mismatch(where, format string, args ...any) *core.Error {
 
 // typeCheck checks one value against a declared type.
 type typeCheck struct {
-	p *Plan
+	p *Expansion
 	// secret keeps the value's keys out of errors.
 	secret bool
 }
 
 // checkValue checks a value against a declared type, within the budget.
-func (p *Plan) checkValue(def *node, v any, where string, secret bool) *core.Error {
+func (p *Expansion) checkValue(def *node, v any, where string, secret bool) *core.Error {
 	typeErr := typeCheck{p, secret}.check(def, v, where, 0)
 	if err := p.budget.step(0); err != nil {
 		return core.AsError(err)
@@ -498,7 +498,7 @@ func (t *Template) CheckValue(name string, value any) error {
 	if err != nil {
 		return core.Errorf(core.CodeRecipeInvalid, "parameter %q: %w", q.name, err)
 	}
-	p := &Plan{t: t, shared: newShared(t.limits)}
+	p := &Expansion{t: t, shared: newShared(t.limits)}
 	if err := p.checkValue(q.def, v, "parameter "+strconv.Quote(q.name), true); err != nil {
 		return err.WithTarget("parameters." + q.name)
 	}

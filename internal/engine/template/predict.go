@@ -8,8 +8,8 @@ import (
 // Prediction is what a template alone says about one resource.
 type Prediction struct {
 	Resource *Resource
-	// Plan is that of the template or the module that declares the resource.
-	Plan *Plan
+	// Expansion is that of the template or the module that declares the resource.
+	Expansion *Expansion
 	// Body is the known part of the resource as its extension or the control plane would receive it. It is nil if the
 	// resource is uncertain, or is a nested deployment whose template is not known.
 	Body map[string]any
@@ -21,23 +21,23 @@ type Prediction struct {
 	OnlyIfNotExists bool
 }
 
-// Predict evaluates the resources of a plan and of its nested deployments without deploying anything. It calls visit
+// Predict evaluates the resources of an expansion and of its nested deployments without deploying anything. It calls visit
 // for each, after its dependencies. The result of visit is what other resources can read of it; any other value of a
 // running deployment is unknown.
-func (p *Plan) Predict(visit func(Prediction) map[string]any) error {
+func (p *Expansion) Predict(visit func(Prediction) map[string]any) error {
 	_, err := p.predict(visit)
 	return p.publicError(err)
 }
 
 // predictor is the [Runtime] of a prediction.
 type predictor struct {
-	plan   *Plan
-	visit  func(Prediction) map[string]any
-	states map[*Resource]map[string]any
+	expansion *Expansion
+	visit     func(Prediction) map[string]any
+	states    map[*Resource]map[string]any
 }
 
 // predict returns the known outputs.
-func (p *Plan) predict(visit func(Prediction) map[string]any) ([]Output, error) {
+func (p *Expansion) predict(visit func(Prediction) map[string]any) ([]Output, error) {
 	d := &predictor{p, visit, map[*Resource]map[string]any{}}
 	if err := d.evaluateAll(p.Resources); err != nil {
 		return nil, err
@@ -63,8 +63,8 @@ func (d *predictor) evaluateAll(resources []*Resource) (err error) {
 }
 
 func (d *predictor) evaluate(r *Resource) (state map[string]any, err error) {
-	result := Prediction{Resource: r, Plan: d.plan, At: string(d.plan.scope)}
-	e := &evaluator{p: d.plan, loops: r.loops, rt: d, unknown: &result.Unknown}
+	result := Prediction{Resource: r, Expansion: d.expansion, At: string(d.expansion.scope)}
+	e := &evaluator{p: d.expansion, loops: r.loops, rt: d, unknown: &result.Unknown}
 	switch {
 	case r.Uncertain:
 	case r.Deployment && !r.Existing:
@@ -72,20 +72,20 @@ func (d *predictor) evaluate(r *Resource) (state map[string]any, err error) {
 			return state, err
 		}
 	case r.Extension != nil:
-		result.Body, err = d.plan.properties(e, r)
+		result.Body, err = d.expansion.properties(e, r)
 	default:
-		result.Body, err = d.plan.body(e, r)
+		result.Body, err = d.expansion.body(e, r)
 	}
 	if err != nil && !NeedsRuntime(err) {
 		return nil, err
 	}
-	options, _ := d.plan.Options(r) // The deployment reports invalid options.
+	options, _ := d.expansion.Options(r) // The deployment reports invalid options.
 	result.OnlyIfNotExists = options.OnlyIfNotExists
 	return d.visit(result), nil
 }
 
 func (d *predictor) evaluateNested(r *Resource) (map[string]any, error) {
-	nested, err := d.plan.nested(r, d)
+	nested, err := d.expansion.nested(r, d)
 	if err != nil {
 		return nil, err
 	}

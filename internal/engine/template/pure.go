@@ -26,7 +26,7 @@ func (c *Calculator) Call(name string, args ...any) (any, error) {
 		return nil, ErrNotEvaluated
 	}
 	if e.p == nil {
-		e.p = &Plan{t: &Template{limits: DefaultLimits()}, shared: newShared(DefaultLimits())}
+		e.p = &Expansion{t: &Template{limits: DefaultLimits()}, shared: newShared(DefaultLimits())}
 	}
 	if f.cost.estimate != nil && e.checkBudget(f.cost.estimate(args)) != nil {
 		return nil, ErrNotEvaluated

@@ -35,7 +35,7 @@ func TestResourceParameterRequiresIDOfDeclaredType(t *testing.T) {
 		if c.text == nested {
 			params = map[string]any{"id": c.value}
 		}
-		p, err := parsed.Plan(Options{Parameters: params})
+		p, err := parsed.Expand(Options{Parameters: params})
 		if err == nil && c.text == nested {
 			_, err = p.Nested(p.Resources[0], nil)
 		}

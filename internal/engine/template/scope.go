@@ -66,7 +66,7 @@ func (a scopeID) withGroup(name string) scopeID {
 
 // resourceScope returns the scope of a resource: at, unless subscriptionId, resourceGroup,
 // managementGroup or scope overrides it.
-func (p *Plan) resourceScope(e *evaluator, r *Resource, at scopeID) (scopeID, error) {
+func (p *Expansion) resourceScope(e *evaluator, r *Resource, at scopeID) (scopeID, error) {
 	text := func(name string) (string, error) { return e.staticString(r.n.get(name), name) }
 	sub, err := text("subscriptionId")
 	if err != nil {

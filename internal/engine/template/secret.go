@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// An expression is secret if a secret was read while it was evaluated. The plan counts such reads, so functions
+// An expression is secret if a secret was read while it was evaluated. The expansion counts such reads, so functions
 // do not have to propagate a flag to their results. External objects mark individual fields instead, so that a
 // database's secret password does not make its host secret too.
 
@@ -21,7 +21,7 @@ type Secret struct{ Value any }
 const minSecretMatchLength = 8
 
 // noteSecret records a secret read in the current evaluation if read is true.
-func (p *Plan) noteSecret(read bool) {
+func (p *Expansion) noteSecret(read bool) {
 	if read {
 		p.secretReads++
 	}
@@ -81,7 +81,7 @@ func markKnownSecrets(name string, v any, known func(name string, v any) bool) (
 }
 
 // returnsSecret reports whether a field of a resource that the template reads has a secret.
-func (p *Plan) returnsSecret(name string, v any) bool {
+func (p *Expansion) returnsSecret(name string, v any) bool {
 	if text, _ := v.(string); len(text) >= minSecretMatchLength && p.secrets.Has(text) && !p.options.Run.IsIndependent(name, v) {
 		return true
 	}
@@ -155,7 +155,7 @@ func (e *call) exposesArgument(i int) bool {
 }
 
 // registerSecret registers a value to be redacted from messages and previews.
-func (p *Plan) registerSecret(v any) {
+func (p *Expansion) registerSecret(v any) {
 	v = Export(v)
 	p.secrets.Add(v)
 	if p.options.Redact != nil {

@@ -15,7 +15,7 @@ const (
 )
 
 // secrecyOf classifies n, whose evaluation began when secretReads was reads.
-func (p *Plan) secrecyOf(n *node, reads int) secrecy {
+func (p *Expansion) secrecyOf(n *node, reads int) secrecy {
 	switch {
 	case p.secretReads > reads || n.get("reference") != nil:
 		return isSecret
@@ -27,7 +27,7 @@ func (p *Plan) secrecyOf(n *node, reads int) secrecy {
 
 // isSecure reports whether a parameter's value is redacted from messages, either because of its type or because
 // the parent derived it from a secret.
-func (p *Plan) isSecure(q *parameter) bool {
+func (p *Expansion) isSecure(q *parameter) bool {
 	return q.secure || p.secure[strings.ToLower(q.name)] != notSecret
 }
 
@@ -42,9 +42,9 @@ func (t *Template) secureType(def *node) bool {
 // tainted reports whether a node's expressions use secure parameters or list*() results, directly or through
 // variables and defaults. The analysis is static, so it also works for expressions that cannot be evaluated
 // yet.
-func (p *Plan) tainted(n *node) bool { return p.taintedIn(n, map[any]bool{}) }
+func (p *Expansion) tainted(n *node) bool { return p.taintedIn(n, map[any]bool{}) }
 
-func (p *Plan) taintedIn(n *node, seen map[any]bool) bool {
+func (p *Expansion) taintedIn(n *node, seen map[any]bool) bool {
 	if n == nil || seen[n] {
 		return false
 	}
@@ -65,7 +65,7 @@ func (p *Plan) taintedIn(n *node, seen map[any]bool) bool {
 	return false
 }
 
-func (p *Plan) taintedExpr(x expression, seen map[any]bool) bool {
+func (p *Expansion) taintedExpr(x expression, seen map[any]bool) bool {
 	found := false
 	_ = walk(x, func(x expression) error {
 		c, ok := x.(*call)
@@ -75,7 +75,7 @@ func (p *Plan) taintedExpr(x expression, seen map[any]bool) bool {
 	return found
 }
 
-func (p *Plan) taintedCall(c *call, seen map[any]bool) bool {
+func (p *Expansion) taintedCall(c *call, seen map[any]bool) bool {
 	if c.fn == nil {
 		return false // This is a user-defined function; the caller walks its arguments.
 	}

@@ -277,8 +277,8 @@ func (a fakeQuerier) Reference(r *Resource) (map[string]any, error) {
 	return a.fakeRuntime.Reference(r)
 }
 
-// deployNested evaluates the nested deployments of a plan, as an engine does before their outputs are read.
-func deployNested(t *testing.T, p *Plan, rt fakeQuerier) map[*Resource]map[string]any {
+// deployNested evaluates the nested deployments of an expansion, as an engine does before their outputs are read.
+func deployNested(t *testing.T, p *Expansion, rt fakeQuerier) map[*Resource]map[string]any {
 	t.Helper()
 	states := map[*Resource]map[string]any{}
 	for _, r := range p.Resources {
@@ -338,7 +338,7 @@ func (c evaluationCase) evaluate(t *testing.T) map[string]any {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := tpl.Plan(Options{
+	p, err := tpl.Expand(Options{
 		Parameters: values, Deployment: "main", At: "/subscriptions/87d64d6d-6d17-4ad7-b507-16d9bc498781/resourceGroups/testRg",
 	})
 	if err != nil {

@@ -19,7 +19,7 @@ func evaluate(t *testing.T, expr string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := tpl.Plan(Options{Deployment: "d", Scope: core.GroupID("myRg")})
+	p, err := tpl.Expand(Options{Deployment: "d", Scope: core.GroupID("myRg")})
 	if err != nil {
 		return nil, err
 	}
@@ -244,7 +244,7 @@ func TestParameterDefaultsCanUseGUIDTimeAndOtherParameters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := tpl.Plan(Options{Now: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC), NewGUID: func() string { return "g" }})
+	p, err := tpl.Expand(Options{Now: time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC), NewGUID: func() string { return "g" }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/execution"
@@ -63,7 +63,7 @@ func InClouds(source cloudauth.Source) execution.Context {
 }
 
 // Bound returns a run with its user's own credentials, within a plan.
-func Bound(tb testing.TB, b binding.Binding) execution.Context {
+func Bound(tb testing.TB, b plancheck.Checker) execution.Context {
 	ctx, _ := redact.With(tb.Context())
 	return execution.New(ctx, authority.Own, b)
 }

@@ -30,7 +30,7 @@ type adoptOptions struct {
 
 // adoptResult is the output of radial adopt.
 type adoptResult struct {
-	*adopt.Plan
+	*adopt.Proposal
 	// Unread describes what could not be read, and Failures what could not be written.
 	Unread   []string `json:"unread"`
 	Failures []string `json:"failures"`
@@ -110,7 +110,7 @@ func (o *adoptOptions) run(ctx context.Context) (*adoptResult, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := &adoptResult{Plan: adopt.Propose(ns, o.Options), DryRun: o.dryRun}
+	result := &adoptResult{Proposal: adopt.Propose(ns, o.Options), DryRun: o.dryRun}
 	result.Notes = append(result.Notes, cluster.unsupportedNotes(ctx)...)
 	switch {
 	case o.chart != "":
@@ -119,7 +119,7 @@ func (o *adoptOptions) run(ctx context.Context) (*adoptResult, error) {
 	case cluster.notInstalled:
 		err = errors.New("this cluster does not have Radial: install its chart or run radial init, or see the proposal with --dry-run")
 	default:
-		result.Changed, result.Failures = cluster.write(ctx, result.Plan)
+		result.Changed, result.Failures = cluster.write(ctx, result.Proposal)
 		err = ctx.Err()
 	}
 	slices.Sort(cluster.unread)
@@ -136,7 +136,7 @@ func (o *adoptOptions) show(term *ui.Terminal, r *adoptResult) (err error) {
 		fmt.Fprint(term.Err, remarks)
 		_, err = io.WriteString(term.Out, r.Patch)
 	} else {
-		err = term.Show(ui.View{Data: r, Text: proposalText(r.Plan) + remarks + r.Patch + o.summary(r)})
+		err = term.Show(ui.View{Data: r, Text: proposalText(r.Proposal) + remarks + r.Patch + o.summary(r)})
 	}
 	if err == nil && len(r.Failures) > 0 {
 		return errors.New(strings.TrimSpace(bulletSection("the adoption is incomplete; resolve these problems and run it again", r.Failures)))
@@ -161,7 +161,7 @@ func (o *adoptOptions) summary(r *adoptResult) string {
 }
 
 // proposalText describes a plan. A plus sign marks what the cluster does not have yet.
-func proposalText(p *adopt.Plan) string {
+func proposalText(p *adopt.Proposal) string {
 	var b strings.Builder
 	for _, a := range p.Workloads {
 		fmt.Fprintf(&b, "%s\n  in application %s: %s\n", a.Object, a.Application, a.Reason)

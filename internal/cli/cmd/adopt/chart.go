@@ -70,7 +70,7 @@ func (o *adoptOptions) editChart(ctx context.Context, cluster *adoptCluster, res
 	if err != nil {
 		return err
 	}
-	changed, problems := chart.Edit(result.Plan)
+	changed, problems := chart.Edit(result.Proposal)
 	if result.Patch, result.Failures = chart.Diff(changed), problems; result.DryRun {
 		return nil
 	}

@@ -210,7 +210,7 @@ func (c *adoptCluster) releaseSources(ctx context.Context, release string) (map[
 
 // write creates the missing Recipes and adds the missing annotations. It continues after a failure, and returns the
 // number of changed objects and a message for each failure.
-func (c *adoptCluster) write(ctx context.Context, p *adopt.Plan) (changed int, failures []string) {
+func (c *adoptCluster) write(ctx context.Context, p *adopt.Proposal) (changed int, failures []string) {
 	var mu sync.Mutex
 	record := func(action string, err error) {
 		mu.Lock()

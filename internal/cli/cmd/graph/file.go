@@ -35,7 +35,7 @@ func isTemplateFile(arg string) bool {
 }
 
 // planGraph evaluates a template for its graph, and warns about the parts that it cannot show.
-func planGraph(ctx context.Context, f *cmdutil.Factory, file, group string, o templatefile.ParameterOptions) (*appgraph.Plan, error) {
+func planGraph(ctx context.Context, f *cmdutil.Factory, file, group string, o templatefile.ParameterOptions) (*appgraph.Declared, error) {
 	o.Partial, o.Group = true, group
 	text, inputs, err := templatefile.Read(ctx, f, file, o)
 	if err != nil {
@@ -50,17 +50,17 @@ func planGraph(ctx context.Context, f *cmdutil.Factory, file, group string, o te
 	if err != nil {
 		return nil, err
 	}
-	plan, err := appgraph.Read(t, template.Options{
+	declared, err := appgraph.Read(t, template.Options{
 		Parameters: inputs.Parameters, ExtensionConfigs: inputs.Extensions, Deployment: templatefile.DeploymentName(file),
 		Scope: resolve.GroupOrDefault(group), Now: time.Now(), NewGUID: uuid.NewString,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	for _, note := range plan.Notes {
+	for _, note := range declared.Notes {
 		fmt.Fprintf(f.Term.Err, "Warning: %s\n", note)
 	}
-	return plan, nil
+	return declared, nil
 }
 
 // showFileGraph prints the graph of a template, or how it differs from the deployed one.
@@ -72,22 +72,22 @@ func showFileGraph(
 			return err
 		}
 	}
-	plan, err := planGraph(ctx, f, file, group, o)
+	declared, err := planGraph(ctx, f, file, group, o)
 	if err != nil {
 		return err
 	}
 	if !diff {
-		nodes, err := plan.Graph()
+		nodes, err := declared.Graph()
 		if err != nil {
 			return err
 		}
-		return f.Term.Show(ui.View{Data: arm.Graph{Resources: nodes}, Text: plan.Format(f.Term.Output, nodes)})
+		return f.Term.Show(ui.View{Data: arm.Graph{Resources: nodes}, Text: declared.Format(f.Term.Output, nodes)})
 	}
-	changes, err := plan.Diff(ctx, f.Connection.API)
+	changes, err := declared.Diff(ctx, f.Connection.API)
 	if err != nil {
 		return err
 	}
-	v := ui.View{Data: map[string]any{"resources": changes}, Text: plan.FormatDiff(f.Term.Output, changes), LineColor: ui.DifferenceColor}
+	v := ui.View{Data: map[string]any{"resources": changes}, Text: declared.FormatDiff(f.Term.Output, changes), LineColor: ui.DifferenceColor}
 	return preview.Show(f.Term, v, changes, graphChanges, exitCode)
 }
 

@@ -25,7 +25,9 @@ type Checked struct {
 
 // CheckRecipes has the server check recipes before they are written to an environment or a recipe pack, and prints its
 // warnings.
-func CheckRecipes(ctx context.Context, cp *cmdutil.ControlPlane, recipeSet core.ID, version string, recipes map[string]any) (Checked, error) {
+func CheckRecipes(
+	ctx context.Context, cp *cmdutil.ControlPlane, recipeSet core.ID, version string, recipes map[string]any,
+) (Checked, error) {
 	var checks arm.RecipeChecks
 	stop := cp.Term.StartSpinner("checking the templates")
 	err := cp.API.Action(ctx, recipeSet, "checkRecipes", version, arm.RecipeCheckRequest{Recipes: recipes}, &checks)

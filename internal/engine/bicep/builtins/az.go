@@ -42,7 +42,7 @@ func azFunctions(in Context) table {
 // addScopeFunctions adds the functions that refer to a scope. Only those without arguments have properties, and they
 // exist only where the target scope is inside the scope that they return.
 func (t table) addScopeFunctions(target string) {
-	add := func(scope types.Scope, o Overload, stringProperties string, others ...types.Property) {
+	add := func(scope types.ScopeKinds, o Overload, stringProperties string, others ...types.Property) {
 		result := record(scope.String(), stringProperties, others...)
 		result.Scope = scope
 		t.add(scope.String(), 0, o.returns(result))

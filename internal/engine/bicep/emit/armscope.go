@@ -19,7 +19,7 @@ const (
 // armScope is what the property "scope" of a resource or module says. Without its optional parts it is the scope of
 // that kind in which the file is deployed.
 type armScope struct {
-	kind types.Scope
+	kind types.ScopeKinds
 	// subscription and name are the arguments of a function such as resourceGroup().
 	subscription, name syntax.Expr
 	// resource is the declaration that is the scope, and index selects it from its loop.
@@ -120,10 +120,10 @@ func scopeSpan(s *semantic.Symbol) diag.Span {
 }
 
 // either lists kinds of scope as alternatives.
-func either(kinds types.Scope) string { return strings.ReplaceAll(kinds.String(), " | ", " or ") }
+func either(kinds types.ScopeKinds) string { return strings.ReplaceAll(kinds.String(), " | ", " or ") }
 
 // permitted returns the scope of a declaration if it is among the allowed kinds, and otherwise that of the file.
-func (c *scopeChecker) permitted(s *semantic.Symbol, allowed types.Scope, code diag.Code) armScope {
+func (c *scopeChecker) permitted(s *semantic.Symbol, allowed types.ScopeKinds, code diag.Code) armScope {
 	found, x := readScope(s), s.Property("scope")
 	if x == nil {
 		found.kind = c.model.TargetScope
@@ -210,7 +210,7 @@ func (c *scopeChecker) module(s *semantic.Symbol) {
 	if found.resource != nil {
 		found.subscription = readScope(found.resource).subscription
 	}
-	var from types.Scope
+	var from types.ScopeKinds
 	switch {
 	case found.kind == types.ScopeTenant || found.subscription != nil:
 		return
@@ -222,7 +222,7 @@ func (c *scopeChecker) module(s *semantic.Symbol) {
 		from = types.ScopeResourceGroup
 	}
 	if target := c.model.TargetScope; target&(from|types.ScopeLocal) == 0 {
-		codes := map[types.Scope]diag.Code{
+		codes := map[types.ScopeKinds]diag.Code{
 			types.ScopeTenant: diag.InvalidScopeInTenant, types.ScopeManagementGroup: diag.InvalidScopeInManagementGroup,
 			types.ScopeSubscription: diag.InvalidScopeInSubscription, types.ScopeResourceGroup: diag.InvalidScopeInResourceGroup,
 		}

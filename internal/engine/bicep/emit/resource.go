@@ -216,7 +216,7 @@ func (e *emitter) resourceID(r instance) Value {
 
 // location is a scope whose parts are lowered. A part that is nil is that of the current deployment.
 type location struct {
-	kind         types.Scope
+	kind         types.ScopeKinds
 	subscription Value
 	// name is the name of a resource group or management group, or the id of a resource.
 	name Value

@@ -74,7 +74,7 @@ func unlessEmpty(o *Object) Value {
 	return o
 }
 
-func schemaURL(scope types.Scope) Text {
+func schemaURL(scope types.ScopeKinds) Text {
 	const base = "https://schema.management.azure.com/schemas/"
 	switch scope {
 	case types.ScopeTenant:

@@ -17,7 +17,7 @@ const (
 
 var dependsOnProperty = types.Property{
 	Name:  "dependsOn",
-	Type:  &types.ArrayType{Item: &types.ScopeType{Scope: types.ScopeResource | types.ScopeModule, Collections: true}},
+	Type:  &types.ArrayType{Item: &types.ScopeType{ScopeKinds: types.ScopeResource | types.ScopeModule, Collections: true}},
 	Flags: types.WriteOnly | types.DisallowAny | types.System,
 }
 
@@ -51,7 +51,7 @@ func setProperty(object *types.ObjectType, p types.Property) {
 
 // scopeParents holds the scope in which each resource type that is itself a scope is created. The language fixes these,
 // so they need no type index.
-var scopeParents = map[string]types.Scope{
+var scopeParents = map[string]types.ScopeKinds{
 	"microsoft.management/managementgroups": types.ScopeTenant,
 	"microsoft.resources/resourcegroups":    types.ScopeSubscription,
 }
@@ -158,7 +158,7 @@ func completeAzureBody(body *types.ObjectType, resource *types.ResourceType, use
 		scopes &= types.ScopeResource | types.ScopeTenant
 	}
 	if scopes != 0 {
-		setProperty(body, field("scope", &types.ScopeType{Scope: scopes}, placementFlags|types.Identifier))
+		setProperty(body, field("scope", &types.ScopeType{ScopeKinds: scopes}, placementFlags|types.Identifier))
 	}
 	if child && !use.nested {
 		parent := &types.ResourceType{Name: resource.Name[:strings.LastIndexByte(resource.Name, '/')], Body: types.Object}
@@ -281,7 +281,7 @@ func (c *checker) moduleType(target *Model) *types.ModuleType {
 	for _, s := range target.Outputs {
 		outputs.Properties = append(outputs.Properties, types.Property{Name: s.Name, Type: s.Type, Flags: types.ReadOnly, Source: s})
 	}
-	scope := field("scope", &types.ScopeType{Scope: target.TargetScope}, placementFlags)
+	scope := field("scope", &types.ScopeType{ScopeKinds: target.TargetScope}, placementFlags)
 	if target.TargetScope != c.TargetScope {
 		scope.Flags |= types.Required
 	}
@@ -298,7 +298,7 @@ func (c *checker) moduleType(target *Model) *types.ModuleType {
 	if c.Config.Features[featureExtensionConfigs] {
 		body.Properties = append(body.Properties, inputsProperty("extensionConfigs", target.extensionInputs()))
 	}
-	c.moduleTypes[target] = &types.ModuleType{Scope: target.TargetScope, Body: body}
+	c.moduleTypes[target] = &types.ModuleType{ScopeKinds: target.TargetScope, Body: body}
 	return c.moduleTypes[target]
 }
 

@@ -15,7 +15,7 @@ type Model struct {
 	File        *syntax.File
 	JSON        []byte
 	Config      *Config
-	TargetScope types.Scope
+	TargetScope types.ScopeKinds
 	Diagnostics diag.List
 
 	// Symbols holds every symbol of the file. Ordered holds the declarations, each after those that it depends on.

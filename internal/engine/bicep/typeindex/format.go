@@ -73,12 +73,12 @@ type member struct {
 // propertyBits and scopeBits give the meaning of each bit of the format's flags, starting with the lowest.
 var (
 	propertyBits = [...]types.PropertyFlags{types.Required, types.ReadOnly, types.WriteOnly, types.DeployTimeConstant, identifier}
-	scopeBits    = [...]types.Scope{
+	scopeBits    = [...]types.ScopeKinds{
 		types.ScopeTenant, types.ScopeManagementGroup, types.ScopeSubscription, types.ScopeResourceGroup, types.ScopeResource,
 	}
 )
 
-func decodeBits[T types.PropertyFlags | types.Scope](bits int, meanings []T) (flags T) {
+func decodeBits[T types.PropertyFlags | types.ScopeKinds](bits int, meanings []T) (flags T) {
 	for i, meaning := range meanings {
 		if bits&(1<<i) != 0 {
 			flags |= meaning

@@ -81,7 +81,7 @@ func (t *ObjectType) String() string        { return format(t) }
 func (t *DiscriminatedType) String() string { return format(t) }
 func (t *UnionType) String() string         { return format(t) }
 func (t *LambdaType) String() string        { return format(t) }
-func (t *ScopeType) String() string         { return t.Scope.String() }
+func (t *ScopeType) String() string         { return t.ScopeKinds.String() }
 func (t *ModuleType) String() string        { return "module" }
 
 func (t *StringType) String() string {
@@ -113,7 +113,7 @@ func (t *ResourceType) String() string {
 	return t.Name + "@" + t.Version
 }
 
-func (s Scope) String() string {
+func (s ScopeKinds) String() string {
 	var names []string
 	for i, name := range [...]string{"resource", "module", "tenant", "managementGroup", "subscription", "resourceGroup", "local"} {
 		if s&(1<<i) != 0 {

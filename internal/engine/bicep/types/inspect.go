@@ -101,10 +101,10 @@ func Bounds(t Type) Range {
 }
 
 // ScopeOf returns the kinds of scope that a value of type t refers to, or 0.
-func ScopeOf(t Type) Scope {
+func ScopeOf(t Type) ScopeKinds {
 	switch t := t.(type) {
 	case *ScopeType:
-		return t.Scope
+		return t.ScopeKinds
 	case *ObjectType:
 		return t.Scope
 	case *ResourceType:

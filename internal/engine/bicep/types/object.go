@@ -79,7 +79,7 @@ type ObjectType struct {
 	AdditionalFlags PropertyFlags
 	Flags           Flags
 	// Scope is set on the results of functions such as resourceGroup().
-	Scope Scope
+	Scope ScopeKinds
 	// Origin is the syntax node of the call that made a scope.
 	Origin  any
 	Methods []Method

@@ -143,12 +143,12 @@ type LambdaType struct {
 	Result   Type
 }
 
-// Scope is a set of kinds of deployment scope.
-type Scope uint8
+// ScopeKinds is a set of kinds of deployment scope.
+type ScopeKinds uint8
 
 // The kinds of scope.
 const (
-	ScopeResource Scope = 1 << iota
+	ScopeResource ScopeKinds = 1 << iota
 	ScopeModule
 	ScopeTenant
 	ScopeManagementGroup
@@ -162,7 +162,7 @@ const (
 
 // ScopeType accepts a reference to a scope of the given kinds: a resource, a module or an object with a Scope.
 type ScopeType struct {
-	Scope Scope
+	ScopeKinds ScopeKinds
 	// Collections also accepts the array that a loop of resources or modules yields.
 	Collections bool
 }
@@ -177,7 +177,7 @@ type ResourceType struct {
 	// Body is an *ObjectType or a *DiscriminatedType.
 	Body Ref
 	// Scopes says where the resource can be read, and ReadOnlyScopes where of those it cannot be deployed.
-	Scopes, ReadOnlyScopes Scope
+	Scopes, ReadOnlyScopes ScopeKinds
 	// ReadOnly types can only be declared with "existing".
 	ReadOnly bool
 	// WriteOnly types cannot be declared with "existing".
@@ -188,8 +188,8 @@ type ResourceType struct {
 
 // ModuleType is the type of a module. Scope is the target scope of its file.
 type ModuleType struct {
-	Scope Scope
-	Body  *ObjectType
+	ScopeKinds ScopeKinds
+	Body       *ObjectType
 }
 
 // Resolve returns the type itself.

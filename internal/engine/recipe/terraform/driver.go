@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -182,7 +182,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	}
 	var warnings []string
 	err = d.inWorkspace(ctx, j, func(w *workspace) error {
-		err := w.apply(ctx, retention(run), run.Execution.Binding())
+		err := w.apply(ctx, retention(run), run.Execution.PlanCheck())
 		warnings = w.warnings
 		return err
 	})
@@ -213,9 +213,9 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 
 // apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, the operation is
 // bound or the module imports resources, it first checks the plan, and then applies exactly that plan.
-func (w *workspace) apply(ctx context.Context, retention string, bound binding.Binding) (err error) {
+func (w *workspace) apply(ctx context.Context, retention string, bound plancheck.Checker) (err error) {
 	args := []string{"apply", "-auto-approve"}
-	if (retention != "" || bound != binding.None) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
+	if (retention != "" || bound != plancheck.None) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
 		plan, err := w.plan(ctx)
 		if err != nil {
 			return err
@@ -240,13 +240,13 @@ func (w *workspace) apply(ctx context.Context, retention string, bound binding.B
 	return w.change(ctx, core.CodeRecipeDeployment, args...)
 }
 
-// checkDeletions asks the operation's binding about each object that a plan deletes or replaces.
-func checkDeletions(b binding.Binding, changes []change.Change) error {
+// checkDeletions asks the operation's plan check about each object that a plan deletes or replaces.
+func checkDeletions(b plancheck.Checker, changes []change.Change) error {
 	for _, c := range changes {
 		if !c.Action.Destroys() {
 			continue
 		}
-		if err := b.CheckDeletion(binding.Object{Key: c.ID.Key(), Address: c.Address, Name: c.Address}); err != nil {
+		if err := b.CheckDeletion(plancheck.Object{Key: c.ID.Key(), Address: c.Address, Name: c.Address}); err != nil {
 			return err
 		}
 	}

@@ -36,7 +36,7 @@ func (l fakeRuntime) Reference(r *Resource) (map[string]any, error) {
 	return nil, fmt.Errorf("%s is not deployed", r.Symbol)
 }
 
-func edges(p *Plan) map[string]string {
+func edges(p *Expansion) map[string]string {
 	out := map[string]string{}
 	for _, r := range p.Resources {
 		var deps []string
@@ -59,7 +59,7 @@ func TestPlanResolvesSymbolicLoopsAndDependencies(t *testing.T) {
 	  "c":{"import":"k","type":"core/Pod@v1","properties":{"v":"[reference(format('each[{0}]', 1)).x]"}},
 	  "d":{"import":"k","type":"core/Pod@v1","dependsOn":["[format('each[{0}]', 0)]"],"properties":{}},
 	  "s":{"copy":{"name":"serial","count":5,"mode":"serial","batchSize":2},"import":"k","type":"core/Pod@v1","properties":{}}}`)
-	p, err := tpl.Plan(Options{Parameters: map[string]any{"ON": true}})
+	p, err := tpl.Expand(Options{Parameters: map[string]any{"ON": true}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestPlanResolvesClassicNamesAndDependencies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := tpl.Plan(Options{Scope: core.GroupID("g")})
+	p, err := tpl.Expand(Options{Scope: core.GroupID("g")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func TestUserFunctionsAreCalledIgnoringCase(t *testing.T) {
 	tpl := mustParse(t, `"functions":[{"namespace":"my","members":{"twice":{"parameters":[{"name":"s","type":"string"}],
 	 "output":{"type":"string","value":"[concat(parameters('s'),parameters('s'))]"}}}}],
 	 "resources":{},"outputs":{"o":{"type":"string","value":"[my.TWICE('ab')]"}}`)
-	p, err := tpl.Plan(Options{})
+	p, err := tpl.Expand(Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestOutputsAreEvaluatedAndTypeChecked(t *testing.T) {
 	  "off":{"condition":false,"type":"string","value":"[fail('evaluated')]"},
 	  "many":{"type":"array","copy":{"count":2,"input":"[copyIndex()]"}},
 	  "full":{"type":"object","value":"[reference('a','v1','Full')]"}}`)
-	p, err := tpl.Plan(Options{})
+	p, err := tpl.Expand(Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -209,7 +209,7 @@ func TestParametersAreValidatedAgainstDeclarations(t *testing.T) {
 		"null":                 {map[string]any{"name": nil}, `parameter "name" is null`},
 		"text is never parsed": {map[string]any{"name": "[x]"}, ""},
 	} {
-		p, err := tpl.Plan(Options{Parameters: c.params})
+		p, err := tpl.Expand(Options{Parameters: c.params})
 		switch {
 		case c.want == "" && err != nil:
 			t.Errorf("%s: unexpected error: %v", name, err)
@@ -228,14 +228,15 @@ func TestParametersAreValidatedAgainstDeclarations(t *testing.T) {
 			}
 		}
 	}
-	_, err := tpl.Plan(Options{Parameters: map[string]any{"name": "ab", "secret": "s!"}})
+	_, err := tpl.Expand(Options{Parameters: map[string]any{"name": "ab", "secret": "s!"}})
 	if err == nil || strings.Contains(err.Error(), "s!") {
 		t.Errorf("got %v, want an error that omits the secure value", err)
 	}
 	cycle := mustParse(t,
 		`"parameters":{"a":{"type":"string","defaultValue":"[parameters('b')]"},
 			"b":{"type":"string","defaultValue":"[parameters('a')]"}},"resources":{}`)
-	if _, err := cycle.Plan(Options{}); err == nil || !strings.Contains(err.Error(), `the default value of parameter "a" depends on itself`) {
+	if _, err := cycle.Expand(Options{}); err == nil ||
+		!strings.Contains(err.Error(), `the default value of parameter "a" depends on itself`) {
 		t.Errorf("got %v, want an error about circular defaults", err)
 	}
 }
@@ -277,8 +278,8 @@ func TestInvalidTemplatesReportCauseAndPosition(t *testing.T) {
 	} {
 		tpl, err := Parse([]byte(c.text))
 		if err == nil {
-			var p *Plan
-			if p, err = tpl.Plan(Options{}); err == nil {
+			var p *Expansion
+			if p, err = tpl.Expand(Options{}); err == nil {
 				_, err = p.Outputs(fakeRuntime{})
 			}
 		}
@@ -337,7 +338,7 @@ func plan(text string) error {
 	if err != nil {
 		return err
 	}
-	p, err := tpl.Plan(Options{})
+	p, err := tpl.Expand(Options{})
 	if err != nil {
 		return err
 	}
@@ -361,7 +362,7 @@ func FuzzTemplate(f *testing.F) {
 		if err != nil {
 			return
 		}
-		p, err := tpl.Plan(Options{Scope: core.GroupID("g"), Deployment: "d", NewGUID: func() string { return "g" }})
+		p, err := tpl.Expand(Options{Scope: core.GroupID("g"), Deployment: "d", NewGUID: func() string { return "g" }})
 		if err != nil {
 			return
 		}

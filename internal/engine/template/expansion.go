@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// Options are the inputs of a plan.
+// Options are the inputs of an expansion.
 type Options struct {
 	// Parameters are the values of declared parameters, as decoded by encoding/json. Strings are never
 	// evaluated as expressions.
@@ -48,9 +48,9 @@ type Options struct {
 	// Redact, if not nil, is called with the supplied or default value of every secure parameter before it is
 	// used, and with every value computed from a secret.
 	Redact func(v any)
-	// Run, if not nil, holds the secrets of the run. The plan records in it which fields are computed from one.
+	// Run, if not nil, holds the secrets of the run. The expansion records in it which fields are computed from one.
 	Run *redact.Values
-	// FindSecrets makes the plan search its parameters that are not declared secure, such as the context of a recipe, and the
+	// FindSecrets makes the expansion search its parameters that are not declared secure, such as the context of a recipe, and the
 	// resources that it reads, for the secrets of Run.
 	FindSecrets bool
 	// Secret resolves a key vault reference. If it is nil, such references are rejected.
@@ -72,8 +72,8 @@ type Options struct {
 
 // Runtime provides the state of a running deployment.
 type Runtime interface {
-	// Reference returns the live properties of a resource of the plan. For a nested deployment it returns
-	// {"outputs": …}; see [OutputsValue]. It is called with the plan locked, so it must not do I/O.
+	// Reference returns the live properties of a resource of the expansion. For a nested deployment it returns
+	// {"outputs": …}; see [OutputsValue]. It is called with the expansion locked, so it must not do I/O.
 	//
 	// Errors reach the caller of the evaluation unchanged, so an engine can report a cache miss, fetch the
 	// resource outside the lock and evaluate again.
@@ -85,7 +85,7 @@ type Query struct {
 	// Function is "reference" (for an external resource or with Full), "target", a name that starts with
 	// "list", or a function handled by [Azure].Query.
 	Function string
-	// Resource is the queried resource of the plan, or nil for an external resource.
+	// Resource is the queried resource of the expansion, or nil for an external resource.
 	Resource *Resource
 	// ID and APIVersion identify the resource.
 	ID, APIVersion string
@@ -102,9 +102,9 @@ type Querier interface {
 	Query(Query) (any, error)
 }
 
-// Plan is a template with its parameters applied: the resources to deploy and their dependencies. Its methods
+// Expansion is a template with its parameters applied: the resources to deploy and their dependencies. Its methods
 // are safe for concurrent use.
-type Plan struct {
+type Expansion struct {
 	// Resources lists the resources in template order, with loops expanded and without those whose condition is
 	// false.
 	Resources []*Resource
@@ -131,7 +131,7 @@ type Plan struct {
 	secretReads int
 	// deploymentObject caches the result of deployment().
 	deploymentObject *orderedMap
-	// assumed is set by [Plan.Assume].
+	// assumed is set by [Expansion.Assume].
 	assumed func(Query) (any, bool)
 
 	all   []*Resource // includes skipped resources
@@ -139,13 +139,13 @@ type Plan struct {
 	ids   map[string]*Resource
 	// aliases are the other names of resources, used when index has no match.
 	aliases map[string][]*Resource
-	// hasUnknownNames is true if a partial plan has resources whose names are not known yet.
+	// hasUnknownNames is true if a partial expansion has resources whose names are not known yet.
 	hasUnknownNames bool
 	// loopNames holds the names of all loops, including empty ones.
 	loopNames map[string]bool
 }
 
-// shared is the state that a plan has in common with its nested deployments.
+// shared is the state that an expansion has in common with its nested deployments.
 type shared struct {
 	budget  budget
 	secrets redact.Values
@@ -154,7 +154,7 @@ type shared struct {
 
 func newShared(limits Limits) *shared { return &shared{budget: budget{limits: limits}} }
 
-// Resource is one resource of a plan.
+// Resource is one resource of an expansion.
 type Resource struct {
 	// Symbol identifies the resource in errors and is the local ID of its output resource. It is the symbolic
 	// name, such as redis or workers[2], or Type/name in a classic template.
@@ -177,11 +177,11 @@ type Resource struct {
 	// Uncertain is true if the resource's condition, count or name is not known before the deployment; see
 	// [Options.Partial].
 	Uncertain bool
-	// Deployment is true for a nested deployment; see [Plan.Nested].
+	// Deployment is true for a nested deployment; see [Expansion.Nested].
 	Deployment bool
 	// Patch is true if the body is merged into the live resource.
 	Patch bool
-	// DependsOn lists the resources to deploy first, in plan order and without duplicates. They come from
+	// DependsOn lists the resources to deploy first, in expansion order and without duplicates. They come from
 	// dependsOn, reference() and serial loops.
 	DependsOn []*Resource
 	// Line is the line of the resource's declaration in the template.
@@ -192,7 +192,7 @@ type Resource struct {
 	order int
 	// azureAt is the scope in Azure of a nested deployment, and otherAt whichever of its two scopes is not At.
 	azureAt, otherAt scopeID
-	// charged is the memory of the last evaluation of each kind, see Plan.beginEvaluation.
+	// charged is the memory of the last evaluation of each kind, see Expansion.beginEvaluation.
 	charged struct{ body, nested, ready int }
 }
 
@@ -201,16 +201,16 @@ func (r *Resource) Errorf(format string, args ...any) *core.Error {
 	return r.n.errorAt(r.n.col, format, args...)
 }
 
-// Plan evaluates the parameters, conditions, loops and dependencies, which must be known before the deployment
+// Expand evaluates the parameters, conditions, loops and dependencies, which must be known before the deployment
 // starts.
-func (t *Template) Plan(o Options) (*Plan, error) {
+func (t *Template) Expand(o Options) (*Expansion, error) {
 	s := newShared(t.limits)
 	s.budget.hold = o.Hold
 	return t.plan(o, s, nil)
 }
 
-func (t *Template) planOnce(o Options, s *shared, secure map[string]secrecy) (*Plan, error) {
-	p := &Plan{t: t, options: o, params: map[*parameter]*lazyValue{}, vars: map[string]*lazyValue{}, shared: s, secure: secure,
+func (t *Template) expandOnce(o Options, s *shared, secure map[string]secrecy) (*Expansion, error) {
+	p := &Expansion{t: t, options: o, params: map[*parameter]*lazyValue{}, vars: map[string]*lazyValue{}, shared: s, secure: secure,
 		index: map[string][]*Resource{}, aliases: map[string][]*Resource{},
 		ids: map[string]*Resource{}, loopNames: map[string]bool{}, extensions: map[string]*Extension{}}
 	switch {
@@ -222,7 +222,7 @@ func (t *Template) planOnce(o Options, s *shared, secure map[string]secrecy) (*P
 	return p, p.publicError(p.build())
 }
 
-func (p *Plan) build() error {
+func (p *Expansion) build() error {
 	if n := utf8.RuneCountInString(p.options.Deployment); n > p.t.limits.DeploymentName {
 		return core.Errorf(core.CodeInvalidTemplate, "the name of a deployment has %d characters; the limit is %d", n, p.t.limits.DeploymentName)
 	}
@@ -273,7 +273,7 @@ func (p *Plan) build() error {
 
 // checkDeleted rejects a resource that is both deployed and deleted. Resources whose IDs are not known yet are
 // checked when their IDs are computed.
-func (p *Plan) checkDeleted() error {
+func (p *Expansion) checkDeleted() error {
 	if len(p.Deleted) == 0 {
 		return nil
 	}
@@ -291,7 +291,7 @@ func (p *Plan) checkDeleted() error {
 	return nil
 }
 
-func (p *Plan) readParameters(values map[string]any) error {
+func (p *Expansion) readParameters(values map[string]any) error {
 	if err := p.t.checkSupplied(values); err != nil {
 		return err
 	}
@@ -331,7 +331,7 @@ func (p *Plan) readParameters(values map[string]any) error {
 }
 
 // checkParameters evaluates defaults, registers secrets and checks types.
-func (p *Plan) checkParameters() error {
+func (p *Expansion) checkParameters() error {
 	e := &evaluator{p: p, in: inDefault}
 	for _, q := range p.t.parameters {
 		if p.isSecure(q) && p.params[q].supplied && p.t.depth == 0 {
@@ -362,7 +362,7 @@ func (p *Plan) checkParameters() error {
 
 // Known evaluates the properties of a resource that are known before the deployment. unknown lists the JSON
 // pointers of the others.
-func (p *Plan) Known(r *Resource) (props map[string]any, unknown []string, err error) {
+func (p *Expansion) Known(r *Resource) (props map[string]any, unknown []string, err error) {
 	p.beginEvaluation(&r.charged.body)
 	defer p.endEvaluation(&r.charged.body)
 	unknown = []string{}
@@ -372,20 +372,20 @@ func (p *Plan) Known(r *Resource) (props map[string]any, unknown []string, err e
 
 // Properties evaluates the properties of a resource whose dependencies have been deployed. Those that are null
 // are absent. The caller owns the returned map.
-func (p *Plan) Properties(r *Resource, rt Runtime) (map[string]any, error) {
+func (p *Expansion) Properties(r *Resource, rt Runtime) (map[string]any, error) {
 	p.beginEvaluation(&r.charged.body)
 	defer p.endEvaluation(&r.charged.body)
 	return p.properties(&evaluator{p: p, loops: r.loops, rt: rt}, r)
 }
 
-func (p *Plan) properties(e *evaluator, r *Resource) (map[string]any, error) {
+func (p *Expansion) properties(e *evaluator, r *Resource) (map[string]any, error) {
 	e.resource = r
 	props, err := p.object(e, r.n.get("properties"))
 	omitNulls(r, props, e.unknown)
 	return props, p.publicError(err)
 }
 
-func (p *Plan) object(e *evaluator, n *node) (map[string]any, error) {
+func (p *Expansion) object(e *evaluator, n *node) (map[string]any, error) {
 	if n == nil {
 		return map[string]any{}, nil
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// expand adds the resource that n declares to the plan, once per iteration if it has a loop.
-func (p *Plan) expand(e *evaluator, n *node) error {
+// expand adds the resource that n declares to the expansion, once per iteration if it has a loop.
+func (p *Expansion) expand(e *evaluator, n *node) error {
 	loopNode := n.get("copy")
 	if loopNode == nil {
 		return p.add(e, n, "", nil)
@@ -59,7 +59,7 @@ func (p *Plan) expand(e *evaluator, n *node) error {
 }
 
 // chainBatches makes each batch of a serial loop depend on the one before.
-func (p *Plan) chainBatches(e *evaluator, loopNode *node, members []*Resource) error {
+func (p *Expansion) chainBatches(e *evaluator, loopNode *node, members []*Resource) error {
 	mode, err := e.staticString(loopNode.get("mode"), "the mode of a loop")
 	if err != nil {
 		return err
@@ -90,8 +90,8 @@ func (p *Plan) chainBatches(e *evaluator, loopNode *node, members []*Resource) e
 	return nil
 }
 
-// add adds a resource and its child resources to the plan.
-func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error {
+// add adds a resource and its child resources to the expansion.
+func (p *Expansion) add(e *evaluator, n *node, suffix string, outer *Resource) error {
 	if len(p.all) >= p.t.limits.Resources {
 		return n.errorf("the template has more than %d resources after expanding loops", p.t.limits.Resources)
 	}
@@ -141,7 +141,7 @@ func (p *Plan) add(e *evaluator, n *node, suffix string, outer *Resource) error 
 }
 
 // resolveTypeAndName evaluates the type, name and ID of a resource.
-func (p *Plan) resolveTypeAndName(e *evaluator, r *Resource, outer *Resource) error {
+func (p *Expansion) resolveTypeAndName(e *evaluator, r *Resource, outer *Resource) error {
 	n := r.n
 	var err error
 	if r.Type, err = e.staticString(n.get("type"), "the type"); err != nil {
@@ -166,7 +166,7 @@ func (p *Plan) resolveTypeAndName(e *evaluator, r *Resource, outer *Resource) er
 }
 
 // inferTypeFromID derives the type from the ID if the template omits the type.
-func (p *Plan) inferTypeFromID(e *evaluator, r *Resource) error {
+func (p *Expansion) inferTypeFromID(e *evaluator, r *Resource) error {
 	if r.n.get("type") != nil {
 		return nil
 	}
@@ -187,7 +187,7 @@ func (p *Plan) inferTypeFromID(e *evaluator, r *Resource) error {
 }
 
 // resolveNativeName evaluates the name and ID of a control plane or ARM resource.
-func (p *Plan) resolveNativeName(e *evaluator, r *Resource, outer *Resource) error {
+func (p *Expansion) resolveNativeName(e *evaluator, r *Resource, outer *Resource) error {
 	n := r.n.get("name")
 	if n == nil && r.Deployment { // A LocalNested deployment has its name in properties.
 		if n = r.n.get("properties").get("name"); n == nil {
@@ -234,7 +234,7 @@ func (p *Plan) resolveNativeName(e *evaluator, r *Resource, outer *Resource) err
 }
 
 // assignID checks the name of a resource against its type and sets its ID. Errors point at n.
-func (p *Plan) assignID(r *Resource, n *node) (err error) {
+func (p *Expansion) assignID(r *Resource, n *node) (err error) {
 	types, names := strings.Split(r.Type, "/"), strings.Split(r.Name, "/")
 	if len(types) < 2 || len(names) != len(types)-1 {
 		return n.errorf("the type %s needs a name of %d segments, got %d", r.Type, len(types)-1, len(names))
@@ -267,13 +267,13 @@ func (p *Plan) assignID(r *Resource, n *node) (err error) {
 	return nil
 }
 
-func (p *Plan) register(name string, rs ...*Resource) {
+func (p *Expansion) register(name string, rs ...*Resource) {
 	key := strings.ToLower(name)
 	p.index[key] = append(p.index[key], rs...)
 }
 
 // registerNames sets the symbol of a resource and indexes it by all its names.
-func (p *Plan) registerNames(r *Resource, suffix string, outer *Resource) {
+func (p *Expansion) registerNames(r *Resource, suffix string, outer *Resource) {
 	if p.t.symbolic {
 		r.Symbol = r.n.key + suffix
 		p.register(r.Symbol, r)
@@ -302,7 +302,7 @@ func (p *Plan) registerNames(r *Resource, suffix string, outer *Resource) {
 
 // registerAliases indexes a resource by its ID without the scope, such as
 // Namespace/type/parent/childType/child, and a child resource by its short name.
-func (p *Plan) registerAliases(r *Resource) {
+func (p *Expansion) registerAliases(r *Resource) {
 	if r.Name == "" || strings.Count(r.Name, "/") != strings.Count(r.Type, "/")-1 {
 		return
 	}
@@ -321,7 +321,7 @@ func (p *Plan) registerAliases(r *Resource) {
 }
 
 // find returns the resources that match a symbolic name, a name, a Type/name, an ID or a loop name.
-func (p *Plan) find(name string) []*Resource {
+func (p *Expansion) find(name string) []*Resource {
 	key := strings.ToLower(name)
 	matches, ok := p.index[key]
 	if !ok {
@@ -342,11 +342,11 @@ func uniqueResources(list []*Resource) (out []*Resource) {
 	return out
 }
 
-func (p *Plan) loopMembers(name string) []*Resource {
+func (p *Expansion) loopMembers(name string) []*Resource {
 	return slices.DeleteFunc(p.find(name), func(r *Resource) bool { return len(r.loops) == 0 })
 }
 
-func (p *Plan) names() []string {
+func (p *Expansion) names() []string {
 	var names []string
 	for _, r := range p.all {
 		names = append(names, r.Symbol)

@@ -22,8 +22,8 @@ import (
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
-// Plan holds the control plane resources that a template declares.
-type Plan struct {
+// Declared holds the control plane resources that a template declares.
+type Declared struct {
 	// Notes name the resources and connections that cannot be known before the deployment.
 	Notes []string
 
@@ -46,7 +46,7 @@ type declared struct {
 }
 
 // Read evaluates a template for the resource group o.Scope. Required parameters without a value are unknown.
-func Read(t *template.Template, o template.Options) (*Plan, error) {
+func Read(t *template.Template, o template.Options) (*Declared, error) {
 	given := o.Parameters
 	o.Parameters, o.Partial = map[string]any{}, true
 	for _, q := range t.Parameters() {
@@ -57,16 +57,16 @@ func Read(t *template.Template, o template.Options) (*Plan, error) {
 	for name, value := range given {
 		o.Parameters[strings.ToLower(name)] = value
 	}
-	evaluated, err := t.Plan(o)
+	evaluated, err := t.Expand(o)
 	if err != nil {
 		return nil, err
 	}
-	p := &Plan{group: o.Scope, applications: map[string]core.ID{}, resources: map[string]*declared{}}
+	p := &Declared{group: o.Scope, applications: map[string]core.ID{}, resources: map[string]*declared{}}
 	return p, evaluated.Predict(p.add)
 }
 
 // add records a resource and returns what other resources can read of it.
-func (p *Plan) add(predicted template.Prediction) map[string]any {
+func (p *Declared) add(predicted template.Prediction) map[string]any {
 	r, body := predicted.Resource, predicted.Body
 	if r.Extension != nil && !extension.ImportsControlPlane(r.Extension.Provider) {
 		return body
@@ -132,7 +132,7 @@ func (d *declared) hasUnknownEdges() bool {
 }
 
 // connect derives the edges of a resource by the server's rules.
-func (p *Plan) connect(d *declared) {
+func (p *Declared) connect(d *declared) {
 	known := map[string]any{"routes": d.properties["routes"]}
 	connections, _ := d.properties["connections"].(map[string]any)
 	connections = maps.Clone(connections)
@@ -157,7 +157,7 @@ func (p *Plan) connect(d *declared) {
 }
 
 // Root returns the template's application, or the resource group unless it has exactly one.
-func (p *Plan) Root() core.ID {
+func (p *Declared) Root() core.ID {
 	if all := slices.Collect(maps.Values(p.applications)); len(all) == 1 {
 		return all[0]
 	}
@@ -165,7 +165,7 @@ func (p *Plan) Root() core.ID {
 }
 
 // members returns the resources of the applications and all that they use. Without an application, it returns all.
-func (p *Plan) members() map[string]*declared {
+func (p *Declared) members() map[string]*declared {
 	var queue []*declared
 	for _, d := range p.resources {
 		application := d.application()
@@ -186,9 +186,9 @@ func (p *Plan) members() map[string]*declared {
 }
 
 // Graph returns the nodes that the application will have. Output resources are not known before recipes run.
-func (p *Plan) Graph() ([]arm.GraphResource, error) { return p.graph(p.members()) }
+func (p *Declared) Graph() ([]arm.GraphResource, error) { return p.graph(p.members()) }
 
-func (p *Plan) graph(members map[string]*declared) ([]arm.GraphResource, error) {
+func (p *Declared) graph(members map[string]*declared) ([]arm.GraphResource, error) {
 	var g store.Graph
 	keys := slices.Sorted(maps.Keys(members))
 	for i, key := range keys {
@@ -219,8 +219,8 @@ func (p *Plan) graph(members map[string]*declared) ([]arm.GraphResource, error) 
 	return nodes, err
 }
 
-// Format returns the result of [Plan.Graph] in the format "mermaid" or "dot", or else as text.
-func (p *Plan) Format(format string, nodes []arm.GraphResource) string {
+// Format returns the result of [Declared.Graph] in the format "mermaid" or "dot", or else as text.
+func (p *Declared) Format(format string, nodes []arm.GraphResource) string {
 	nodes = slices.Clone(nodes)
 	for i := range nodes {
 		nodes[i].Health = nodes[i].ProvisioningState

@@ -69,16 +69,16 @@ func stating(scope string) recipe.GrantSource {
 	}
 }
 
-// outcome returns the roles of a plan or its refusal as text.
-func outcome(t *testing.T, plan Plan, err error) string {
+// outcome returns the roles of a desired state or its refusal as text.
+func outcome(t *testing.T, desired Desired, err error) string {
 	t.Helper()
 	if err != nil && !core.IsCode(err, arm.CodeGrantRefused) {
 		t.Fatalf("got %v, want a plan or a refusal", err)
 	} else if err != nil {
 		return "refused: " + err.Error()
 	}
-	text := "granted " + plan.Kind + " " + plan.issuer
-	for _, r := range plan.roles {
+	text := "granted " + desired.Kind + " " + desired.issuer
+	for _, r := range desired.roles {
 		text += "; " + r.Role + "=" + r.Scope
 	}
 	return text + "."
@@ -127,8 +127,8 @@ func TestPlanAllowsOnlyWhatTheOwnerHasAllowed(t *testing.T) {
 		"the provider's role by default":  {issuer, plain, secrets, "--allow-role 'secret-access'"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			plan, err := NewPlan(runOf(t, c.environment, "", c.connection, c.source), "")
-			if got := outcome(t, plan, err); !strings.Contains(got, c.want) {
+			desired, err := NewDesired(runOf(t, c.environment, "", c.connection, c.source), "")
+			if got := outcome(t, desired, err); !strings.Contains(got, c.want) {
 				t.Errorf("got %s\nwant %s", got, c.want)
 			}
 		})
@@ -155,8 +155,8 @@ func TestPlanTakesTheIssuerOfTheWorkloadsCluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run := runOf(t, c.environment, c.identity, "", recipe.GrantSource{})
 			run.Scope.Cluster = c.cluster
-			plan, err := NewPlan(run, "")
-			if got := outcome(t, plan, err); !strings.Contains(got, c.want) {
+			desired, err := NewDesired(run, "")
+			if got := outcome(t, desired, err); !strings.Contains(got, c.want) {
 				t.Errorf("got %s\nwant %s", got, c.want)
 			}
 		})

@@ -7,7 +7,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -15,15 +15,15 @@ import (
 // checkPlanned asks the operation's binding about the write of a Kubernetes object that a deployment or a stack declares. The
 // objects of recipes are checked before their recipe runs.
 func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error {
-	b := it.r.e.execution.Binding()
-	if b == binding.None || it.r.req.Kind != "" || !strings.EqualFold(it.provider, providerKubernetes) {
+	b := it.r.e.execution.PlanCheck()
+	if b == plancheck.None || it.r.req.Kind != "" || !strings.EqualFold(it.provider, providerKubernetes) {
 		return nil
 	}
 	c := &change.Change{Affected: it.describePlanned()}
-	return b.CheckWrite(c.Affected.Key(), func() (binding.Object, error) {
+	return b.CheckWrite(c.Affected.Key(), func() (plancheck.Object, error) {
 		res.PreviewOnly, res.UID = true, ""
 		s, err := it.dest.target.Preview(ctx, res)
-		o := binding.Object{Name: c.Affected.ID, UID: s.Ref.UID, Missing: s.Ref.UID == ""}
+		o := plancheck.Object{Name: c.Affected.ID, UID: s.Ref.UID, Missing: s.Ref.UID == ""}
 		if err != nil || o.Missing || s.Properties == nil {
 			return o, err
 		}

@@ -1,7 +1,7 @@
 // Package grant gives a workload a cloud identity, and the identity the roles that the workload's connections need. It serves
 // the containers that Radial renders and those of adopted workloads alike.
 //
-// A [Plan] says what a container needs and its environment's [Policy] allows, without a request to any cloud. A [Granter]
+// A [Desired] says what a container needs and its environment's [Policy] allows, without a request to any cloud. A [Granter]
 // carries it out through the deployment engine, so that identities and roles are outputs of the container.
 // docs/development/decisions/0040-grants.md gives the reasons.
 package grant
@@ -19,8 +19,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// Plan is the identity and the roles that one container is to have. The zero value asks for nothing.
-type Plan struct {
+// Desired is the identity and the roles that one container is to have. The zero value asks for nothing.
+type Desired struct {
 	// Kind is that of the identity and of all roles. It is empty if the container needs no identity.
 	Kind string
 	// account is the ServiceAccount of the pods, and issuer that of its tokens.
@@ -37,7 +37,7 @@ type role struct {
 	own bool
 }
 
-// planner holds the inputs of one plan.
+// planner holds the inputs of one desired state.
 type planner struct {
 	request
 	run    recipe.Run
@@ -49,15 +49,15 @@ func Asked(r recipe.Request) bool {
 	return len(r.GrantSources) > 0 || core.StringAt(r.Properties, "identity", "kind") == identity.KindAzure
 }
 
-// NewPlan returns the plan of a container's run. cluster is that of the environments that name none. The error of a
+// NewDesired returns the desired state of a container's run. cluster is that of the environments that name none. The error of a
 // refusal says how the environment's owner can allow the grant.
-func NewPlan(run recipe.Run, cluster string) (plan Plan, err error) {
+func NewDesired(run recipe.Run, cluster string) (desired Desired, err error) {
 	if !Asked(*run.Request) {
-		return plan, nil
+		return desired, nil
 	}
 	p := planner{run: run, policy: PolicyOf(run.Request.Environment)}
 	if p.request, err = readRequest(run.Request.Properties); err != nil {
-		return plan, err
+		return desired, err
 	}
 	var first error
 	for _, name := range slices.Sorted(maps.Keys(run.Request.GrantSources)) {
@@ -65,18 +65,18 @@ func NewPlan(run recipe.Run, cluster string) (plan Plan, err error) {
 		first = keepFirst(first, name, err)
 		for _, r := range roles {
 			if err = p.check(r); core.IsCode(err, arm.CodeGrantRefused) {
-				plan.refused = append(plan.refused, r)
+				desired.refused = append(desired.refused, r)
 			} else if err != nil {
-				return Plan{}, err
+				return Desired{}, err
 			}
 			first = keepFirst(first, name, err)
 		}
-		plan.roles = append(plan.roles, roles...)
+		desired.roles = append(desired.roles, roles...)
 	}
 	if first != nil {
-		return Plan{refused: plan.refused}, first
+		return Desired{refused: desired.refused}, first
 	}
-	return p.addIdentity(plan, cluster)
+	return p.addIdentity(desired, cluster)
 }
 
 // keepFirst returns the earlier error if there is one, and otherwise err as the refusal of a connection.
@@ -163,47 +163,47 @@ func (p planner) overlap(r role) (inside, around bool, _ error) {
 	return inside, around, err
 }
 
-// addIdentity completes a plan whose roles are allowed.
-func (p planner) addIdentity(plan Plan, cluster string) (Plan, error) {
+// addIdentity completes a desired state whose roles are allowed.
+func (p planner) addIdentity(desired Desired, cluster string) (Desired, error) {
 	if p.Identity.Kind == identity.KindAzure {
-		plan.Kind = arm.GrantAzure
+		desired.Kind = arm.GrantAzure
 	}
-	for _, r := range plan.roles {
-		if plan.Kind != "" && plan.Kind != r.Kind {
-			return Plan{}, refused("connection %s: a workload has one cloud identity, in Azure or from the cloud provider, and this one "+
+	for _, r := range desired.roles {
+		if desired.Kind != "" && desired.Kind != r.Kind {
+			return Desired{}, refused("connection %s: a workload has one cloud identity, in Azure or from the cloud provider, and this one "+
 				"would need both: split the workload, or decline one of the roles", r.connection)
 		}
-		plan.Kind = r.Kind
+		desired.Kind = r.Kind
 	}
-	if plan.account = p.Identity.ServiceAccount; plan.account == "" {
-		plan.account = strings.ToLower(p.run.Owner.Name())
+	if desired.account = p.Identity.ServiceAccount; desired.account == "" {
+		desired.account = strings.ToLower(p.run.Owner.Name())
 	}
 	switch {
-	case plan.Kind == "":
-		return Plan{}, nil
-	case len(plan.roles) > maxRoles:
-		return Plan{}, refused("the connections need %d roles, and a workload can have %d: decline some of them", len(plan.roles), maxRoles)
-	case plan.account == identity.DefaultAccount:
-		return Plan{}, refused("the ServiceAccount default gets no cloud identity, because every pod in the namespace would have its roles: " +
+	case desired.Kind == "":
+		return Desired{}, nil
+	case len(desired.roles) > maxRoles:
+		return Desired{}, refused("the connections need %d roles, and a workload can have %d: decline some of them", len(desired.roles), maxRoles)
+	case desired.account == identity.DefaultAccount:
+		return Desired{}, refused("the ServiceAccount default gets no cloud identity, because every pod in the namespace would have its roles: " +
 			"give the workload a ServiceAccount with another name")
-	case plan.Kind == arm.GrantProvider:
-		return plan, nil
+	case desired.Kind == arm.GrantProvider:
+		return desired, nil
 	}
 	in := p.run.Scope.Cluster
-	switch plan.issuer = p.policy.issuerOf(in, cluster); {
-	case !strings.HasPrefix(plan.issuer, "https://"):
-		return Plan{}, refused("environment %s names no OIDC issuer with an https URL for cluster %s. Its Owner can set the one that "+
+	switch desired.issuer = p.policy.issuerOf(in, cluster); {
+	case !strings.HasPrefix(desired.issuer, "https://"):
+		return Desired{}, refused("environment %s names no OIDC issuer with an https URL for cluster %s. Its Owner can set the one that "+
 			"`kubectl get --raw /.well-known/openid-configuration` shows with `%s`", p.policy.Environment.Name(), in,
 			p.policy.update("--oidc-issuer", strings.ToLower(in)+"=URL"))
-	case p.Identity.OIDCIssuer != "" && p.Identity.OIDCIssuer != plan.issuer: // Its tokens would work outside the cluster.
-		return Plan{}, refused("properties.identity.oidcIssuer is not the issuer that environment %s names for cluster %s: remove it",
+	case p.Identity.OIDCIssuer != "" && p.Identity.OIDCIssuer != desired.issuer: // Its tokens would work outside the cluster.
+		return Desired{}, refused("properties.identity.oidcIssuer is not the issuer that environment %s names for cluster %s: remove it",
 			p.policy.Environment.Name(), in).WithTarget("properties.identity.oidcIssuer")
 	}
-	return plan, nil
+	return desired, nil
 }
 
-// newIdentity returns the status of the plan's identity, without what only the cloud knows.
-func (p Plan) newIdentity(run recipe.Run) *arm.WorkloadIdentity {
+// newIdentity returns the status of the desired state's identity, without what only the cloud knows.
+func (p Desired) newIdentity(run recipe.Run) *arm.WorkloadIdentity {
 	return &arm.WorkloadIdentity{Kind: p.Kind, Cluster: run.Scope.Cluster, Namespace: run.Scope.Namespace, ServiceAccount: p.account}
 }
 

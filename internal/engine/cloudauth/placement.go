@@ -8,8 +8,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Scope is where the providers of an environment say that its cloud resources belong. Each field may be empty.
-type Scope struct {
+// Placement is where the providers of an environment say that its cloud resources belong. Each field may be empty.
+type Placement struct {
 	// Subscription and ResourceGroup are in Azure.
 	Subscription, ResourceGroup string
 	// Account and Region are in AWS.
@@ -17,7 +17,7 @@ type Scope struct {
 }
 
 // ScopeOf returns the scope of an environment. Applications.Core writes a scope as an ID, and Radius.Core as separate fields.
-func ScopeOf(environment core.Resource) Scope {
+func ScopeOf(environment core.Resource) Placement {
 	var props struct {
 		Providers struct {
 			Azure struct{ Scope, SubscriptionID, ResourceGroupName string }
@@ -25,10 +25,10 @@ func ScopeOf(environment core.Resource) Scope {
 		}
 	}
 	if json.Unmarshal(environment.Properties, &props) != nil {
-		return Scope{}
+		return Placement{}
 	}
 	azure, aws := props.Providers.Azure, props.Providers.AWS
-	return Scope{
+	return Placement{
 		Subscription:  cmp.Or(azure.SubscriptionID, segmentAfter(azure.Scope, "subscriptions")),
 		ResourceGroup: cmp.Or(azure.ResourceGroupName, segmentAfter(azure.Scope, "resourceGroups")),
 		Account:       cmp.Or(aws.AccountID, segmentAfter(aws.Scope, "accounts")),

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/binding"
+	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/authoritytest"
@@ -18,11 +18,11 @@ import (
 
 // strictPlan lists no deletion, and the chart with a digest if it has one.
 type strictPlan struct {
-	binding.Binding
+	plancheck.Checker
 	digest string
 }
 
-func (strictPlan) CheckDeletion(o binding.Object) error {
+func (strictPlan) CheckDeletion(o plancheck.Object) error {
 	return core.Errorf(core.CodePlanStale, "it does not list the deletion of %s", o.Name)
 }
 
@@ -102,7 +102,7 @@ func TestObjectThatBecomesAHookKeepsItsProtection(t *testing.T) {
 				}
 				return string(secret.UID)
 			}
-			upgrade := func(b binding.Binding, retention string) error {
+			upgrade := func(b plancheck.Checker, retention string) error {
 				f.run++
 				ctx, engine, r := f.request()
 				r.Retention = retention
@@ -125,11 +125,11 @@ func TestObjectThatBecomesAHookKeepsItsProtection(t *testing.T) {
 			for range 2 { // The first attempt may have recorded the object as a hook.
 				f.wantError(upgrade(strictPlan{}, ""), core.CodeRecipeDeployment, "does not list the deletion of")
 			}
-			if err := upgrade(binding.None, "its deletion policy is Retain"); err != nil || uid() != first {
+			if err := upgrade(plancheck.None, "its deletion policy is Retain"); err != nil || uid() != first {
 				t.Fatalf("got %v and the UID %q without approval and under Retain, want the Secret %s to remain", err, uid(), first)
 			}
 			f.set("revision", "next")
-			if err := upgrade(binding.None, ""); err != nil || uid() == first {
+			if err := upgrade(plancheck.None, ""); err != nil || uid() == first {
 				t.Errorf("got %v and the same Secret, want it deleted where nothing protects it", err)
 			}
 		})
@@ -157,7 +157,7 @@ func TestHookThatTakesOverAKeptObjectDoesNotDeleteItWithoutApproval(t *testing.T
 // hookBlindPlan lists the deletion of everything but the Pod of a delete hook, which does not exist when the plan is made.
 type hookBlindPlan struct{ strictPlan }
 
-func (p hookBlindPlan) CheckDeletion(o binding.Object) error {
+func (p hookBlindPlan) CheckDeletion(o plancheck.Object) error {
 	if strings.Contains(o.Name, "bye") {
 		return p.strictPlan.CheckDeletion(o)
 	}
@@ -179,7 +179,7 @@ func TestApprovedDeletionRemovesItsOwnHook(t *testing.T) {
 }
 
 // within returns a request whose run is within a plan.
-func within(t *testing.T, b binding.Binding, r recipe.Request) recipe.Request {
+func within(t *testing.T, b plancheck.Checker, r recipe.Request) recipe.Request {
 	r.Execution = authoritytest.Bound(t, b)
 	return r
 }

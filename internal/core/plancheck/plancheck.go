@@ -1,10 +1,10 @@
-// Package binding lets the code that changes objects ask whether the plan of its operation has the change.
-package binding
+// Package plancheck lets the code that changes objects ask whether the plan of its operation has the change.
+package plancheck
 
 import "github.com/radial-project/radial/api/arm"
 
-// Binding is what an operation may do. Each method returns an error that names what differs from the plan.
-type Binding interface {
+// Checker says what an operation may do. Each method returns an error that names what differs from the plan.
+type Checker interface {
 	// CheckDeletion is called before an object is deleted or replaced.
 	CheckDeletion(o Object) error
 	// CheckWrite is called before an object of a deployment or a stack is written. It calls observe if it needs the object's
@@ -33,8 +33,8 @@ const Recipe = "the recipe"
 // Link returns the subject for a linked template or parameter file. uri must have no credentials.
 func Link(uri string) string { return "the linked template " + uri }
 
-// None is the binding of a run that no plan limits, and of a preview. It allows everything.
-var None Binding = none{}
+// None is the checker of a run that no plan limits, and of a preview. It allows everything.
+var None Checker = none{}
 
 type none struct{}
 
