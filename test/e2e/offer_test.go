@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,8 +14,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
-
-var consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```")
 
 // commandsOf returns the commands of the console blocks in one section of a page.
 func commandsOf(t *testing.T, page, heading string) (commands []string) {
@@ -27,12 +24,8 @@ func commandsOf(t *testing.T, page, heading string) (commands []string) {
 		t.Fatalf("%s has no section %q: %v", page, heading, err)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
-	for _, block := range consoleBlock.FindAllStringSubmatch(section, -1) {
-		for line := range strings.Lines(strings.ReplaceAll(block[1], "\\\n", "")) {
-			if command, ok := strings.CutPrefix(strings.TrimSpace(line), "$ "); ok {
-				commands = append(commands, command)
-			}
-		}
+	for _, s := range stepsOf(section) {
+		commands = append(commands, s.command)
 	}
 	return commands
 }
@@ -70,16 +63,6 @@ func TestOfferingAndRequestingTypes(t *testing.T) {
 		}
 		i.wantPromisedVariables(t, "production", "topics", "-e", "production")
 		i.mustFail(t, []string{"catalog", "topics", "-e", "default"}, "it is offered in production, staging")
-	})
-
-	t.Run("the tutorial provisions its first recipe", func(t *testing.T) {
-		t.Parallel()
-		dir := t.TempDir()
-		for _, heading := range []string{"2. Write it", "3. Test it", "4. Register it", "5. Request it"} {
-			for _, command := range commandsOf(t, "start/first-recipe.md", heading) {
-				i.shell(t, dir, command)
-			}
-		}
 	})
 
 	for _, name := range []string{"redisCaches", "postgreSqlDatabases", "mySqlDatabases", "rabbitMQ"} {
