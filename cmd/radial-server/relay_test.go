@@ -73,7 +73,7 @@ func (c registeredCluster) startAgent() {
 	c.t.Cleanup(running.Wait)
 }
 
-// await waits for the operation of a write, whose result must contain want.
+// await waits for the operation of a write, whose result must contain want. Under the race detector, that outlasts one long poll.
 func (c registeredCluster) await(write reply, want string) {
 	c.t.Helper()
 	var got reply

@@ -131,7 +131,8 @@ func TestSuiteDetectsInjectedFaults(t *testing.T) {
 		t.Run(lie, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, lie)
-			if lie == scripted.LieNeverEnds || lie == scripted.LieOverwritesSecret { // Their scenario waits until the limit.
+			// The scenarios of these lies wait until the limit. It must still cover their earlier steps under the race detector.
+			if lie == scripted.LieNeverEnds || lie == scripted.LieOverwritesSecret {
 				w.Limit = 30 * time.Second
 			}
 			var one []Scenario

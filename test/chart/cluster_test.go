@@ -170,7 +170,7 @@ func TestChartInstallsUpgradesAndUninstalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*wait.Timeout) // It covers several steps, and only stops a test that hangs.
+	ctx, cancel := context.WithTimeout(t.Context(), 5*wait.Timeout) // All steps share it, also under the race detector.
 	defer cancel()
 	const namespace = "chart-install"
 	run := func(args ...string) {

@@ -28,7 +28,7 @@ func TestWebhookHoldsRolloutsUntilTheClusterIsUpgraded(t *testing.T) {
 	controller, c := proctest.Program(t, "radial-controller"), clustertest.Older(t)
 	clients := kubernetes.NewForConfigOrDie(c.Config)
 	configurations := clients.AdmissionregistrationV1().MutatingWebhookConfigurations()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*wait.Timeout) // It covers several steps, and only stops a test that hangs.
+	ctx, cancel := context.WithTimeout(t.Context(), 5*wait.Timeout) // All steps share it, also under the race detector.
 	defer cancel()
 	must := func(_ any, err error) {
 		t.Helper()
