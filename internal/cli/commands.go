@@ -41,6 +41,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/services"
 	"github.com/radial-project/radial/internal/cli/cmd/show"
 	"github.com/radial-project/radial/internal/cli/cmd/stack"
+	"github.com/radial-project/radial/internal/cli/cmd/upgrade"
 	"github.com/radial-project/radial/internal/cli/cmd/version"
 	"github.com/radial-project/radial/internal/cli/cmd/wait"
 	"github.com/radial-project/radial/internal/cli/cmd/why"
@@ -107,6 +108,7 @@ var sections = []struct {
 		"audit":   audit.NewCommand,
 		"keyset":  keyset.NewCommand,
 		"server":  server.NewCommand,
+		"upgrade": upgrade.NewCommand,
 	}},
 	{"", constructors{
 		"version": version.NewCommand,

@@ -95,11 +95,13 @@ func upgrade(t *testing.T, old, now version) {
 	d.kubectl("delete", "storageclass/devcluster")
 	d.populate()
 	responses, objects := storedData(t, old, now, url), d.objects()
+	wantUpgradeNotes(t, now, url, old.commit)
 	d.radial("dev", "stop")
 	backup := filepath.Join(t.TempDir(), "backup")
 	d.radial("server", "backup", "--store", "sqlite:"+filepath.Join(d.dir, "radial.db"), "--to", backup)
 
 	compare := func(t *testing.T, url string) {
+		wantUpgradeNotes(t, now, url, "")
 		got := storedData(t, old, now, url)
 		// Developer mode adds recipes for further types, but must leave the registered ones alone.
 		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "recipe ") && responses[key] == "" })

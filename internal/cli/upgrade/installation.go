@@ -1,0 +1,112 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+const (
+	deploymentType = "Microsoft.Resources/deployments"
+	stackType      = "Microsoft.Resources/deploymentStacks"
+)
+
+// installation is what a control plane holds. It is read through the routes that every release has.
+type installation struct {
+	// resources holds the resources of all types, with the deployments and the stacks.
+	resources []arm.Resource
+	// Each of these fields describes one example, or is empty.
+	ownType, member, organization string
+}
+
+// checkOwner fails unless the caller sees the whole installation. In every release, only Owners of the plane read the audit log.
+func checkOwner(ctx context.Context, api *client.Client) error {
+	_, err := api.AuditRecords(ctx, client.AuditQuery{Limit: 1})
+	if core.IsCode(err, core.CodeForbidden) {
+		return core.Errorf(core.CodeForbidden, "only an Owner of the plane sees the whole installation: "+
+			"ask one to run this command, or read docs/reference/upgrade-notes.md")
+	}
+	return unlessMissing(err)
+}
+
+// unlessMissing returns an error unless it says that the server has no such route. Only root is told so: others are refused.
+func unlessMissing(err error) error {
+	if err != nil && slices.Contains([]int{400, 403, 404, 405}, core.CodeOf(err).Status()) {
+		return nil
+	}
+	return err
+}
+
+// findRelease returns the commit of the server's release, or "" if it is newer than all of them.
+func findRelease(ctx context.Context, api *client.Client) (commit string, _ error) {
+	for _, r := range releases() {
+		_, err := api.Raw(ctx, http.MethodGet, r.Lacks, url.Values{"api-version": {setup.CoreVersion}}, nil)
+		if err == nil || unlessMissing(err) != nil {
+			return commit, err
+		}
+		commit = r.Commit
+	}
+	return commit, nil
+}
+
+func readInstallation(ctx context.Context, res *resolve.Resolver) (*installation, error) {
+	i := &installation{}
+	types, err := res.Types(ctx)
+	if err == nil {
+		i.resources, err = res.List(ctx, resolve.AnyGroup, types...)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range types {
+		if family, _, _ := strings.Cut(t.Name, "."); !slices.Contains([]string{"Applications", "Radius", "System", "Microsoft"}, family) {
+			i.ownType = cmp.Or(i.ownType, t.Name)
+		}
+	}
+	if err := i.readTemplates(ctx, res); err != nil {
+		return nil, err
+	}
+	clusters, err := res.API.Clusters(ctx)
+	if err := unlessMissing(err); err != nil {
+		return nil, fmt.Errorf("cannot list the clusters: %w", err)
+	}
+	if len(clusters) > 0 {
+		i.member = "cluster " + clusters[0].Name
+	}
+	var organizations arm.Page[arm.Organization]
+	if err := unlessMissing(res.API.CallJSON(ctx, http.MethodGet, "/organizations", nil, nil, &organizations)); err != nil {
+		return nil, fmt.Errorf("cannot list the organizations: %w", err)
+	}
+	if len(organizations.Value) > 0 {
+		i.organization = "organization " + organizations.Value[0].ID
+	}
+	return i, nil
+}
+
+// readTemplates adds the deployments and the stacks, which the first release lists only by group.
+func (i *installation) readTemplates(ctx context.Context, res *resolve.Resolver) error {
+	groups, err := res.Groups(ctx)
+	if err != nil {
+		return err
+	}
+	for _, group := range groups {
+		for _, resourceType := range []string{deploymentType, stackType} {
+			list, err := res.API.List(ctx, core.GroupID(group.Name).Resource(resourceType, "").String(), client.APIVersionStacks)
+			if err != nil && !core.IsCode(err, core.CodeNotFound) {
+				return err
+			}
+			i.resources = append(i.resources, list...)
+		}
+	}
+	return nil
+}

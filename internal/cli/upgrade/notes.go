@@ -1,0 +1,57 @@
+// Package upgrade holds the upgrade notes of each release, and finds those that apply to an installation.
+package upgrade
+
+import (
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/radial-project/radial/internal/text/document"
+)
+
+//go:embed notes.yaml
+var notesFile []byte
+
+// release has the notes for an upgrade from one release to the next. The head of notes.yaml describes its fields.
+type release struct {
+	Commit string `json:"commit"`
+	Name   string `json:"name"`
+	Lacks  string `json:"lacks"`
+	Notes  []Note `json:"notes"`
+}
+
+// Note is one thing to know or to do for an upgrade.
+type Note struct {
+	Topic string `json:"topic"`
+	// Critical marks a note on data that can be lost, on a restart, or on a secret to rotate.
+	Critical bool `json:"critical,omitempty"`
+	// Text is Markdown, with links that are relative to the folder docs.
+	Text string `json:"text"`
+}
+
+// releases returns the releases from the newest to the oldest.
+var releases = sync.OnceValue(func() (all []release) {
+	if err := document.Decode(notesFile, &all); err != nil {
+		panic(err) // A test reads the embedded file.
+	}
+	return all
+})
+
+// Commits returns the commits of the releases, from the newest to the oldest.
+func Commits() (commits []string) {
+	for _, r := range releases() {
+		commits = append(commits, r.Commit)
+	}
+	return commits
+}
+
+// since returns the release with a commit and the later ones, from the newest to the oldest.
+func since(commit string) ([]release, error) {
+	i := slices.Index(Commits(), strings.ToLower(commit))
+	if i < 0 {
+		return nil, fmt.Errorf("%q is not a release: choose one of %s", commit, strings.Join(Commits(), ", "))
+	}
+	return releases()[:i+1], nil
+}
