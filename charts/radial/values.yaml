@@ -34,7 +34,7 @@ crds:
 holding:
   enabled: true
   # Before Kubernetes 1.36, what happens to a rollout with connections while the webhook is unavailable: Fail rejects it,
-  # and Ignore lets it start without its variables (docs/concepts/holding.md).
+  # and Ignore lets it start without its variables (docs/reference/holding.md).
   failurePolicy: Fail
 
 # Let the server read the logs of pods in this cluster, for the dashboard (docs/reference/roles.md). radial logs does not need it.
@@ -245,7 +245,7 @@ controller:
   topologySpreadConstraints: []
   priorityClassName: ""
 
-# Services, projects and their cloud resources (docs/operate/clouds.md). If disabled, their CRDs, RBAC rules and workloads are not
+# Services, projects and their cloud resources (docs/services/enable.md). If disabled, their CRDs, RBAC rules and workloads are not
 # installed.
 services:
   enabled: false

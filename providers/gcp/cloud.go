@@ -45,7 +45,7 @@ type Options struct {
 	Now func() time.Time
 }
 
-// These are the default IDs of the custom roles. docs/operate/clouds.md shows how to create the roles.
+// These are the default IDs of the custom roles. docs/services/enable.md shows how to create the roles.
 const (
 	DefaultCreatorRole = "radialSecretCreator"
 	DefaultKeeperRole  = "radialSecretKeeper"

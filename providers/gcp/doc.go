@@ -12,5 +12,5 @@
 // therefore reads the current state, creates the next missing resource, and returns Waiting while a change propagates.
 // Methods never sleep, and they do not rely on an error message when a read can establish the state.
 //
-// See docs/operate/clouds.md for installation instructions and the required permissions.
+// See docs/services/enable.md for installation instructions and the required permissions.
 package gcp

@@ -46,16 +46,16 @@ func workloadIdentity(ctx context.Context) (*workload, error) {
 	w.email, w.project = strings.TrimSpace(w.email), strings.TrimSpace(w.project)
 	if err := errors.Join(err, err2); err != nil {
 		return nil, fmt.Errorf("read the provider's identity from the metadata server (Workload Identity is required, "+
-			"see docs/operate/clouds.md): %w", err)
+			"see docs/services/enable.md): %w", err)
 	}
 	switch {
 	case nodeAccount.MatchString(w.email):
 		return nil, fmt.Errorf("the provider runs as the node's service account %s: "+
 			"enable Workload Identity in the cluster and annotate ServiceAccount ankka-cloud-provider with the provider's service "+
-			"account (see docs/operate/clouds.md)", w.email)
+			"account (see docs/services/enable.md)", w.email)
 	case !strings.Contains(w.email, "@"):
 		return nil, fmt.Errorf("ServiceAccount ankka-cloud-provider is not bound to a Google service account (the metadata server "+
-			"returned %q): annotate it (see docs/operate/clouds.md)", w.email)
+			"returned %q): annotate it (see docs/services/enable.md)", w.email)
 	}
 	return w, nil
 }

@@ -105,7 +105,7 @@ func (s terminal) start(c *clustertest.Cluster, program, healthFlag string, args
 // TestFirstInstallationAsDocumented runs the commands of the chart's notes and of the page on member clusters.
 func TestFirstInstallationAsDocumented(t *testing.T) {
 	s := newTerminal(t)
-	page, err := os.ReadFile("../../docs/guides/member-clusters.md")
+	page, err := os.ReadFile("../../docs/reference/member-by-kubeconfig.md")
 	s.must(err)
 	blocks := func(language string) [][]string {
 		return regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)

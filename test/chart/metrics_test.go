@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
-var update = flag.Bool("update", false, "write the table of metrics into docs/operate/monitoring.md")
+var update = flag.Bool("update", false, "write the table of metrics into docs/reference/metrics.md")
 
 // metric describes a registered metric.
 type metric struct{ name, help, labels string }
@@ -64,7 +64,7 @@ const (
 	tableEnd   = "<!-- end of metrics -->"
 )
 
-// docs/operate/monitoring.md must list exactly the registered metrics.
+// docs/reference/metrics.md must list exactly the registered metrics.
 func TestMetricsAreDocumented(t *testing.T) {
 	t.Parallel()
 	var list []metric
@@ -79,7 +79,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	for _, m := range list {
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", m.name, strings.ReplaceAll(m.labels, ",", ", "), m.help)
 	}
-	path := filepath.Join("..", "..", "docs", "operate", "monitoring.md")
+	path := filepath.Join("..", "..", "docs", "reference", "metrics.md")
 	raw, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -73,7 +73,7 @@ spec:
   validationActions: [Deny]
 ---
 # This policy holds the rollouts of workloads with connections. It runs in the API server and needs no Radial
-# process. docs/concepts/holding.md explains it. internal/controllers/adoption/admission.go models it in Go, and a test runs
+# process. docs/reference/holding.md explains it. internal/controllers/adoption/admission.go models it in Go, and a test runs
 # both over the same cases, so change them together.
 #
 # The policy reads only the new and the old object. The annotation radapp.io/held (the mark) distinguishes a hold from
@@ -209,7 +209,7 @@ spec:
     # managedFields distinguishes this from a write that omits the field.
     - name: declaresPause
       expression: oldObject != null && variables.paused && variables.appliers[0].exists(m, !(m in variables.appliers[1]))
-    # This follows the table in docs/concepts/holding.md. A pause without the mark belongs to the user and is preserved. A
+    # This follows the table in docs/reference/holding.md. A pause without the mark belongs to the user and is preserved. A
     # pause with the mark is a hold, which a user's write cannot resume. Suspending a running Job would delete its pods.
     - name: verdict
       expression: >-

@@ -151,5 +151,5 @@ func (e *examination) probeHolding(ctx context.Context) *Finding {
 	}
 	return &Finding{Reason: "WebhookDown", Object: webhookObject, needs: []dependency{needsController},
 		Cause:    "rollouts with connections are rejected: " + err.Error(),
-		NextStep: "check that firewalls let the API server reach the controller (docs/concepts/holding.md), and " + e.layout.readControllerLog()}
+		NextStep: "check that firewalls let the API server reach the controller (docs/reference/holding.md), and " + e.layout.readControllerLog()}
 }

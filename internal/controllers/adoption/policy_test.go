@@ -105,7 +105,7 @@ func heldRevision() []change {
 	})
 }
 
-// admissionCases is the table in docs/concepts/holding.md. Tests run it against both Admit and the admission policy.
+// admissionCases is the table in docs/reference/holding.md. Tests run it against both Admit and the admission policy.
 var admissionCases = []admissionCase{
 	{name: "create with a connection", write: unpaused(), want: Hold,
 		reason: "no pod starts without its variables"},

@@ -58,7 +58,7 @@ type watch struct {
 	newParts chan struct{}
 }
 
-// isActive reports whether the watch gets its objects in either way.
+// isActive reports whether the watch runs itself, or gets its objects from the watch across the cluster.
 func (w *watch) isActive() bool { return w.stop != nil || w.fed }
 
 // tenants is a set of tenants that counts as all once it has maxIncomplete.

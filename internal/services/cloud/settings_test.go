@@ -221,11 +221,11 @@ func TestInstallationHasOneAccount(t *testing.T) {
 	if accounts != 1 {
 		t.Errorf("%d settings name an account, want 1", accounts)
 	}
-	page, err := os.ReadFile("../../../docs/operate/clouds.md")
+	page, err := os.ReadFile("../../../docs/services/enable.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), "is a second installation") {
-		t.Error("docs/operate/clouds.md does not explain how to use a second account")
+		t.Error("docs/services/enable.md does not explain how to use a second account")
 	}
 }

@@ -176,7 +176,7 @@ var permission = regexp.MustCompile(`"((?:storage\.[a-zA-Z]+|iam\.serviceAccount
 
 // The documentation must list every permission that the provider uses and explain their combined effect.
 func TestDocsListEveryPermission(t *testing.T) {
-	raw, err := os.ReadFile("../../../docs/operate/clouds.md")
+	raw, err := os.ReadFile("../../../docs/services/enable.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +197,7 @@ func TestDocsListEveryPermission(t *testing.T) {
 		for _, m := range permission.FindAllStringSubmatch(string(src), -1) {
 			n++
 			if !strings.Contains(page, m[1]) {
-				t.Errorf("docs/operate/clouds.md does not mention %s", m[1])
+				t.Errorf("docs/services/enable.md does not mention %s", m[1])
 			}
 		}
 	}
@@ -208,7 +208,7 @@ func TestDocsListEveryPermission(t *testing.T) {
 		"equal to an owner's", "no key file", "roles/resourcemanager.projectIamAdmin", "roles/iam.serviceAccountAdmin",
 	} {
 		if !strings.Contains(page, phrase) {
-			t.Errorf("docs/operate/clouds.md does not contain %q", phrase)
+			t.Errorf("docs/services/enable.md does not contain %q", phrase)
 		}
 	}
 }

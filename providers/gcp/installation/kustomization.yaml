@@ -1,6 +1,6 @@
 # This component adds a Deployment and an annotation to the cloud-provider component, which supplies the namespace,
 # ServiceAccount, RBAC rules and ConfigMap ankka-cloud. Copy this directory, set the installation ID in deployment.yaml
-# and the provider's service account below, and list the copy after cloud-provider. See docs/operate/clouds.md.
+# and the provider's service account below, and list the copy after cloud-provider. See docs/services/enable.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [deployment.yaml]

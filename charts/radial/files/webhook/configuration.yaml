@@ -1,5 +1,5 @@
 # This webhook replaces the policies in holding.yaml where the API server has no MutatingAdmissionPolicy. It is served
-# by radial-controller, which also sets caBundle. docs/concepts/holding.md explains it.
+# by radial-controller, which also sets caBundle. docs/reference/holding.md explains it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:

@@ -150,7 +150,7 @@ func (d initResult) text() string {
 		d.Chart.Release)
 	if setup.UsesWebhook(d.Objects) {
 		b.WriteString("\nThis cluster rejects workloads with connections until it can reach the controller's webhook. Without the chart,\n" +
-			"that needs radial init --webhook-url and radial-controller --webhook-listen (docs/concepts/holding.md).\n")
+			"that needs radial init --webhook-url and radial-controller --webhook-listen (docs/reference/holding.md).\n")
 	}
 	return b.String()
 }

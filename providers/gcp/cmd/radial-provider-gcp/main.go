@@ -1,5 +1,5 @@
 // Command radial-provider-gcp is the cloud provider for Google Cloud. It fulfils the cloud requests of an
-// installation whose cloud is gcp. See docs/operate/clouds.md for installation instructions.
+// installation whose cloud is gcp. See docs/services/enable.md for installation instructions.
 package main
 
 import (

@@ -50,7 +50,7 @@
           project, with a bucket and an identity from the installation's cloud account.
         </p>
         <p class="muted">
-          An administrator enables them with the values under <code>services</code> in Radial's Helm chart, as docs/operate/clouds.md
+          An administrator enables them with the values under <code>services</code> in Radial's Helm chart, as docs/services/enable.md
           describes.
         </p>
       </div>
