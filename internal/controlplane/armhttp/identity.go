@@ -15,7 +15,7 @@ type Identity struct {
 	Type string `json:"type"`
 }
 
-// Check warns about a body that identifies a resource other than id, which comes from the request path and decides.
+// Check warns if the body identifies another resource than id. The id comes from the request path, and takes precedence over the body.
 // sameType reports whether two names refer to the same type.
 func (b Identity) Check(w http.ResponseWriter, id core.ID, sameType func(a, b string) bool) {
 	var field string

@@ -133,7 +133,7 @@ func (l *Log) Record(r Record) {
 	}
 }
 
-// enqueue adds a record to the queue unless its caller holds its share of the queue.
+// enqueue adds a record to the queue. It reports false if the log is closed, or if the record's caller has used up its share of the queue.
 func (l *Log) enqueue(r Record) bool {
 	caller := cmp.Or(callerKey(r.Principal), share.Anonymous)
 	l.mu.Lock()

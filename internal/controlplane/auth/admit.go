@@ -186,7 +186,7 @@ type Caller struct {
 	authorizer *Authorizer
 	// record is the template for the audit records of this request.
 	record audit.Record
-	// lasting is set for a stream or a long poll.
+	// lasting holds what is needed to admit the request again while it stays open. It is set for a stream or a long poll.
 	lasting lasting
 	// absent is the answer to a request that was admitted only because its subject does not exist.
 	absent error

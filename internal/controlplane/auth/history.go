@@ -128,8 +128,8 @@ func (h *Authorizer) decideOperation(ctx context.Context, grants *Grants, identi
 	return Decision{Reason: "the operation belongs to no object that the request acts for"}, nil
 }
 
-// namespaceMayRecall reports whether a namespace may read an operation: it owned the resource, it has a role there, or it
-// may read the resource now and that is still the same one.
+// namespaceMayRecall reports whether a namespace may read an operation. It may if it owned the operation's resource, if it has a role for
+// that resource, or if it may read the resource now and the resource has not been created again since the operation.
 func (h *Authorizer) namespaceMayRecall(ctx context.Context, grants *Grants, n core.Namespace, op core.Operation) (bool, error) {
 	a := Access{Read, op.ResourceID}
 	switch {

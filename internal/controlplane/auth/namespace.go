@@ -185,8 +185,8 @@ func mayJoin(app core.Resource, n core.Namespace) bool {
 	return strings.EqualFold(app.ID.Name(), n.Name) || deploysInto(app, n)
 }
 
-// ownsApplication is the claim that grants access to the application's unowned resources. It requires both
-// conditions, because another tenant can cause either one.
+// ownsApplication is the claim that grants access to the application's unowned resources. The application must both be named after the
+// namespace and deploy into it, because another tenant can cause either one alone.
 func ownsApplication(app core.Resource, n core.Namespace) bool {
 	return strings.EqualFold(app.ID.Name(), n.Name) && deploysInto(app, n)
 }

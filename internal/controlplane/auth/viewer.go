@@ -11,7 +11,7 @@ import (
 // Operations, changes and records need [OperationViewer], [Watcher] and [RecordViewer] instead.
 func Viewer(ctx context.Context) func(core.ID) bool { return May(ctx, Read) }
 
-// May is [Viewer] for any verb.
+// May returns a function that reports whether the request's caller is allowed a verb at an id. It is [Viewer] for any verb.
 func May(ctx context.Context, verb Verb) func(core.ID) bool {
 	c := From(ctx)
 	if c == nil {

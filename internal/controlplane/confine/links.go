@@ -48,8 +48,8 @@ func (p *Policy) CheckLink(ctx context.Context, holder core.Resource, target cor
 	return nil
 }
 
-// checkAuthors refuses a link if an author of holder may not read the secrets of its target. With own false, the link is not
-// holder's own.
+// checkAuthors refuses a link if an author of holder may not read the secrets of the link's target. own is false if the link is in another
+// resource than holder.
 func (p *Policy) checkAuthors(ctx context.Context, holder core.Resource, target core.ID, own bool) error {
 	authors, err := authorsOf(holder)
 	if err != nil {
@@ -81,9 +81,9 @@ func (p *Policy) checkAuthors(ctx context.Context, holder core.Resource, target 
 	return nil
 }
 
-// excuses reports whether a link holds although the stored identity of an author may not read the secrets of its target. The
-// runs of a team must not fail when one of its members leaves, so an author who can no longer change holder needs the right
-// only to have had it, and does not count for a link that is not holder's own.
+// excuses reports whether a link stays allowed although the stored identity of an author may not read the secrets of its target. The
+// runs of a team must not fail when one of its members leaves. So for an author who can no longer change holder, it is enough to have
+// had the right at the time of the write, and such an author is ignored for a link that is in another resource than holder.
 func (p *Policy) excuses(ctx context.Context, author resource.Author, who auth.Identity, holder, target core.ID, own bool) (bool, error) {
 	secrets, govern := auth.Access{Verb: auth.Secrets, ID: target}, auth.Access{Verb: auth.Govern, ID: holder}
 	had := slices.ContainsFunc(author.Links, target.Equal)
@@ -220,8 +220,8 @@ func (p *Policy) checkWriter(ctx context.Context, writer auth.Identity, author r
 	return nil
 }
 
-// refuseSealed returns the error for a link by a writer who may not read the secrets of its target. It returns nil for a
-// recipe pack without any.
+// refuseSealed returns the error for a link by a writer who may not read the secrets of its target. It returns nil if the target is a
+// recipe pack without sealed values.
 func (p *Policy) refuseSealed(ctx context.Context, writer auth.Identity, holder, target core.ID) error {
 	if application.IsRecipePack(target.Type()) {
 		pack, _, err := p.Store.Get(ctx, target)

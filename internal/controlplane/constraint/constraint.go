@@ -32,7 +32,7 @@ type Checker struct {
 // New returns the checker for the resources of a provider.
 func New(p *resource.Provider, e rule.Evaluator) *Checker { return &Checker{provider: p, evaluator: e} }
 
-// subject is a resource that rules and locks judge.
+// subject is a resource that is checked against rules and locks.
 type subject struct {
 	resource.Judged
 	// settings is its environment with the recipe packs.

@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// forMembers returns what a request with the given tags adds to the policies of the resources that it writes.
+// forMembers returns what a request with the given tags adds to the drift policies of the resources that it writes.
 func (f spec) forMembers(tags map[string]string) policy.Write {
 	return policy.Write{Force: f.ForceConflicts}.ForMembers(tags)
 }
@@ -51,8 +51,8 @@ func (s *Service) recordApplied(
 	return out, err
 }
 
-// Reach returns the access of a check to the resources of a stack. It has the present rights of the caller in the record or, if
-// that is nil, of the stack's last one.
+// Reach returns the access with which a drift check reads the resources of a stack. The access has the present rights of the caller that
+// record names or, if record is nil, of the stack's last caller.
 func (s *Service) Reach(r core.Resource, record *baseline.Record) (access baseline.Access, _ error) {
 	f, _, err := readStack(r)
 	if err == nil && record != nil {
@@ -68,7 +68,8 @@ func (s *Service) Reach(r core.Resource, record *baseline.Record) (access baseli
 	return access, err
 }
 
-// getAfterRepair reads a row for a deletion that has been admitted. It first ends an operation that yields.
+// getAfterRepair reads a row for a deletion that has been admitted. It first cancels a running operation that gives way to clients'
+// requests; see [core.OperationKind.Yields].
 func (s *Service) getAfterRepair(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	r, live, err := s.o.Store.Get(ctx, id)
 	if s.o.Provider.Admitter.Interrupt(ctx, live) {

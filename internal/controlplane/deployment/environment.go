@@ -27,7 +27,7 @@ func EnvironmentsOf(r core.Resource) []core.ID {
 	return f.environments()
 }
 
-// environments returns those that a request belongs to.
+// environments returns the environments that a request belongs to.
 func (f spec) environments() []core.ID {
 	if f.Environments == nil {
 		return distinct(f.Azure.Environment, environmentID(stack.PlacementOf(f.Parameters)[environmentParameter]))
@@ -38,7 +38,7 @@ func (f spec) environments() []core.ID {
 // EnvironmentOf returns the first of [EnvironmentsOf], or zero.
 func EnvironmentOf(r core.Resource) core.ID { return append(EnvironmentsOf(r), core.ID{})[0] }
 
-// environments are those that a template belongs to.
+// environments lists the environments that a template belongs to: the ones that it names, and the ones that its resources are in.
 type environments struct {
 	Named []core.ID `json:"named,omitempty"`
 	// OfResources is predicted when a request is accepted. The run of a stack replaces it with what the stack then manages.
@@ -74,8 +74,8 @@ func (s *Service) place(ctx context.Context, a *request) error {
 	return err
 }
 
-// unresolved returns the error for the parameter. It quotes no value, because the parameter may be secure. Controllers retry its code,
-// since the environment may be about to be created.
+// unresolved returns the error for a parameter "environment" that cannot be resolved. It quotes no value, because the parameter may be
+// secure. Controllers retry errors with this code, since the environment may be about to be created.
 func unresolved(problem string) error {
 	return core.Errorf(core.CodeInvalidDeployment, "the parameter environment %s, so it is not known whose approval the template needs: "+
 		"create the environment, or correct the parameter or its default value (see radial env list)", problem).
@@ -115,7 +115,7 @@ func looksLikeID(text string) bool {
 	return strings.Contains(text, "/planes/") || strings.Contains(text, ".core/environments/")
 }
 
-// environmentIn returns the text of the parameter in a plan. known is false if the plan has not evaluated it.
+// environmentIn returns the value of the parameter "environment" in an expansion. known is false if the expansion has not evaluated it.
 func environmentIn(expansion *template.Expansion) (text string, known bool) {
 	v, known := expansion.Parameter(environmentParameter)
 	text, _ = v.(string)

@@ -12,17 +12,18 @@ import (
 // Holdings says what a stack manages.
 type Holdings struct {
 	Stack core.Resource
-	// Live is its operation, or nil.
+	// Live is the stack's unfinished operation, or nil.
 	Live *core.Operation
-	// Resources lists those of the control plane, and Others reports that it manages more, such as Kubernetes objects.
+	// Resources lists the control plane resources that the stack manages. Others is true if it also manages something else, such as
+	// Kubernetes objects.
 	Resources []core.ID
 	Others    bool
-	// Deletes reports that the deletion of the stack deletes them.
+	// Deletes is true if deleting the stack also deletes what it manages.
 	Deletes bool
 }
 
-// StacksOf returns, by their keys, the stacks that are among some rows, that manage one, or that have one as their environment. It
-// adds those of more that exist.
+// StacksOf returns the stacks that the given rows concern, by the keys of their ids. A stack is included if it is one of the rows, manages
+// one of them, or belongs to one as its environment. The stacks that more names are included too, if they exist.
 func (s *Service) StacksOf(ctx context.Context, rows []core.Resource, more []core.ID) (map[string]Holdings, error) {
 	concerned, keys := map[string]core.ID{}, map[string]bool{}
 	for _, id := range more {

@@ -66,7 +66,7 @@ func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resour
 	return nil
 }
 
-// mayWriteResources reports whether a plan has a control plane resource or a nested deployment.
+// mayWriteResources reports whether an expansion has a control plane resource or a nested deployment.
 func mayWriteResources(expansion *template.Expansion) bool {
 	return slices.ContainsFunc(expansion.Resources, func(r *template.Resource) bool {
 		return !r.Existing && (r.Extension == nil || extension.ImportsControlPlane(r.Extension.Provider))

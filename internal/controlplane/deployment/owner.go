@@ -129,7 +129,7 @@ func (s *Service) base(caller *auth.Identity) extension.Scope {
 	return base
 }
 
-// isOwnCluster reports whether a scope is the cluster of the namespace that the actor is, if it is one.
+// isOwnCluster reports whether the actor acts as a namespace, and scope refers to that namespace's cluster.
 func (actor Actor) isOwnCluster(scope extension.Scope) bool {
 	n, ok := actor.Caller.Namespace()
 	return ok && scope.Type == "" && strings.EqualFold(scope.Extension, "Kubernetes") && core.SameCluster(scope.Cluster, n.Cluster)
@@ -148,7 +148,7 @@ func (s *Service) namespaceGuard(ctx context.Context, actor Actor) (extension.Gu
 	return s.o.Confine.ForNamespace(ctx, n, actor.Group)
 }
 
-// ownsOnly returns the decisions for an Owner of one group.
+// ownsOnly returns an authorization function that allows every verb at one group, as for its Owner, and nothing at any other id.
 func ownsOnly(group core.ID) func(context.Context, auth.Identity, auth.Access) (bool, error) {
 	return func(_ context.Context, _ auth.Identity, a auth.Access) (bool, error) { return a.ID.Equal(group), nil }
 }

@@ -39,7 +39,7 @@ func wireParameters(t *template.Template, given map[string]any) map[string]arm.T
 	return parameters
 }
 
-// summarizePlan returns the providers, dependencies and extensions of a plan.
+// summarizePlan returns the providers, dependencies and extensions of a template's expansion.
 func summarizePlan(
 	expansion *template.Expansion,
 ) (providers []arm.DeploymentProvider, dependencies []arm.Dependency, extensions []arm.TemplateExtension) {

@@ -210,7 +210,8 @@ func (s *draftStore) all() []Row {
 	return slices.Collect(maps.Values(s.rows))
 }
 
-// Get implements [store.Reader]. Of the live operations, it returns only those that yield, because no write waits for the others.
+// Get implements [store.Reader]. It returns a live operation only if a client's write would cancel it (see [core.OperationKind.Yields]),
+// because a write to a draft does not wait for other operations.
 func (s *draftStore) Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error) {
 	if row, ok := s.row(id); ok && row.Resource.State != "" {
 		return row.Resource, nil, nil

@@ -109,7 +109,7 @@ type draftRun struct {
 	children childWrites
 }
 
-// predict follows [provision.Controller.Run].
+// predict predicts the outcome of the operation. Its steps mirror those of [provision.Controller.Run].
 func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 	c, row := v.controller, v.out.Row
 	engine, ok := c.Recipes().(previewer)
@@ -193,7 +193,7 @@ func (d *Draft) doubtAbout(ctx context.Context, row Row) string {
 	return ""
 }
 
-// predictRecipe follows the run of a recipe.
+// predictRecipe previews the run of a resource's recipe, and stores the predicted result in the outcome's row.
 func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resource.Opened, stale provision.StalePolicy) error {
 	c, status, row := v.controller, r.Decoded, &v.out.Row
 	req, err := c.BuildRequest(ctx, &v.job, r.Type, r.Plaintext, &status)

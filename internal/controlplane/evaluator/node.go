@@ -131,8 +131,8 @@ func (n *node) property(name string) *node {
 	return n.additional
 }
 
-// finite returns a copy of n without cycles, from which the types of expressions are derived. A value within itself is
-// dynamic, and so is every value after the number left.
+// finite returns a copy of n without cycles, from which the types of expressions are derived. A node that is nested in itself becomes
+// dynamic. left is the number of nodes that may still get a static type; all further ones become dynamic too.
 func (n *node) finite(enclosing []*node, left *int) *node {
 	if *left--; n.dynamic || *left < 0 || slices.Contains(enclosing, n) {
 		return dynamicNode()

@@ -144,7 +144,7 @@ func (r *run) checkRule(at *place, p *program, w *view) {
 	}
 }
 
-// tolerates reports whether a request leaves everything as it is that makes a rule fail.
+// tolerates reports whether a failed rule only warns, because the request changes none of the values that make the rule fail.
 func (r *run) tolerates(at *place, p *program, w *view, failure error) bool {
 	switch {
 	case r.Old == nil || p.usesEnvironment && r.Moved || !at.unchanged():

@@ -48,7 +48,7 @@ func (p Policy) Withdrawn(outputs []core.Output) []core.Output {
 	return selectAssignments(outputs, func(r role) bool { return !p.allows(r.Role, r.Scope, r.own) })
 }
 
-// Refused returns the role assignments among a container's outputs that the planning has refused.
+// Refused returns the role assignments among a container's outputs whose roles were refused when the desired state was computed.
 func (p Desired) Refused(outputs []core.Output) []core.Output {
 	return selectAssignments(outputs, func(r role) bool {
 		is := func(other role) bool {

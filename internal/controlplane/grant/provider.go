@@ -154,7 +154,8 @@ func (j *job) operatorsRequest(ctx context.Context, name string) (*v1alpha1.Clou
 	return &r, nil
 }
 
-// answerOf returns the outputs of the operator's request if that is the one which the Deployment with a UID would make.
+// answerOf returns the outputs of a cloud request that the operator has written. It fails unless the request belongs to the Deployment with
+// the given UID, names the ServiceAccount in parameters, and has been fulfilled.
 func answerOf(r *v1alpha1.CloudResource, uid string, parameters map[string]string) (map[string]string, error) {
 	switch owner := metav1.GetControllerOf(r); {
 	case owner == nil || string(owner.UID) != uid:

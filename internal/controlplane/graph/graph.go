@@ -24,7 +24,7 @@ const (
 // in memory. The slices of a node are reused after yield returns.
 //
 // The output is deterministic. Nodes are ordered by ID, connections by direction, kind, name and ID, and
-// outputs in plan order. Every edge appears at both of its ends, or only at its source if the target is not
+// outputs as in the inventory. Every edge appears at both of its ends, or only at its source if the target is not
 // stored.
 //
 // If visible is not nil, the nodes that it rejects are omitted. Edges that name them by ID remain at the source,

@@ -128,7 +128,8 @@ func (e *entrance) readRoute(r *httpRoute) {
 	}
 }
 
-// addFacts sets the endpoints, the ports and the variables of an object. It calls around only for a workload.
+// addFacts sets the endpoints, the ports and the connection variables of an object. around returns the Services, Ingresses and routes in
+// the object's namespace, and is called only for a workload.
 func addFacts(o *arm.ClusterObject, live *unstructured.Unstructured, around func() []entrance) {
 	w := workload.Of(live)
 	if w == nil {
@@ -179,8 +180,8 @@ func distinct[T comparable](all []T) (first []T) {
 // entrances reads the entrances of each namespace once for a request. The zero value is ready for use.
 type entrances struct{ byNamespace sync.Map }
 
-// around returns the entrances in the namespace of an object that a guard allows reading, because they belong to no
-// resource. It leaves out the kinds that the cluster lacks, or that the server may not list.
+// around returns the Services, Ingresses and routes in the namespace of an object. They need not belong to a resource, so it returns only
+// the kinds that the guard allows reading. It also leaves out the kinds that the cluster lacks, or that the server may not list.
 func (n *entrances) around(ctx context.Context, cluster *kubernetes.Target, guard extension.Guard, o arm.ClusterObject) []entrance {
 	if o.Denied != "" {
 		return nil

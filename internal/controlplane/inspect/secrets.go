@@ -17,7 +17,8 @@ import (
 const hidden = "(hidden)"
 
 var (
-	// knownKinds have no free text beyond freeFields, like the workloads. Any value of another kind may be a secret.
+	// knownKinds lists the kinds that, like workloads, can hold a secret only in freeFields. In any other kind, every value may be a
+	// secret.
 	knownKinds = []string{
 		"Pod", "Service", "ServiceAccount", "PersistentVolumeClaim", "ReplicaSet.apps", "HorizontalPodAutoscaler.autoscaling",
 		"PodDisruptionBudget.policy", "NetworkPolicy.networking.k8s.io", "HTTPRoute.gateway.networking.k8s.io",

@@ -17,7 +17,7 @@ import (
 // maxDifferences limits the differences that an error names.
 const maxDifferences = 20
 
-// difference is something that has moved since a plan was made.
+// difference is something that has changed since a plan was made.
 type difference struct {
 	// about is the resource of the control plane that it concerns, if any. Only those who may read it are told.
 	about core.ID
@@ -245,7 +245,8 @@ func withPlannedTasks(planned, now arm.ResourceForecast) arm.ResourceForecast {
 	return now
 }
 
-// takesAll reports whether the plan deletes a resource whose objects it could not list. They go with it.
+// takesAll reports whether the plan deletes a resource whose objects it could not list completely. All objects of such a resource count as
+// planned deletions.
 func (r row) takesAll(planned arm.ResourceForecast) bool { return r.Deleted && isIncomplete(planned) }
 
 func (r row) unpredictable(now arm.ResourceForecast) difference {

@@ -15,13 +15,13 @@ import (
 // the same change must always give the same entry.
 type entry struct {
 	arm.WhatIfChange
-	// Key is that of [binding.Object]. It is empty if the resource's id is not known.
+	// Key identifies the object as [plancheck.Object].Key does. It is empty if the resource's id is not known.
 	Key string `json:"key,omitempty"`
 	// Resource is set for a resource of the control plane.
 	Resource core.ID `json:"resource,omitzero"`
 	// Partial means that some of its values are known only during the run.
 	Partial bool `json:"partial,omitempty"`
-	// Spent is that of [change.Change].
+	// Spent means that deleting the object loses nothing, as for a Job that has finished.
 	Spent bool `json:"spent,omitempty"`
 }
 

@@ -12,8 +12,8 @@ import (
 // A plan is for the resources that existed when it was made, and not for later ones with their names. The time of its creation
 // identifies a resource.
 
-// addIdentities records the identities of the rows, of the target and of their groups. Implicit ones come and go with their members,
-// and the row of a deployment is only its history.
+// addIdentities records the creation times of the plan's rows, of its target and of their groups. It skips implicit groups and
+// applications, which are created and deleted with their members, and the row of a deployment, which is only a history entry.
 func (s *Service) addIdentities(ctx context.Context, c *content, p Proposal) error {
 	ids := map[string]core.ID{p.Target.Scope().Key(): p.Target.Scope()}
 	if p.Kind != arm.PlanOfDeployment {
@@ -37,7 +37,8 @@ func (s *Service) addIdentities(ctx context.Context, c *content, p Proposal) err
 	return nil
 }
 
-// replaces reports whether the resource with a key and a time of creation has taken the name of one that the plan is for.
+// replaces reports whether the resource with the given key and creation time is a later one that has taken the name of a resource that the
+// plan was made for.
 func (c *content) replaces(key string, created int64) bool {
 	if c.Created == nil { // A released version has saved the plan.
 		r, listed := c.Rows[key]

@@ -56,7 +56,7 @@ func (c packChange) Commit(ctx context.Context, op *core.Operation, accept func(
 	return err
 }
 
-// reads reports whether a plan writes an environment, or something in it.
+// reads reports whether a plan writes an environment, or has it among the inputs of its preview.
 func (c *content) reads(environment core.ID) bool {
 	_, written := c.Rows[environment.Key()]
 	return written || c.Inputs[environment.String()] != nil

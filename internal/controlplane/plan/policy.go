@@ -45,8 +45,8 @@ func levelOf(r core.Resource) level {
 type policy struct {
 	environment core.ID
 	level       level
-	// uses lists what it refers to, such as recipe packs and settings. governs has those of them that are in its group and that its
-	// authors may change, except the packs that it holds.
+	// uses lists the resources that the environment refers to, such as recipe packs and settings. governs lists those of them that are in
+	// its group and that its authors may change, except the packs of which it holds an earlier version.
 	uses, governs []core.ID
 }
 
@@ -85,7 +85,8 @@ func (p Policies) of(ids ...core.ID) (found []policy) {
 	return found
 }
 
-// owns reports whether a change of something that an environment uses is a change of that environment. Anything else is shared.
+// owns reports whether a change of a resource that an environment uses counts as a change of that environment. It does if the resource is
+// in e.governs, unless it is a pack that other environments use too. Every other resource is shared.
 func (p Policies) owns(e policy, used core.ID) bool {
 	return slices.ContainsFunc(e.governs, used.Equal) && p.packUsers[used.Key()] <= 1
 }

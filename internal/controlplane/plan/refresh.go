@@ -59,8 +59,8 @@ func (s *Service) admitRefresh(ctx context.Context, c admission.Pending, concern
 	return a, false, nil
 }
 
-// forecastRefresh predicts a refresh within the time of a request. If that runs out, the refresh must be tried again, unless its plan
-// knows no more.
+// forecastRefresh predicts a refresh within the time limit of a preview. If the time runs out, it returns the planned forecast if that is
+// incomplete too, and otherwise an error after which the refresh must be tried again.
 func (s *Service) forecastRefresh(ctx context.Context, c admission.Pending, planned arm.ResourceForecast) (arm.ResourceForecast, error) {
 	limited, cancel := context.WithTimeout(ctx, s.o.WhatIf.TimeLimit())
 	defer cancel()
@@ -112,7 +112,8 @@ func (r *record) changesRecipesOf(recipeSet core.ID) bool {
 	return recipeSet.Equal(r.target()) && (r.Kind == arm.PlanOfRollout || r.Kind == arm.PlanOfRefresh)
 }
 
-// settingsOf returns the resources that a cause of a refresh stands for.
+// settingsOf returns the resources whose change a cause of a refresh stands for. The environment of the refreshed resource stands for
+// itself, for the resources that it uses and for the application. Any other cause stands only for itself.
 func (s *Service) settingsOf(ctx context.Context, cause core.ID, refreshed core.Resource) ([]core.ID, error) {
 	if !cause.Equal(refreshed.Environment) {
 		return []core.ID{cause}, nil
@@ -192,8 +193,8 @@ func (s *Service) expects(ctx context.Context, r *record, id core.ID, succeeded 
 	return !done && s.open(r) == nil, false, nil
 }
 
-// Decided returns the change of the target that a change of a plan stands for, if the plan was approved, rejected or deleted.
-// Whoever waits for the decision follows the target.
+// Decided converts the change of a plan that was approved, rejected or deleted into a change of the plan's target, because those who wait
+// for the decision watch the target. It reports false for any other change.
 func (s *Service) Decided(ctx context.Context, c store.Change) (target store.Change, ok bool) {
 	if c.Kind != store.ChangeState || c.Deleted || !IsPlan(c.ID) {
 		return target, false

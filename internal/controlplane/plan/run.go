@@ -189,7 +189,8 @@ func (s *Service) Bind(next worker.Controller) worker.Controller {
 	})
 }
 
-// BindRecipes is [Service.Bind] for the controller that runs recipes. It previews each bound operation once more before it starts.
+// BindRecipes is [Service.Bind] for the controller that runs recipes. Before an operation starts, it also checks the operation against its
+// plan and its approval; see [Service.checkRun].
 func (s *Service) BindRecipes(next worker.Controller) worker.Controller {
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 		bound, concerned, err := s.bind(ctx, job)

@@ -13,7 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// writeOf returns what the last write of a resource adds to the policy of an operation. It has forced only its own.
+// writeOf returns what the last write of a resource adds to the drift policy of an operation. A request to force conflicts applies only to
+// the write's own operation, and not to later ones such as refreshes.
 func writeOf(kind core.OperationKind, status resource.Status) policy.Write {
 	status.Write.Force = status.Write.Force && kind == core.KindWrite
 	return status.Write
@@ -37,8 +38,8 @@ func (c *Controller) execute(ctx context.Context, job *worker.Job, req recipe.Re
 	return RunUnlessIntact(ctx, c, job, req, status, func(req recipe.Request) (recipe.Result, error) { return c.recipes.Execute(ctx, req) })
 }
 
-// RunUnlessIntact calls run, which runs or previews the recipe of a job. A write skips an unchanged recipe only if its objects are
-// intact, or if a run would do harm. The status then says what differs.
+// RunUnlessIntact calls run, which runs or previews the recipe of a job. If a write finds the recipe's inputs unchanged, it checks the
+// recipe's objects for drift, and calls run again if that check asks for a run. Otherwise it stores the check's warning in the status.
 func RunUnlessIntact[T any](
 	ctx context.Context, c *Controller, job *worker.Job, req recipe.Request, status *resource.Status, run func(recipe.Request) (T, error),
 ) (T, error) {

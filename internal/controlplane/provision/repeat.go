@@ -35,8 +35,8 @@ func (c *Controller) recordApplied(
 	return err
 }
 
-// Reach returns the access of a check to the outputs of r, through a resolver of the server. It adds the secrets of r to the
-// redaction set of ctx.
+// Reach returns the access with which a drift check reads the outputs of r, through a resolver of the server. It adds the secrets of r to
+// the redaction set of ctx.
 func (c *Controller) Reach(
 	ctx context.Context, r core.Resource, stored authority.Record, resolver extension.Resolver,
 ) (access baseline.Access, err error) {

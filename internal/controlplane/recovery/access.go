@@ -10,15 +10,18 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// standing is the relation of a caller to the data of a record.
+// standing holds the facts that decide what a caller may do with the data of a record.
 type standing struct {
-	// operator is set for an Owner of the plane, and for one of the record's environment if that is still the same.
+	// operator is true for an Owner of the plane, and for an Owner of the record's environment unless that environment has been deleted or
+	// created again since.
 	operator bool
-	// anew names what has been deleted or made anew since the record was written, if anything has.
+	// anew names the group or the namespace that has been deleted or created again since the record was written, or says that the record
+	// itself is missing. It is empty otherwise.
 	anew string
 }
 
-// may reports whether the request's caller has a verb at an id through a role of her own. Without authentication she has.
+// may reports whether the request's caller is allowed a verb at an id, other than through the role Controller. Without authentication,
+// everything is allowed.
 func may(ctx context.Context, verb auth.Verb, id core.ID) bool {
 	caller := auth.From(ctx)
 	if caller == nil {
@@ -34,7 +37,7 @@ func (s standing) allows(ctx context.Context, verb auth.Verb, r *record) bool {
 	return s.operator || s.anew == "" && may(ctx, verb, r.Resource.ID)
 }
 
-// standingOf returns the caller's standing. The record is nil for volumes that have lost theirs.
+// standingOf returns the caller's standing toward a record. r is nil for volumes whose record has been lost.
 func (s *Service) standingOf(ctx context.Context, cs *clusters, r *record) (st standing, _ error) {
 	if st.operator = may(ctx, auth.Govern, localPlane); r == nil {
 		st.anew = "its record"

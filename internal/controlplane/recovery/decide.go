@@ -40,8 +40,8 @@ func (d *decision) add(read placedVolume, next reclaim.Volume, reason string) {
 	}
 }
 
-// withDeadline returns a recoverable volume with the marks that start its window. The window starts when Radial sees the loss, so
-// an outage does not shorten it.
+// withDeadline marks a recoverable volume with the time of its loss and the end of its recovery window. The window starts when Radial sees
+// the loss, so an outage does not shorten it. Any other volume is returned unchanged.
 func withDeadline(v reclaim.Volume, s window.Settings, now time.Time) reclaim.Volume {
 	if !v.Recoverable() {
 		return v

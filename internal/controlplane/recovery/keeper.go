@@ -238,8 +238,9 @@ func (k *keeper) watch(ctx context.Context, name string, w *watch) {
 	}.Run(ctx)
 }
 
-// byName indexes volumes. The first list of a process ignores the marks of volumes that have their own policy again, so that a new
-// installation protects them. The process that is being uninstalled does not.
+// byName indexes volumes by name. first is true for the first list of a process. That list ignores the marks of bound volumes that are no
+// longer protected, so that a new installation protects them again. Later lists keep the marks, so that a process that is being uninstalled
+// does not.
 func byName(all []reclaim.Volume, first bool) map[string]reclaim.Volume {
 	volumes := make(map[string]reclaim.Volume, len(all))
 	for _, v := range all {

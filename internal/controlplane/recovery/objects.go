@@ -36,7 +36,8 @@ type scale struct {
 	WhenScaled string `json:"whenScaled,omitempty"`
 }
 
-// scaleOf returns the scale that a workload has apart from a pause.
+// scaleOf returns the scale of a workload. For a workload that this package has paused, it returns the scale from before the pause, which
+// an annotation records.
 func scaleOf(w object) (s scale) {
 	if json.Unmarshal([]byte(w.GetAnnotations()[pausedKey]), &s) != nil {
 		s.Replicas, _, _ = unstructured.NestedInt64(w.Object, "spec", "replicas")
@@ -171,7 +172,8 @@ func (r *run) outputOf(kind schema.GroupVersionResource, at ref) *core.Output {
 	return nil
 }
 
-// create creates an object for the resource. One that is not in the inventory is marked as left, so that any driver can take it over.
+// create creates an object for the resource. If the object is not in the inventory, the resource is marked as its former owner, so that any
+// driver can take it over.
 func (r *run) create(ctx context.Context, in *cluster, from *record, o *object) (err error) {
 	o.SetAnnotations(labels.Merge(o.GetAnnotations(), labels.Set{radapp.AnnotationRecovered: from.name}))
 	if r.outputOf(o.resource, o.ref) != nil {

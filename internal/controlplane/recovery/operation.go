@@ -221,7 +221,8 @@ func notPermitted(clusters ...string) string {
 	return fmt.Sprintf("Radial may not change volumes in cluster %s (the chart value recovery.enabled)", strings.Join(clusters, ", "))
 }
 
-// settleReturned warns of data that has come back unused. Otherwise it deletes the lent Secrets that the run has not taken over.
+// settleReturned warns of the restored claims that the run does not use. If there are none, it deletes the Secrets that were restored for
+// the run and that the run has not taken over.
 func (r *run) settleReturned(ctx context.Context) {
 	unused := slices.DeleteFunc(slices.Clone(r.returned), func(at ref) bool {
 		return slices.ContainsFunc(r.survey.current(), func(c liveClaim) bool { return c.ref == at })

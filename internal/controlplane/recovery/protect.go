@@ -153,7 +153,8 @@ func (p *protection) covering(c claim) *record {
 	return nil
 }
 
-// mark protects the volume of a claim if the window is on. A missing permission is no error.
+// mark protects the volume of a claim if it was provisioned dynamically and the recovery window is on. If the server lacks the permission,
+// mark notes that in the survey and returns no error.
 func (p *protection) mark(ctx context.Context, c *liveClaim, r *record) (err error) {
 	if !c.volume.Dynamic || p.settings.Window == 0 {
 		return nil

@@ -52,7 +52,7 @@ type place struct {
 	Namespace string `json:"namespace"`
 }
 
-// ref names an object of a kind that its use implies.
+// ref names an object in a namespace of a cluster. It has no kind, which follows from where the ref is used.
 type ref struct {
 	place
 	Name string `json:"name"`
@@ -60,7 +60,7 @@ type ref struct {
 
 func (r ref) String() string { return r.Namespace + "/" + r.Name }
 
-// site is a namespace with the UIDs of itself and its cluster.
+// site is a namespace with its UID and the config ID of its cluster.
 type site struct {
 	place
 	UID      string `json:"uid"`

@@ -103,8 +103,8 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
-// collectOf deletes the records of an id that no data needs. It leaves them to a running operation, and keeps the newest record of a
-// resource that still has claims.
+// collectOf deletes the records of a resource id that no data needs any more. It does nothing while the resource has an operation, and
+// keeps the newest record of a resource that still has claims.
 func (s *Service) collectOf(ctx context.Context, id core.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -95,7 +95,8 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 // ErrBrokenByChange marks an error that a resource has only with a changed recipe.
 var ErrBrokenByChange = errors.New("the changed recipe cannot run")
 
-// BlameChange wraps an error from reading the inputs of r in [ErrBrokenByChange] if the registered recipe has none.
+// BlameChange takes the error from reading the inputs of r with a changed recipe. It wraps the error in [ErrBrokenByChange] if the inputs
+// can be read with the registered recipe, unless the error is an outage.
 func (s *Service) BlameChange(ctx context.Context, r *resource.Opened, err error) error {
 	_, _, before := s.controller.InputsWith(ctx, r, s.provider.WithOpenParameters)
 	if before != nil || core.IsCode(err, core.CodeUnavailable) {

@@ -92,7 +92,8 @@ func Run(ctx context.Context, o Options) {
 	}
 }
 
-// follows reports whether the resources of a type follow the changes of others, as an environment follows those of its packs.
+// follows reports whether the resources of a type must be checked when other resources change. That holds for the types that recipes
+// provision and, if there are plans, for environments, which depend on their recipe packs.
 func (w *watcher) follows(resourceType string) bool {
 	return w.Types.Provisioned(resourceType) || w.Plans != nil && core.IsEnvironment(resourceType)
 }

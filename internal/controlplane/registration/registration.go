@@ -120,7 +120,7 @@ func (r entry) template() string {
 	return strings.TrimSpace(r.text(r.path, "recipeLocation") + " " + r.text("templateVersion"))
 }
 
-// apply changes the registration, and reports whether it has another source then.
+// apply writes a proposal into the registration, and reports whether that changes the source of its template.
 func (r entry) apply(p Proposal) (moved bool) {
 	change := p.Change
 	if change.TemplateKind != "" {

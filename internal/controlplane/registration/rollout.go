@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// A rollout is stored in the row of its recipe's recipe set. The resources that it has reached see the changed recipe
+// A rollout is stored in the row of the recipe set that registers its recipe. The resources that it has reached see the changed recipe
 // and are refreshed as after any other change. The transaction that finishes the rollout registers the change.
 // Package recipechange decides how a rollout proceeds.
 

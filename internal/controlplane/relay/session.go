@@ -50,7 +50,8 @@ func (w *Watches) sessionOf(cluster string) *session {
 	return s.(*session)
 }
 
-// session is the server's side of the watches that a cluster's agent keeps open. It sends rounds while it has any.
+// session is the server's side of the watches that a cluster's agent keeps open. While it has any watch, it sends one call after another to
+// the agent. Each such call is a round, and its answer is a report.
 type session struct {
 	id        string
 	maxUnread int
@@ -127,7 +128,7 @@ func (s *session) open(ctx context.Context, t *transport, call arm.Call) *stream
 	return w
 }
 
-// run sends rounds with the settings of a transport until no watch is left.
+// run sends rounds until no watch is left. It uses the cluster and the timeouts of the transport like.
 func (s *session) run(like *transport) {
 	for {
 		ctx, round := s.nextRound()

@@ -55,7 +55,8 @@ func (a *API) Examine(ctx context.Context, id core.ID, q extension.Inquiry) (f e
 
 func isBeingDeleted(live *core.Operation) bool { return live != nil && live.Kind == core.KindDelete }
 
-// otherOwner returns how a resource is kept if it is not the API's to delete. A recipe has only what carries its tag.
+// otherOwner returns the reason to keep a resource that belongs to somebody else, or "". A recipe owns only the resources whose [OwnerTag]
+// names it.
 func (a *API) otherOwner(r core.Resource, cause deletion.Cause) deletion.Keep {
 	switch tag := r.Tags[OwnerTag]; {
 	case !a.opts.Owner.IsZero() && tag == "":
@@ -72,8 +73,8 @@ func (a *API) otherOwner(r core.Resource, cause deletion.Cause) deletion.Keep {
 // maxNamedUsers is the number of users after which the search ends, because one already decides.
 const maxNamedUsers = 3
 
-// users names the resources that would outlive the resource id, and depend on it or on one that its recipe created. with is
-// as in [extension.Inquiry].
+// users names the resources that would outlive the resource id, and depend on it or on one that its recipe created. with holds the
+// resources that are deleted at the same time, as in [extension.Inquiry].
 func (a *API) users(ctx context.Context, id core.ID, with map[string]bool) (users []string, err error) {
 	dependents, err := a.dependents(ctx, id, MaxRecipeDepth)
 	if err != nil {
@@ -121,7 +122,7 @@ func (a *API) dependents(ctx context.Context, id core.ID, depth int) ([]core.ID,
 	return all, err
 }
 
-// mounting returns the resources of its environment that use a volume or a secret without a connection.
+// mounting returns the resources that use the volume or the secret id without a connection. It searches only the environment of id.
 func (a *API) mounting(ctx context.Context, id core.ID) (users []core.ID, err error) {
 	target, _, err := a.provider.Store.Get(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) || err == nil && target.Environment.IsZero() {

@@ -128,7 +128,7 @@ type retention struct {
 	unchanged bool
 }
 
-// retain completes a given value with the stored parts that it stands for.
+// retain completes a parameter value that a client has sent with the stored secrets that its null or its placeholders stand for.
 func (p *Provider) retain(id core.ID, path string, given, stored any) (_ any, r retention, _ error) {
 	switch {
 	case !seal.IsSealed(stored):

@@ -25,7 +25,7 @@ type Status struct {
 	SealedValues []string `json:"sealedValues,omitempty"`
 	// ManagedSecret names the Secret into which the engine has written the recipe's secrets.
 	ManagedSecret string `json:"managedSecret,omitempty"`
-	// Askers belongs to environments and recipe packs.
+	// Askers is set in environments and recipe packs. It lists the registered recipes that get the secret values of connections.
 	Askers recipe.Askers `json:"connectionSecrets,omitzero"`
 	grant.Record
 	// RecipeStatus is the result of the last run: success, setupError or executionError.
@@ -36,7 +36,8 @@ type Status struct {
 	Warning string `json:"warning,omitempty"`
 	// LastRun is nil when the next write must run the recipe.
 	LastRun *LastRun `json:"lastRun,omitempty"`
-	// Sources are the [recipe.Result].Sources of the last successful run, in the versions that no longer call for another.
+	// Sources are the Secrets and ConfigMaps from which the last successful run read its results. They have the versions that the run read,
+	// or later ones for which a refresh has already been started.
 	Sources []recipe.Source `json:"sources,omitempty"`
 	// Inputs identifies the data that the newest run took from other resources. It is nil if that is unknown.
 	Inputs *Inputs `json:"inputs,omitempty"`

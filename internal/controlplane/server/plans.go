@@ -30,7 +30,7 @@ func (s *Server) newPlans() *plan.Service {
 	return plan.New(o)
 }
 
-// forChange is [withoutCancel] for a write or a deletion, whose plan stores the request.
+// forChange is [withoutCancel] for a write or a deletion. The context also carries the request, so that a plan can store it.
 func forChange(r *armhttp.Request, body any) context.Context {
 	return plan.WithSource(withoutCancel(r), plan.Source{HTTP: r, Body: body})
 }
@@ -47,7 +47,7 @@ func (s *Server) sendStored(from *armhttp.Request, stored *http.Request) error {
 	return s.requests.Serve(endpoint.Class, endpoint.Serve, unheard{}, r)
 }
 
-// unheard is the response to a stored request. Its plan says what became of it.
+// unheard discards the response to a request that a plan has stored. The plan itself reports the outcome.
 type unheard struct{}
 
 func (unheard) Header() http.Header         { return http.Header{} }

@@ -38,8 +38,8 @@ func (s *Server) recipeChanges() recipeChangeAPI {
 	}}
 }
 
-// routes requires for a preview what a registration requires, because the proposed template receives the secrets
-// of the resources.
+// routes adds the routes for previews and rollouts. A preview needs the same permission as registering a recipe, because the proposed
+// template receives the secrets of the resources.
 func (s recipeChangeAPI) routes(add addRoute) {
 	post := func(action string, verb auth.Verb, class quota.Class, h armhttp.Handler) {
 		for _, scope := range []string{planePattern, groupPattern} {

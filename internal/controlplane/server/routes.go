@@ -128,7 +128,7 @@ func (s *resourceAPI) routes(add addRoute) {
 	add(groupResourcePattern, generic)
 }
 
-// ucp returns an endpoint of the control plane's own types, which requires [systemAPIVersion].
+// systemEndpoint returns an endpoint of the control plane's own types, which requires [systemAPIVersion].
 func systemEndpoint(right auth.Permission, h armhttp.Handler) auth.Endpoint {
 	return right.To(func(w http.ResponseWriter, r *armhttp.Request) error {
 		if r.APIVersion != systemAPIVersion {

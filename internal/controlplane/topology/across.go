@@ -9,10 +9,10 @@ import "k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 // the objects of others. The kinds of owners are always watched so, in order to find the objects that are not registered.
 const minParts = 10
 
-// isRefused reports whether the namespaces need watches of their own in place of this one across the cluster.
+// isRefused reports whether a watch across the cluster is forbidden or exceeds a limit. Each namespace then needs a watcher of its own.
 func (w *watch) isRefused() bool { return w.state == forbidden || w.state == overLimit }
 
-// feederOf returns the watch across the cluster that can feed the watch of a scope, or nil.
+// feederOf returns the watch across the cluster that can feed the watch with the key s, or nil.
 func (m *model) feederOf(s watchKey) *watch {
 	if across := m.watches[s.acrossCluster()]; s.namespace != "" && across != nil && across.stop != nil && !across.isRefused() {
 		return across
@@ -43,7 +43,7 @@ func (m *model) feed(part, across *watch) {
 	across.signalParts()
 }
 
-// signalParts makes a watch across the cluster look for parts that it has not filled yet. It does nothing for any other.
+// signalParts tells a watch across the cluster to look for parts whose objects it has not listed yet. It does nothing for other watches.
 func (w *watch) signalParts() {
 	select {
 	case w.newParts <- struct{}{}:
@@ -51,7 +51,7 @@ func (w *watch) signalParts() {
 	}
 }
 
-// fillParts gives the parts of a list their objects, and stops the watchers that they had of their own.
+// fillParts gives each part the objects that a list across the cluster has found in its namespace, and stops the part's own watcher.
 func (m *model) fillParts(l *listing) {
 	for namespace, part := range l.parts {
 		if part.stop != nil {

@@ -35,7 +35,8 @@ func (m *model) syncWatches(ctx context.Context) {
 	m.watchesChanged = false
 }
 
-// endUnusedWatches returns the remaining trusted watches of namespaces, by the scope across their cluster.
+// endUnusedWatches stops the watches that are no longer used. It returns the remaining trusted watches of namespaces, grouped by the key of
+// the watch for the same kind across their cluster.
 func (m *model) endUnusedWatches() map[watchKey][]*watch {
 	trustedParts := map[watchKey][]*watch{}
 	for s, w := range m.watches {
@@ -66,7 +67,7 @@ func (m *model) endWatch(s watchKey, w *watch) {
 	w.objects = nil
 }
 
-// admission divides the watches among the tenants.
+// admission starts watches within the limits of each tenant.
 type admission struct {
 	m *model
 	// all counts the watchers. listed counts the watches that only listed ids ask for, also those that are fed, because each has
@@ -98,7 +99,8 @@ func (a admission) count(w *watch) {
 	}
 }
 
-// start gives a watch a watcher, if a node of one of the watches that it serves has a tenant that can afford it.
+// start starts a watcher for w, and charges it to the tenant of a node that depends on one of the served watches. If all those tenants are
+// at their limits and w is not permanent, it marks w as over the limit instead.
 func (a admission) start(ctx context.Context, w *watch, served []*watch) {
 	affords := func(tenant string) bool { return a.all.Left(tenant) > 0 && (w.trusted || a.listed.Left(tenant) > 0) }
 	if !w.permanent && !slices.ContainsFunc(served, func(used *watch) bool { return a.findPayer(w, used, affords) }) {
@@ -124,7 +126,8 @@ func (a admission) feed(w, across *watch) {
 	a.count(w)
 }
 
-// findPayer gives w the tenant of a node that depends on used and can afford it, and reports whether there is one.
+// findPayer looks among the nodes that depend on the watch used for one whose tenant can afford another watch. It sets w.tenant to that
+// tenant, and reports whether it has found one.
 func (a admission) findPayer(w, used *watch, affords func(tenant string) bool) bool {
 	for key := range used.users {
 		if w.tenant = a.m.nodes[key].tenant; affords(w.tenant) {

@@ -81,7 +81,8 @@ func (f *backfill) partIn(namespace string) *watch {
 	return f.listing.parts[namespace]
 }
 
-// endBackfill sets the listed objects. Each change after those that have overtaken the list is still to arrive.
+// endBackfill puts the listed objects into the model. An object that changed during the list gets its state from the watch instead, which
+// will also deliver all its later changes.
 func (w *watcher) endBackfill(ctx context.Context) {
 	m, l := w.model, w.backfill.listing
 	for key, change := range w.backfill.overtaken {

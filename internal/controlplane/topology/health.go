@@ -131,7 +131,8 @@ func unknown(reason string) health     { return health{value: arm.HealthUnknown,
 func progressing(reason string) health { return health{value: arm.HealthProgressing, reason: reason} }
 func failed(reason string) health      { return health{value: arm.HealthFailed, reason: reason} }
 
-// worse returns the worse health, or b if both are equally bad, with the detail of either. It is that of a run if either is.
+// worse returns the worse of two healths, or b if both are equally bad. If that one has no detail, it gets the other's. The field run of
+// the result is true if it is true in either.
 func worse(a, b health) health {
 	if !isWorse(a.value, b.value) {
 		a, b = b, a
@@ -210,7 +211,7 @@ func serviceHealth(status json.RawMessage) health {
 	return h
 }
 
-// missingOwnerHealth returns the health that a resource gets from an owner that no longer exists in a scope.
+// missingOwnerHealth returns the health that a resource gets from an owner that no longer exists in the watch with the key s.
 func missingOwnerHealth(r *record, s watchKey) health {
 	switch {
 	case s.isRecipes(): // A deletion policy can retain the resource.

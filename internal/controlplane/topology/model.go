@@ -168,7 +168,7 @@ func (m *model) indexRecord(r *record, present bool) {
 	}
 }
 
-// claim is a link from the point of view of its object.
+// claim is a link from a resource to an object, seen from the object: which resource has the link, and in what relation.
 type claim struct {
 	by       *record
 	link     *link
@@ -259,7 +259,7 @@ func (m *model) updateHealth(changes []change) []change {
 	return changes
 }
 
-// shows reports whether a node has a key or was built from it.
+// shows reports whether there is a node with the given key, or one that was built from that key.
 func (m *model) shows(key string) bool { return m.nodes[key] != nil || m.readers[key] != nil }
 
 // readmit schedules as many omitted nodes as the shares of their tenants allow.

@@ -27,7 +27,7 @@ const (
 	watchSeconds int64 = 300
 )
 
-// watcher lists and watches the objects of one scope, and reports them to the model.
+// watcher lists and watches the objects of one [watchKey], and reports them to the model.
 type watcher struct {
 	model    *model
 	watch    *watch
@@ -188,13 +188,13 @@ func (w *watcher) filledPart(namespace string) *watch {
 	return nil
 }
 
-// kindClient reads the objects of a scope, and through all those of its kind in any namespace.
+// kindClient reads the objects of one [watchKey]. Its field all reads the objects of the same kind in any namespace.
 type kindClient struct {
 	dynamic.ResourceInterface
 	all dynamic.NamespaceableResourceInterface
 }
 
-// connect returns a client for the objects of a scope.
+// connect returns a client for the objects that a watch key selects.
 func connect(ctx context.Context, resolver extension.Resolver, s watchKey) (none kindClient, _ error) {
 	if resolver == nil {
 		return none, core.Errorf(core.CodeTarget, "cannot reach cluster %q: the server has no clusters", s.cluster)

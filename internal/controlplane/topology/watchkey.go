@@ -27,7 +27,7 @@ var ownerKinds = func() (all []watchKey) {
 	return append(all, watchKey{group: "radapp.io", kind: "recipe"})
 }()
 
-// ownerScopes returns the scopes of the owners in a namespace, or across the cluster if that is empty.
+// ownerScopes returns the watch keys for the kinds that can own a resource, in one namespace or, if that is empty, across the cluster.
 func ownerScopes(cluster, namespace string) []watchKey {
 	scopes := slices.Clone(ownerKinds)
 	for i := range scopes {
@@ -36,7 +36,7 @@ func ownerScopes(cluster, namespace string) []watchKey {
 	return scopes
 }
 
-// scopeOf returns the scope of an object. It returns false if id cannot be that of a Kubernetes object.
+// scopeOf returns the key of the watch that covers an object. It returns false if id cannot be that of a Kubernetes object.
 func scopeOf(id core.ID) (s watchKey, ok bool) {
 	if !strings.EqualFold(id.Plane.Type, "kubernetes") || !id.IsResource() || len(id.Types) != 1 || len(id.Scopes) > 1 {
 		return s, false
@@ -88,7 +88,7 @@ func (s watchKey) in(namespace string) watchKey {
 	return s
 }
 
-// keyOf returns the key of one of the scope's objects.
+// keyOf returns the key of the id of one of the watched objects.
 func (s watchKey) keyOf(namespace, name string) string {
 	return core.KubernetesID(s.cluster, cmp.Or(s.namespace, namespace), s.group, s.kind, name).Key()
 }

@@ -25,7 +25,7 @@ func (e Effects) Of(c change.Change) []arm.ResourceForecast {
 	return nil
 }
 
-// Including returns a change that counts as a potential update if only its effects change something.
+// Including returns c, turned into a potential update if the resource itself stays the same but its write has effects.
 func (e Effects) Including(c change.Change) change.Change {
 	if c.Action == change.None && len(e.Of(c)) > 0 {
 		c.Action, c.Certainty, c.Reason = change.Update, change.Potential, change.Effects

@@ -123,7 +123,7 @@ func (a *activity) releaseWorker() {
 	}
 }
 
-// blame stores the blame that the operation was leased with, plus raise.
+// blame stores the operation's blame score (see [core.Operation]): the score that it had when it was leased, plus raise.
 func (a *activity) blame(raise int) {
 	a.blamed = raise > 0
 	o := &a.pool.opts

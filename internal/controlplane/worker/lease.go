@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// leaseTerms says what happens how long after the start of a lease's latest renewal.
+// leaseTerms holds the deadlines of a lease. Each counts from the start of the lease's latest renewal.
 type leaseTerms struct {
 	// stop is when the controller is canceled, kill when its program is killed, and expiry when the lease may be taken over.
 	stop, kill, expiry time.Duration

@@ -29,7 +29,8 @@ type readiness struct {
 	timer        *time.Timer
 }
 
-// logReadiness makes a job say when it only waits. Only controllers supersede, and people need no such lines.
+// logReadiness makes a job log when it has nothing to do but to wait for readiness. It does so only for a nested operation or a resource
+// with an owner, because only controllers supersede operations, and people need no such lines.
 func (j *Job) logReadiness() {
 	if j.Operation.Parent != "" || !j.Resource.Owner.IsZero() {
 		j.activity.readiness.log = j.Log
