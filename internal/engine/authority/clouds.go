@@ -86,7 +86,8 @@ func (a Authority) Identity(ctx context.Context, cloud cloudauth.Cloud) (identit
 	return identity, nil
 }
 
-// checkSuccessor checks the credential of a run, or the error in its place, against the one with which its state was made.
+// checkSuccessor checks that a run may use the credential now on a state that was made with the credential earlier. err is the error from
+// looking up the present credential, if that failed.
 func (a Authority) checkSuccessor(earlier, now cloudauth.Credential, err error) error {
 	now.Key = ""
 	switch cloud := earlier.Cloud.Title(); {

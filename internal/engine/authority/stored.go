@@ -54,7 +54,8 @@ func (r Record) assume(p Policy, s Subject, registered bool) Record {
 	return r
 }
 
-// continues reports whether the run's environment is that of a record, or was created in its place by somebody who had its secrets.
+// continues reports whether the run's environment may take the place of the one in a record. It may if it is the same environment, has the
+// same creator, or is trusted by the policy.
 func (a Authority) continues(r Record) bool {
 	return r.isOf(a.environment) || r.Creator != "" && r.Creator == a.environment.SystemData.CreatedBy || a.policy.Trusts(a.environment)
 }

@@ -16,7 +16,7 @@ type Placement struct {
 	Account, Region string
 }
 
-// ScopeOf returns the scope of an environment. Applications.Core writes a scope as an ID, and Radius.Core as separate fields.
+// ScopeOf returns the placement of an environment. Applications.Core writes it as an ID, and Radius.Core as separate fields.
 func ScopeOf(environment core.Resource) Placement {
 	var props struct {
 		Providers struct {

@@ -240,7 +240,7 @@ func (q *inquiry) examineAnew(ctx context.Context, p path, l link, id core.ID) *
 	return q.unknown(l, core.Errorf(core.CodeBadRequest, "Radial does not know the state of objects in the plane %s", id.Plane.Type))
 }
 
-// afford charges references before work on them starts, and returns those that the explanation may still follow.
+// afford charges references to the budget before work on them starts, and returns as many of them as the budget allows.
 func afford[T any](q *inquiry, references []T) []T {
 	n := q.budget.Take(len(references))
 	if n < len(references) {

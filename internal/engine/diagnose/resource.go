@@ -338,7 +338,7 @@ func errorStep(code core.Code, op arm.Operation, managed bool) string {
 	return afterStep(cmp.Or(errorSteps[code], otherErrorStep), op, managed)
 }
 
-// afterStep adds to a step how the operation is tried again.
+// afterStep appends to the advice in step how the operation is tried again: by Radial if it is managed, and otherwise by the user.
 func afterStep(step string, op arm.Operation, managed bool) string {
 	if managed {
 		return step + "; Radial then retries"

@@ -32,7 +32,7 @@ type Askers map[string]string
 // AskerKey returns the key of a registration in [Askers].
 func AskerKey(resourceType, name string) string { return strings.ToLower(resourceType) + "/" + name }
 
-// askersOf returns the record of an environment or a recipe pack.
+// askersOf returns the [Askers] in the status of an environment or a recipe pack.
 func askersOf(recipeSet core.Resource) Askers {
 	var status struct {
 		Askers Askers `json:"connectionSecrets"`

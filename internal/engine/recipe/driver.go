@@ -38,8 +38,8 @@ type Driver interface {
 	ResultNames(ctx context.Context, d Definition) (ResultNames, error)
 }
 
-// Unsupported has the answers of a [Driver] that knows nothing about a recipe before it runs. A driver embeds it and overrides
-// those that it has.
+// Unsupported has the default methods for a [Driver] that knows nothing about a recipe before it runs. A driver embeds it and overrides the
+// methods that it supports.
 type Unsupported struct{}
 
 // Fetch implements [Driver].

@@ -104,8 +104,9 @@ func (s *managedSecret) deployment(res *Result) (deploy.Request, bool) {
 	}, len(data) > 0 && OwnSecretName(res.Values) == ""
 }
 
-// fails reports whether an error of the Secret fails the run. One that is only missing does not, because a recipe for a cloud may
-// have no cluster at all. One that exists must not keep an outdated password.
+// fails reports whether an error from writing the Secret fails the run. It does if the Secret exists, because that must not keep an
+// outdated password, and if the run was canceled, fenced or refused by its plan. Otherwise the run goes on without the Secret, because a
+// recipe for a cloud may have no cluster at all.
 func (s *managedSecret) fails(ctx context.Context, err error) bool {
 	return s.exists || ctx.Err() != nil || core.IsCode(err, core.CodeFenced) || core.IsCode(err, core.CodePlanRefused)
 }

@@ -118,8 +118,8 @@ func mergeByScope(clusters []cluster) []cluster {
 	return merged
 }
 
-// recordPolicies records the identities of applied policies. It deletes policies that were created in an
-// unplanned cluster because their scope now resolves to it.
+// recordPolicies records the identities of the applied admission policies. It deletes those that were created in another cluster than the
+// expected one, because their scope now resolves to that cluster.
 func (r *run) recordPolicies(ctx context.Context, applied []deploy.Affected) error {
 	have := setOf(r.next.Policies, fromManaged)
 	var stray []Managed

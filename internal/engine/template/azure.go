@@ -65,8 +65,8 @@ func (a Azure) Locate(id, group string) string {
 	return a.Scope + id[at:]
 }
 
-// plan plans a template without its Azure scope, and again with it if the template turns out to deploy to Azure. A template
-// whose Azure resources are all switched off thus gets the same names with and without such a scope.
+// plan expands a template without its Azure scope, and again with it if the template turns out to deploy to Azure. A template whose Azure
+// resources are all switched off thus gets the same names with and without such a scope.
 func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Expansion, error) {
 	p, err := t.expandOnce(o, s, secure)
 	if o.Azure.Scope == "" || o.Azure.used {
@@ -94,7 +94,8 @@ func (p *Expansion) needsAzure(r *Resource) bool {
 	return r.Extension == nil && p.options.Azure.Has(r.Type) && (!r.Existing || !extension.IsARMID(r.ResourceID))
 }
 
-// moduleNeedsAzure is [Expansion.needsAzure] for a nested deployment. If conditions decide that, it plans the module with what is known.
+// moduleNeedsAzure is [Expansion.needsAzure] for a nested deployment. If conditions decide that, it expands the module with the values that
+// are known.
 func (p *Expansion) moduleNeedsAzure(r *Resource) bool {
 	template, a := r.n.get("properties").get("template"), p.options.Azure
 	if !declares(template, a.isDeclared) {

@@ -1,10 +1,10 @@
 // Package template evaluates ARM JSON templates. It turns a template and its
-// parameters into a [Expansion] of resources and, once those are deployed, into output
+// parameters into an [Expansion] of resources and, once those are deployed, into output
 // values. The package has no side effects and does not use files, the clock or the
 // network: the time, new GUIDs and the live state of resources are provided through
 // [Options] and [Runtime].
 //
-// A template is parsed, planned and then evaluated:
+// A template is parsed, expanded and then evaluated:
 //
 //	t, err := template.Parse(text)    // syntax, structure and function names
 //	p, err := t.Expand(options)       // parameters, conditions, loops and dependencies
@@ -12,8 +12,8 @@
 //	outs, err := p.Outputs(rt)        // after all resources are deployed
 //
 // A nested deployment is a resource with Deployment set; [Expansion.Nested] returns its
-// plan. [Expansion.ExtensionID] returns the ID of an extension resource before it is
-// deployed. Previews use [Expansion.Known], [Expand.KnownBody], [Expansion.KnownOutputs] and
+// expansion. [Expansion.ExtensionID] returns the ID of an extension resource before it is
+// deployed. Previews use [Expansion.Known], [Expansion.KnownBody], [Expansion.KnownOutputs] and
 // [Options.Partial].
 //
 // # Guarantees

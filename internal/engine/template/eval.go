@@ -315,7 +315,7 @@ func (e *evaluator) staticOrUnresolved(n *node, what string) (any, error) {
 	return v, err
 }
 
-// requireStatic converts errRuntime to a template error, for values that planning cannot do without.
+// requireStatic converts errRuntime to a template error, for values that must be known to expand the template.
 func (e *evaluator) requireStatic(err error) error {
 	var at *nodeRuntimeError
 	if errors.As(err, &at) {

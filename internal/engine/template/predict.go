@@ -36,7 +36,7 @@ type predictor struct {
 	states    map[*Resource]map[string]any
 }
 
-// predict returns the known outputs.
+// predict evaluates the expansion's resources without deploying them, passes each prediction to visit, and returns the known outputs.
 func (p *Expansion) predict(visit func(Prediction) map[string]any) ([]Output, error) {
 	d := &predictor{p, visit, map[*Resource]map[string]any{}}
 	if err := d.evaluateAll(p.Resources); err != nil {

@@ -56,7 +56,8 @@ func (l Live) IsAutoscaled(ctx context.Context, wasScaled bool) (bool, error) {
 	return l.t.isAutoscaled(ctx, l.object, wasScaled)
 }
 
-// leavesReplicas reports whether a write that declares replicas would leave them alone if they had no manager.
+// leavesReplicas reports whether a write declares replicas that it must not set, because the object is recorded as scaled by an autoscaler
+// or the field is ignored. It is for replicas that have no field manager.
 func (t *Target) leavesReplicas(a objectHandle, declared map[string]any) bool {
 	if replicas, _ := locate(declared, replicasPath); replicas == nil {
 		return false

@@ -26,7 +26,7 @@ type contest struct {
 	manager manager
 	// shared reports that Radial manages the field too.
 	shared bool
-	// undone reports that the live value is one that Radial has applied, and redeclared that the declared value is.
+	// undone is true if the live value is one that Radial has applied before. redeclared is true if the declared value is such a value.
 	undone, redeclared bool
 	// replicas marks the number of replicas. autoscaled reports that a program decides it, and deletesData that the declared one
 	// would delete claims.

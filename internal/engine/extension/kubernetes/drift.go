@@ -266,7 +266,8 @@ func (c *Comparison) repairError(ctx context.Context, err error) error {
 	return c.t.applyError(ctx, err, "repair", c.w.a)
 }
 
-// Settled returns the properties of a Secret as they were applied: with all values in data, and with those that it kept.
+// Settled returns the properties of a Secret in the form in which they were applied: stringData is merged into data, and the keys that keep
+// their values have those of the live Secret.
 func Settled(properties, live map[string]any) (map[string]any, error) {
 	o := &unstructured.Unstructured{Object: runtime.DeepCopyJSON(properties)}
 	o.SetGroupVersionKind(schema.GroupVersionKind{Version: "v1", Kind: "Secret"})

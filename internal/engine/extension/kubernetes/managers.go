@@ -78,7 +78,8 @@ func (m manager) isForeign() bool { return m.isOutsider() || m.isAutoscaler() }
 
 func (m manager) isKubectl() bool { return strings.HasPrefix(m.name, "kubectl") }
 
-// isManual reports whether the manager has only changed its fields. A program that applies them keeps declaring them.
+// isManual reports whether the manager made a one-time change: with kubectl, or with any write other than a server-side apply. A program
+// that applies its fields keeps declaring them.
 func (m manager) isManual() bool { return !m.applies || m.isKubectl() }
 
 // isAutoscaler reports whether the manager is a program that scales the object. People scale with kubectl.

@@ -56,8 +56,8 @@ func isGuest(live *unstructured.Unstructured, owner core.ID) bool {
 // instead.
 func createdByRadial(o *unstructured.Unstructured) bool { return len(appliesOf(o, fieldManager)) > 0 }
 
-// appliedOnlyMetadata reports whether Radial has applied nothing else, as is usual for a ServiceAccount. Without the owner's mark,
-// such an object may no longer show that Radial has created it.
+// appliedOnlyMetadata reports whether Radial has applied nothing but metadata to an object, as is usual for a ServiceAccount. Without the
+// owner's mark, such an object may no longer show that Radial has created it.
 func appliedOnlyMetadata(o *unstructured.Unstructured) bool {
 	return !slices.ContainsFunc(appliesOf(o, fieldManager), func(entry map[string]any) bool {
 		fields, _ := entry["fieldsV1"].(map[string]any)

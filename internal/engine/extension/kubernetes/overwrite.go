@@ -111,8 +111,8 @@ func (w *overwrite) leftovers(ctx context.Context) (all []fieldpath.Path) {
 	return all
 }
 
-// undeclared returns the outermost field that goes with one that is not declared, or nil for a declared one. The entries of labels,
-// annotations and data go one by one.
+// undeclared returns the path to remove for a field that is no longer declared: its outermost parent that is not declared either, or the
+// field itself. It returns nil for a declared field. The entries of labels, annotations and data are removed one by one.
 func (w *overwrite) undeclared(path fieldpath.Path) fieldpath.Path {
 	root := firstAbsent(w.declared, path)
 	if root != nil && slices.ContainsFunc(path[len(root)-1:len(path)-1], func(e fieldpath.PathElement) bool {

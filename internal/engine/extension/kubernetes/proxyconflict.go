@@ -121,7 +121,8 @@ func isSwitchOrNumber(v any) bool {
 	return false
 }
 
-// applyContested makes the server-side apply of a program as that of a template.
+// applyContested carries out a program's server-side apply to an object that another client has changed. It resolves the conflicts by the
+// same rule as for a template.
 func (c *proxyCall) applyContested(ctx context.Context, live *unstructured.Unstructured) (written, error) {
 	o, a := &unstructured.Unstructured{}, c.moduleHandle()
 	if err := decodeBody(c.body, o); err != nil {

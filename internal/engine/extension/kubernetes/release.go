@@ -195,7 +195,8 @@ func (t *Target) AwaitIdle(ctx context.Context, ref extension.Ref, w Wait) error
 // firstPodDelay is the time in which a new Job is expected to get its first pod.
 const firstPodDelay = 5 * time.Second
 
-// isWorking reports whether a Job or a Pod has a container that runs or is about to. One that cannot pull its image, say, has not.
+// isWorking reports whether a Job or a Pod has a container that runs or is about to. A container that cannot start, for example because its
+// image cannot be pulled, does not count.
 func (t *Target) isWorking(ctx context.Context, o *unstructured.Unstructured) bool {
 	if o.GetDeletionTimestamp() != nil || dataloss.Of(o.GroupVersionKind().GroupKind().String(), o.Object) == dataloss.Spent {
 		return false

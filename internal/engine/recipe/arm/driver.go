@@ -176,7 +176,7 @@ func deploymentError(deployed *deploy.Result, err error, def recipe.Definition) 
 	switch {
 	case deploy.IsOutputsError(err):
 		return wrapRecipeError(err, core.CodeRecipeOutputs, def)
-	case deployed == nil: // The template could not be planned.
+	case deployed == nil: // The template could not be expanded.
 		return wrapRecipeError(err, core.CodeRecipeInvalid, def)
 	}
 	return wrapRecipeError(err, core.CodeRecipeDeployment, def)

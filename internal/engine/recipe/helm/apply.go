@@ -113,7 +113,8 @@ func (in *installer) outputs() []core.Output {
 	return slices.SortedFunc(maps.Values(in.inventory), func(a, b core.Output) int { return strings.Compare(a.ID.Key(), b.ID.Key()) })
 }
 
-// deployment returns the request that writes objects. Only a definition is awaited, without which its objects cannot be written.
+// deployment returns the request that writes objects. It waits only for CustomResourceDefinitions, because the objects of their kinds
+// cannot be written before they are ready.
 func (in *installer) deployment(objects []*object) deploy.Request {
 	items, needs := make([]deploy.Item, len(objects)), dependencies(objects)
 	for i, o := range objects {

@@ -47,8 +47,8 @@ func (r *release) checkHooks(ctx context.Context) error {
 }
 
 // mayPassLater reports whether what precedes an object in the run may remove the cause of its refusal. A chart can define or change the
-// object's kind, and a hook with rights can do that too, or delete an object whose immutable field changes. Nothing gives a run rights or
-// the objects of others.
+// object's kind, and a hook with rights can do that too, or delete an object whose immutable field changes. A refusal for lack of rights,
+// or because the object has another owner, is final.
 func (r *release) mayPassLater(o *object, err error) bool {
 	if core.IsCode(err, core.CodeForbidden) || core.IsCode(err, core.CodeConflict) {
 		return false

@@ -55,8 +55,8 @@ func handleOf(o core.Output) (h deploy.Handle) {
 	return h
 }
 
-// deletedOn reports whether a hook is to be deleted on an occasion. A Job or a Pod that remains from an earlier revision always is,
-// because its success would be taken for that of this one.
+// deletedOn reports whether a hook is deleted on the occasion that one of Helm's deletion policies names. A Job or a Pod is always deleted
+// before it is created again, because the success of an earlier revision's hook would be taken for that of this one.
 func (o *object) deletedOn(policy string) bool {
 	return !o.is(definitionKind) &&
 		(slices.Contains(o.DeletePolicies, policy) || policy == beforeCreation && (len(o.DeletePolicies) == 0 || o.runsToEnd()))

@@ -21,7 +21,7 @@ import (
 // Nothing can follow a secret through a chart's templates. If an output has the text of one, the chart is therefore rendered once
 // more with other secrets. A field that is the same in both renderings does not depend on them.
 
-// control is a rendering with other secrets.
+// control is a second rendering of a chart with other secrets. Comparing it with the real one shows which fields depend on the secrets.
 type control struct {
 	objects []*unstructured.Unstructured
 	// secrets holds the passwords that the chart itself supplies, which are the same in both renderings.

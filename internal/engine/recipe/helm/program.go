@@ -31,8 +31,8 @@ const (
 
 var errTimeout = errors.New("the chart has used up its time")
 
-// FindProgram returns the path of [Program], beside the running program or in PATH. Its absence is no outage, for which
-// callers would wait.
+// FindProgram returns the path of [Program], beside the running program or in PATH. It does not report a missing program as an outage,
+// because callers would wait for an outage to end.
 func FindProgram() (string, error) {
 	self, _ := os.Executable() // Without it, only PATH is searched.
 	if target, err := filepath.EvalSymlinks(self); err == nil {

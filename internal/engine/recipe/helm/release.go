@@ -41,13 +41,13 @@ type release struct {
 	*installer
 	options releaseOptions
 	served  kubernetes.Capabilities
-	// definition has the chart's digest, and mapped also the outputs that the chart declares.
+	// definition is the recipe's definition with the chart's digest. mapped is the same with the outputs that the chart declares.
 	definition, mapped recipe.Definition
 	// crds holds the objects of crds/ that the cluster lacks.
 	crds, objects, hooks []*object
 	// once holds the objects that the chart renders only for an installation, or only while they are missing.
 	once []*object
-	// values are the given ones, and fullName is as in [wire.Response].
+	// values are the values that were given to the chart. fullName is the name that the helper of helm create would give its objects.
 	values   json.RawMessage
 	fullName string
 	// lookedUp holds the lookups of the rendering that have found something.

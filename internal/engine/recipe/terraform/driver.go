@@ -211,8 +211,8 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	return result, nil
 }
 
-// apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, the operation is
-// bound or the module imports resources, it first checks the plan, and then applies exactly that plan.
+// apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, a saved plan limits the
+// operation, or the module imports resources, it first checks Terraform's plan, and then applies exactly that plan.
 func (w *workspace) apply(ctx context.Context, retention string, bound plancheck.Checker) (err error) {
 	args := []string{"apply", "-auto-approve"}
 	if (retention != "" || bound != plancheck.None) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
@@ -240,7 +240,7 @@ func (w *workspace) apply(ctx context.Context, retention string, bound plancheck
 	return w.change(ctx, core.CodeRecipeDeployment, args...)
 }
 
-// checkDeletions asks the operation's plan check about each object that a plan deletes or replaces.
+// checkDeletions asks the operation's plan check about each object that Terraform's plan deletes or replaces.
 func checkDeletions(b plancheck.Checker, changes []change.Change) error {
 	for _, c := range changes {
 		if !c.Action.Destroys() {

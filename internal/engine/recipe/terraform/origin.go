@@ -52,7 +52,8 @@ func (j *job) noteIndependent(ctx context.Context, result recipe.Result, state t
 	})
 }
 
-// computedSecrets returns the texts with a secret in the attributes that are no arguments. An id only repeats names.
+// computedSecrets returns the values in a state that contain a known secret and are in attributes that the module does not set. It skips
+// the attribute id, which only repeats names.
 func computedSecrets(known *redact.Values, state tfstate.Content, arguments map[string]bool) (texts []string) {
 	for _, resource := range state.Resources {
 		for _, instance := range resource.Instances {

@@ -62,8 +62,8 @@ func (w *workspace) withMarksIfPossible(use func(*workspace) error) error {
 	return use(w)
 }
 
-// findSecrets lists every input and setting that is being redacted, because a destroy uses them without reading them from where
-// they came.
+// findSecrets adds to j.Secrets every input and setting that is being redacted. A destroy uses the stored values without reading their
+// sources again, so it could not otherwise tell which are secrets.
 func (j *job) findSecrets(ctx context.Context, inputs object) {
 	var walk func(any)
 	walk = func(v any) {

@@ -23,7 +23,7 @@ type rendering struct {
 	objects, hooks []wire.Manifest
 	// used holds the result of each call of a random function, with its places in this rendering.
 	used map[string]wire.Generated
-	// calls is as in [generator].
+	// calls holds the description of each call of a random function, by the call's key.
 	calls map[string]string
 	// present holds the decoded objects, and then those that the chart has looked up.
 	present []map[string]any
@@ -54,7 +54,8 @@ func renderInPlace(rel wire.Release, execute executeFunc) (rendering, error) {
 	return guess, nil
 }
 
-// seedBeside returns a seed that gives none of the stored values again, although they may stem from the same one.
+// seedBeside derives a new seed from seed and the stored values. The stored values may have been generated from the same seed, and must not
+// be generated a second time.
 func seedBeside(seed []byte, stored map[string]wire.Generated) []byte {
 	if len(stored) == 0 {
 		return seed
@@ -205,7 +206,7 @@ func (a *assignment) held(r rendering) (held []wire.Generated) {
 	return held
 }
 
-// holders returns up to two different values for each place.
+// holders maps each place to the generated values that are in it. It lists at most two different values for a place.
 func holders(all []wire.Generated) map[string][]string {
 	values := map[string][]string{}
 	for _, g := range all {

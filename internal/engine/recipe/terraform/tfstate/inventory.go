@@ -203,7 +203,7 @@ func (s *Session) judgeDeletion(ctx context.Context, id core.ID, keep deletion.K
 	return s.manager.judgeContent(ctx, h, c, inquiry)
 }
 
-// judgeContent asks the rule about a candidate after it has found out what its deletion does to other objects.
+// judgeContent examines what else the deletion of a candidate would delete, and then returns the verdict of the rule for deletions.
 func (m *Manager) judgeContent(ctx context.Context, h handle, c deletion.Candidate, q extension.Inquiry) (deletion.Verdict, error) {
 	target, err := kubernetes.Resolve(ctx, m.inventory, h.Scope)
 	if err != nil {

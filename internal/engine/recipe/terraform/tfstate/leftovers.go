@@ -27,7 +27,7 @@ type liveObject struct {
 	// exists is false if the object is gone, or is already being deleted.
 	exists      bool
 	annotations map[string]string
-	// spent is as in [extension.Finding].
+	// spent means that deleting the object loses nothing; see [extension.Finding].
 	spent bool
 }
 

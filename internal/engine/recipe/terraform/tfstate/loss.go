@@ -11,7 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// lossWarning takes the description of a run. Objects in Kubernetes are in the inventory, so they are never lost.
+// lossWarning is the format of the warning about a state that was not stored. Its argument describes the run. Objects in Kubernetes are in
+// the inventory, so they are never lost.
 const lossWarning = "%s before it stored its last Terraform state, so resources that it created outside Kubernetes may be " +
 	"in no state and may be created again: compare that run's log with your cloud, and import or delete them by hand"
 
