@@ -202,7 +202,8 @@ func (w *Snapshot) hasInjectedLabel() bool {
 	return hasLabel(w.template) && parseStatus(w).ServiceAccount != ""
 }
 
-// ownsLabel reports whether only the controller has set the label. The snapshot must have its managedFields.
+// ownsLabel reports whether only the controller has set the label of Azure Workload Identity in the pod template. The snapshot must have
+// its managedFields.
 func (w *Snapshot) ownsLabel() bool {
 	return w.kind != jobKind && ownsAlone(w.object, w.kind.template.managed("metadata", "labels", identity.AzureLabel))
 }

@@ -149,7 +149,8 @@ func (p *pass) readIdentity(ctx context.Context) (missing string, _ error) {
 	return missing, nil
 }
 
-// postponeRemovals notes what an up-to-date container resource leaves to remove, and reports whether that must wait for the rollout.
+// postponeRemovals records the outputs and the former container resources that are left to remove once the container resource is up to
+// date. It reports whether the deletion of the former resources must wait for the rollout.
 func (p *pass) postponeRemovals(desired pairing.Desired, out pairing.Outcome) bool {
 	a := &p.access
 	a.desired, a.replaced = desired, identity.StatusOf(out.Resource).Replaced

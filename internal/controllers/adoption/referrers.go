@@ -43,7 +43,8 @@ func podSourceLists() []client.ObjectList {
 	}
 }
 
-// podSourceOf reports false for a pod that has ended, and for a ControllerRevision that stores no pod template.
+// podSourceOf describes an object as a pod source. It reports false for a pod that has ended, for a ControllerRevision that stores no pod
+// template, and for kinds that are no pod sources.
 func podSourceOf(o runtime.Object) (podSource, bool) {
 	apps := appsv1.SchemeGroupVersion
 	switch o := o.(type) {
@@ -179,7 +180,7 @@ func (r referrer) ownerReference() *metav1ac.OwnerReferenceApplyConfiguration {
 // listReferrers returns the referrers in a namespace, or in all if it is empty. Callers must not change the result.
 //
 // New data for a Recipe makes all its workloads ask at once, so concurrent calls share their requests. A shared listing
-// may have begun before the call, which the next one has not.
+// may have begun before this call and be outdated, so the call then lists once more. The second listing begins after the call has.
 func (r *Reconciler) listReferrers(ctx context.Context, namespace string) ([]referrer, error) {
 	list := func() (any, error) {
 		var all []referrer

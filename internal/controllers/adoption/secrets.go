@@ -70,7 +70,8 @@ func (p *pass) applySecret(ctx context.Context) error {
 	return p.reportSecretFailure(ctx, err)
 }
 
-// secretUrgency has the Secret of a workload checked first while the workload is not rolled out, because pods cannot start without it.
+// secretUrgency returns a handler that marks a workload's Secret as urgent for the [pairing.SecretMonitor] while the workload is not rolled
+// out, because pods cannot start without the Secret.
 func (r *Reconciler) secretUrgency() handler.EventHandler {
 	update := func(o client.Object) {
 		urgent := isRelevant(o)

@@ -145,7 +145,7 @@ func (e entry) describes(t *radapp.DeploymentTemplate) bool {
 	return e.key() == kube.ObjectKeyFromObject(t) && specHash(listed) == specHash(t)
 }
 
-// entriesOf is [readConfig] with a stop as its error.
+// entriesOf is [readConfig], but returns its error as a [stop], which ends the reconcile and sets the object's conditions.
 func entriesOf(files fs.FS, repository flux.Ref) ([]entry, error) {
 	entries, err := readConfig(files)
 	if err != nil {

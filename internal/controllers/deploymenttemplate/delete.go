@@ -28,7 +28,8 @@ func (p *pass) action() string {
 	return actionOf(p.template)
 }
 
-// deleteIfUnlisted deletes the stack and then the template, as long as the source has the revision that has dropped its entry.
+// deleteIfUnlisted deletes the stack and then the template if the repository's configuration no longer lists the template. It does so only
+// while the source is still at the revision that dropped the entry.
 func (p *pass) deleteIfUnlisted(ctx context.Context) error {
 	t := p.template
 	digest := t.Annotations[radapp.AnnotationUnlisted]

@@ -35,7 +35,7 @@ const (
 	ready
 )
 
-// stop ends a reconcile, and describes the object's condition.
+// stop is an error that ends a reconcile, and describes the condition that the object gets.
 type stop struct {
 	reason, message string
 	state           state
