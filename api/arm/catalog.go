@@ -40,9 +40,23 @@ type CatalogExample struct {
 	Annotations string `json:"annotations"`
 	// Variables has the names of the variables that the workload gets.
 	Variables []string `json:"variables"`
+	// Parameters has the parameters of the recipe that a request may set, sorted by name.
+	Parameters []CatalogParameter `json:"parameters,omitempty"`
 	// Rules and LockedParameters are what the type, the environment and the recipe demand of the request.
 	Rules            []RuleSummary `json:"rules,omitempty"`
 	LockedParameters []string      `json:"lockedParameters,omitempty"`
 	// Notes says what to change or to know before the manifest is applied.
 	Notes []string `json:"notes,omitempty"`
+}
+
+// CatalogParameter is a parameter of a recipe, as its source declares it. It never has a value that an operator has registered.
+type CatalogParameter struct {
+	Name        string `json:"name"`
+	Type        string `json:"type,omitempty"`
+	Description string `json:"description,omitempty"`
+	// Required means that each request must set it, and Registered that the environment's value applies unless a request does.
+	Required   bool `json:"required,omitempty"`
+	Registered bool `json:"registered,omitempty"`
+	// Default is the value that otherwise applies, as JSON. It is empty for a parameter that may hold a secret.
+	Default string `json:"default,omitempty"`
 }

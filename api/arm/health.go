@@ -11,6 +11,8 @@ type HealthList struct {
 	// Pending describes the annotated workloads and the Recipes that name the application in id or name, and whose latest
 	// version its health does not reflect yet.
 	Pending []string `json:"pending,omitempty"`
+	// Failures has those entries of Pending whose object has failed, so that it is not registered until somebody acts.
+	Failures []string `json:"failures,omitempty"`
 	// Revision changes whenever another field does.
 	Revision string `json:"revision"`
 }

@@ -27,6 +27,7 @@ export interface CatalogExample {
   manifest: string;
   annotations: string;
   variables: string[];
+  parameters?: CatalogParameter[];
   rules?: RuleSummary[];
   lockedParameters?: string[];
   notes?: string[];
@@ -35,6 +36,15 @@ export interface CatalogExample {
 export interface CatalogOffer {
   environment: string;
   recipes: string[];
+}
+
+export interface CatalogParameter {
+  name: string;
+  type?: string;
+  description?: string;
+  required?: boolean;
+  registered?: boolean;
+  default?: string;
 }
 
 export interface CatalogType {
