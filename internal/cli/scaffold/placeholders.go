@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 )
 
 // placeholders holds the text for each {{name}} of the templates. A text of whole lines starts with its line break, so that an
@@ -92,7 +93,7 @@ func (p placeholders) addDerived(c *derivation) {
 // fieldLines returns the lines that set fields from their properties, in Bicep with an indentation and in HCL.
 func fieldLines(fields []field, indent string) (bicep, hcl string) {
 	for _, f := range fields {
-		bicep += "\n" + indent + bicepKey(f.Name) + ": properties" + bicepField(f.Property)
+		bicep += "\n" + indent + syntax.QuoteKey(f.Name) + ": properties" + bicepField(f.Property)
 		hcl += "\n    " + hclString(f.Name) + " = " + hclString(f.Property)
 	}
 	return bicep, hcl

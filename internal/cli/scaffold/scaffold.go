@@ -17,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core/schema/outline"
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/text/document"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -210,20 +211,12 @@ func indentedYAML(indent int, v any) (string, error) {
 	return strings.TrimSuffix(b.String(), "\n"), err
 }
 
-// bicepKey returns a name as the key of an object in Bicep.
-func bicepKey(name string) string {
-	if identifier().MatchString(name) {
-		return name
-	}
-	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`, "$", `\$`, "\n", `\n`, "\r", `\r`).Replace(name) + "'"
-}
-
 // bicepField returns the access to a field that may be missing.
 func bicepField(name string) string {
 	if identifier().MatchString(name) {
 		return ".?" + name
 	}
-	return "[?" + bicepKey(name) + "]"
+	return "[?" + syntax.Quote(name) + "]"
 }
 
 func hclString(text string) string {

@@ -5,8 +5,8 @@ package paramfile
 import (
 	"fmt"
 	"strings"
-	"unicode"
 
+	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -19,7 +19,7 @@ func literal(value any) string {
 	case bool, int64:
 		return fmt.Sprint(v)
 	case string:
-		return quote(v)
+		return syntax.Quote(v)
 	case []any:
 		for _, item := range v {
 			parts = append(parts, literal(item))
@@ -27,10 +27,7 @@ func literal(value any) string {
 		return "[" + strings.Join(parts, ", ") + "]"
 	case *template.Object:
 		for key, item := range v.All() {
-			if !isName(key) {
-				key = quote(key)
-			}
-			parts = append(parts, key+": "+literal(item))
+			parts = append(parts, syntax.QuoteKey(key)+": "+literal(item))
 		}
 		if parts == nil {
 			return "{}"
@@ -38,31 +35,4 @@ func literal(value any) string {
 		return "{ " + strings.Join(parts, ", ") + " }"
 	}
 	return fmt.Sprintf("json('%v')", value) // Bicep has no literal for a fraction or a larger integer.
-}
-
-func quote(text string) string {
-	var b strings.Builder
-	for i, r := range text {
-		switch {
-		case r == '\\', r == '\'', strings.HasPrefix(text[i:], "${"):
-			b.WriteString(`\` + string(r))
-		case r == '\n':
-			b.WriteString(`\n`)
-		case unicode.IsControl(r):
-			fmt.Fprintf(&b, `\u{%X}`, r)
-		default:
-			b.WriteRune(r)
-		}
-	}
-	return "'" + b.String() + "'"
-}
-
-// isName reports whether text is an identifier of Bicep.
-func isName(text string) bool {
-	for i, r := range text {
-		if r != '_' && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (i == 0 || r < '0' || r > '9') {
-			return false
-		}
-	}
-	return text != "" && text != "true" && text != "false" && text != "null"
 }

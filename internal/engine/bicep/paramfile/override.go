@@ -23,7 +23,7 @@ func ParseOverrides(text string) (Overrides, error) {
 		return Overrides{}, errors.New(`it must be a JSON object of values by name, such as {"size": 2}`)
 	}
 	for i, name := range values.Keys() {
-		if !isName(name) {
+		if !syntax.IsIdentifier(name) {
 			return Overrides{}, fmt.Errorf("its key number %d is not the name of a parameter", i+1)
 		}
 	}

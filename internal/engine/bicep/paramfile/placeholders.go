@@ -151,7 +151,7 @@ func (p *Placeholders) Bicep(using string, existing []byte) ([]byte, error) {
 		text = []byte(strings.TrimRight(file.Text, "\n") + "\n")
 	}
 	if len(file.Decls) == 0 {
-		text = fmt.Appendf(text, "using %s\n\n", quote(using))
+		text = fmt.Appendf(text, "using %s\n\n", syntax.Quote(using))
 	}
 	for name, value := range p.values.All() {
 		if !assigned[name] {
