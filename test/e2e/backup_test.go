@@ -174,7 +174,8 @@ func TestBackupCommands(t *testing.T) {
 func (b backupTest) testLifecycle(t *testing.T) {
 	_, namespace := b.create(t, "orders")
 	restore := namespace + " db/" + backupName
-	b.mustPrint(t, "create mySqlDatabases orders"+bucketFlags, "Note: A remark.\nBackup "+backupName+" of orders written")
+	b.mustPrint(t, "create mySqlDatabases orders"+bucketFlags,
+		"Note: A remark.\nBackup "+backupName+" of orders in environment default written")
 	b.mustPrint(t, "list mySqlDatabases orders"+bucketFlags, "2.0 MiB")
 
 	b.mustFail(t, b.args("restore mySqlDatabases orders -p image=example.test/mysql:9"+bucketFlags), "image: is locked")
@@ -190,14 +191,15 @@ func (b backupTest) testLifecycle(t *testing.T) {
 	b.mustFail(t, b.args("restore mySqlDatabases orders --backup 2025 --new unwanted"+bucketFlags), "does not exist")
 	b.mustFail(t, []string{"resource", "show", "mySqlDatabases", "unwanted"}, "does not exist")
 	b.mustHaveRestored(t)
-	b.mustPrint(t, "restore mySqlDatabases orders --in-place --yes"+bucketFlags, "restored into orders.")
+	b.mustPrint(t, "restore mySqlDatabases orders --in-place --yes"+bucketFlags, "restored into orders in environment default.")
 	b.mustHaveRestored(t, restore+" shop")
 
 	b.mustRun(t, "resource", "delete", "mySqlDatabases", "orders", "--yes")
 	b.mustFail(t, b.args("list mySqlDatabases orders"), "if it was deleted", "--bucket")
 	b.mustPrint(t, "list mySqlDatabases orders -n "+namespace+bucketFlags, backupName)
 	b.mustPrint(t, "list mySqlDatabases other -n "+namespace+bucketFlags, "No backups found")
-	b.mustPrint(t, "restore mySqlDatabases orders --set username=bob --set database=new -n "+namespace+bucketFlags, "new resource orders.")
+	b.mustPrint(t, "restore mySqlDatabases orders --set username=bob --set database=new -n "+namespace+bucketFlags,
+		"new resource orders in environment default.")
 	b.mustHaveRestored(t, restore+" new")
 	if jobs := b.kubectl(t, "", "get", "jobs", "-A", "-o", "name"); jobs != "" {
 		t.Errorf("the commands left %s", jobs)
@@ -231,7 +233,9 @@ func (b backupTest) testOtherEnvironment(t *testing.T) {
 	b.mustRun(t, "resource", "create", "mySqlDatabases", "trial", "-e", "default", "--set", "username=ann", "--set", "password=first",
 		"--set", "recipe.parameters.backupBucket=https://other.example.test/b", "--set", "recipe.parameters.backupSecret=admin")
 	b.node.holds("/any")
-	b.mustFail(t, b.args("restore mySqlDatabases trial -e production"), "not copied", "backupSecret", "has no keys for the host", "remains")
+	b.mustFail(t, b.args("restore mySqlDatabases trial -e production"), "Copy the data of trial in environment default", "--yes")
+	b.mustFail(t, b.args("restore mySqlDatabases trial -e production --yes"),
+		"not copied", "backupSecret", "has no keys for the host", "remains")
 	if shown := b.mustRun(t, "resource", "show", "mySqlDatabases", "trial-restored", "-o", "json"); strings.Contains(shown, "other.example") {
 		t.Errorf("the new resource has the source's bucket: %s", shown)
 	}

@@ -54,7 +54,10 @@ type Fault struct {
 
 // Args returns the arguments of radial why for the fault.
 func (f Fault) Args() []string {
-	return []string{"why", cmp.Or(f.subject, "deployment/web"), "-n", f.Name, "-p", f.Name, "-g", f.group()}
+	if f.group() != f.Name {
+		return []string{"why", f.subject, "-p", f.Name, "-g", f.group()}
+	}
+	return []string{"why", cmp.Or(f.subject, "deployment/web"), "-n", f.Name}
 }
 
 func (f Fault) group() string {

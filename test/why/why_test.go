@@ -164,7 +164,7 @@ func testBadInput(t *testing.T, s *Stack) {
 		"service/wbe -p cloud-waits":      {4, "did you mean web?"},
 		"web":                             {2, "more than one resource"},
 		"deployment/<b>":                  {2, "invalid name"},
-		"service/web":                     {2, "--project"},
+		"service/web":                     {4, "--project"},
 	} {
 		_, err := s.Radial(t.Context(), strings.Fields("why "+args)...)
 		if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != want.code || !strings.Contains(err.Error(), want.text) {

@@ -102,17 +102,17 @@ func (r CompletionRequest) Members(ctx context.Context, cp *ControlPlane) ([]arm
 // CompleteResources completes the resources whose type is the first argument.
 func CompleteResources(ctx context.Context, r CompletionRequest) ([]string, error) {
 	return FromServer(r, func(cp *ControlPlane) ([]arm.Resource, error) {
-		t, err := cp.Names.FindType(ctx, r.Args[0])
+		types, err := cp.Names.FindTypes(ctx, r.Args[0])
 		if err != nil {
 			return nil, err
 		}
-		return cp.Names.List(ctx, r.Flag("group"), t)
+		return cp.Names.List(ctx, r.Flag("group"), types...)
 	}, func(resource arm.Resource) string { return resource.Name })
 }
 
 // CompletePacks completes the recipe packs that --group selects.
 func CompletePacks(ctx context.Context, r CompletionRequest) ([]string, error) {
-	return FromServer(r, func(cp *ControlPlane) ([]arm.Resource, error) { return cp.Names.ListPacks(ctx, r.Flag("group")) }, r.nameOrID)
+	return r.namesOfKind(ctx, resolve.Pack, r.Flag("group"))
 }
 
 // CompleteClusters completes member clusters.

@@ -18,8 +18,6 @@ type ControlPlane struct {
 	API   *client.Client
 	Names *resolve.Resolver
 	Term  *ui.Terminal
-
-	environment resolve.Resource // the last result of FindEnvironment
 }
 
 // Write creates or updates a resource, waits for the operation to finish, and returns the result.
@@ -80,6 +78,8 @@ type DeleteResult struct {
 	Deleted bool   `json:"deleted"`
 	// With is the number of dependent resources that a cascade deleted.
 	With int `json:"with,omitempty"`
+	// Environment is the name of the environment that the resource was in.
+	Environment string `json:"environment,omitempty"`
 }
 
 // Argument implements [ui.Named].
@@ -90,39 +90,33 @@ func (r DeleteResult) Argument() string {
 	return ui.IDOrGroupName(r.ID)
 }
 
-// Remove asks for confirmation, deletes a resource, waits for the deletion, and prints the result.
-func (cp *ControlPlane) Remove(ctx context.Context, id core.ID, version, what string, yes, force bool) error {
-	if err := cp.Term.Confirm(yes, fmt.Sprintf("Delete %s?", what)); err != nil {
-		return err
-	}
-	a, err := cp.API.Remove(ctx, id, version, client.RemoveOptions{Force: force})
-	if err != nil {
-		return dependentsByName(err, id)
-	}
-	if a.Missing {
-		return cp.Term.ShowResult(DeleteResult{ID: id.String()}, "%s does not exist; nothing to delete.", ui.Capitalize(what))
-	}
-	if err := cp.Wait(ctx, "deleting "+what, a.Token); err != nil {
-		return err
-	}
-	return cp.Term.ShowResult(DeleteResult{ID: id.String(), Deleted: true}, "%s deleted.", ui.Capitalize(what))
-}
-
 // Removal describes a deletion that may cascade to the resources that depend on its target.
 type Removal struct {
 	ID      core.ID
 	Version string
 	// What describes the target in messages.
-	What    string
-	Cascade bool
-	Yes     bool
+	What string
+	// Environment is the name of the target's environment, if it has one.
+	Environment string
+	Cascade     bool
+	Force       bool
+	Yes         bool
 	// Remedy, unless it is empty, replaces the advice to delete the dependents.
 	Remedy string
-	// Dependents lists the resources that depend on the target, for the prompt. It is called only if Cascade is set.
+	// Dependents lists the resources that depend on the target, for the prompt. It is called only if Cascade is set, and
+	// is nil if the command has no --cascade.
 	Dependents func(context.Context) ([]arm.Resource, error)
 }
 
-// RemoveWith is like remove, but supports cascading deletion.
+// FromEnvironment returns the words that end the question and the result of a deletion in an environment, which may be empty.
+func FromEnvironment(name string) string {
+	if name == "" {
+		return ""
+	}
+	return " from environment " + name
+}
+
+// RemoveWith asks for confirmation, deletes a resource, waits for the deletion, and prints the result.
 func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 	whole, n := r.What, 0
 	if r.Cascade {
@@ -138,10 +132,10 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 			return err
 		}
 	}
-	if err := cp.Term.Confirm(r.Yes, "Delete "+whole+"?"); err != nil {
+	if err := cp.Term.Confirm(r.Yes, "Delete "+whole+FromEnvironment(r.Environment)+"?"); err != nil {
 		return err
 	}
-	a, err := cp.API.Remove(ctx, r.ID, r.Version, client.RemoveOptions{Cascade: r.Cascade})
+	a, err := cp.API.Remove(ctx, r.ID, r.Version, client.RemoveOptions{Cascade: r.Cascade, Force: r.Force})
 	if err == nil {
 		err = cp.Wait(ctx, "deleting "+whole, a.Token)
 	}
@@ -150,7 +144,7 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 		refusal := core.AsError(dependentsByName(err, r.ID))
 		refusal.Message = strings.Replace(refusal.Message, "delete them first", r.Remedy, 1)
 		return refusal
-	case !r.Cascade && hasDependents(err):
+	case !r.Cascade && r.Dependents != nil && hasDependents(err):
 		return fmt.Errorf("%w (use --cascade to do this)", dependentsByName(err, r.ID))
 	case core.IsCode(err, core.CodeNotFound) && a != nil: // The deletion also removed its own operation record.
 	case err != nil:
@@ -158,7 +152,8 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 	case a.Missing:
 		return cp.Term.ShowResult(DeleteResult{ID: r.ID.String()}, "%s does not exist; nothing to delete.", ui.Capitalize(r.What))
 	}
-	return cp.Term.ShowResult(DeleteResult{ID: r.ID.String(), Deleted: true, With: n}, "%s deleted.", ui.Capitalize(whole))
+	return cp.Term.ShowResult(DeleteResult{ID: r.ID.String(), Deleted: true, With: n, Environment: r.Environment},
+		"%s deleted%s.", ui.Capitalize(whole), FromEnvironment(r.Environment))
 }
 
 // Members returns a function that lists the resources in a scope that belong to an application or an environment.

@@ -54,6 +54,24 @@ func RequireFlags(c *cobra.Command, flags ...string) {
 	}
 }
 
+// EnvironmentGroupUsage describes --group for a command that creates resources in an environment.
+const EnvironmentGroupUsage = "resource group (default: the environment's default group, or \"default\")"
+
+// FilterFlags adds --environment, --application and --group, which select among the things that have one name.
+func (f *Factory) FilterFlags(c *cobra.Command, filter *resolve.Filter) {
+	f.EnvironmentFlag(c, &filter.Environment, "environment in which to look up a name (default: the current one, or else all)")
+	f.ApplicationFlag(c, &filter.Application, "application in which to look up a name")
+	f.GroupFlag(c, &filter.Group, "resource group in which to look up a name")
+}
+
+// ListFlags adds --environment, --application and --group to a command that lists what passes them.
+func (f *Factory) ListFlags(c *cobra.Command, filter *resolve.Filter) {
+	filter.ReadOnly = true
+	f.EnvironmentFlag(c, &filter.Environment, "list only what is in this environment")
+	f.ApplicationFlag(c, &filter.Application, "list only what is in this application")
+	f.GroupFlag(c, &filter.Group, "list only what is in this resource group")
+}
+
 // GroupFlag adds --group.
 func (f *Factory) GroupFlag(c *cobra.Command, group *string, usage string) {
 	c.Flags().StringVarP(group, "group", "g", "", usage)

@@ -13,7 +13,9 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/dev"
+	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/cli/resolve"
 )
 
 // KubernetesFlags select a cluster in the same way as kubectl.
@@ -30,6 +32,21 @@ func (k *KubernetesFlags) Add(f *Factory, c *cobra.Command) {
 	c.Flags().StringVar(&k.Kubeconfig, "kubeconfig", "", "path to the kubeconfig file (default: $KUBECONFIG or ~/.kube/config)")
 	c.Flags().StringVar(&k.Context, "kube-context", "", "kubeconfig context to use (default: the current context)")
 	f.CompleteFlag(c, "kube-context", k.completeContexts)
+}
+
+// NamespaceUsage describes --namespace for a command that takes both resources and objects of a cluster.
+const NamespaceUsage = "namespace in which to look up a name (default for KIND/NAME: the kubeconfig context's namespace)"
+
+// CheckObjectFlags refuses the flags that cannot select an object of a cluster. Released versions accepted --group, so beside
+// --namespace it causes only a warning.
+func (f *Factory) CheckObjectFlags(filter resolve.Filter, kind string) error {
+	if filter.Environment != "" || filter.Application != "" || filter.Group != "" && filter.Namespace == "" {
+		return exit.Usagef("--environment, --application and --group do not select a %s: use --namespace, or its name without a kind", kind)
+	}
+	if filter.Group != "" {
+		f.Term.PrintLine("Warning: --group has no effect, because --namespace selects the " + kind + ".")
+	}
+	return nil
 }
 
 // AddNamespace adds --namespace.

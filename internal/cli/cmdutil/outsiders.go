@@ -24,11 +24,7 @@ func (cp *ControlPlane) warnOfOutsiders(ctx context.Context, what string, member
 }
 
 // WarnOfUsers names the object that still asks for a resource that is about to be deleted, and the resources that connect to it.
-func (cp *ControlPlane) WarnOfUsers(ctx context.Context, id core.ID, version, what string) error {
-	r, _, err := cp.API.Get(ctx, id, version)
-	if err != nil {
-		return ctx.Err() // The deletion reports it.
-	}
+func (cp *ControlPlane) WarnOfUsers(ctx context.Context, r *arm.Resource, what string) error {
 	if o := r.Owner; o != nil && r.Tags[radapp.TagRetained] == "" {
 		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: %s %s/%s asks for %s, and will create it again, empty.",
 			o.Kind, o.Namespace, o.Name, what)))

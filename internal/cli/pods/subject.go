@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/arm"
@@ -38,9 +39,9 @@ type Subject struct {
 	api *client.Client
 }
 
-// Open finds the subject that an argument names. It fails if the subject runs in another cluster than the user's.
-func Open(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg string) (*Subject, error) {
-	id, err := o.Find(ctx, f, arg)
+// Open finds the subject that the arguments name. It fails if the subject runs in another cluster than the user's.
+func Open(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, args ...string) (*Subject, error) {
+	id, err := o.Find(ctx, f, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -51,15 +52,18 @@ func Open(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg stri
 	if subject.InKubeconfig(id) {
 		live, err := s.Read(ctx, id)
 		if err != nil {
-			return nil, err
+			return nil, subject.WithHint(id, err)
 		}
 		s.Name, s.Resource = Describe(live), core.ID{}
+		if isService(live) && serviceSelector(live) == "" {
+			return nil, core.Errorf(core.CodeNotFound, "%s has no selector, so its pods are not known", s.Name)
+		}
 		if live.GroupVersionKind().Group != radapp.GroupVersion.Group {
 			s.Owners = append(s.Owners, live)
 			return s, nil
 		}
 		if s.Resource = ResourceOf(live); s.Resource.IsZero() {
-			return nil, fmt.Errorf("%s has no resource yet (see radial why %s)", s.Name, arg)
+			return nil, fmt.Errorf("%s has no resource yet (see radial why %s)", s.Name, strings.Join(args, "/"))
 		}
 	} else if s.Name = ui.NameAndType(id.String()); core.IsApplication(id.Type()) {
 		s.Name = "application " + id.Name()
@@ -69,21 +73,18 @@ func Open(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg stri
 		return nil, err
 	}
 	s.api = cp.API
-	if s.Owners, err = s.findOwners(ctx, s.Notify); err == nil && !subject.InKubeconfig(id) {
-		err = s.checkNamespace(o.Cluster.Namespace)
-	}
+	s.Owners, err = s.findOwners(ctx, s.Notify)
 	return s, err
 }
 
-// checkNamespace refuses a subject that runs only outside the namespace that the user has named, if any. A name is found
-// in all environments, so it may be that of production although the user means staging.
-func (s *Subject) checkNamespace(namespace string) error {
-	if namespace == "" || len(s.Owners) == 0 ||
-		slices.ContainsFunc(s.Owners, func(o *unstructured.Unstructured) bool { return o.GetNamespace() == namespace }) {
-		return nil
-	}
-	return core.Errorf(core.CodeNotFound, "%s runs in namespace %s, not in %.80s: select another with --environment, or use KIND/NAME",
-		s.Name, s.Owners[0].GetNamespace(), namespace)
+func isService(o *unstructured.Unstructured) bool {
+	return o.GroupVersionKind().GroupKind() == schema.GroupKind{Kind: "Service"}
+}
+
+// serviceSelector returns the label selector of a Service, or "" if it has none.
+func serviceSelector(service *unstructured.Unstructured) string {
+	selector, _, _ := unstructured.NestedStringMap(service.Object, "spec", "selector") // The cluster has validated it.
+	return labels.SelectorFromSet(selector).String()
 }
 
 // Connect returns the cluster that the flags select.

@@ -32,7 +32,9 @@ type Selection struct {
 // Select returns the selection of the pods of some owners for each of their namespaces.
 func Select(owners ...*unstructured.Unstructured) (all []Selection) {
 	for _, o := range owners {
-		if i := slices.IndexFunc(all, func(s Selection) bool { return s.Namespace == o.GetNamespace() }); i >= 0 {
+		if isService(o) { // It owns no pods, and is a subject only by itself.
+			all = append(all, Selection{Namespace: o.GetNamespace(), Labels: serviceSelector(o)})
+		} else if i := slices.IndexFunc(all, func(s Selection) bool { return s.Namespace == o.GetNamespace() }); i >= 0 {
 			all[i].Labels, all[i].Owners = "", append(all[i].Owners, o)
 		} else {
 			all = append(all, Selection{Namespace: o.GetNamespace(), Labels: ownership.Selector(o), Owners: []*unstructured.Unstructured{o}})

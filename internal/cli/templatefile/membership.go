@@ -1,6 +1,7 @@
 package templatefile
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -73,15 +75,16 @@ func (o ParameterOptions) membership(
 		return "", err
 	}
 	if implied {
-		if name, err = cp.Names.EnvironmentOrDefault(""); err != nil {
+		if name, err = cp.Names.CurrentEnvironmentFor(ctx, o.Group); err != nil {
 			return "", err
 		}
+		name = cmp.Or(name, setup.DefaultName)
 	}
 	var r resolve.Resource
 	if kind == resolve.Environment {
-		r, err = cp.FindEnvironment(ctx, name, o.Group)
+		r, err = cp.Names.EnvironmentFor(ctx, o.Group, name)
 	} else {
-		r, err = cp.FindApplication(ctx, name, environment, o.Group)
+		r, err = cp.Names.ApplicationFor(ctx, resolve.Filter{Group: o.Group, Environment: environment}, name)
 	}
 	if implied && core.IsCode(err, core.CodeNotFound) {
 		return "", nil // The caller reports all missing parameters at once.
@@ -90,7 +93,7 @@ func (o ParameterOptions) membership(
 		return "", err
 	}
 	if implied {
-		fmt.Fprintf(f.Term.Err, "Using environment %s.\n", r.ParsedID.Name())
+		cp.Names.Announce(r.ID)
 	}
 	return r.ParsedID.String(), nil
 }

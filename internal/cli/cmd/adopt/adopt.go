@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -59,6 +60,9 @@ edits as a unified diff and change nothing.`,
 			if err := o.complete(f.Term.Output); err != nil {
 				return err
 			}
+			if err := o.useCurrentEnvironment(f); err != nil {
+				return err
+			}
 			result, err := o.run(c.Context())
 			if err != nil {
 				return err
@@ -72,7 +76,7 @@ edits as a unified diff and change nothing.`,
 	flags.StringVarP(&o.selector, "selector", "l", "", "adopt only the workloads that match this label selector")
 	flags.StringVar(&o.Release, "release", "", "adopt only the workloads of this Helm release")
 	f.ApplicationFlag(c, &o.Application, "application of newly adopted workloads (default: from labels or Helm release)")
-	f.EnvironmentFlag(c, &o.Environment, "environment of newly adopted workloads (default: the one named default)")
+	f.EnvironmentFlag(c, &o.Environment, "environment of newly adopted workloads (default: the current one, or \"default\")")
 	flags.StringVar(&o.chart, "chart", "", "directory of a Helm chart to edit instead of the cluster")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show the proposal and change nothing")
 	return c
@@ -91,6 +95,24 @@ func (o *adoptOptions) complete(output string) (err error) {
 	}
 	if o.Selector, err = labels.Parse(o.selector); err != nil {
 		return exit.Usagef("invalid --selector: %w", err)
+	}
+	return nil
+}
+
+// useCurrentEnvironment sets --environment to the current environment, unless it is given or the annotation's default.
+func (o *adoptOptions) useCurrentEnvironment(f *cmdutil.Factory) error {
+	cp, err := f.Connect()
+	if err != nil || o.Environment != "" {
+		return nil // The command needs no control plane.
+	}
+	current, err := cp.Names.CurrentEnvironment()
+	if current == "" {
+		return err
+	}
+	if cp.Names.Announce(current); !strings.EqualFold(ui.GroupFromID(current), setup.DefaultName) {
+		o.Environment = current
+	} else if name := ui.NameFromID(current); name != setup.DefaultName {
+		o.Environment = name
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -42,11 +41,12 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			all = slices.DeleteFunc(all, func(r arm.Resource) bool { return !resolve.InEnvironment(r, environment) })
-			if environment != "" && len(all) == 0 {
-				if _, err := cp.FindEnvironment(ctx, environment, *group); core.IsCode(err, core.CodeNotFound) {
-					return err
-				}
+			filter := resolve.Filter{Environment: environment}
+			if all, err = cp.Names.Select(ctx, filter, all); err == nil && len(all) == 0 {
+				err = cp.Names.CheckEnvironment(ctx, filter)
+			}
+			if err != nil {
+				return err
 			}
 			health, hints := readHealth(ctx, cp)
 			t := ui.NewTable("APPLICATION", "ENVIRONMENT", "GROUP", "STATE", "HEALTH").WithWide("TYPE", "ID", "REASON")
@@ -90,7 +90,7 @@ func applicationShow(f *cmdutil.Factory, group *string) *cobra.Command {
 		Use: "show NAME", Short: "Show the properties of an application; radial show has its health", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			r, err := cp.Names.FindApplication(ctx, resolve.Filter{Group: *group, Environment: environment, ReadOnly: true}, args[0])
+			r, err := cp.Names.Lookup(ctx, resolve.Filter{Group: *group, Environment: environment, ReadOnly: true}, args, resolve.Application)
 			if err != nil {
 				return err
 			}
@@ -113,13 +113,13 @@ func applicationDelete(f *cmdutil.Factory, group *string) *cobra.Command {
 A resource adopted from a cluster is created again as long as its Kubernetes object requests it.
 Remove the object or its annotations instead.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			r, err := cp.Names.FindApplication(ctx, resolve.Filter{Group: *group, Environment: environment}, args[0])
+			r, err := cp.Names.Lookup(ctx, resolve.Filter{Group: *group, Environment: environment}, args, resolve.Application)
 			if err != nil {
 				return err
 			}
 			what := fmt.Sprintf("application %q", r.Name)
 			return cp.RemoveWith(ctx, cmdutil.Removal{
-				ID: r.ParsedID, Version: r.APIVersion, What: what, Cascade: cascade, Yes: yes,
+				ID: r.ParsedID, Version: r.APIVersion, What: what, Environment: r.EnvironmentName(), Cascade: cascade, Yes: yes,
 				Dependents: cmdutil.Members(cp.Names, resolve.Plane, r.ParsedID, core.ID{}),
 			})
 		}),

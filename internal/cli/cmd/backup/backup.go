@@ -28,7 +28,7 @@ up the control plane's own store, use radial server backup.`,
 func backupCreate(f *cmdutil.Factory) *cobra.Command {
 	o := &options{factory: f}
 	c := &cobra.Command{
-		Use: "create TYPE NAME | ID", Short: "Back up a resource now", Args: cobra.RangeArgs(1, 2),
+		Use: "create " + resolve.Usage, Short: "Back up a resource now", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Back up a resource and wait until the backup is complete.
 
@@ -41,7 +41,11 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 			if err := o.connect(); err != nil {
 				return err
 			}
-			s, err := o.existingSource(ctx, cp, args)
+			r, err := cp.Names.Lookup(ctx, o.filter, args, resolve.Member)
+			if err != nil {
+				return err
+			}
+			s, err := o.sourceOf(ctx, r)
 			if err != nil {
 				return err
 			}
@@ -49,18 +53,17 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 			if err != nil {
 				return err
 			}
-			return f.Term.ShowResult(b, "Backup %s of %s written to %s (%s).", b.Name, s.name, s.location, formatSize(b.Bytes))
+			return f.Term.ShowResult(b, "Backup %s of %s written to %s (%s).", b.Name, nameOf(r), s.location, formatSize(b.Bytes))
 		}),
 	}
 	o.addFlags(c)
-	o.addEnvironmentFlag(c)
 	return c
 }
 
 func backupList(f *cmdutil.Factory) *cobra.Command {
 	o := &options{factory: f, filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
-		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List complete backups", Args: cobra.MaximumNArgs(2),
+		Use: "list [" + resolve.Usage + "]", Aliases: []string{"ls"}, Short: "List complete backups", Args: cobra.MaximumNArgs(2),
 		Annotations:       cmdutil.Formats("wide", "name"),
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `List the complete backups of a resource, from the oldest to the newest.
@@ -74,7 +77,7 @@ command lists all backups there and needs no control plane.`,
 			if err := o.connect(); err != nil {
 				return err
 			}
-			s, err := o.findSource(c.Context(), args)
+			s, err := o.findSource(c.Context(), o.filter, args)
 			if err != nil {
 				return err
 			}
@@ -90,7 +93,6 @@ command lists all backups there and needs no control plane.`,
 		},
 	}
 	o.addFlags(c)
-	o.addEnvironmentFlag(c)
 	o.addNamespaceFlag(c)
 	return c
 }

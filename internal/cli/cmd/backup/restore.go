@@ -3,12 +3,11 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
@@ -20,10 +19,10 @@ import (
 
 type restoreOptions struct {
 	options
-	backup, into         string
-	inPlace, yes         bool
-	newName, environment string
-	set, parameters      []string
+	backup, into    string
+	inPlace, yes    bool
+	newName         string
+	set, parameters []string
 }
 
 // restoreResult is the output of radial backup restore.
@@ -39,7 +38,7 @@ func (r restoreResult) Argument() string { return r.Resource }
 func backupRestore(f *cmdutil.Factory) *cobra.Command {
 	o := &restoreOptions{options: options{factory: f}}
 	c := &cobra.Command{
-		Use: "restore TYPE NAME | ID", Short: "Restore a backup into a new resource, or into an existing one", Args: cobra.RangeArgs(1, 2),
+		Use: "restore " + resolve.Usage, Short: "Restore a backup into a new resource, or into an existing one", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Restore a backup of a resource, and wait until the restore is complete.
 
@@ -63,8 +62,7 @@ For a resource that was deleted, name the place of its backups with --bucket or 
 	flags.StringVar(&o.newName, "new", "", "name of the new resource (default: NAME-restored, or NAME if that was deleted)")
 	flags.StringArrayVar(&o.set, "set", nil, "property of the new resource as path=value; the value may be JSON (may be repeated)")
 	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "recipe parameter of the new resource as name=value (may be repeated)")
-	f.EnvironmentFlag(c, &o.environment,
-		"environment of the new resource, and of the old one if it has it (default: that of the old one, or the current one)")
+	c.Flag("environment").Usage = "environment of the old and the new resource, or with an id or --group only of the new one"
 	cmdutil.ConfirmFlag(c, &o.yes)
 	return c
 }
@@ -73,8 +71,8 @@ func (o *restoreOptions) check(c *cobra.Command, args []string) error {
 	switch {
 	case o.inPlace && o.into != "":
 		return exit.Usagef("--in-place and --into cannot be used together")
-	case (o.inPlace || o.into != "") && (o.newName != "" || o.environment != "" || len(o.set)+len(o.parameters) > 0):
-		return exit.Usagef("--new, --environment, --set and --parameter describe a new resource: use them without --in-place and --into")
+	case (o.inPlace || o.into != "") && (o.newName != "" || len(o.set)+len(o.parameters) > 0):
+		return exit.Usagef("--new, --set and --parameter describe a new resource: use them without --in-place and --into")
 	case o.newName != "":
 		if err := cmdutil.ValidateName("resource", o.newName); err != nil {
 			return err
@@ -108,14 +106,14 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 		return err
 	}
 	b, err := backups.Select(all, o.backup)
-	if len(all) == 0 && len(from.namesakes) > 0 {
-		return fmt.Errorf("%w; to copy the data of another environment, name its resource by id: %s", err, from.namesakes[0].ID)
+	if len(all) == 0 && len(from.namesakes)+len(from.otherGroups) > 0 {
+		return fmt.Errorf("%w; to copy the data of another environment, name its resource by id or with --group", err)
 	} else if err != nil {
 		return err
 	}
 	created := target == nil
 	if created {
-		if target, err = o.createTarget(ctx, cp, from); err != nil {
+		if target, err = o.createTarget(ctx, cp, from, b); err != nil {
 			return err
 		}
 	}
@@ -125,28 +123,37 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 		}
 		return err
 	}
-	what := target.Name
+	what := nameOf(*target)
 	if created {
 		what = "the new resource " + what
 	}
 	return cp.Term.ShowResult(restoreResult{Resource: target.ID, Created: created, Backup: b}, "Backup %s restored into %s.", b.Name, what)
 }
 
-// findOrigin is like findSource, but --environment also selects the source. Only if that environment has none, and no flag names
-// the place of a deleted one's backups, does the command copy the resource of another environment.
+// findOrigin is like findSource, but for a new resource --environment may name only where that goes. This is so beside an id or
+// --group, and after a question if that environment has no source and no flag names the place of a deleted one's backups.
 func (o *restoreOptions) findOrigin(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (source, error) {
-	if o.environment == "" || o.filter.Group != "" || len(args) == 1 {
-		return o.findSource(ctx, args)
+	ref, err := resolve.Parse(args...)
+	if err != nil || o.filter.Environment == "" || o.inPlace || o.into != "" {
+		return o.findSource(ctx, o.filter, args)
 	}
-	o.filter.Environment = o.environment
-	if _, _, err := getResource(ctx, cp, o.filter, args); core.IsCode(err, core.CodeNotFound) && !o.location.IsSet() {
-		o.filter = resolve.Filter{ReadOnly: true}
+	anywhere := resolve.Filter{Group: o.filter.Group, Application: o.filter.Application, ReadOnly: true}
+	if o.filter.Group != "" || !ref.ID.IsZero() {
+		return o.findSource(ctx, anywhere, args)
 	}
-	return o.findSource(ctx, args)
+	from, err := o.findSource(ctx, o.filter, args)
+	if missing, ok := errors.AsType[resolve.Missing](err); !ok || len(missing.Elsewhere) == 0 {
+		return from, err
+	}
+	if from, err = o.findSource(ctx, anywhere, args); err != nil {
+		return from, err
+	}
+	return from, cp.Term.Confirm(o.yes, fmt.Sprintf("Environment %s has no %s, and the backups of a deleted one need --bucket or --claim. "+
+		"Copy the data of %s?", ui.NameFromID(o.filter.Environment), from.name, nameOf(*from.resource)))
 }
 
 // existingTarget returns the resource of --in-place or --into, or nil without these flags.
-func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.ControlPlane, from source) (*arm.Resource, error) {
+func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.ControlPlane, from source) (*resolve.Resource, error) {
 	switch {
 	case o.inPlace && from.resource == nil:
 		return nil, core.Errorf(core.CodeNotFound, "%s does not exist: create it again, or restore it without --in-place", from.name)
@@ -155,21 +162,27 @@ func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.Control
 	case o.into == "":
 		return nil, nil
 	}
-	args := []string{from.resourceType.Name, o.into}
-	if strings.HasPrefix(o.into, "/") {
-		args = args[1:]
+	ref, err := resolve.Parse(o.into)
+	if err != nil {
+		return nil, err
 	}
-	r, _, err := getResource(ctx, cp, o.filter, args)
-	return r, err
+	filter := resolve.Filter{Group: o.filter.Group, Environment: o.filter.Environment} // It may be in another application or namespace.
+	if !ref.ID.IsZero() {
+		filter = resolve.Filter{}
+	} else if ref.Type == "" && from.typeName != "" {
+		ref.Kind, ref.Type = resolve.Member, from.typeName
+	}
+	r, err := cp.Names.Find(ctx, filter, ref, resolve.Member)
+	return &r, err
 }
 
-func (o *restoreOptions) restore(ctx context.Context, from source, b backups.Backup, target *arm.Resource, created bool) error {
-	server, err := o.cluster.Server(ctx, target)
+func (o *restoreOptions) restore(ctx context.Context, from source, b backups.Backup, target *resolve.Resource, created bool) error {
+	server, err := o.cluster.Server(ctx, target.Resource)
 	if err != nil {
 		return err
 	}
 	location := from.location
-	question := fmt.Sprintf("Overwrite the data of %s in group %s with backup %s?", target.Name, ui.GroupFromID(target.ID), b.Name)
+	question := fmt.Sprintf("Overwrite the data of %s (group %s) with backup %s?", nameOf(*target), target.ParsedID.Group(), b.Name)
 	if server.Namespace() != from.namespace {
 		if location, err = server.ForeignLocation(location, o.location); err != nil {
 			return err

@@ -1,7 +1,9 @@
 package backup
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -9,12 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -30,7 +30,7 @@ type options struct {
 func (o *options) addFlags(c *cobra.Command) {
 	o.kubernetes.Development = true
 	o.kubernetes.Add(o.factory, c)
-	o.factory.GroupFlag(c, &o.filter.Group, "resource group (default: search all groups)")
+	o.factory.FilterFlags(c, &o.filter)
 	flags := c.Flags()
 	flags.StringVar(&o.location.Bucket, "bucket", "", "URL of an S3 bucket with the backups, as https://HOST/BUCKET[/PREFIX]")
 	flags.StringVar(&o.location.Secret, "bucket-secret", "", "Secret with the keys accountName, accountKey and region of the bucket")
@@ -38,12 +38,9 @@ func (o *options) addFlags(c *cobra.Command) {
 	flags.StringVar(&o.location.Claim, "claim", "", "PersistentVolumeClaim with the backups")
 }
 
-func (o *options) addEnvironmentFlag(c *cobra.Command) {
-	o.factory.EnvironmentFlag(c, &o.filter.Environment, "environment of the resource (default: the current one, or else all)")
-}
-
 func (o *options) addNamespaceFlag(c *cobra.Command) {
-	o.kubernetes.AddNamespace(o.factory, c, "namespace of the claim or Secret, if no resource exists (default: the kubeconfig context's)")
+	o.kubernetes.AddNamespace(o.factory, c,
+		"namespace of the resource or, if none exists, of the claim or Secret (default for these: the kubeconfig context's)")
 }
 
 // check is the PreRunE of all subcommands.
@@ -62,12 +59,13 @@ func (o *options) check(c *cobra.Command, args []string) error {
 		return exit.Usagef("--bucket and --bucket-secret must be used together")
 	case l.Bucket != "" && l.Claim != "":
 		return exit.Usagef("--bucket and --claim cannot be used together")
-	case len(args) == 0 && o.filter.Environment != "":
-		return exit.Usagef("--environment selects a resource: name one as TYPE NAME")
+	case len(args) == 0 && (o.filter.Environment != "" || o.filter.Application != ""):
+		return exit.Usagef("--environment and --application select a resource: name one as TYPE NAME")
 	case len(args) == 0 && !l.IsSet():
 		return exit.Usagef("name a resource as TYPE NAME, or the place of the backups with --bucket or --claim")
 	}
-	return resolve.CheckTarget(c, args)
+	o.filter.Namespace = o.kubernetes.Namespace
+	return resolve.CheckArgs(c, args)
 }
 
 func (o *options) connect() error {
@@ -81,44 +79,34 @@ func (o *options) connect() error {
 
 // source is the resource whose backups a command uses.
 type source struct {
-	// name, group and resourceType are what the user named. Each may be empty if the resource does not exist.
-	name, group  string
-	resourceType resolve.Type
+	// name, group and typeName are what the user named. Each may be empty if the resource does not exist.
+	name, group, typeName string
 	// resource is nil if the resource does not exist, and server is then zero.
-	resource *arm.Resource
+	resource *resolve.Resource
 	server   backups.Server
 
 	namespace string
 	location  backups.Location
-	// namesakes are the resources that have the name of the deleted one in other environments. Their backups are not its own.
-	namesakes []arm.Resource
+	// namesakes have the name of the deleted resource, and otherGroups belong to other environments than its own. Their backups
+	// are not its own.
+	namesakes   []resolve.Resource
+	otherGroups []string
 }
 
-// getResource returns the resource that the arguments name. The type is set even if the resource does not exist.
-func getResource(ctx context.Context, cp *cmdutil.ControlPlane, f resolve.Filter, args []string) (*arm.Resource, resolve.Type, error) {
-	id, t, err := cp.Names.Target(ctx, f, args)
-	if err != nil {
-		return nil, t, err
+// nameOf names a resource with its environment.
+func nameOf(r resolve.Resource) string {
+	if len(r.Environments) == 0 {
+		return r.Name
 	}
-	r, _, err := cp.API.Get(ctx, id, t.Version())
-	return r, t, err
+	return r.Name + " in environment " + r.EnvironmentName()
 }
 
-// existingSource returns the resource that the arguments name, which must exist.
-func (o *options) existingSource(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (source, error) {
-	r, t, err := getResource(ctx, cp, o.filter, args)
-	if err != nil {
-		return source{}, err
-	}
-	return o.sourceOf(ctx, r, t)
-}
-
-func (o *options) sourceOf(ctx context.Context, r *arm.Resource, t resolve.Type) (source, error) {
-	server, err := o.cluster.Server(ctx, r)
+func (o *options) sourceOf(ctx context.Context, r resolve.Resource) (source, error) {
+	server, err := o.cluster.Server(ctx, r.Resource)
 	if err != nil {
 		return source{}, err
 	}
-	s := source{name: r.Name, resourceType: t, resource: r, server: server, namespace: server.Namespace()}
+	s := source{name: r.Name, typeName: r.Type, resource: &r, server: server, namespace: server.Namespace()}
 	if s.location = server.Location(o.location); !s.location.IsSet() {
 		return s, core.Errorf(core.CodeConflict, "%s has no place for backups: use --bucket or --claim, "+
 			"or set its recipe's parameter backupBucket, backupClaim or backupSchedule", r.Name)
@@ -127,32 +115,32 @@ func (o *options) sourceOf(ctx context.Context, r *arm.Resource, t resolve.Type)
 }
 
 // findSource returns the resource that the arguments name, if any. If the flags name a location, it may have been deleted.
-func (o *options) findSource(ctx context.Context, args []string) (s source, err error) {
+func (o *options) findSource(ctx context.Context, filter resolve.Filter, args []string) (source, error) {
+	s := source{group: filter.Group, location: o.location}
 	if len(args) > 0 {
 		cp, err := o.factory.Connect()
 		if err != nil {
 			return s, err
 		}
-		r, t, err := getResource(ctx, cp, o.filter, args)
+		r, err := cp.Names.Lookup(ctx, filter, args, resolve.Member)
+		missing, isMissing := errors.AsType[resolve.Missing](err)
 		switch {
 		case err == nil:
-			return o.sourceOf(ctx, r, t)
-		case !core.IsCode(err, core.CodeNotFound) || t.Name == "":
+			return o.sourceOf(ctx, r)
+		case !isMissing:
 			return s, err
 		case !o.location.IsSet():
 			return s, fmt.Errorf("%w; if it was deleted, name the place of its backups with --bucket or --claim", err)
 		}
-		s.name, s.resourceType = args[len(args)-1], t
-		if o.filter.Environment != "" {
-			if s.namesakes, err = cp.API.Named(ctx, resolve.Plane.Resource(t.Name, "").String(), t.Version(), s.name); err != nil {
+		ref, _ := resolve.Parse(args...) // The lookup has checked it.
+		s.name, s.typeName, s.group, s.namesakes = ref.Name, ref.Type, cmp.Or(ref.ID.Group(), s.group), missing.Elsewhere
+		if s.group == "" {
+			if s.otherGroups, err = cp.Names.OtherGroups(ctx, filter); err != nil {
 				return s, err
 			}
 		}
 	}
-	s.group, s.location = o.filter.Group, o.location
-	if len(args) == 1 {
-		s.name, s.group = ui.NameFromID(args[0]), ui.GroupFromID(args[0])
-	}
+	var err error
 	s.namespace, err = o.kubernetes.SelectedNamespace()
 	return s, err
 }
@@ -168,8 +156,9 @@ func (o *options) list(ctx context.Context, s source, server string) ([]backups.
 	}
 	return slices.DeleteFunc(all, func(b backups.Backup) bool {
 		id, _ := core.ParseID(b.Resource) // A backup without a manifest matches no name.
-		ofNamesake := slices.ContainsFunc(s.namesakes, func(r arm.Resource) bool { return strings.EqualFold(r.ID, b.Resource) })
-		return ofNamesake || s.group != "" && !strings.EqualFold(id.Group(), s.group) ||
-			s.name != "" && (!strings.EqualFold(id.Name(), s.name) || !strings.EqualFold(id.Type(), s.resourceType.Name))
+		ofNamesake := slices.ContainsFunc(s.namesakes, func(r resolve.Resource) bool { return r.ParsedID.Equal(id) })
+		return ofNamesake || slices.Contains(s.otherGroups, strings.ToLower(id.Group())) ||
+			s.group != "" && !strings.EqualFold(id.Group(), s.group) ||
+			s.name != "" && !(resolve.Ref{Type: s.typeName, Name: s.name}).Matches(b.Resource)
 	}), err
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmd/wait"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
@@ -26,10 +27,15 @@ import (
 )
 
 // createTarget creates the resource that receives a backup, and waits until it is provisioned. It never changes one that exists.
-func (o *restoreOptions) createTarget(ctx context.Context, cp *cmdutil.ControlPlane, from source) (*arm.Resource, error) {
+func (o *restoreOptions) createTarget(ctx context.Context, cp *cmdutil.ControlPlane, from source, b backups.Backup) (
+	*resolve.Resource, error,
+) {
 	name, create := cmp.Or(o.newName, from.name+"-restored"), o.createResource
 	if from.resource == nil {
 		name = cmp.Or(o.newName, from.name)
+		if id, err := core.ParseID(b.Resource); err == nil && (from.typeName == "" || resolve.IsType(from.typeName, id.Type())) {
+			from.typeName = id.Type() // The user may have given no type, or a short one with several meanings.
+		}
 	} else if owner := from.resource.Owner; owner != nil && owner.Kind == "Recipe" {
 		create = o.createRecipe
 	}
@@ -37,8 +43,8 @@ func (o *restoreOptions) createTarget(ctx context.Context, cp *cmdutil.ControlPl
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := cp.API.Get(ctx, id, from.resourceType.Version())
-	return r, err
+	r, err := cp.Names.Find(ctx, resolve.Filter{}, resolve.RefTo(id), resolve.Member)
+	return &r, err
 }
 
 func nameTaken(name string) error {
@@ -50,7 +56,12 @@ func notProvisioned(name string, err error) error {
 }
 
 func (o *restoreOptions) createResource(ctx context.Context, cp *cmdutil.ControlPlane, from source, name string) (core.ID, error) {
-	id := resolve.GroupOrDefault(from.group).Resource(from.resourceType.Name, name)
+	t, err := cp.Names.FindType(ctx, from.typeName)
+	if err != nil {
+		return core.ID{}, fmt.Errorf("cannot tell the type of %s, so name it as TYPE NAME: %w", from.name, err)
+	}
+	from.typeName = t.Name
+	id := resolve.GroupOrDefault(from.group).Resource(t.Name, name)
 	if from.resource != nil {
 		id = from.server.Resource.Scope().Resource(from.server.Resource.Type(), name)
 	}
@@ -58,14 +69,14 @@ func (o *restoreOptions) createResource(ctx context.Context, cp *cmdutil.Control
 	if err != nil {
 		return id, err
 	}
-	if o.environment != "" {
-		group, err := cp.GroupFor(ctx, "", core.StringAt(body.Properties, "environment"))
+	if o.filter.Environment != "" || from.resource == nil && from.group == "" {
+		group, err := cp.Names.GroupFor(ctx, "", core.StringAt(body.Properties, "environment"))
 		if err != nil {
 			return id, err
 		}
 		id = core.GroupID(cmp.Or(group, id.Group())).Resource(id.Type(), name)
 	}
-	written, err := cp.API.Put(ctx, id, from.resourceType.Version(), body, client.Precondition{IfNoneMatch: "*"})
+	written, err := cp.API.Put(ctx, id, t.Version(), body, client.Precondition{IfNoneMatch: "*"})
 	switch {
 	case core.IsCode(err, core.CodePrecondition):
 		return id, nameTaken(name)
@@ -84,10 +95,14 @@ func (o *restoreOptions) createResource(ctx context.Context, cp *cmdutil.Control
 func (o *restoreOptions) newResource(ctx context.Context, cp *cmdutil.ControlPlane, from source) (arm.Resource, error) {
 	body := arm.Resource{Properties: map[string]any{}}
 	if from.resource != nil {
-		body = settingsOf(from.resource)
+		body = settingsOf(from.resource.Resource)
 	}
-	if o.environment != "" || from.resource == nil {
-		environment, err := cp.Names.FindEnvironment(ctx, resolve.AnyGroup, o.environment)
+	if o.filter.Environment != "" || from.resource == nil {
+		current, err := cp.Names.CurrentEnvironmentFor(ctx, from.group)
+		if err != nil {
+			return body, err
+		}
+		environment, err := cp.Names.EnvironmentFor(ctx, from.group, cmp.Or(o.filter.Environment, current, setup.DefaultName))
 		if err != nil {
 			return body, err
 		}
@@ -112,7 +127,7 @@ func (o *restoreOptions) newResource(ctx context.Context, cp *cmdutil.ControlPla
 			delete(body.Properties, "recipe")
 		}
 	}
-	t, err := cp.API.Type(ctx, from.resourceType.Name)
+	t, err := cp.API.Type(ctx, from.typeName)
 	if slices.Contains(t.Required, "password") && body.Properties["password"] == nil {
 		body.Properties["password"] = rand.Text()
 	}
@@ -205,8 +220,8 @@ func (o *restoreOptions) newRecipe(old *unstructured.Unstructured, name string) 
 	if spec["secretName"] != nil {
 		spec["secretName"] = name
 	}
-	if o.environment != "" {
-		spec["environment"] = o.environment
+	if o.filter.Environment != "" {
+		spec["environment"] = o.filter.Environment
 	}
 	parameters := setup.Object(spec, "parameters")
 	return &unstructured.Unstructured{Object: map[string]any{

@@ -130,7 +130,7 @@ func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOpt
 	if err != nil {
 		return err
 	}
-	group, err := cp.GroupFor(ctx, o.Group, p.Environment())
+	group, err := cp.Names.GroupFor(ctx, o.Group, p.Environment())
 	if err != nil {
 		return err
 	}

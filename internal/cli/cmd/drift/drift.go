@@ -11,7 +11,6 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -26,13 +25,13 @@ const subjectUsage = "NAME | TYPE/NAME | stack/NAME | ID"
 type options struct {
 	resolve.Filter
 	exitCode bool
+	// in has the words that name the environment of the subject, if it has one.
+	in string
 }
 
 func (o *options) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	c.Annotations, c.ValidArgsFunction = cmdutil.Formats("name"), f.CompleteArgs(completeNames)
-	f.GroupFlag(c, &o.Group, "resource group (default: all groups)")
-	f.EnvironmentFlag(c, &o.Environment, "environment (default: for a name the current one, and otherwise all)")
-	f.ApplicationFlag(c, &o.Application, "application (default: all applications)")
+	f.FilterFlags(c, &o.Filter)
 }
 
 func (o *options) addExitCode(c *cobra.Command) {
@@ -44,7 +43,7 @@ func (o *options) subjectArgs(c *cobra.Command, args []string) error {
 	if len(args) == 0 && cmp.Or(o.Application, o.Environment, o.Group) != "" {
 		return nil
 	}
-	return cobra.ExactArgs(1)(c, args)
+	return cobra.RangeArgs(1, 2)(c, args)
 }
 
 // completeNames offers what has drifted.
@@ -59,7 +58,7 @@ func completeNames(ctx context.Context, r cmdutil.CompletionRequest) ([]string, 
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	o := options{Filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
-		Use: "drift [" + subjectUsage + "]", Args: cobra.MaximumNArgs(1),
+		Use: "drift [" + subjectUsage + "]", Args: cobra.MaximumNArgs(2),
 		Short: "Show the objects that were changed or deleted behind Radial's back",
 		Long: `Show which objects of recipes, containers and stacks differ from what Radial last applied: the field, both
 values, who changed it and when. Secret values are never shown.
@@ -104,7 +103,7 @@ func newCheck(f *cmdutil.Factory) *cobra.Command {
 			if stop(); err != nil {
 				return err
 			}
-			return o.show(cp.Term, report, []arm.DriftReport{report}, nameOf(report.ID)+" has not drifted.")
+			return o.show(cp.Term, report, []arm.DriftReport{report}, nameOf(report.ID)+" has not drifted"+o.in+".")
 		}),
 	}
 	o.addFlags(f, c)
@@ -161,9 +160,9 @@ func repair(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, recreate 
 
 func (o *options) showRepair(term *ui.Terminal, report arm.DriftReport) error {
 	name := nameOf(report.ID)
-	done := name + " has not drifted."
+	done := name + " has not drifted" + o.in + "."
 	if report.Repair != nil && report.Repair.State == arm.RepairRepaired {
-		done = name + " is repaired."
+		done = name + " is repaired" + o.in + "."
 	}
 	if err := o.show(term, report, []arm.DriftReport{report}, done); err != nil {
 		return err
@@ -177,44 +176,27 @@ func (o *options) showRepair(term *ui.Terminal, report arm.DriftReport) error {
 	return nil
 }
 
-// scope returns what a list is limited to: the subject, or else the narrowest of the flags. It is zero for everything.
+// scope returns the subject, or else what the flags select. It is zero for everything.
 func (o *options) scope(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (core.ID, error) {
-	var found resolve.Resource
-	var err error
-	switch {
-	case len(args) > 0:
-		return o.find(ctx, cp, args[0])
-	case o.Application != "":
-		found, err = cp.Names.FindApplication(ctx, o.Filter, o.Application)
-	case o.Environment != "":
-		found, err = cp.FindEnvironment(ctx, o.Environment, o.Group)
-	case o.Group != "":
-		return core.GroupID(o.Group), nil
+	if len(args) == 0 && o.Application == "" {
+		return cp.Names.Scope(ctx, o.Filter)
 	}
-	return found.ParsedID, err
-}
-
-// find returns the id of an argument.
-func (o *options) find(ctx context.Context, cp *cmdutil.ControlPlane, arg string) (core.ID, error) {
-	if strings.HasPrefix(strings.ToLower(arg), "/planes/") {
-		return resolve.ParseResourceID(arg)
+	kinds := []resolve.Kind{resolve.Member, resolve.Application, resolve.Stack}
+	if len(args) == 0 {
+		args, kinds = []string{o.Application}, kinds[1:2]
 	}
-	i := strings.LastIndexByte(arg, '/')
-	kind, name := arg[:max(i, 0)], arg[i+1:]
-	switch application, isApplication := resolve.ApplicationName(arg); {
-	case name == "" || i == 0:
-		return core.ID{}, exit.Usagef("%.200q is not NAME, TYPE/NAME, stack/NAME or a resource id", arg)
-	case isApplication:
-		found, err := cp.Names.FindApplication(ctx, o.Filter, application)
-		return found.ParsedID, err
-	case strings.EqualFold(kind, "stack"):
-		group, err := cp.FindStackGroup(ctx, o.Filter, name)
-		return resolve.GroupOrDefault(group).Resource(stack.Type, name), err
-	case kind == "", strings.EqualFold(kind, "recipe"):
-		found, err := cp.Names.FindMember(ctx, o.Filter, name)
-		return found.ParsedID, err
+	ref, err := resolve.Parse(args...)
+	if err != nil {
+		return core.ID{}, err
 	}
-	return cp.Names.FindOfType(ctx, o.Filter, kind, name)
+	if ref.Object == resolve.RecipeKind { // A Recipe's resource has its name.
+		ref, kinds = resolve.Ref{Name: ref.Name}, kinds[:1]
+	}
+	r, err := cp.Names.Find(ctx, o.Filter, ref, kinds...)
+	if len(r.Environments) > 0 {
+		o.in = " in environment " + r.EnvironmentName()
+	}
+	return r.ParsedID, err
 }
 
 // nameOf returns the argument that names a resource or a stack.

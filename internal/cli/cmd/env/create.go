@@ -176,7 +176,7 @@ func (o *createOptions) createReady(
 		if err := o.checkExisting(draft.id, result.Resource); err != nil {
 			return result, err
 		}
-		if _, err := setup.EnsureGroup(ctx, cp.API, cmdutil.DefaultGroup(result.Resource)); err != nil {
+		if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(result.Resource)); err != nil {
 			return result, err
 		}
 		draft.omitted = slices.DeleteFunc(draft.omitted, func(o omission) bool { return o.isSet(result.Properties) })
@@ -197,7 +197,7 @@ func (o *createOptions) draft(ctx context.Context, cp *cmdutil.ControlPlane, nam
 	if o.from == "" {
 		return copyProperties(map[string]any{"compute": map[string]any{"kind": "kubernetes"}}, group.Resource(setup.EnvironmentType, name)), nil
 	}
-	source, err := cp.FindEnvironment(ctx, o.from, o.group)
+	source, err := cp.Names.EnvironmentFor(ctx, o.group, o.from)
 	if err != nil {
 		return nil, err
 	}
@@ -213,10 +213,10 @@ func (o *createOptions) draft(ctx context.Context, cp *cmdutil.ControlPlane, nam
 
 // checkExisting refuses an environment that this command could not have created.
 func (o *createOptions) checkExisting(id core.ID, env *arm.Resource) error {
-	group := cmdutil.DefaultGroup(env)
+	group := resolve.DefaultGroup(env)
 	switch {
 	case group == "", o.defaultGroup != "" && !strings.EqualFold(o.defaultGroup, group):
-	case o.namespace != "" && o.namespace != computeNamespace(*env):
+	case o.namespace != "" && o.namespace != resolve.NamespaceOf(*env):
 	case o.policy != "" && o.policy != core.StringAt(env.Properties, "deletionPolicy"):
 	case o.approval != "" && o.approval != core.StringAt(env.Properties, "approval"):
 	case o.recovery.differs(env):
@@ -248,8 +248,8 @@ func (o *createOptions) write(
 			return nil, false, err
 		}
 	}
-	if _, err := setup.EnsureGroup(ctx, cp.API, cmdutil.DefaultGroup(env)); err != nil {
-		return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", cmdutil.DefaultGroup(env), err)
+	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
+		return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
 	}
 	if draft.signatureKeys != nil {
 		if env.Properties["bicepSettings"], err = writeSignatureKeys(ctx, cp, draft); err != nil {
@@ -272,10 +272,10 @@ func (o *createOptions) checkCollisions(id core.ID, env arm.Resource, others []a
 		case strings.EqualFold(name, id.Name()) && (o.group == "" || strings.EqualFold(group, id.Group())):
 			return fmt.Errorf("environment %q already exists in group %q, and two of one name could not be told apart: choose another name",
 				name, group)
-		case o.namespace == "" && computeNamespace(other) == computeNamespace(env) && computeCluster(other) == computeCluster(env):
-			return fmt.Errorf("environment %q already uses the namespace %s: set --namespace", name, computeNamespace(env))
-		case o.defaultGroup == "" && strings.EqualFold(cmdutil.DefaultGroup(&other), cmdutil.DefaultGroup(&env)):
-			return fmt.Errorf("environment %q already has the default group %q: set --default-group", name, cmdutil.DefaultGroup(&other))
+		case o.namespace == "" && resolve.NamespaceOf(other) == resolve.NamespaceOf(env) && computeCluster(other) == computeCluster(env):
+			return fmt.Errorf("environment %q already uses the namespace %s: set --namespace", name, resolve.NamespaceOf(env))
+		case o.defaultGroup == "" && strings.EqualFold(resolve.DefaultGroup(&other), resolve.DefaultGroup(&env)):
+			return fmt.Errorf("environment %q already has the default group %q: set --default-group", name, resolve.DefaultGroup(&other))
 		}
 	}
 	return nil
@@ -346,7 +346,7 @@ func (o *createOptions) text(c creation) string {
 	text := head + "\n" + ui.Fields(
 		"Recipes", recipes, "Recipe packs", packs,
 		"Namespace", c.Namespace.text(), "Allowed namespaces", strings.Join(allowedNamespaces(*c.Resource), ", "),
-		"Default group", cmdutil.DefaultGroup(c.Resource)+" (it keeps this environment's resources apart from others of the same name)",
+		"Default group", resolve.DefaultGroup(c.Resource)+" (it keeps this environment's resources apart from others of the same name)",
 		"Kubernetes objects use", forObjects)
 	if len(c.Omitted) > 0 {
 		text += "Not copied:\n"

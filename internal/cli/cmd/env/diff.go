@@ -82,7 +82,7 @@ func (s setting) shown() any {
 }
 
 func readSide(ctx context.Context, cp *cmdutil.ControlPlane, name, group string) (side, error) {
-	env, err := cp.FindEnvironment(ctx, name, group)
+	env, err := cp.Names.EnvironmentFor(ctx, group, name)
 	if err != nil {
 		return side{}, err
 	}
@@ -98,8 +98,8 @@ var notCompared = []string{
 
 func sideOf(env resolve.Resource, recipes []recipe.Registered) side {
 	s := side{
-		ID: env.ID, Name: env.Name, Cluster: computeCluster(*env.Resource), Namespace: computeNamespace(*env.Resource),
-		DefaultGroup: cmdutil.DefaultGroup(env.Resource), settings: map[string]setting{},
+		ID: env.ID, Name: env.Name, Cluster: computeCluster(*env.Resource), Namespace: resolve.NamespaceOf(*env.Resource),
+		DefaultGroup: resolve.DefaultGroup(env.Resource), settings: map[string]setting{},
 	}
 	own := core.Namespace{Cluster: s.Cluster, Name: s.Namespace}.String()
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(allowedNamespaces(*env.Resource))), func(n string) bool { return n == own })

@@ -46,9 +46,9 @@ func environmentList(f *cmdutil.Factory, group *string) *cobra.Command {
 				"DELETION POLICY", "DEFAULT GROUP")
 			for _, r := range all {
 				packs, _ := r.Properties["recipePacks"].([]any)
-				t.Add(r.Name, ui.GroupFromID(r.ID), computeNamespace(r), strings.Join(allowedNamespaces(r), ","), ui.State(r),
+				t.Add(r.Name, ui.GroupFromID(r.ID), resolve.NamespaceOf(r), strings.Join(allowedNamespaces(r), ","), ui.State(r),
 					r.Type, fmt.Sprint(len(recipe.Registrations(&r))), fmt.Sprint(len(packs)), core.StringAt(r.Properties, "deletionPolicy"),
-					cmdutil.DefaultGroup(&r))
+					resolve.DefaultGroup(&r))
 			}
 			return ui.ShowList(f.Term, all, t, "There are no environments. Create one with radial env create NAME.")
 		}),
@@ -92,8 +92,8 @@ then waits for the environment.`,
 				ID: r.ParsedID, Version: r.APIVersion, What: fmt.Sprintf("environment %q", r.ParsedID.Name()), Cascade: cascade, Yes: yes,
 				Dependents: cmdutil.Members(cp.Names, resolve.Plane, core.ID{}, r.ParsedID),
 			})
-			if own := cmdutil.DefaultGroup(r.Resource); err == nil && own != "" {
-				f.Term.PrintLine(ui.Printable(fmt.Sprintf("Its namespace %s and its group %s remain.", computeNamespace(*r.Resource), own)))
+			if own := resolve.DefaultGroup(r.Resource); err == nil && own != "" {
+				f.Term.PrintLine(ui.Printable(fmt.Sprintf("Its namespace %s and its group %s remain.", resolve.NamespaceOf(*r.Resource), own)))
 			}
 			return err
 		}),
@@ -115,10 +115,6 @@ func allowedNamespaces(env arm.Resource) []string {
 		names = list
 	}
 	return names
-}
-
-func computeNamespace(env arm.Resource) string {
-	return cmp.Or(core.StringAt(env.Properties, "compute", "namespace"), core.StringAt(env.Properties, "providers", "kubernetes", "namespace"))
 }
 
 // computeCluster returns the name of the cluster in which an environment's recipes create objects.

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/dev"
 	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -75,8 +76,8 @@ func (o *createOptions) clients(ctx context.Context, f *cmdutil.Factory, cp *cmd
 func (o *createOptions) ensureNamespace(
 	ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, env *arm.Resource,
 ) (namespaceState, error) {
-	state := namespaceState{Name: computeNamespace(*env), Result: "unknown"}
-	groups := slices.Compact([]string{ui.GroupFromID(env.ID), cmdutil.DefaultGroup(env)})
+	state := namespaceState{Name: resolve.NamespaceOf(*env), Result: "unknown"}
+	groups := slices.Compact([]string{ui.GroupFromID(env.ID), resolve.DefaultGroup(env)})
 	grant := fmt.Sprintf("kubectl annotate namespace %s %s=%s", state.Name, groupsAnnotation, strings.Join(groups, ","))
 	clients, err := o.clients(ctx, f, cp, computeCluster(*env))
 	var namespace *corev1.Namespace

@@ -129,9 +129,9 @@ func (o *updateOptions) apply(ctx context.Context, res *resolve.Resolver, env *a
 		}
 	}
 	for _, name := range o.addPacks {
-		pack, err := res.FindPack(ctx, resolve.AnyGroup, name)
+		pack, err := res.FindKind(ctx, resolve.Pack, resolve.AnyGroup, name)
 		if exit.Code(err) == exit.Usage { // Of several with the name, that of the environment's group is meant.
-			pack, err = res.FindPack(ctx, ui.GroupFromID(env.ID), name)
+			pack, err = res.FindKind(ctx, resolve.Pack, ui.GroupFromID(env.ID), name)
 		}
 		if err != nil {
 			return err
@@ -234,7 +234,7 @@ func (o *updateOptions) describe(env *arm.Resource, settings registryChanges) st
 	if len(settings) > 0 {
 		text = "registry settings updated; " + text
 	}
-	return text + "; recipes deploy to namespace " + computeNamespace(*env)
+	return text + "; recipes deploy to namespace " + resolve.NamespaceOf(*env)
 }
 
 func packNames(env *arm.Resource) string {

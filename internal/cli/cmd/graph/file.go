@@ -42,7 +42,7 @@ func planGraph(ctx context.Context, f *cmdutil.Factory, file, group string, o te
 		return nil, err
 	}
 	if cp := f.Connection; cp != nil { // The environment was looked up.
-		if group, err = cp.GroupFor(ctx, group, inputs.Environment()); err != nil {
+		if group, err = cp.Names.GroupFor(ctx, group, inputs.Environment()); err != nil {
 			return nil, err
 		}
 	}

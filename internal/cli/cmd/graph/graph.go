@@ -22,7 +22,7 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	filter := resolve.Filter{ReadOnly: true}
 	c := withGraphFormats(&cobra.Command{
-		Use: "graph [app/NAME | NAME]", Args: cobra.MaximumNArgs(1),
+		Use: "graph [NAME | app/NAME | env/NAME | ID]", Args: cobra.MaximumNArgs(2),
 		Short:             "Show the resources and connections of an application, an environment, or all that you may read",
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
 		Example:           "  radial graph\n  radial graph -e staging\n  radial graph app/shop -e production",
@@ -30,7 +30,9 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 			root := resolve.Resource{ParsedID: resolve.Plane, APIVersion: setup.GroupVersion}
 			switch {
 			case len(args) > 0:
-				root, err = cp.Names.FindApplication(ctx, filter, args[0])
+				root, err = cp.Names.Lookup(ctx, filter, args, resolve.Application, resolve.Environment)
+			case filter.Application != "":
+				root, err = cp.Names.Lookup(ctx, filter, []string{filter.Application}, resolve.Application)
 			case filter.Environment != "":
 				root, err = cp.Names.FindEnvironment(ctx, filter.Group, filter.Environment)
 			case filter.Group != "":
@@ -44,6 +46,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	})
 	f.GroupFlag(c, &filter.Group, "resource group of the application or the environment (default: search all groups)")
 	f.EnvironmentFlag(c, &filter.Environment, "environment to show, or that of the application")
+	f.ApplicationFlag(c, &filter.Application, "application to show")
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
 }
@@ -96,7 +99,7 @@ func NewApplicationCommand(f *cmdutil.Factory, group *string) *cobra.Command {
 				return err
 			}
 			filter := resolve.Filter{Group: *group, Environment: c.Flag("environment").Value.String(), ReadOnly: true}
-			r, err := cp.Names.FindApplication(c.Context(), filter, args[0])
+			r, err := cp.Names.Lookup(c.Context(), filter, args, resolve.Application)
 			if err != nil {
 				return err
 			}

@@ -24,7 +24,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var o pods.LogOptions
 	var lines format
 	c := &cobra.Command{
-		Use: "logs NAME | KIND/NAME | TYPE/NAME | ID", Args: cobra.ExactArgs(1),
+		Use: "logs " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Print or follow the logs of an application, a workload or a resource",
 		Long: `Print the logs of all pods of an application, a workload or a provisioned resource, merged by time.
 With --follow, go on with new lines, new pods and restarted containers until interrupted.
@@ -46,7 +46,7 @@ other control characters. -o json prints one object for each line, with its exac
 			case o.Tail < -1:
 				return exit.Usagef("--tail %d is negative: use -1 for all lines", o.Tail)
 			}
-			s, err := pods.Open(c.Context(), f, &selector, args[0])
+			s, err := pods.Open(c.Context(), f, &selector, args...)
 			if err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ package operation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -31,15 +32,15 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 
 func operationList(f *cmdutil.Factory) *cobra.Command {
 	var q client.OperationQuery
+	var filter resolve.Filter
 	c := &cobra.Command{
-		Use: "list [TYPE NAME | ID]", Aliases: []string{"ls"}, Short: "List operations of one or all resources, newest first",
+		Use: "list [" + resolve.Usage + "]", Aliases: []string{"ls"}, Short: "List operations of one or all resources, newest first",
 		Args:        cobra.MaximumNArgs(2),
 		Annotations: cmdutil.Formats("wide", "name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `List running and recently finished operations, newest first. By default, the control plane retains
 finished operations for seven days.`,
-		PreRunE: resolve.CheckTarget,
+		PreRunE: resolve.CheckArgs,
 		RunE: func(c *cobra.Command, args []string) error {
-			ctx, q := c.Context(), q // With --watch, the command runs again with the same flags.
 			if q.Limit < 0 {
 				return exit.Usagef("--limit %d is negative", q.Limit)
 			}
@@ -47,14 +48,7 @@ finished operations for seven days.`,
 			if err != nil {
 				return err
 			}
-			if len(args) > 0 {
-				id, err := resolveOperationTarget(ctx, cp.Names, q.Group, args)
-				if err != nil {
-					return err
-				}
-				q.Resource, q.Group = id, ""
-			}
-			all, err := cp.API.Operations(ctx, q)
+			all, err := listOperations(c.Context(), cp, q, filter, args)
 			if err != nil {
 				return err
 			}
@@ -69,7 +63,7 @@ finished operations for seven days.`,
 			return f.Term.Show(v)
 		},
 	}
-	f.GroupFlag(c, &q.Group, "resource group (default: all groups)")
+	f.ListFlags(c, &filter)
 	c.Flags().BoolVar(&q.Live, "live", false, "show only unfinished operations")
 	c.Flags().IntVar(&q.Limit, "limit", 50, "maximum number of operations to list (0 for all)")
 	watch.AddFlag(f, c, watch.AnyType)
@@ -90,14 +84,40 @@ func operationsView(all ...arm.Operation) ui.View {
 	return ui.View{Data: ui.OrEmpty(all), Table: t}
 }
 
-// resolveOperationTarget resolves TYPE NAME or an id to a resource id. With a group or an id it does not look
-// the resource up, so it also works for deleted resources.
-func resolveOperationTarget(ctx context.Context, res *resolve.Resolver, group string, args []string) (core.ID, error) {
-	id, t, err := res.Target(ctx, resolve.Filter{Group: group, ReadOnly: true}, args)
-	if core.IsCode(err, core.CodeNotFound) && len(args) == 2 && t.Name != "" {
-		return id, fmt.Errorf("%w; for a deleted resource, specify --group or use its id", err)
+// listOperations returns the operations of the resource in the arguments, or else of all that pass the filter.
+func listOperations(
+	ctx context.Context, cp *cmdutil.ControlPlane, q client.OperationQuery, filter resolve.Filter, args []string,
+) ([]arm.Operation, error) {
+	if len(args) > 0 {
+		ref, err := resolve.Parse(args...)
+		if err == nil {
+			q.Resource, err = cp.Names.Identify(ctx, filter, ref, resolve.Member, resolve.Application, resolve.Stack)
+		}
+		if errors.As(err, new(resolve.Missing)) {
+			return nil, fmt.Errorf("%w; for a deleted resource, specify its type and --group, or use its id", err)
+		} else if err != nil {
+			return nil, err
+		}
+		return cp.API.Operations(ctx, q)
 	}
-	return id, err
+	if q.Group = filter.Group; filter.Environment == "" && filter.Application == "" {
+		return cp.API.Operations(ctx, q)
+	}
+	concerns, err := cp.Names.Concerns(ctx, filter)
+	if err != nil {
+		return nil, err
+	}
+	limit := q.Limit
+	for q.Limit *= 4; ; q.Limit *= 4 { // The server does not know the environment of an operation.
+		all, err := cp.API.Operations(ctx, q)
+		complete := q.Limit == 0 || len(all) < q.Limit
+		all = slices.DeleteFunc(all, func(op arm.Operation) bool { return !concerns(op.ResourceID) })
+		if limit > 0 && len(all) >= limit {
+			return all[:limit], err
+		} else if complete {
+			return all, err
+		}
+	}
 }
 
 func operationShow(f *cmdutil.Factory) *cobra.Command {

@@ -11,7 +11,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/preview"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // NewCommand returns radial plan.
@@ -39,11 +41,12 @@ func named(f *cmdutil.Factory, use, short string, run func(context.Context, *cmd
 
 func list(f *cmdutil.Factory) *cobra.Command {
 	var all bool
+	var filter resolve.Filter
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the plans that can be approved or applied, newest first", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
-			plans, err := cp.API.Plans(ctx, "")
+			plans, err := listPlans(ctx, cp, filter)
 			if err != nil {
 				return err
 			}
@@ -62,8 +65,22 @@ func list(f *cmdutil.Factory) *cobra.Command {
 			return f.Term.Show(ui.View{Data: ui.OrEmpty(plans), Table: t, Names: names})
 		}),
 	}
+	f.ListFlags(c, &filter)
 	c.Flags().BoolVar(&all, "all", false, "also list the plans that are applied, rejected, stale, superseded or expired")
 	return c
+}
+
+// listPlans returns the plans whose target passes a filter, and those that wait for the approval of its environment.
+func listPlans(ctx context.Context, cp *cmdutil.ControlPlane, filter resolve.Filter) ([]arm.Plan, error) {
+	concerns, err := cp.Names.Concerns(ctx, filter)
+	if err != nil {
+		return nil, err
+	}
+	plans, err := cp.API.Plans(ctx, "")
+	return slices.DeleteFunc(plans, func(p arm.Plan) bool {
+		target, _ := core.ParseID(p.Target)
+		return !concerns(p.Target) && !filter.Allows(resolve.Resource{ParsedID: target, Environments: p.Environments})
+	}), err
 }
 
 func show(f *cmdutil.Factory) *cobra.Command {

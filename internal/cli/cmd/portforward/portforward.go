@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/localenv"
 	"github.com/radial-project/radial/internal/cli/pods"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
@@ -35,7 +36,7 @@ type forwarding struct {
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	o := subject.Selector{PreferMember: true}
 	c := &cobra.Command{
-		Use: "port-forward NAME | KIND/NAME | TYPE/NAME | ID [[LOCAL:]REMOTE ...]", Args: cobra.MinimumNArgs(1),
+		Use: "port-forward " + subject.Usage + " [[LOCAL:]REMOTE ...]", Args: cobra.MinimumNArgs(1),
 		Short: "Forward local ports to a workload or a provisioned resource",
 		Long: `Forward ports of 127.0.0.1 to a workload, or to the host of a provisioned resource such as a
 database, until interrupted. Each connection goes to a pod that is ready, so the ports stay open
@@ -47,8 +48,12 @@ Without ports, it forwards the port of the resource or the declared ports of the
 local ports. :REMOTE chooses a free local port. The command uses your own rights in the cluster of
 --kubeconfig and --kube-context, and refuses another cluster than the one that the subject runs in.`,
 		Example: `  radial port-forward db -e staging
-  radial port-forward deployment/web 8080:80 -n shop`,
+  radial port-forward deployment/web 8080:80 -n shop
+  radial port-forward svc/web 8080:80 -n shop`,
 		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) > 1 && !strings.Contains(args[0], "/") && strings.Trim(args[1], "0123456789") != "" && !strings.Contains(args[1], ":") {
+				args = append([]string{args[0] + "/" + args[1]}, args[2:]...) // The second argument is no port, so they are TYPE NAME.
+			}
 			var ports []forwarding
 			for _, arg := range args[1:] {
 				p, err := parsePort(arg)
@@ -124,8 +129,11 @@ func run(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg strin
 	return context.Cause(running)
 }
 
-// destination returns the Service that a resource gives its clients as its host, or else the subject's only workload.
+// destination returns the Service that is the subject or that a resource gives its clients as its host, or else the only workload.
 func destination(ctx context.Context, f *cmdutil.Factory, s *pods.Subject) (pods.Destination, error) {
+	if s.Resource.IsZero() && s.Owners[0].GetKind() == "Service" {
+		return s.ToService(ctx, localenv.Host{Service: s.Owners[0].GetName(), Namespace: s.Owners[0].GetNamespace()})
+	}
 	values, err := connectionValues(ctx, f, s)
 	if err != nil {
 		return pods.Destination{}, err
@@ -156,11 +164,7 @@ func connectionValues(ctx context.Context, f *cmdutil.Factory, s *pods.Subject) 
 	if err != nil {
 		return nil, err
 	}
-	t, err := cp.Names.FindType(ctx, s.Resource.Type())
-	if err != nil {
-		return nil, err
-	}
-	r, _, err := cp.API.Get(ctx, s.Resource, t.Version())
+	r, err := cp.Names.Find(ctx, resolve.Filter{}, resolve.RefTo(s.Resource), resolve.Member)
 	if err != nil {
 		return nil, err
 	}

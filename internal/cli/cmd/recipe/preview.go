@@ -51,16 +51,15 @@ func (s *recipeSelector) find(ctx context.Context, res *resolve.Resolver, name s
 	if err != nil {
 		return selectedRecipe{}, err
 	}
-	var wanted resolve.Type
 	if s.typeName != "" {
-		if wanted, err = res.FindType(ctx, s.typeName); err != nil {
+		if _, err = res.FindTypes(ctx, s.typeName); err != nil {
 			return selectedRecipe{}, err
 		}
 	}
 	var found, byType []selectedRecipe
 	for _, r := range all {
 		switch _, short, _ := strings.Cut(strings.ToLower(r.ResourceType), "/"); {
-		case wanted.Name != "" && !strings.EqualFold(wanted.Name, r.ResourceType):
+		case s.typeName != "" && !resolve.IsType(s.typeName, r.ResourceType):
 		case isRecipeName(name, r.ResourceType, r.Name):
 			found = append(found, r)
 		case name != "" && strings.HasPrefix(short, strings.ToLower(name)):
@@ -97,9 +96,16 @@ func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) 
 	var registered []Registered
 	var env resolve.Resource
 	if s.pack != "" {
-		pack, err := res.FindPack(ctx, cmp.Or(ui.GroupFromID(s.pack), s.group), s.pack)
+		pack, err := res.FindKind(ctx, resolve.Pack, cmp.Or(ui.GroupFromID(s.pack), s.group), s.pack)
 		if err != nil {
 			return nil, err
+		}
+		if len(s.environments) > 0 {
+			if env, err := s.environment(ctx, res); err != nil {
+				return nil, err
+			} else if !slices.ContainsFunc(PackIDs(env.Resource), pack.ParsedID.Equal) {
+				return nil, exit.Usagef("environment %q does not use the recipe pack %q: omit --environment or --pack", env.Name, pack.Name)
+			}
 		}
 		registered = PackRecipes(pack)
 	} else {

@@ -142,7 +142,8 @@ func recipeShow(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 
 // isRecipeName reports whether arg is NAME or TYPE/NAME of a recipe.
 func isRecipeName(arg, typeName, name string) bool {
-	return strings.EqualFold(arg, name) || strings.EqualFold(arg, typeName+"/"+name)
+	ref, _ := resolve.Parse(arg)
+	return strings.EqualFold(arg, name) || strings.EqualFold(ref.Name, name) && resolve.IsType(ref.Type, typeName)
 }
 
 // findRecipe finds a recipe by name. typeName may be empty if the name is unique.
@@ -150,17 +151,15 @@ func findRecipe(
 	ctx context.Context, res *resolve.Resolver, environment string, all []Registered, typeName, name string,
 ) (Registered, error) {
 	if typeName != "" {
-		t, err := res.FindType(ctx, typeName)
-		if err != nil {
+		if _, err := res.FindTypes(ctx, typeName); err != nil {
 			return Registered{}, err
 		}
-		typeName = t.Name
 	}
 	var found []Registered
 	var names []string
 	for _, r := range all {
 		names = append(names, r.Name)
-		if isRecipeName(name, r.ResourceType, r.Name) && (typeName == "" || strings.EqualFold(r.ResourceType, typeName)) {
+		if isRecipeName(name, r.ResourceType, r.Name) && (typeName == "" || resolve.IsType(typeName, r.ResourceType)) {
 			found = append(found, r)
 		}
 	}

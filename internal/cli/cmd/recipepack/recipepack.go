@@ -38,7 +38,7 @@ func packList(f *cmdutil.Factory, group *string) *cobra.Command {
 		Use: "list", Aliases: []string{"ls"}, Short: "List the recipe packs", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
-			all, err := cp.Names.ListPacks(ctx, *group)
+			all, err := cp.Names.ListKind(ctx, resolve.Pack, *group)
 			if err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ func packShow(f *cmdutil.Factory, group *string) *cobra.Command {
 		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a recipe pack", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompletePacks),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			r, err := cp.Names.FindPack(ctx, *group, args[0])
+			r, err := cp.Names.FindKind(ctx, resolve.Pack, *group, args[0])
 			if err != nil {
 				return err
 			}
@@ -182,7 +182,7 @@ func packDelete(f *cmdutil.Factory, group *string) *cobra.Command {
 remove it from them first. Anything that its recipes have provisioned remains until the resource
 that owns it is deleted.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			r, err := cp.Names.FindPack(ctx, *group, args[0])
+			r, err := cp.Names.FindKind(ctx, resolve.Pack, *group, args[0])
 			if err != nil {
 				return err
 			}

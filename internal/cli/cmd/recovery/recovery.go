@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -28,50 +29,70 @@ together, with the request and the passwords that belong to them.`,
 	return c
 }
 
-// filter has the flags that select entries.
-type filter struct{ group, environment string }
+// filter has the flags that select entries. An entry does not record its application.
+type filter struct{ resolve.Filter }
 
 func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
-	f.GroupFlag(c, &s.group, "resource group (default: all groups)")
-	f.EnvironmentFlag(c, &s.environment, "filter by environment")
+	f.GroupFlag(c, &s.Group, "resource group (default: all groups)")
+	f.EnvironmentFlag(c, &s.Environment, "environment (default: for the name of a resource the current one, and otherwise all)")
 }
 
-func matches(id, nameOrID string) bool {
-	return strings.EqualFold(id, nameOrID) || strings.EqualFold(ui.NameFromID(id), nameOrID)
+// locate returns where the resource of an entry was.
+func locate(e arm.DeletedResource) resolve.Resource {
+	r := resolve.Resource{Resource: &arm.Resource{Name: e.Name}}
+	r.ParsedID, _ = core.ParseID(e.ResourceID) // An invalid id is in no group.
+	if e.Environment != "" {
+		r.Environments = []string{e.Environment}
+	}
+	return r
 }
 
-// entries returns the selected entries, the newest first. Groups and environments are compared by name, because they may be gone.
+// entries returns the selected entries, the newest first. Their groups and environments may be gone.
 func (s filter) entries(ctx context.Context, cp *cmdutil.ControlPlane) ([]arm.DeletedResource, error) {
 	all, err := cp.API.Deleted(ctx, core.ID{})
 	for _, cluster := range all.Unreachable {
 		cp.Term.PrintLine(ui.Printable("Warning: the volumes in cluster " + cluster + " are left out, because it does not answer."))
 	}
-	return slices.DeleteFunc(all.Value, func(e arm.DeletedResource) bool {
-		return s.group != "" && !strings.EqualFold(ui.GroupFromID(e.ResourceID), s.group) ||
-			s.environment != "" && !matches(e.Environment, s.environment)
-	}), err
+	return slices.DeleteFunc(all.Value, func(e arm.DeletedResource) bool { return !s.Allows(locate(e)) }), err
 }
 
 // find returns the entry of a name, or else the only entry of a resource.
-func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, name string) (none arm.DeletedResource, _ error) {
+func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (none arm.DeletedResource, _ error) {
+	ref, err := resolve.Parse(args...)
+	if err != nil {
+		return none, err
+	}
 	all, err := s.entries(ctx, cp)
 	if err != nil {
 		return none, err
 	}
-	if i := slices.IndexFunc(all, func(e arm.DeletedResource) bool { return e.Name == name }); i >= 0 {
-		return all[i], nil
+	byName := map[string]arm.DeletedResource{}
+	var found []resolve.Resource
+	for _, e := range all {
+		if byName[e.Name] = e; ref.Matches(e.ResourceID) {
+			found = append(found, locate(e))
+		}
 	}
-	switch all = slices.DeleteFunc(all, func(e arm.DeletedResource) bool { return !matches(e.ResourceID, name) }); len(all) {
-	case 0:
-		return none, core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it: see `radial recovery list`", name)
-	case 1:
-		return all[0], nil
+	if e, ok := byName[args[0]]; ok && len(args) == 1 {
+		return e, nil
+	}
+	if ref.ID.IsZero() {
+		found, err = cp.Names.PreferCurrent(s.Filter, "deleted resource", found)
+	}
+	switch {
+	case err != nil:
+		return none, err
+	case len(found) == 0:
+		return none, core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it: see `radial recovery list`",
+			ref.Name)
+	case len(found) == 1:
+		return byName[found[0].Name], nil
 	}
 	var choices []string
-	for _, e := range all {
-		choices = append(choices, fmt.Sprintf("%s (group %s, deleted %s)", e.Name, ui.GroupFromID(e.ResourceID), ui.FormatTime(e.DeleteTime)))
+	for _, r := range found {
+		choices = append(choices, fmt.Sprintf("%s (group %s, deleted %s)", r.Name, r.ParsedID.Group(), ui.FormatTime(byName[r.Name].DeleteTime)))
 	}
-	return none, fmt.Errorf("%q has several entries: name one of %s", name, strings.Join(choices, ", "))
+	return none, fmt.Errorf("%q has several entries: name one of %s", ref.Name, strings.Join(choices, ", "))
 }
 
 func completeEntries(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
@@ -82,7 +103,15 @@ func completeEntries(ctx context.Context, r cmdutil.CompletionRequest) ([]string
 }
 
 func describe(e arm.DeletedResource) string {
-	return fmt.Sprintf("%s (%s) of %s", ui.Pluralize(len(e.Volumes), "volume"), ui.FormatBytes(e.Bytes), ui.Describe(e.ResourceID, ""))
+	return fmt.Sprintf("%s (%s) of %s", ui.Pluralize(len(e.Volumes), "volume"), ui.FormatBytes(e.Bytes), resourceOf(e))
+}
+
+// resourceOf names the resource of an entry with its group and environment.
+func resourceOf(e arm.DeletedResource) string {
+	if e.Environment == "" {
+		return ui.Describe(e.ResourceID, "")
+	}
+	return ui.Describe(e.ResourceID, "") + " of environment " + ui.NameFromID(e.Environment)
 }
 
 func list(f *cmdutil.Factory) *cobra.Command {
@@ -133,12 +162,12 @@ func undelete(f *cmdutil.Factory) *cobra.Command {
 
 If a resource of that name exists, its pods are stopped and its volumes enter the recovery window
 in turn. A resource that a Recipe or a stack declares keeps its present properties.`,
-		Example: "  radial recovery undelete db", Args: cobra.ExactArgs(1),
+		Example: "  radial recovery undelete db", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			e, err := in.find(ctx, cp, args[0])
+			e, err := in.find(ctx, cp, args)
 			if err == nil && e.Exists && f.Term.Interactive { // It loses nothing, so a script needs no flag.
-				err = f.Term.Confirm(yes, ui.NameAndType(e.ResourceID)+" exists. Restart it with the recovered data?")
+				err = f.Term.Confirm(yes, resourceOf(e)+" exists. Restart it with the recovered data?")
 			}
 			if err != nil {
 				return err
@@ -184,12 +213,12 @@ func purge(f *cmdutil.Factory) *cobra.Command {
 	var in filter
 	var yes, all bool
 	c := &cobra.Command{
-		Use: "purge ENTRY | RESOURCE | --all", Aliases: []string{"expunge"}, Short: "Delete kept volumes for good", Args: cobra.MaximumNArgs(1),
+		Use: "purge ENTRY | RESOURCE | --all", Aliases: []string{"expunge"}, Short: "Delete kept volumes for good", Args: cobra.MaximumNArgs(2),
 		Long: `Delete the volumes of an entry now, with its passwords. A volume whose own reclaim policy is Retain
 only leaves the list. Purge all entries before you delete a cluster, or their disks remain.`,
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
 		PreRunE: func(_ *cobra.Command, args []string) error {
-			if all == (len(args) == 1) {
+			if all == (len(args) > 0) {
 				return exit.Usagef("name one entry, or pass --all")
 			}
 			return nil
@@ -199,7 +228,7 @@ only leaves the list. Purge all entries before you delete a cluster, or their di
 			if all {
 				entries, err = in.entries(ctx, cp)
 			} else {
-				entries[0], err = in.find(ctx, cp, args[0])
+				entries[0], err = in.find(ctx, cp, args)
 			}
 			if err != nil {
 				return err

@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -30,7 +31,7 @@ func assignParameters(ctx context.Context, cp *cmdutil.ControlPlane, resourceTyp
 func usesChart(ctx context.Context, cp *cmdutil.ControlPlane, resourceType string, properties map[string]any) bool {
 	environment := core.StringAt(properties, "environment")
 	if application := core.StringAt(properties, "application"); environment == "" && application != "" {
-		if r, err := cp.FindApplication(ctx, application, "", ""); err == nil {
+		if r, err := cp.Names.FindKind(ctx, resolve.Application, resolve.AnyGroup, application); err == nil {
 			environment = core.StringAt(r.Properties, "environment")
 		}
 	}

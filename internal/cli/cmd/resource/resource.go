@@ -4,16 +4,17 @@ package resource
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -31,20 +32,21 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 }
 
 func resourceList(f *cmdutil.Factory) *cobra.Command {
-	var group string
-	var application, environment string
+	var filter resolve.Filter
 	var retained bool
 	c := &cobra.Command{
 		Use: "list [TYPE]", Aliases: []string{"ls"}, Short: "List resources of one or all types", Args: cobra.MaximumNArgs(1),
 		Annotations: cmdutil.Formats("wide", "name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			all, err := listResources(ctx, cp.Names, group, args)
+			all, err := listResources(ctx, cp.Names, filter, args)
 			if err != nil {
 				return err
 			}
-			all = slices.DeleteFunc(all, func(r arm.Resource) bool {
-				return !refersTo(r, "application", application) || !refersTo(r, "environment", environment)
-			})
+			if len(all) == 0 {
+				if err := cp.Names.CheckEnvironment(ctx, filter); err != nil { // A script may list what a deleted one has left.
+					f.Term.PrintLine(ui.Printable("Warning: " + err.Error()))
+				}
+			}
 			if retained {
 				return showRetained(f, all)
 			}
@@ -57,18 +59,10 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 			return ui.ShowList(f.Term, all, t, "No resources found.")
 		}),
 	}
-	f.GroupFlag(c, &group, "resource group (default: all groups)")
-	f.ApplicationFlag(c, &application, "filter by application")
-	f.EnvironmentFlag(c, &environment, "filter by environment")
+	f.ListFlags(c, &filter)
 	c.Flags().BoolVar(&retained, "retained", false, "list only resources that were retained, or that have retained objects")
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
-}
-
-// refersTo reports whether a property of a resource has the id of the given name, or that id. An empty one matches all.
-func refersTo(r arm.Resource, property, nameOrID string) bool {
-	id := core.StringAt(r.Properties, property)
-	return nameOrID == "" || strings.EqualFold(id, nameOrID) || strings.EqualFold(ui.NameFromID(id), nameOrID)
 }
 
 // showRetained prints the resources that outlived their owner, or have objects that their recipe no longer creates.
@@ -95,20 +89,20 @@ func showRetained(f *cmdutil.Factory, all []arm.Resource) error {
 }
 
 // listResources lists the resources of the given types, or of all types if none are given.
-func listResources(ctx context.Context, res *resolve.Resolver, group string, types []string) ([]arm.Resource, error) {
+func listResources(ctx context.Context, res *resolve.Resolver, filter resolve.Filter, types []string) ([]arm.Resource, error) {
 	if len(types) == 0 {
 		var err error
-		if types, err = typesInUse(ctx, res, group); err != nil {
+		if types, err = typesInUse(ctx, res, filter.Group); err != nil {
 			return nil, err
 		}
 	}
 	var all []arm.Resource
 	for _, name := range types {
-		t, err := res.FindType(ctx, name)
+		found, err := res.FindTypes(ctx, name)
 		if err != nil {
 			return nil, err
 		}
-		list, err := res.List(ctx, group, t)
+		list, err := res.List(ctx, filter.Group, found...)
 		if err != nil {
 			return nil, err
 		}
@@ -117,7 +111,7 @@ func listResources(ctx context.Context, res *resolve.Resolver, group string, typ
 	slices.SortFunc(all, func(a, b arm.Resource) int {
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 	})
-	return all, nil
+	return res.Select(ctx, filter, all)
 }
 
 // typesInUse returns the types of the resources in a group, or in all groups if group is empty.
@@ -132,45 +126,33 @@ func typesInUse(ctx context.Context, res *resolve.Resolver, group string) ([]str
 	return slices.Sorted(maps.Keys(used)), err
 }
 
-// selection has the flags that tell resources of one name apart.
-type selection struct{ resolve.Filter }
-
-func (s *selection) addFlags(f *cmdutil.Factory, c *cobra.Command) {
-	f.GroupFlag(c, &s.Group, "resource group (default: search all groups)")
-	f.EnvironmentFlag(c, &s.Environment, "environment of the resource (default: the current one, or else all)")
-}
-
 func resourceShow(f *cmdutil.Factory) *cobra.Command {
-	in := selection{resolve.Filter{ReadOnly: true}}
+	filter := resolve.Filter{ReadOnly: true}
 	c := &cobra.Command{
-		Use: "show TYPE NAME | ID", Aliases: []string{"get"}, Short: "Show a resource", Args: cobra.RangeArgs(1, 2),
+		Use: "show " + resolve.Usage, Aliases: []string{"get"}, Short: "Show a resource", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
-		PreRunE: resolve.CheckTarget,
+		PreRunE: resolve.CheckArgs,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, t, err := cp.Names.Target(ctx, in.Filter, args)
+			r, err := cp.Names.Lookup(ctx, filter, args, resolve.Member, resolve.Application)
 			if err != nil {
 				return err
 			}
-			r, _, err := cp.API.Get(ctx, id, t.Version())
-			if err != nil {
-				return err
-			}
-			return f.Term.ShowResource(r)
+			return f.Term.ShowResource(r.Resource)
 		}),
 	}
-	in.addFlags(f, c)
+	f.FilterFlags(c, &filter)
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
 }
 
 func resourceCreate(f *cmdutil.Factory) *cobra.Command {
-	var group string
+	var in resolve.Filter
 	var file string
 	var set []string
-	var application, environment string
 	var write client.Precondition
 	c := &cobra.Command{
-		Use: "create TYPE NAME", Aliases: []string{"put", "apply"}, Short: "Create or update a resource", Args: cobra.ExactArgs(2),
+		Use: "create TYPE NAME | TYPE/NAME | ID", Aliases: []string{"put", "apply"}, Short: "Create or update a resource",
+		Args:        cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes, cmdutil.CompleteResources),
 		Long: `Create or update a resource and wait until it is provisioned.
 
@@ -180,7 +162,7 @@ properties alone or a whole resource. Values from --set override the file. Use -
 		Example: `  radial resource create Radius.Data/redisCaches cache --environment default
   radial resource create Radius.Data/postgreSqlDatabases db -e default --set size=S`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			t, err := cp.Names.FindType(ctx, args[0])
+			t, name, err := nameToCreate(ctx, cp.Names, &in, args)
 			if err != nil {
 				return err
 			}
@@ -191,15 +173,15 @@ properties alone or a whole resource. Values from --set override the file. Use -
 			if err := input.Assign("set", body.Properties, slices.DeleteFunc(slices.Clone(set), setsParameter)); err != nil {
 				return err
 			}
-			group, err := place(ctx, cp, body, environment, application, group)
+			group, err := place(ctx, cp.Names, body, in)
 			if err == nil {
 				err = assignParameters(ctx, cp, t.Name, body.Properties, set)
 			}
 			if err != nil {
 				return err
 			}
-			id := resolve.GroupOrDefault(group).Resource(t.Name, args[1])
-			r, err := cp.Write(ctx, id, t.Version(), body, fmt.Sprintf("provisioning %s (%s)", args[1], t.Name), write)
+			id := resolve.GroupOrDefault(group).Resource(t.Name, name)
+			r, err := cp.Write(ctx, id, t.Version(), body, fmt.Sprintf("provisioning %s (%s)", name, t.Name), write)
 			if core.IsCode(err, core.CodeInvalidContent) && body.Properties["environment"] == nil &&
 				slices.ContainsFunc(core.AsError(err).Details, func(d core.Error) bool { return d.Target == "environment" }) {
 				return fmt.Errorf("%w (use --environment NAME, or set a default with radial env switch NAME)", err)
@@ -210,66 +192,91 @@ properties alone or a whole resource. Values from --set override the file. Use -
 			return f.Term.ShowResource(r)
 		}),
 	}
-	f.GroupFlag(c, &group, cmdutil.EnvironmentGroupUsage)
+	f.GroupFlag(c, &in.Group, cmdutil.EnvironmentGroupUsage)
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")
 	c.Flags().StringArrayVar(&set, "set", nil, "set a property as path=value; the value may be JSON (may be repeated)")
-	f.EnvironmentFlag(c, &environment,
+	f.EnvironmentFlag(c, &in.Environment,
 		"environment name or id (default without an application: the one set by radial env switch)")
-	f.ApplicationFlag(c, &application, "application name or id")
+	f.ApplicationFlag(c, &in.Application, "application name or id")
 	cmdutil.MoveFlag(c, &write.Move)
 	cmdutil.ForceConflictsFlag(c, &write.ForceConflicts)
 	return c
 }
 
+// nameToCreate returns the type and the name in the arguments, and sets the group if they are an id. A short type with several
+// meanings is that of the one such resource that exists.
+func nameToCreate(ctx context.Context, res *resolve.Resolver, in *resolve.Filter, args []string) (t resolve.Type, _ string, _ error) {
+	ref, err := resolve.Parse(args...)
+	switch {
+	case err != nil:
+		return t, "", err
+	case ref.Type == "":
+		return t, "", exit.Usagef("%.200q has no type: use TYPE NAME (see radial catalog)", ref.Name)
+	case !ref.ID.IsZero() && !ref.ID.Equal(core.GroupID(cmp.Or(in.Group, ref.ID.Group())).Resource(ref.Type, ref.Name)):
+		return t, "", exit.Usagef("%s is in no group, or not in that of --group", ref.ID)
+	case !ref.ID.IsZero():
+		in.Group = ref.ID.Group()
+	}
+	if t, err = res.FindType(ctx, ref.Type); exit.Code(err) == exit.Usage {
+		if existing, findErr := res.Find(ctx, *in, ref, resolve.Member); findErr == nil {
+			t, err = res.FindType(ctx, existing.Type)
+		}
+	}
+	return t, ref.Name, err
+}
+
 // place sets the environment and the application of a resource, and returns its group. Both may be in a different group.
-func place(
-	ctx context.Context, cp *cmdutil.ControlPlane, body *arm.Resource, environment, application, group string,
-) (_ string, err error) {
-	if environment == "" && application == "" && body.Properties["environment"] == nil && body.Properties["application"] == nil {
+func place(ctx context.Context, res *resolve.Resolver, body *arm.Resource, in resolve.Filter) (_ string, err error) {
+	if in.Environment == "" && in.Application == "" && body.Properties["environment"] == nil && body.Properties["application"] == nil {
 		// Use only an environment that the user selected; do not fall back to "default".
-		if environment, err = cp.Names.CurrentEnvironment(); err != nil {
+		if in.Environment, err = res.CurrentEnvironmentFor(ctx, in.Group); err != nil {
 			return "", err
 		}
 	}
-	if environment != "" {
-		r, err := cp.FindEnvironment(ctx, environment, group)
+	if in.Environment != "" {
+		r, err := res.EnvironmentFor(ctx, in.Group, in.Environment)
 		if err != nil {
 			return "", err
 		}
 		body.Properties["environment"] = r.ParsedID.String()
 	}
-	environment = core.StringAt(body.Properties, "environment")
-	if application != "" {
-		r, err := cp.FindApplication(ctx, application, environment, group)
+	environment := core.StringAt(body.Properties, "environment")
+	if in.Application != "" {
+		r, err := res.ApplicationFor(ctx, resolve.Filter{Group: in.Group, Environment: environment}, in.Application)
 		if err != nil {
 			return "", err
 		}
 		body.Properties["application"] = r.ParsedID.String()
 		environment = cmp.Or(environment, core.StringAt(r.Properties, "environment"))
 	}
-	return cp.GroupFor(ctx, group, environment)
+	return res.GroupFor(ctx, in.Group, environment)
 }
 
 func resourceDelete(f *cmdutil.Factory) *cobra.Command {
-	var in selection
+	var filter resolve.Filter
 	var yes, force, purge bool
 	c := &cobra.Command{
-		Use: "delete TYPE NAME | ID", Aliases: []string{"rm"}, Short: "Delete a resource and everything that its recipe created",
+		Use: "delete " + resolve.Usage, Aliases: []string{"rm"}, Short: "Delete a resource and everything that its recipe created",
 		Args:        cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
-		PreRunE: resolve.CheckTarget,
+		PreRunE: resolve.CheckArgs,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, t, err := cp.Names.Target(ctx, in.Filter, args)
-			if err != nil {
+			r, err := cp.Names.Lookup(ctx, filter, args, resolve.Member, resolve.Application)
+			if missing, ok := errors.AsType[resolve.Missing](err); ok && !missing.ID.IsZero() {
+				return f.Term.ShowResult(cmdutil.DeleteResult{ID: missing.ID.String()}, "%s %q does not exist; nothing to delete.",
+					missing.ID.Type(), missing.ID.Name())
+			} else if err != nil {
 				return err
 			}
-			what := fmt.Sprintf("%s %q", t.Name, id.Name())
-			if err := cp.WarnOfUsers(ctx, id, t.Version(), what); err != nil {
+			what := fmt.Sprintf("%s %q", r.Type, r.Name)
+			if err := cp.WarnOfUsers(ctx, r.Resource, what); err != nil {
 				return err
 			}
-			entries, err := cp.ShowOutlook(ctx, id, purge)
+			entries, err := cp.ShowOutlook(ctx, r.ParsedID, purge)
 			if err == nil {
-				err = cp.Remove(ctx, id, t.Version(), what, yes, force)
+				err = cp.RemoveWith(ctx, cmdutil.Removal{
+					ID: r.ParsedID, Version: r.APIVersion, What: what, Environment: r.EnvironmentName(), Force: force, Yes: yes,
+				})
 			}
 			if err != nil {
 				return err
@@ -277,7 +284,7 @@ func resourceDelete(f *cmdutil.Factory) *cobra.Command {
 			return cp.Purge(ctx, entries)
 		}),
 	}
-	in.addFlags(f, c)
+	f.FilterFlags(c, &filter)
 	c.Flags().BoolVar(&force, "force", false, "delete the resource even if it is retained or its deletion policy is Retain")
 	cmdutil.PurgeFlag(c, &purge)
 	cmdutil.ConfirmFlag(c, &yes)
@@ -285,37 +292,37 @@ func resourceDelete(f *cmdutil.Factory) *cobra.Command {
 }
 
 func resourceResetState(f *cmdutil.Factory) *cobra.Command {
-	var in selection
+	var filter resolve.Filter
 	var token string
 	c := &cobra.Command{
-		Use: "reset-state TYPE NAME | ID", Short: "Continue after the Terraform state of a resource was lost",
+		Use: "reset-state " + resolve.Usage, Short: "Continue after the Terraform state of a resource was lost",
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Accept the loss of a resource's Terraform state, and run its recipe again.
 
 The recipe takes over its Kubernetes objects, but generates new passwords. Resources outside
 Kubernetes are no longer managed. A state that can be read is never reset.`,
 		Args:    cobra.RangeArgs(1, 2),
-		PreRunE: resolve.CheckTarget,
+		PreRunE: resolve.CheckArgs,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			id, t, err := cp.Names.Target(ctx, in.Filter, args)
+			found, err := cp.Names.Lookup(ctx, filter, args, resolve.Member)
 			if err != nil {
 				return err
 			}
-			operation, err := cp.API.SetTag(ctx, id, t.Version(), recipe.TagResetState, token)
+			operation, err := cp.API.SetTag(ctx, found.ParsedID, found.APIVersion, recipe.TagResetState, token)
 			if err != nil {
 				return err
 			}
-			if err := cp.Wait(ctx, fmt.Sprintf("provisioning %s (%s)", id.Name(), t.Name), operation); err != nil {
+			if err := cp.Wait(ctx, fmt.Sprintf("provisioning %s (%s)", found.Name, found.Type), operation); err != nil {
 				return err
 			}
-			r, _, err := cp.API.Get(ctx, id, t.Version())
+			r, _, err := cp.API.Get(ctx, found.ParsedID, found.APIVersion)
 			if err != nil {
 				return err
 			}
 			return f.Term.ShowResource(r)
 		}),
 	}
-	in.addFlags(f, c)
+	f.FilterFlags(c, &filter)
 	c.Flags().StringVar(&token, "token", "", "token from the error that reported the lost state (required)")
 	_ = c.MarkFlagRequired("token")
 	return c

@@ -27,7 +27,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	o := subject.Selector{PreferMember: true}
 	var container string
 	c := &cobra.Command{
-		Use: "run [NAME | KIND/NAME | TYPE/NAME | ID] -- COMMAND [ARGUMENT ...]", Args: cobra.MinimumNArgs(1),
+		Use: "run [" + subject.Usage + "] -- COMMAND [ARGUMENT ...]", Args: cobra.MinimumNArgs(1),
 		Short: "Run a local program with the connection variables of a workload",
 		Long: `Run a program on this machine with the CONNECTION_ variables of a workload, and with the variables
 that are built from them. Their hosts, ports, URLs and connection strings lead to ports of 127.0.0.1,
@@ -43,7 +43,7 @@ the signals of the command, which ends with the program's exit code.`,
   radial run deployment/api -n shop -- sh -c 'psql "$CONNECTION_DB_URL"'`,
 		RunE: func(c *cobra.Command, args []string) error {
 			dash := c.ArgsLenAtDash()
-			if dash < 0 || dash > 1 || dash == len(args) {
+			if dash < 0 || dash > 2 || dash == len(args) {
 				return exit.Usagef("the program must follow --, as in radial run deployment/web -- npm start")
 			}
 			if _, err := exec.LookPath(args[dash]); err != nil {
@@ -76,12 +76,12 @@ func findWorkload(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, 
 	*pods.Cluster, *unstructured.Unstructured, error,
 ) {
 	if len(args) == 0 && o.Application != "" {
-		args = []string{"app/" + strings.TrimPrefix(o.Application, "/")}
+		args = []string{"app", strings.TrimPrefix(o.Application, "app/")}
 	}
 	var s *pods.Subject
 	var err error
 	if len(args) > 0 {
-		s, err = pods.Open(ctx, f, o, args[0])
+		s, err = pods.Open(ctx, f, o, args...)
 	} else {
 		s, err = openNamespace(ctx, f, o)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/why"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/pods"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
@@ -43,7 +44,7 @@ type summary struct {
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var o subject.Selector
 	c := &cobra.Command{
-		Use: "show NAME | KIND/NAME | TYPE/NAME | ID", Args: cobra.RangeArgs(1, 2),
+		Use: "show " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Show the health, members and pods of an application, a workload or a resource",
 		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its members
 and pods.
@@ -54,7 +55,7 @@ An object without a resource is Ready or NotReady, as radial why finds it. The e
 depend on the health. radial resource show prints the properties of a resource.`,
 		Example: "  radial show shop -e production\n  radial show deployment/web -n shop -o json",
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := o.Find(c.Context(), f, strings.Join(args, "/"))
+			id, err := o.Find(c.Context(), f, args...)
 			if err != nil {
 				return err
 			}
@@ -118,11 +119,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	if err != nil {
 		return s, err
 	}
-	t, err := cp.Names.FindType(ctx, id.Type())
-	if err != nil {
-		return s, err
-	}
-	r, _, err := cp.API.Get(ctx, id, t.Version())
+	r, err := cp.Names.Find(ctx, resolve.Filter{}, resolve.RefTo(id), resolve.Member)
 	if err != nil {
 		return s, err
 	}
@@ -132,7 +129,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	}
 	s = summary{
 		HealthReport: arm.HealthReport{ID: r.ID, Health: arm.HealthUnknown}, Name: r.Name, Type: r.Type, Group: id.Group(),
-		Application: core.StringAt(r.Properties, "application"), Environment: core.StringAt(r.Properties, "environment"),
+		Application: core.StringAt(r.Properties, "application"), Environment: cmp.Or(r.Environments...),
 		Owner: ui.OwnerText(r.Owner), Pending: health.Pending,
 	}
 	if len(health.Value) > 0 {

@@ -151,11 +151,8 @@ func (l localStacks) list(ctx context.Context) ([]arm.Stack, error) {
 	records, err := l.stacks.List(ctx)
 	var all []arm.Stack
 	for _, r := range records {
-		if l.group == "" || strings.EqualFold(r.ID.Group(), l.group) {
-			all = append(all, r.Wire())
-		}
+		all = append(all, r.Wire())
 	}
-	cmdutil.SortStacks(all)
 	return all, err
 }
 

@@ -1,7 +1,12 @@
 package stack
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
+
+	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -10,33 +15,49 @@ import (
 	"github.com/radial-project/radial/internal/engine/stack"
 )
 
-// listStacks lists the stacks that the flags select.
+// listStacks lists the stacks that the flags select, by name.
 func listStacks(ctx context.Context, f *cmdutil.Factory, o stackOptions) ([]arm.Stack, error) {
 	backend, err := openStacks(f, o)
 	if err != nil {
 		return nil, err
 	}
-	if remote, ok := backend.(remoteStacks); ok && o.environment != "" {
-		own, _, err := remote.cp.StacksOf(ctx, o.filter())
-		return own, err
+	remote, isRemote := backend.(remoteStacks)
+	if isRemote {
+		if o.Filter, err = remote.cp.Names.ForList(ctx, o.Filter); err != nil {
+			return nil, err
+		}
 	}
-	return backend.list(ctx)
+	all, err := backend.list(ctx)
+	all = slices.DeleteFunc(all, func(w arm.Stack) bool { return !o.Allows(resolve.LocateStack(w)) })
+	slices.SortFunc(all, func(a, b arm.Stack) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	if isRemote && err == nil && len(all) == 0 {
+		err = remote.cp.Names.CheckEnvironment(ctx, o.Filter)
+	}
+	return all, err
 }
 
-func (o stackOptions) filter() resolve.Filter {
-	return resolve.Filter{Group: o.group, Environment: o.environment, ReadOnly: o.readOnly}
+// acceptSpellings lets the first argument of a command also be stack/NAME, or an id as -o name prints it.
+func (o *stackOptions) acceptSpellings(c *cobra.Command) {
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		ref, err := resolve.Parse(args...)
+		if err == nil {
+			err = ref.Check(o.Filter, resolve.Stack)
+		}
+		if err != nil {
+			return err
+		}
+		o.Group = cmp.Or(ref.ID.Group(), o.Group)
+		return run(c, []string{ref.Name})
+	}
 }
 
-// otherGroups reports that a stack is missing from the selected group, but that other groups have one of its name.
-type otherGroups struct{ error }
-
-func (e otherGroups) Unwrap() error { return e.error }
-
-// openExisting returns the backend that has the stack which a name means, if that exists.
+// openExisting returns the backend that has the stack which a name means. Only a local stack may not exist.
 func openExisting(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) (stackBackend, error) {
 	backend, err := openStacks(f, o)
 	if remote, ok := backend.(remoteStacks); ok && err == nil {
-		remote.group, err = remote.cp.FindStackGroup(ctx, o.filter(), name)
+		found, err := remote.cp.Names.Find(ctx, o.Filter, resolve.Ref{Name: name}, resolve.Stack)
+		remote.group = found.ParsedID.Group()
 		return remote, err
 	}
 	return backend, err
@@ -56,28 +77,35 @@ type placement struct {
 
 // open returns the backend for the group that is selected so far.
 func (p *placement) open() (stackBackend, error) {
-	if p.backend == nil || p.opened != p.o.group {
+	if p.backend == nil || p.opened != p.o.Group {
 		backend, err := openStacks(p.f, p.o)
 		if err != nil {
 			return nil, err
 		}
-		p.backend, p.opened = backend, p.o.group
+		p.backend, p.opened = backend, p.o.Group
 	}
 	return p.backend, nil
 }
 
 // use selects the group if it is still open: the default group of an environment, or else that of the stack which the name means.
 func (p *placement) use(ctx context.Context, environment string) error {
-	if p.settled || p.o.group != "" || p.o.local.local {
+	if p.settled || p.o.Group != "" || p.o.local.local {
 		return nil
 	}
 	cp, err := p.f.Connect()
-	switch {
-	case err != nil:
-	case environment == "":
-		p.o.group, err = cp.FindStackGroup(ctx, p.o.filter(), p.name)
-	default:
-		p.o.group, err = cp.GroupFor(ctx, "", environment)
+	if err != nil {
+		return err
+	}
+	if environment != "" {
+		p.o.Group, err = cp.Names.GroupFor(ctx, "", environment)
+		return err
+	}
+	if current, err := cp.Names.CurrentEnvironment(); err != nil || current == "" {
+		return err // The name means the stack of the group "default".
+	}
+	found, err := cp.Names.Find(ctx, resolve.Filter{}, resolve.Ref{Name: p.name}, resolve.Stack)
+	if p.o.Group = found.ParsedID.Group(); errors.As(err, new(resolve.Missing)) {
+		return nil
 	}
 	return err
 }

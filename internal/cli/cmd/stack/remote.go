@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -98,37 +97,13 @@ func (p remoteStacks) apply(ctx context.Context, name string, in stackInput) (ar
 func (p remoteStacks) show(ctx context.Context, name string) (w arm.Stack, err error) {
 	raw, err := p.cp.API.Raw(ctx, http.MethodGet, p.id(name).String(), url.Values{"api-version": {client.APIVersionStacks}}, nil)
 	if err != nil {
-		return w, p.withSuggestions(ctx, name, err)
+		return w, err
 	}
 	return w, document.Unmarshal(raw, &w)
 }
 
-// withSuggestions adds similar stack names to a NotFound error.
-func (p remoteStacks) withSuggestions(ctx context.Context, name string, err error) error {
-	if !core.IsCode(err, core.CodeNotFound) {
-		return err
-	}
-	all, listErr := p.list(ctx)
-	if listErr != nil {
-		return err
-	}
-	var names, groups []string
-	for _, w := range all {
-		if strings.EqualFold(ui.GroupFromID(w.ID), p.id(name).Group()) {
-			names = append(names, w.Name)
-		} else if strings.EqualFold(w.Name, name) {
-			groups = append(groups, ui.GroupFromID(w.ID))
-		}
-	}
-	if len(groups) > 0 {
-		return otherGroups{core.Errorf(core.CodeNotFound, "stack %q does not exist in group %q, but in %s: specify --environment or --group",
-			name, p.id(name).Group(), strings.Join(groups, ", "))}
-	}
-	return resolve.NotFound("stack", name, names, "radial stack list")
-}
-
 func (p remoteStacks) list(ctx context.Context) ([]arm.Stack, error) {
-	return p.cp.Stacks(ctx, p.group)
+	return client.Collect[arm.Stack](ctx, p.cp.API, resolve.GroupScope(p.group).Resource(stack.Type, "").String(), client.APIVersionStacks)
 }
 
 func (p remoteStacks) remove(ctx context.Context, name string, in stackInput, steps *ui.StepPrinter) (bool, error) {
@@ -171,18 +146,24 @@ func (p remoteStacks) savePlan(ctx context.Context, name string, in stackInput, 
 func (p remoteStacks) export(ctx context.Context, name string) (json.RawMessage, error) {
 	var out arm.ExportedTemplate
 	if err := p.cp.API.Action(ctx, p.id(name), "exportTemplate", client.APIVersionStacks, nil, &out); err != nil {
-		return nil, p.withSuggestions(ctx, name, err)
+		return nil, err
 	}
 	return out.Template, nil
 }
 
-// completeStacks completes the stacks of the group in which the stack commands look for a name.
+// completeStacks completes the stacks of the selected group or environment, or else those of the group "default".
 func completeStacks(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
 	if r.Flag("local") == "true" {
 		return nil, nil // Opening the local records could create them.
 	}
 	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Stack, error) {
-		return remoteStacks{cp: cp, group: cmp.Or(r.Flag("group"), setup.DefaultName)}.list(ctx)
+		filter := resolve.Filter{Group: r.Flag("group"), Environment: r.Flag("environment")}
+		if current, _ := cp.Names.ImpliedEnvironment(filter); current != "" {
+			filter.Environment = current
+		} else if filter.Environment == "" {
+			filter.Group = cmp.Or(filter.Group, setup.DefaultName)
+		}
+		return listStacks(ctx, r.Factory, stackOptions{Filter: filter})
 	}, func(s arm.Stack) string { return s.Name })
 }
 

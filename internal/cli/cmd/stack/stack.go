@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/preview"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
@@ -28,10 +29,9 @@ import (
 
 // stackOptions are the flags of the stack commands.
 type stackOptions struct {
+	// Filter selects existing stacks. An apply and a preview have only its group.
+	resolve.Filter
 	file        string
-	group       string
-	environment string // selects existing stacks
-	readOnly    bool
 	purge       bool
 	deploy      templatefile.ParameterOptions
 	unmanage    string
@@ -92,19 +92,11 @@ kubeconfig, and stores stack records in that cluster (namespace radial-stacks) o
 	return c
 }
 
-func (o *stackOptions) addBackendFlags(f *cmdutil.Factory, c *cobra.Command) {
-	f.GroupFlag(c, &o.group, cmdutil.EnvironmentGroupUsage)
-	o.local.add(f, c)
-	if strings.Contains(c.Use, "NAME") {
-		o.acceptID(c)
-	}
-}
-
-// addSelectionFlags adds the flags of a command that acts on existing stacks.
+// addSelectionFlags adds the flags of a command that acts on an existing stack.
 func (o *stackOptions) addSelectionFlags(f *cmdutil.Factory, c *cobra.Command) {
-	o.addBackendFlags(f, c)
-	c.Flag("group").Usage = "resource group (default: that of the environment's stack, or \"default\")"
-	f.EnvironmentFlag(c, &o.environment, "environment of the stack (default: the current one)")
+	f.FilterFlags(c, &o.Filter)
+	o.local.add(f, c)
+	o.acceptSpellings(c)
 }
 
 func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
@@ -129,6 +121,9 @@ func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
 	flags.StringSliceVar(&o.driftIgnore, "drift-ignore", nil, "fields whose changes are no drift, as [KIND[/NAME]:]JSON-POINTER")
 	o.credentialsFlag(c)
 	cmdutil.RequireFlags(c, "file")
+	f.GroupFlag(c, &o.Group, cmdutil.EnvironmentGroupUsage)
+	o.local.add(f, c)
+	o.acceptSpellings(c)
 }
 
 func (o *stackOptions) unmanageFlag(f *cmdutil.Factory, c *cobra.Command, value string) {
@@ -205,35 +200,19 @@ func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stac
 	return in, err
 }
 
-// acceptID lets the first argument of a command be the id of a stack, as -o name prints it.
-func (o *stackOptions) acceptID(c *cobra.Command) {
-	run := c.RunE
-	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := core.ParseID(args[0])
-		switch {
-		case err != nil || !strings.EqualFold(id.Type(), stack.Type):
-			return run(c, args)
-		case o.group != "" && !strings.EqualFold(o.group, id.Group()):
-			return exit.Usagef("stack %s is not in group %q: omit --group", id, o.group)
-		}
-		o.group = id.Group()
-		return run(c, []string{id.Name()})
-	}
-}
-
 // openStacks returns the backend that the flags select.
 func openStacks(f *cmdutil.Factory, o stackOptions) (stackBackend, error) {
-	if o.local.local && o.environment != "" {
-		return nil, exit.Usagef("--environment cannot be used with --local")
+	if o.local.local && (o.Environment != "" || o.Application != "") {
+		return nil, exit.Usagef("--environment and --application cannot be used with --local")
 	}
 	if o.local.local {
-		return o.local.open(f, o.group)
+		return o.local.open(f, o.Group)
 	}
 	if err := o.local.checkUnset(); err != nil {
 		return nil, err
 	}
 	cp, err := f.Connect()
-	return remoteStacks{cp: cp, group: o.group}, err
+	return remoteStacks{cp: cp, group: o.Group}, err
 }
 
 // printUnmanageAction prints what will happen to resources that are no longer in the template.
@@ -249,7 +228,7 @@ func printUnmanageAction(term *ui.Terminal, a stack.Action) {
 // prepareStack reads the input of an apply or a preview, opens the backend, and prints the action on unmanage.
 func prepareStack(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) (stackInput, stackBackend, error) {
 	p := &placement{f: f, o: o, name: name}
-	o.deploy.Group = o.group
+	o.deploy.Group = o.Group
 	o.deploy.Kept = func(environment string) (map[string]string, error) { return p.kept(ctx, environment) }
 	in, err := readStack(ctx, f, o)
 	if err == nil {
@@ -300,7 +279,6 @@ A stack keeps its parameters "environment" and "application" (-e and -a). Changi
 	}
 	f.PlanFlag(c, &o.plan)
 	o.addInputFlags(f, c)
-	o.addBackendFlags(f, c)
 	return c
 }
 
@@ -336,7 +314,7 @@ func withCredentialsHint(err error) error {
 }
 
 func stackShow(f *cmdutil.Factory) *cobra.Command {
-	o := stackOptions{readOnly: true}
+	o := stackOptions{Filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
 		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a stack and its resources", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeStacks),
@@ -377,9 +355,8 @@ func stackList(f *cmdutil.Factory) *cobra.Command {
 			return ui.ShowList(f.Term, all, t, "There are no stacks. Create one with radial stack apply.")
 		},
 	}
-	o.addSelectionFlags(f, c)
-	c.Flag("group").Usage = "resource group (default: all groups)"
-	c.Flag("environment").Usage = "list only the stacks of this environment"
+	f.ListFlags(c, &o.Filter)
+	o.local.add(f, c)
 	watch.AddFlag(f, c, "/deploymentstacks", "local")
 	return c
 }
@@ -409,23 +386,26 @@ different one, neither they nor the stack are deleted.`,
 // findForDeletion returns a stack with its backend. If the stack does not exist, it says so and returns no backend.
 func findForDeletion(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) (_ stackBackend, w arm.Stack, err error) {
 	backend, err := openExisting(ctx, f, name, o)
-	if errors.As(err, new(cmdutil.MissingStack)) {
+	if err == nil {
+		w, err = backend.show(ctx, name)
+	}
+	missing, isMissing := errors.AsType[resolve.Missing](err)
+	switch {
+	case err == nil:
+		return backend, w, nil
+	case isMissing && o.Environment != "":
 		return nil, w, f.Term.ShowResult(cmdutil.DeleteResult{}, "Stack %s does not exist in environment %s; nothing to delete.",
-			name, ui.NameFromID(o.environment))
-	}
-	if err != nil {
+			name, ui.NameFromID(o.Environment))
+	case !core.IsCode(err, core.CodeNotFound) || o.Environment != "":
 		return nil, w, err
+	case len(missing.Elsewhere) > 0:
+		f.Term.PrintLine(ui.Printable("Warning: " + err.Error()))
 	}
-	if w, err = backend.show(ctx, name); core.IsCode(err, core.CodeNotFound) {
-		if elsewhere, ok := errors.AsType[otherGroups](err); ok {
-			f.Term.PrintLine(ui.Printable("Warning: " + elsewhere.Error()))
-		}
-		return nil, w, f.Term.ShowResult(cmdutil.DeleteResult{ID: backend.id(name).String()}, "Stack %s does not exist; nothing to delete.", name)
+	id := resolve.GroupOrDefault(o.Group).Resource(stack.Type, name)
+	if o.local.local {
+		id = backend.id(name)
 	}
-	if err != nil {
-		return nil, w, err
-	}
-	return backend, w, nil
+	return nil, w, f.Term.ShowResult(cmdutil.DeleteResult{ID: id.String()}, "Stack %s does not exist; nothing to delete.", name)
 }
 
 func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) error {
@@ -476,20 +456,18 @@ func showDeleted(f *cmdutil.Factory, w arm.Stack, action stack.Action, found boo
 	if !found {
 		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID}, "Stack %s does not exist; nothing to delete.", w.Name)
 	}
-	if n == 0 {
-		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true}, "Stack %s deleted.", w.Name)
+	result, detail := cmdutil.DeleteResult{ID: w.ID, Deleted: true, Environment: resolve.LocateStack(w).EnvironmentName()}, ""
+	switch left := steps.Detached(); {
+	case n == 0:
+	case action == stack.Detach:
+		detail = "; " + ui.Pluralize(n, "resource") + " detached"
+	case left > 0:
+		result.With = max(0, n-left)
+		detail = fmt.Sprintf(", with %s; %d detached instead", ui.Pluralize(result.With, "resource"), left)
+	default:
+		result.With, detail = n, ", with "+ui.Pluralize(n, "resource")
 	}
-	if action == stack.Detach {
-		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true}, "Stack %s deleted; %s detached.", w.Name,
-			ui.Pluralize(n, "resource"))
-	}
-	if left := steps.Detached(); left > 0 {
-		n = max(0, n-left)
-		return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true, With: n}, "Stack %s deleted, with %s; %d detached instead.",
-			w.Name, ui.Pluralize(n, "resource"), left)
-	}
-	return f.Term.ShowResult(cmdutil.DeleteResult{ID: w.ID, Deleted: true, With: n}, "Stack %s deleted, with %s.", w.Name,
-		ui.Pluralize(n, "resource"))
+	return f.Term.ShowResult(result, "Stack %s deleted%s%s.", w.Name, cmdutil.FromEnvironment(result.Environment), detail)
 }
 
 func stackPreview(f *cmdutil.Factory) *cobra.Command {
@@ -519,12 +497,11 @@ func stackPreview(f *cmdutil.Factory) *cobra.Command {
 	preview.ExitCodeFlag(c, &o.exitCode)
 	cmdutil.SavePlanFlag(c, &o.savePlan)
 	o.addInputFlags(f, c)
-	o.addBackendFlags(f, c)
 	return c
 }
 
 func stackExport(f *cmdutil.Factory) *cobra.Command {
-	o := stackOptions{readOnly: true}
+	o := stackOptions{Filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
 		Use: "export NAME", Short: "Show the template that a stack was applied with", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: f.CompleteArgs(completeStacks),

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/preview"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -137,8 +137,8 @@ func deletionSummary(w arm.Stack, action stack.Action) string {
 
 func deletionQuestion(w arm.Stack) string {
 	what := "Delete stack " + w.Name
-	if environment := cmdutil.EnvironmentOf(w); environment != "" {
-		what += " of environment " + ui.NameFromID(environment)
+	if environment := resolve.LocateStack(w).EnvironmentName(); environment != "" {
+		what += " of environment " + environment
 	}
 	switch n := len(w.Properties.Resources); {
 	case n > 0:

@@ -11,9 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
@@ -76,31 +74,40 @@ func mayRecover(objects []arm.ClusterObject) (recovering bool) {
 // applicationWait is the wait for one application.
 type applicationWait struct {
 	cp     *cmdutil.ControlPlane
-	filter resolve.Filter
-	name   string
+	target target
 	settle time.Duration
-	// id is zero until the application exists.
-	id core.ID
+	id     core.ID
 	// outages counts the requests in a row that have not reached the server. connected is true once one has.
 	outages   int
 	connected bool
 }
 
-// waitApplication waits until an application exists and has been ready or has failed for the time to settle.
-func waitApplication(ctx context.Context, f *cmdutil.Factory, o *options, name string, plain bool) (waitResult, error) {
+// waitNamed waits for a resource, or until an application exists and has been ready or has failed for the time to settle.
+func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Duration) (waitResult, error) {
 	cp, err := f.Connect()
 	if err != nil {
 		return waitResult{}, err
 	}
-	w := &applicationWait{cp: cp, filter: o.filter, name: name, settle: o.settle}
-	if err = w.awaitExistence(ctx, plain); err == nil {
-		err = w.awaitVerdict(ctx)
+	w := &applicationWait{cp: cp, target: t, settle: settle}
+	var found resolve.Resource
+	if t.mayBeApplication() {
+		found, err = w.awaitExistence(ctx)
+	} else {
+		found, err = w.find(ctx)
 	}
-	if err == nil {
+	if err != nil {
+		return waitResult{}, cmp.Or(ctx.Err(), err)
+	} else if !t.mayBeApplication() || !core.IsApplication(found.Type) {
+		return waitResource(ctx, f, found)
+	}
+	w.id = found.ParsedID
+	if err = w.awaitVerdict(ctx); err == nil {
 		// A namesake in another environment may have appeared, and may be the one that the user means.
-		_, err = cp.Names.FindApplication(ctx, w.filter, name)
+		if found, err = w.find(ctx); err == nil && !found.ParsedID.Equal(w.id) {
+			return waitNamed(ctx, f, t, settle)
+		}
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) && !w.id.IsZero() {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		fmt.Fprint(f.Term.Err, w.explain(ctx))
 	}
 	return waitResult{Name: "Application " + w.id.Name(), State: arm.HealthReady}, cmp.Or(ctx.Err(), err)
@@ -116,41 +123,28 @@ func (w *applicationWait) tolerate(ctx context.Context, err error) error {
 	return core.Sleep(ctx, outageBackoff.Delay(w.outages-1))
 }
 
-// awaitExistence finds the application. plain means that the user has not said that the name is an application's.
-func (w *applicationWait) awaitExistence(ctx context.Context, plain bool) error {
+func (w *applicationWait) find(ctx context.Context) (resolve.Resource, error) {
+	return w.cp.Names.Find(ctx, w.target.filter, w.target.Ref, resolve.Application, resolve.Member)
+}
+
+// awaitExistence returns the application once it exists, or a resource that has its bare name.
+func (w *applicationWait) awaitExistence(ctx context.Context) (r resolve.Resource, _ error) {
 	for revision := ""; ; {
-		list, err := w.cp.API.Health(ctx, client.HealthQuery{Name: ui.NameFromID(w.name)}, revision)
-		var r resolve.Resource
+		list, err := w.cp.API.Health(ctx, client.HealthQuery{Name: w.target.Name}, revision)
 		if err == nil {
 			w.connected, w.outages, revision = true, 0, list.Revision
-			if r, err = w.cp.Names.FindApplication(ctx, w.filter, w.name); core.IsCode(err, core.CodeNotFound) {
-				if err := w.checkPlainName(ctx, plain); err != nil {
-					return err
-				}
+			if r, err = w.find(ctx); core.IsCode(err, core.CodeNotFound) {
 				w.cp.Term.ReportWaiting(strings.TrimSuffix(strings.Join(append([]string{err.Error()}, list.Pending...), "; "), "."))
-				plain = false
 				continue
 			}
 		}
 		if err == nil {
-			w.id = r.ParsedID
-			return nil
+			return r, nil
 		}
 		if revision, err = "", w.tolerate(ctx, err); err != nil {
-			return err
+			return r, err
 		}
 	}
-}
-
-// checkPlainName refuses the name of a resource, for which an application would be awaited in vain.
-func (w *applicationWait) checkPlainName(ctx context.Context, plain bool) error {
-	if !plain {
-		return nil
-	}
-	if r, err := w.cp.Names.FindMember(ctx, w.filter, w.name); err == nil {
-		return exit.Usagef("%q is not an application: use resource/%s/%s, or app/%[3]s to wait until one exists", w.name, r.Type, r.Name)
-	}
-	return nil
 }
 
 // awaitVerdict returns nil once the application is ready.

@@ -18,7 +18,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // defaultWaitTimeout is the default --timeout of radial wait. It exceeds the ten minutes after which a recipe
@@ -44,13 +43,14 @@ type options struct {
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	o := options{filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
-		Use: "wait app/NAME | deployment/NAME | recipe/NAME | resource/ID | operation/ID ...", Args: cobra.MinimumNArgs(1),
+		Use: "wait NAME | KIND/NAME | TYPE/NAME | ID ...", Args: cobra.MinimumNArgs(1),
 		Short:             "Wait for applications, workloads, Recipes, resources or operations",
 		ValidArgsFunction: f.CompleteEachArg(CompleteTargets(&o.cluster, "operation")),
 		Long: `Wait for each target in the order given. If a target fails, the command exits immediately with the
 reason. It watches the cluster and the control plane instead of polling them.
 
-  app/NAME, NAME   the application exists, every workload and Recipe that names it is registered,
+  NAME             the application or, if only a resource has that name, the resource
+  app/NAME         the application exists, every workload and Recipe that names it is registered,
                    and its health is Ready; a health of Failed or Degraded ends the wait
   deployment/NAME  the container resource and connection data match the current Deployment,
                    and the rollout is released and complete
@@ -59,14 +59,14 @@ reason. It watches the cluster and the control plane instead of polling them.
   job/NAME         the Job has its connection data and has completed
   cronjob/NAME     the next Job of the CronJob gets current connection data
   recipe/NAME      the Recipe is Ready at its current generation
-  resource/ID      the resource is provisioned; ID can also be TYPE/NAME
+  TYPE/NAME, ID    the resource is provisioned
   operation/ID     the operation has finished
 
 Use --kubeconfig and --kube-context to select the cluster of Kubernetes objects. The reason for
 waiting is printed to standard error. The default --timeout is 15 minutes.`,
 		Example: `  radial wait app/shop -e production
   radial wait deployment/web recipe/db -n shop --timeout 5m
-  radial wait resource/Radius.Data/redisCaches/db`,
+  radial wait redisCaches/db`,
 		PersistentPreRunE: func(c *cobra.Command, args []string) error {
 			if !c.Flags().Changed("timeout") {
 				if err := c.Flags().Set("timeout", defaultWaitTimeout.String()); err != nil {
@@ -80,10 +80,8 @@ waiting is printed to standard error. The default --timeout is 15 minutes.`,
 		},
 	}
 	o.cluster.Add(f, c)
-	o.cluster.AddNamespace(f, c,
-		"namespace of workloads and Recipes (default: the kubeconfig context's namespace)")
-	f.GroupFlag(c, &o.filter.Group, "resource group of applications and of resources given as TYPE/NAME (default: search all groups)")
-	f.EnvironmentFlag(c, &o.filter.Environment, "environment of applications and of resources given as TYPE/NAME (default: search all)")
+	o.cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
+	f.FilterFlags(c, &o.filter)
 	c.Flags().DurationVar(&o.settle, "settle", defaultSettle, "how long an application must stay ready, or stay failed, to count as such")
 	return c
 }
@@ -92,22 +90,18 @@ func runWait(ctx context.Context, f *cmdutil.Factory, o *options, args []string)
 	if o.settle < 0 {
 		return exit.Usagef("--settle %s is negative", o.settle)
 	}
-	var targets []func(context.Context) (waitResult, error)
-	for _, arg := range args {
-		t, err := waitTarget(f, o, arg)
-		if err != nil {
-			return err
-		}
-		targets = append(targets, t)
+	targets, err := parseTargets(ctx, f, args)
+	if err != nil {
+		return err
 	}
-	if o.filter.Environment != "" && !slices.ContainsFunc(args, hasEnvironment) {
-		return exit.Usagef("--environment selects only applications and resources: use --namespace for a workload or a Recipe")
+	if err := o.assignFlags(f, targets); err != nil {
+		return err
 	}
 	all := []waitResult{}
 	text := ""
-	for i, target := range targets {
-		stop := f.Term.StartSpinner("waiting for " + args[i])
-		w, err := target(ctx)
+	for _, t := range targets {
+		stop := f.Term.StartSpinner("waiting for " + t.text)
+		w, err := t.wait(ctx, f, o)
 		stop()
 		if err != nil {
 			return err
@@ -123,56 +117,15 @@ func runWait(ctx context.Context, f *cmdutil.Factory, o *options, args []string)
 	return f.Term.Show(ui.View{Data: all, Text: text})
 }
 
-// hasEnvironment reports whether --environment selects the target that an argument names.
-func hasEnvironment(arg string) bool {
-	_, isApplication := resolve.ApplicationName(arg)
-	kind, _, hasKind := strings.Cut(strings.ToLower(arg), "/")
-	return isApplication || !hasKind || kind == "resource" || kind == "resources"
-}
-
-// waitTarget parses KIND/NAME and returns a function that waits for it. This lets the caller reject invalid
-// arguments before it starts waiting.
-func waitTarget(f *cmdutil.Factory, o *options, arg string) (func(context.Context) (waitResult, error), error) {
-	if name, ok := resolve.ApplicationName(arg); ok {
-		return func(ctx context.Context) (waitResult, error) { return waitApplication(ctx, f, o, name, false) }, nil
-	} else if arg != "" && !strings.Contains(arg, "/") {
-		return func(ctx context.Context) (waitResult, error) { return waitApplication(ctx, f, o, arg, true) }, nil
-	}
-	k := &o.cluster
-	kind, name, ok := strings.Cut(arg, "/")
-	bad := exit.Usagef("%q is not one of %s/NAME, recipe/NAME, app/NAME, resource/ID, operation/ID",
-		arg, strings.Join(workload.Singulars(), "/NAME, "))
-	if !ok || name == "" {
-		return nil, bad
-	}
-	if kind := workload.ParseKind(kind); kind != nil {
-		return func(ctx context.Context) (waitResult, error) { return waitWorkload(ctx, f, k, kind, name) }, nil
-	}
-	switch strings.ToLower(kind) {
-	case "recipe", "recipes", "recipes.radapp.io", "recipe.radapp.io":
-		return func(ctx context.Context) (waitResult, error) { return waitRecipe(ctx, f, k, name) }, nil
-	case "operation", "operations", "op":
-		return func(ctx context.Context) (waitResult, error) { return waitOperation(ctx, f, name) }, nil
-	case "resource", "resources":
-		args := []string{"/" + strings.TrimPrefix(name, "/")}
-		if !strings.HasPrefix(strings.ToLower(args[0]), "/planes/") {
-			i := strings.LastIndexByte(name, '/')
-			if i <= 0 || i == len(name)-1 {
-				return nil, bad
-			}
-			args = []string{name[:i], name[i+1:]}
-		}
-		return func(ctx context.Context) (waitResult, error) { return waitResource(ctx, f, o.filter, args) }, nil
-	}
-	return nil, bad
-}
-
-func waitOperation(ctx context.Context, f *cmdutil.Factory, name string) (waitResult, error) {
+func waitOperation(ctx context.Context, f *cmdutil.Factory, t target) (waitResult, error) {
 	cp, err := f.Connect()
 	if err != nil {
 		return waitResult{}, err
 	}
-	op, err := cp.Names.FindOperation(ctx, name)
+	op, err := cp.Names.FindOperation(ctx, t.Name)
+	if id, parseErr := core.ParseID(op.ResourceID); err == nil && parseErr == nil {
+		_, err = cp.Names.Identify(ctx, t.filter, resolve.RefTo(id), resolve.Member)
+	}
 	if err != nil {
 		return waitResult{}, err
 	}
@@ -191,35 +144,25 @@ func waitOperation(ctx context.Context, f *cmdutil.Factory, name string) (waitRe
 var errSettled = errors.New("settled")
 
 // waitResource watches the change stream until the resource reaches a terminal state.
-func waitResource(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, args []string) (waitResult, error) {
-	cp, err := f.Connect()
-	if err != nil {
-		return waitResult{}, err
-	}
-	if len(args) == 1 {
-		filter = resolve.Filter{} // The flags are for the other arguments.
-	}
-	id, t, err := cp.Names.Target(ctx, filter, args)
-	if err != nil {
-		return waitResult{}, err
-	}
+func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resource) (waitResult, error) {
+	cp, id := f.Connection, found.ParsedID
 	log := waitReporter{factory: f}
 	defer log.stop()
 	var last *arm.Resource
 	check := func() error {
-		r, _, err := cp.API.Get(ctx, id, t.Version())
+		r, _, err := cp.API.Get(ctx, id, found.APIVersion)
 		if err != nil {
 			return err
 		}
 		last = r
-		if client.State(r).Terminal() {
+		if stateOf(r).Terminal() {
 			return errSettled
 		}
 		log.follow(ctx, fmt.Sprintf("%s is %s", ui.NameAndType(id.String()), ui.State(*r)), liveOperation(ctx, cp.API, id))
 		return nil
 	}
 	// Check once before watching, so that a missing resource or an unreachable server is reported immediately.
-	err = check()
+	err := check()
 	if err == nil {
 		err = watchResource(ctx, cp.API, id, check)
 	}
@@ -229,8 +172,8 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter
 	case !errors.Is(err, errSettled):
 		return waitResult{}, err
 	}
-	w := waitResult{Name: ui.Capitalize(ui.NameAndType(id.String())), State: ui.State(*last)}
-	if st := client.State(last); st == core.StateFailed || st == core.StateCanceled {
+	w := waitResult{Name: ui.Capitalize(ui.NameAndType(id.String())), State: string(stateOf(last))}
+	if st := stateOf(last); st == core.StateFailed || st == core.StateCanceled {
 		return w, lastFailure(ctx, cp, id, st)
 	}
 	if w.State == "" {
@@ -238,6 +181,9 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter
 	}
 	return w, nil
 }
+
+// stateOf returns the provisioning state of a resource, or of a stack, which writes it in lower case.
+func stateOf(r *arm.Resource) core.State { return core.State(ui.Capitalize(ui.State(*r))) }
 
 // watchResource calls check whenever a resource may have changed, until check returns an error.
 func watchResource(ctx context.Context, c *client.Client, id core.ID, check func() error) error {

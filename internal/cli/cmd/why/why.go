@@ -24,7 +24,7 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var o subject.Selector
 	c := &cobra.Command{
-		Use: "why NAME | KIND/NAME | TYPE/NAME | ID", Args: cobra.RangeArgs(1, 2),
+		Use: "why " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Explain why an application, a workload or a resource is not ready",
 		Long: `Follow an application, a workload or a resource through its members, connections, Recipes, operations,
 objects, pods and events to the root cause of its problem, and show the next step.
@@ -76,7 +76,7 @@ func Explain(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 		err = core.Errorf(core.CodeNotFound, "%s does not exist", diagnose.Describe(explanation.Chain[0]))
 	}
 	if core.IsCode(err, core.CodeNotFound) {
-		err = suggestSubject(ctx, f, sources, id, err)
+		err = subject.WithHint(id, suggestSubject(ctx, f, sources, id, err))
 	}
 	return explanation, err
 }

@@ -1,0 +1,212 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/stack"
+)
+
+// Filter has the values of --group, --environment, --application and --namespace. Environment and Application are names or ids,
+// and an empty field allows all.
+type Filter struct {
+	Group, Environment, Application, Namespace string
+	// ReadOnly means that the command changes nothing, so that a name may be found outside the current environment.
+	ReadOnly bool
+}
+
+// needsProperties reports whether the id of a resource does not tell whether it passes the filter.
+func (f Filter) needsProperties() bool {
+	return cmp.Or(f.Environment, f.Application, f.Namespace) != ""
+}
+
+// String names the application and the environment of the filter.
+func (f Filter) String() string {
+	var parts []string
+	if f.Application != "" {
+		parts = append(parts, "application "+ui.NameFromID(f.Application))
+	}
+	if f.Environment != "" {
+		parts = append(parts, "environment "+ui.NameFromID(f.Environment))
+	}
+	return strings.Join(parts, " of ")
+}
+
+// Allows reports whether a resource is in the group, the environment and the application of the filter.
+func (f Filter) Allows(r Resource) bool {
+	return f.allowsGroup(r.ParsedID) && hasNamed(r.Environments, f.Environment) && hasNamed(r.applications, f.Application)
+}
+
+func (f Filter) allowsGroup(id core.ID) bool {
+	return f.Group == AnyGroup || strings.EqualFold(id.Group(), f.Group)
+}
+
+// hasNamed reports whether the value of a flag is empty or names one of the ids.
+func hasNamed(ids []string, value string) bool {
+	ref, err := Parse(value)
+	return value == "" || err == nil && slices.ContainsFunc(ids, ref.Matches)
+}
+
+// Resource is a resource that was found, with the id and API version to use in requests.
+type Resource struct {
+	*arm.Resource
+	ParsedID   core.ID
+	APIVersion string
+	// Environments has the id of the resource's environment, if it has one that the user may know. Only a stack has several.
+	Environments []string
+	applications []string
+}
+
+// EnvironmentName returns the names of the resource's environments as one text, which is empty if it has none.
+func (r Resource) EnvironmentName() string {
+	var names []string
+	for _, id := range r.Environments {
+		names = append(names, ui.NameFromID(id))
+	}
+	return strings.Join(names, " and ")
+}
+
+// location says where a resource is, in the terms of a filter.
+func (r Resource) location(f Filter) string {
+	at := Filter{Environment: r.EnvironmentName()}
+	if f.Application != "" {
+		at.Application = cmp.Or(r.applications...)
+	}
+	return cmp.Or(at.String(), "group "+r.ParsedID.Group())
+}
+
+// locate adds to resources where they are. A resource that names no environment is in that of its application.
+func (res *Resolver) locate(ctx context.Context, all ...arm.Resource) (located []Resource, _ error) {
+	inherited := map[string]string{}
+	for _, r := range all {
+		id, err := core.ParseID(r.ID)
+		if err != nil {
+			return nil, err
+		}
+		version, err := res.versionOf(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		environment, application := core.StringAt(r.Properties, "environment"), core.StringAt(r.Properties, "application")
+		if _, known := inherited[application]; !known && environment == "" && application != "" {
+			parent, _ := res.get(ctx, application) // The environment stays unknown to a user who may not read the application.
+			inherited[application] = core.StringAt(parent.Properties, "environment")
+		}
+		found := Resource{&r, id, version, nonEmpty(cmp.Or(environment, inherited[application])), nonEmpty(application)}
+		if KindOf(id.Type()) == Stack {
+			var s arm.Stack
+			raw, err := json.Marshal(r)
+			if err = cmp.Or(err, json.Unmarshal(raw, &s)); err != nil {
+				return nil, err
+			}
+			found.Environments, found.applications = LocateStack(s).Environments, LocateStack(s).applications
+		}
+		located = append(located, found)
+	}
+	return located, nil
+}
+
+func nonEmpty(id string) []string {
+	if id == "" {
+		return nil
+	}
+	return []string{id}
+}
+
+// LocateStack returns where a stack is. Its environment is that of its parameter, or else those of its resources. Its
+// applications are that of its parameter, and those that it manages.
+func LocateStack(s arm.Stack) Resource {
+	id, _ := core.ParseID(s.ID) // A stack with an invalid id is in no group.
+	r, parameters := Resource{ParsedID: id, Environments: s.Properties.Environments}, stack.PlacementOf(s.Properties.Parameters)
+	if kindOfID(parameters["environment"]) == Environment {
+		r.Environments = []string{parameters["environment"]}
+	}
+	r.applications = nonEmpty(parameters["application"])
+	for _, managed := range s.Properties.Resources {
+		if kindOfID(managed.ID) == Application {
+			r.applications = append(r.applications, managed.ID)
+		}
+	}
+	return r
+}
+
+func kindOfID(text string) Kind {
+	id, err := core.ParseID(text)
+	if err != nil {
+		return Kind{}
+	}
+	return KindOf(id.Type())
+}
+
+// namespaces returns the namespaces of a resource's objects and of the objects that ask for it or for its members. A resource
+// without any is in the namespace of its environment. What the user may not read is left out.
+func (res *Resolver) namespaces(ctx context.Context, r Resource) (all []string) {
+	list, _ := res.API.Objects(ctx, r.ParsedID)
+	for _, o := range list.Objects {
+		all = append(all, nonEmpty(o.Namespace)...)
+	}
+	members := []arm.Resource{*r.Resource}
+	if KindOf(r.Type) == Application {
+		members, _ = res.API.Members(ctx, Plane, r.ParsedID, core.ID{})
+	}
+	for _, m := range members {
+		if m, _ = res.get(ctx, m.ID); m.Owner != nil {
+			all = append(all, m.Owner.Namespace)
+		}
+	}
+	if len(all) == 0 && len(r.Environments) > 0 {
+		environment, _ := res.get(ctx, r.Environments[0])
+		all = nonEmpty(NamespaceOf(environment))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(all)))
+}
+
+// ImpliedEnvironment returns the id of the current environment, unless there is none or the filter decides by itself.
+func (res *Resolver) ImpliedEnvironment(f Filter) (string, error) {
+	if f.Group != AnyGroup || f.Environment != "" || isID(f.Application) {
+		return "", nil
+	}
+	return res.CurrentEnvironment()
+}
+
+// Announce tells the user, once, in which environment a name was found.
+func (res *Resolver) Announce(environment string) {
+	if name := ui.NameFromID(environment); res.announced != name {
+		res.announced = name
+		res.notify("Using environment " + name + ".")
+	}
+}
+
+// PreferCurrent returns those of the namesakes that are in the current environment, if it applies to the filter and has any.
+// Otherwise it returns all of them. A single one in another environment is an error, unless the command changes nothing.
+func (res *Resolver) PreferCurrent(f Filter, noun string, namesakes []Resource) ([]Resource, error) {
+	current, err := res.ImpliedEnvironment(f)
+	if err != nil || current == "" {
+		return namesakes, err
+	}
+	if own := keep(namesakes, Filter{Environment: current}.Allows); len(own) > 0 {
+		res.Announce(current)
+		return own, nil
+	}
+	if len(namesakes) != 1 || len(namesakes[0].Environments) == 0 {
+		return namesakes, nil
+	}
+	if other := namesakes[0]; !f.ReadOnly {
+		return nil, exit.Usagef("%s %q belongs to environment %s, but the current one is %s: specify --environment",
+			noun, other.ParsedID.Name(), other.EnvironmentName(), ui.NameFromID(current))
+	}
+	res.Announce(namesakes[0].EnvironmentName())
+	return namesakes, nil
+}
+
+// keep returns the items that pass a test.
+func keep[T any](all []T, passes func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return !passes(item) })
+}

@@ -1,0 +1,350 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Missing is the error for a name that nothing has where it was looked up. It has the code NotFound. An unknown type or
+// environment is another error with that code.
+type Missing struct {
+	error
+	// ID is the id that the resource would have, if the user has given all its parts.
+	ID core.ID
+	// Elsewhere has the resources of that name that were not selected.
+	Elsewhere []Resource
+}
+
+// Unwrap returns the error with the code.
+func (e Missing) Unwrap() error { return e.error }
+
+// ambiguous is the usage error for a name that several resources have.
+type ambiguous struct {
+	error
+	namesakes []Resource
+}
+
+func (e ambiguous) Unwrap() error { return e.error }
+
+// Lookup is [Resolver.Find] for the arguments of a command.
+func (res *Resolver) Lookup(ctx context.Context, f Filter, args []string, kinds ...Kind) (Resource, error) {
+	ref, err := Parse(args...)
+	if err != nil {
+		return Resource{}, err
+	}
+	return res.Find(ctx, f, ref, kinds...)
+}
+
+// FindKind finds an application, an environment or a recipe pack in a group, or in any.
+func (res *Resolver) FindKind(ctx context.Context, kind Kind, group, name string) (Resource, error) {
+	r, err := res.Lookup(ctx, Filter{Group: group}, []string{name}, kind)
+	if kind == Environment && core.IsCode(err, core.CodeNotFound) {
+		if current, _ := res.CurrentEnvironment(); current != "" && strings.EqualFold(current, name) {
+			return r, core.Errorf(core.CodeNotFound, "the current environment %q in group %q no longer exists: "+
+				"run radial env switch NAME or radial env switch --unset", ui.NameFromID(name), ui.GroupFromID(name))
+		}
+	}
+	return r, err
+}
+
+// Identify is like [Resolver.Find], but the resource need not exist if the user has given all parts of its id.
+func (res *Resolver) Identify(ctx context.Context, f Filter, ref Ref, kinds ...Kind) (core.ID, error) {
+	if !ref.ID.IsZero() && !f.needsProperties() {
+		return ref.ID, ref.Check(f, kinds...)
+	}
+	r, err := res.Find(ctx, f, ref, kinds...)
+	if missing, ok := errors.AsType[Missing](err); ok && !missing.ID.IsZero() {
+		return missing.ID, nil
+	}
+	return r.ParsedID, err
+}
+
+// Find returns the one resource that a reference and a filter select. The kinds are those that the command acts on, and Member
+// stands for all if the reference has a type. A bare name means the first of the kinds that has it in the current environment,
+// or else the first that has it at all, as far as [Resolver.PreferCurrent] allows.
+func (res *Resolver) Find(ctx context.Context, f Filter, ref Ref, kinds ...Kind) (Resource, error) {
+	if err := ref.Check(f, kinds...); err != nil {
+		return Resource{}, err
+	}
+	if !ref.ID.IsZero() {
+		return res.findID(ctx, f, ref.ID)
+	}
+	searches, err := res.searches(ctx, ref, kinds)
+	if err != nil {
+		return Resource{}, err
+	}
+	if types := searches[0].types; len(searches) == 1 && len(types) == 1 && f.Group != AnyGroup && !f.needsProperties() {
+		r, err := res.findID(ctx, f, core.GroupID(f.Group).Resource(types[0].Name, ref.Name)) // This needs no right to list the group.
+		if missing, ok := errors.AsType[Missing](err); ok {
+			missing.error = res.missing(ctx, f, searches)
+			return r, missing
+		}
+		return r, err
+	}
+	current, err := res.ImpliedEnvironment(f)
+	if err != nil {
+		return Resource{}, err
+	}
+	var best *search
+	for _, s := range searches {
+		if err := res.run(ctx, f, s); core.IsCode(err, core.CodeNotFound) { // The group does not exist.
+			return Resource{}, Missing{error: err}
+		} else if err != nil {
+			return Resource{}, err
+		}
+		if slices.ContainsFunc(s.found, Filter{Environment: current}.Allows) {
+			best = s
+			break
+		}
+		if best == nil && len(s.found) > 0 {
+			best = s
+		}
+	}
+	if best == nil {
+		return Resource{}, res.missing(ctx, f, searches)
+	}
+	return res.choose(f, best, current)
+}
+
+// Check refuses a reference to another kind than a command acts on, and an id that is not in the group of a filter.
+func (r Ref) Check(f Filter, kinds ...Kind) error {
+	switch {
+	case !slices.Contains(kinds, Member) && !slices.ContainsFunc(kinds, r.Is):
+		return exit.Usagef("%.200q names no %s (see radial %s list)", r.Type+"/"+r.Name, kinds[0].Noun, kinds[0].command)
+	case !r.ID.IsZero() && !f.allowsGroup(r.ID):
+		return exit.Usagef("%s is not in group %q: omit --group", r.ID, f.Group)
+	}
+	return nil
+}
+
+// findID reads a resource, and refuses a filter that contradicts it.
+func (res *Resolver) findID(ctx context.Context, f Filter, id core.ID) (Resource, error) {
+	if _, err := res.versionOf(ctx, id); err != nil { // An unknown type is not a missing resource.
+		return Resource{}, err
+	}
+	r, err := res.get(ctx, id.String())
+	if core.IsCode(err, core.CodeNotFound) {
+		return Resource{}, Missing{error: err, ID: id}
+	} else if err != nil {
+		return Resource{}, err
+	}
+	located, err := res.locate(ctx, r)
+	if err != nil {
+		return Resource{}, err
+	}
+	s := &search{}
+	switch res.apply(ctx, f, s, located); {
+	case len(s.namespaces) > 0:
+		return Resource{}, exit.Usagef("%s runs in namespace %s, not in %.80s: omit --namespace", id, s.namespaces[0], f.Namespace)
+	case len(s.found) == 0:
+		return Resource{}, exit.Usagef("%s is in %s, not in %s: an id needs no flags", id, located[0].location(f), f)
+	}
+	return located[0], nil
+}
+
+// search is the lookup of a name among the resources of one kind.
+type search struct {
+	kind Kind
+	// types is empty for the kind Member if the user has given no type.
+	types      []Type
+	noun, name string
+	// found has the namesakes that pass the filter, and elsewhere the others.
+	found, elsewhere []Resource
+	// namespaces are those of the namesakes that only --namespace has excluded.
+	namespaces []string
+	// known has names to suggest.
+	known []string
+}
+
+// searches returns where a name is looked up, in order.
+func (res *Resolver) searches(ctx context.Context, ref Ref, kinds []Kind) (all []*search, _ error) {
+	if ref.Type != "" && ref.Kind != Application {
+		types, err := res.FindTypes(ctx, ref.Type)
+		switch {
+		case err == nil && (ref.Kind == Member || slices.Contains(kinds, Member) && ref.Kind != Stack): // A type may be named jobs.
+			s := &search{kind: KindOf(types[0].Name), types: types, noun: ref.Type, name: ref.Name}
+			if len(types) == 1 {
+				s.noun = types[0].Name
+			}
+			return []*search{s}, nil
+		case err != nil && (ref.Kind == Member || !core.IsCode(err, core.CodeNotFound)):
+			return nil, err
+		case ref.Kind == Object || ref.Kind == Service || ref.Kind == Operation:
+			return nil, exit.Usagef("%.200q names no resource: use its name without a kind, or TYPE/NAME", ref.Type+"/"+ref.Name)
+		}
+	}
+	if ref.Kind != (Kind{}) {
+		kinds = []Kind{ref.Kind}
+	}
+	for _, kind := range kinds {
+		types, err := res.typesOfKind(ctx, kind)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, &search{kind: kind, types: types, noun: kind.Noun, name: ref.Name})
+	}
+	return all, nil
+}
+
+// run fills in the results of a search.
+func (res *Resolver) run(ctx context.Context, f Filter, s *search) error {
+	hasName := func(r arm.Resource) bool { return strings.EqualFold(r.Name, s.name) }
+	var named []arm.Resource
+	if s.kind == Member && len(s.types) == 0 {
+		all, err := res.API.Members(ctx, GroupScope(f.Group), core.ID{}, core.ID{})
+		if err != nil {
+			return err
+		}
+		all = keep(all, func(r arm.Resource) bool {
+			return !core.IsApplication(r.Type) && !core.IsEnvironment(r.Type) && !graph.IsAdministrative(r.Type)
+		})
+		s.known = Names(all)
+		for _, r := range keep(all, hasName) { // The list has no properties.
+			if r, err = res.get(ctx, r.ID); err == nil {
+				named = append(named, r)
+			} else if !core.IsCode(err, core.CodeNotFound) {
+				return err
+			}
+		}
+	} else {
+		all, err := Gather(ctx, func(ctx context.Context, path, apiVersion string) ([]arm.Resource, error) {
+			return res.API.Named(ctx, path, apiVersion, s.name)
+		}, f.Group, s.types)
+		if err != nil {
+			return err
+		}
+		named = keep(all, hasName) // An older server ignores the name.
+	}
+	located, err := res.locate(ctx, named...)
+	res.apply(ctx, f, s, located)
+	return cmp.Or(err, ctx.Err())
+}
+
+// apply sorts namesakes into those that pass a filter and the others. An application is in itself, and so is an environment.
+func (res *Resolver) apply(ctx context.Context, f Filter, s *search, namesakes []Resource) {
+	for _, r := range namesakes {
+		whole := r
+		switch KindOf(r.ParsedID.Type()) {
+		case Application:
+			whole.applications = []string{r.ID}
+		case Environment:
+			whole.Environments = []string{r.ID}
+		}
+		passes := f.Allows(whole)
+		if passes && f.Namespace != "" {
+			if all := res.namespaces(ctx, r); len(all) > 0 && !slices.Contains(all, f.Namespace) {
+				passes, s.namespaces = false, append(s.namespaces, all...)
+			}
+		}
+		if passes {
+			s.found = append(s.found, r)
+		} else {
+			s.elsewhere = append(s.elsewhere, r)
+		}
+	}
+}
+
+// choose returns the one result of a search that the user means. current is the implied environment, if there is one.
+func (res *Resolver) choose(f Filter, s *search, current string) (Resource, error) {
+	found := s.found
+	if s.kind == Stack && cmp.Or(f.Group, f.Environment, f.Application) == "" &&
+		(current == "" || !slices.ContainsFunc(found, Filter{Environment: current}.Allows)) {
+		// A repeated apply or deletion must not move on to the stack of another group.
+		if inDefault := keep(found, Filter{Group: setup.DefaultName}.Allows); len(inDefault) > 0 {
+			found = inDefault
+		} else if !f.ReadOnly {
+			return Resource{}, Missing{Elsewhere: found, error: core.Errorf(core.CodeNotFound,
+				"stack %q does not exist in %s, but only in %s: specify --environment or --group",
+				s.name, cmp.Or(Filter{Environment: current}.String(), "group "+setup.DefaultName), locations(f, found))}
+		}
+	}
+	found, err := res.PreferCurrent(f, s.noun, found)
+	if err != nil {
+		return Resource{}, err
+	} else if len(found) == 1 {
+		return found[0], nil
+	}
+	advice, choices := "its type as TYPE/NAME", ""
+	for _, r := range found {
+		if choices += "\n  " + r.ID; len(r.Environments) > 0 {
+			choices += " (environment " + r.EnvironmentName() + ")"
+		}
+		if r.EnvironmentName() != found[0].EnvironmentName() {
+			advice = "--environment or --group"
+		} else if !strings.EqualFold(r.ParsedID.Group(), found[0].ParsedID.Group()) && !strings.HasPrefix(advice, "--") {
+			advice = "--group"
+		}
+	}
+	return Resource{}, ambiguous{
+		exit.Usagef("more than one %s is named %q: specify %s, or use one of these ids:%s", s.noun, s.name, advice, choices), found,
+	}
+}
+
+func locations(f Filter, all []Resource) string {
+	var texts []string
+	for _, r := range all {
+		texts = append(texts, r.location(f))
+	}
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(texts))), ", ")
+}
+
+// missing returns the error for searches without a result. It says where the namesakes are, or else suggests similar names.
+func (res *Resolver) missing(ctx context.Context, f Filter, searches []*search) error {
+	if err := res.CheckEnvironment(ctx, f); err != nil {
+		return err
+	}
+	hasNoEnvironment := func(r Resource) bool { return len(r.Environments) == 0 }
+	var nouns, known []string
+	for _, s := range searches {
+		switch {
+		case len(s.namespaces) > 0:
+			return Missing{Elsewhere: s.elsewhere, error: core.Errorf(core.CodeNotFound, "%s %q runs in namespace %s, not in %.80s",
+				s.noun, s.name, strings.Join(slices.Compact(slices.Sorted(slices.Values(s.namespaces))), ", "), f.Namespace)}
+		case s.kind == Stack && f.Environment != "" && slices.ContainsFunc(s.elsewhere, hasNoEnvironment):
+			return exit.Usagef("stack %q has no parameter environment and no resource there, so --environment cannot select it: "+
+				"use --group instead (see radial stack list)", s.name)
+		case len(s.elsewhere) > 0:
+			return Missing{Elsewhere: s.elsewhere, error: core.Errorf(core.CodeNotFound, "%s %q does not exist in %s, but only in %s",
+				s.noun, s.name, f, locations(f, s.elsewhere))}
+		}
+		sample, _ := Gather(ctx, res.API.Sample, f.Group, s.types) // The error does not depend on suggestions.
+		nouns, known = append(nouns, s.noun), slices.Concat(known, s.known, Names(sample))
+	}
+	first := searches[0]
+	list := fmt.Sprintf("radial %s list", first.kind.command)
+	if first.kind == Member && len(first.types) > 0 {
+		list += " " + first.noun
+	}
+	if f.Group != AnyGroup {
+		list += " -g " + f.Group
+	}
+	return Missing{error: NotFound(strings.Join(nouns, " or "), first.name, known, list)}
+}
+
+// get reads the resource with an id.
+func (res *Resolver) get(ctx context.Context, text string) (arm.Resource, error) {
+	id, err := core.ParseID(text)
+	if err != nil {
+		return arm.Resource{}, err
+	}
+	version, err := res.versionOf(ctx, id)
+	if err != nil {
+		return arm.Resource{}, err
+	}
+	r, _, err := res.API.Get(ctx, id, version)
+	if err != nil {
+		return arm.Resource{}, err
+	}
+	return *r, nil
+}

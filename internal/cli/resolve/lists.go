@@ -1,0 +1,168 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// ForList returns the filter for a list. A list shows all environments, but the name in --application means the application of
+// the current environment if that has one.
+func (res *Resolver) ForList(ctx context.Context, f Filter) (Filter, error) {
+	current, err := res.ImpliedEnvironment(f)
+	if err != nil || current == "" || f.Application == "" {
+		return f, err
+	}
+	if _, err = res.Lookup(ctx, Filter{Environment: current}, []string{f.Application}, Application); !core.IsCode(err, core.CodeNotFound) {
+		res.Announce(current)
+		f.Environment = current
+	}
+	return f, ctx.Err()
+}
+
+// Select returns the resources of a list that pass a filter.
+func (res *Resolver) Select(ctx context.Context, f Filter, all []arm.Resource) ([]arm.Resource, error) {
+	f, err := res.ForList(ctx, f)
+	if err != nil || !f.needsProperties() {
+		return all, err
+	}
+	located, err := res.locate(ctx, all...)
+	var selected []arm.Resource
+	for _, r := range keep(located, f.Allows) {
+		selected = append(selected, *r.Resource)
+	}
+	return selected, err
+}
+
+// Concerns returns a test for whether the resource with an id passes a filter. It suits the records that outlast or precede their
+// resource, such as operations and plans. A deployment, and a resource that does not exist, belong to the environment whose default
+// group they are in.
+func (res *Resolver) Concerns(ctx context.Context, f Filter) (func(id string) bool, error) {
+	f, err := res.ForList(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	inGroup := func(id string) bool { return f.Group == AnyGroup || strings.EqualFold(ui.GroupFromID(id), f.Group) }
+	if !f.needsProperties() {
+		return inGroup, nil
+	}
+	parents, err := res.parents(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	passes, groups := map[string]bool{}, map[string]bool{}
+	for _, p := range parents {
+		if group := homeGroup(*p.Resource); f.Application == "" && group != "" {
+			groups[strings.ToLower(group)] = true
+			others, err := res.API.Members(ctx, core.GroupID(group), core.ID{}, core.ID{})
+			if err != nil && !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, core.CodeForbidden) {
+				return nil, err
+			}
+			for _, r := range keep(others, func(r arm.Resource) bool { return !graph.IsAdministrative(r.Type) || KindOf(r.Type) == Stack }) {
+				passes[strings.ToLower(r.ID)] = false
+			}
+		}
+	}
+	members, err := res.membersOf(ctx, f, parents)
+	for _, r := range members {
+		passes[strings.ToLower(r.ID)] = true
+	}
+	return func(id string) bool {
+		passed, exists := passes[strings.ToLower(id)]
+		return inGroup(id) && (passed || !exists && groups[strings.ToLower(ui.GroupFromID(id))])
+	}, err
+}
+
+// homeGroup returns the group whose resources are taken to belong to an environment if they do not say so: its default group, or
+// "default" for the environment of that name. It returns "" if there is none.
+func homeGroup(env arm.Resource) string {
+	if strings.EqualFold(env.Name, setup.DefaultName) {
+		return cmp.Or(DefaultGroup(&env), setup.DefaultName)
+	}
+	return DefaultGroup(&env)
+}
+
+// OtherGroups returns, in lower case, the groups that belong to other environments than that of a filter or the current one. It
+// returns none if there is neither.
+func (res *Resolver) OtherGroups(ctx context.Context, f Filter) (groups []string, _ error) {
+	current, err := res.ImpliedEnvironment(f)
+	own := cmp.Or(f.Environment, current)
+	if err != nil || own == "" {
+		return nil, err
+	}
+	all, err := res.ListKind(ctx, Environment, AnyGroup)
+	var shared []string
+	for _, env := range all {
+		if hasNamed([]string{env.ID}, own) {
+			shared = append(shared, strings.ToLower(cmp.Or(DefaultGroup(&env), setup.DefaultName)))
+		} else if group := homeGroup(env); group != "" {
+			groups = append(groups, strings.ToLower(group))
+		}
+	}
+	return keep(groups, func(group string) bool { return !slices.Contains(shared, group) }), err
+}
+
+// parents returns all applications that a filter names, or else all its environments.
+func (res *Resolver) parents(ctx context.Context, f Filter) ([]Resource, error) {
+	in, kind, name := Filter{Environment: f.Environment, ReadOnly: true}, Application, f.Application
+	if name == "" {
+		in, kind, name = Filter{}, Environment, f.Environment
+	}
+	r, err := res.Lookup(ctx, in, []string{name}, kind)
+	if several, ok := errors.AsType[ambiguous](err); ok {
+		return several.namesakes, nil
+	}
+	return []Resource{r}, err
+}
+
+// membersOf returns the parents of a filter with their resources and stacks, in any group.
+func (res *Resolver) membersOf(ctx context.Context, f Filter, parents []Resource) ([]arm.Resource, error) {
+	all, err := res.List(ctx, AnyGroup, stackType)
+	if err == nil {
+		all, err = res.Select(ctx, Filter{Environment: f.Environment, Application: f.Application}, all)
+	}
+	for _, p := range parents {
+		application, environment := p.ParsedID, core.ID{}
+		if f.Application == "" {
+			application, environment = environment, application
+		}
+		members, listErr := res.API.Members(ctx, Plane, application, environment)
+		all, err = append(append(all, members...), *p.Resource), cmp.Or(err, listErr)
+	}
+	return all, err
+}
+
+// Scope returns the environment or the group that has what both of them in a filter select, or the zero id if it has neither.
+func (res *Resolver) Scope(ctx context.Context, f Filter) (core.ID, error) {
+	switch {
+	case f.Environment == "" && f.Group == AnyGroup:
+		return core.ID{}, nil
+	case f.Environment == "":
+		return core.GroupID(f.Group), nil
+	}
+	env, err := res.EnvironmentFor(ctx, f.Group, f.Environment)
+	if err != nil || f.allowsGroup(env.ParsedID) {
+		return env.ParsedID, err
+	}
+	all, err := res.API.Members(ctx, core.GroupID(f.Group), core.ID{}, core.ID{})
+	concerns, concernsErr := res.Concerns(ctx, Filter{Environment: env.ID})
+	if err = cmp.Or(err, concernsErr); err != nil {
+		return core.ID{}, err
+	}
+	for _, r := range all {
+		if kind := KindOf(r.Type); !concerns(r.ID) && (kind == Stack || kind == Member && !graph.IsAdministrative(r.Type)) {
+			return core.ID{}, exit.Usagef("group %s has %s, which is not in environment %s: omit --environment or --group",
+				f.Group, ui.NameAndType(r.ID), env.Name)
+		}
+	}
+	return core.GroupID(f.Group), nil
+}
