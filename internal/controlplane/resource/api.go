@@ -182,9 +182,27 @@ func withoutNulls(tv *manifest.TypeVersion, props map[string]any) map[string]any
 			if v == nil {
 				values[name] = nil
 			}
+			restoreNulls(values[name])
 		}
 	}
 	return out
+}
+
+// restoreNulls replaces each field within a parameter that is [recipe.Null] with null. A template has no other way to write the null
+// that removes a default of a chart.
+func restoreNulls(v any) {
+	switch v := v.(type) {
+	case map[string]any:
+		for name, field := range v {
+			if restoreNulls(field); field == recipe.Null {
+				v[name] = nil
+			}
+		}
+	case []any:
+		for _, item := range v {
+			restoreNulls(item)
+		}
+	}
 }
 
 // Preview implements [extension.ResourceAPI]. The resource's application and environment need not exist yet,
