@@ -60,7 +60,7 @@ func TestCopyTakesOnlyListedProperties(t *testing.T) {
 }
 
 func TestNamespaceIsGrantedByTheAnnotationThatTheServerReads(t *testing.T) {
-	if groupsAnnotation != confine.GroupsAnnotation {
-		t.Errorf("got %s, want %s", groupsAnnotation, confine.GroupsAnnotation)
+	if GroupsAnnotation != confine.GroupsAnnotation {
+		t.Errorf("got %s, want %s", GroupsAnnotation, confine.GroupsAnnotation)
 	}
 }

@@ -28,11 +28,11 @@ const environmentCreateHelp = `Create an environment. With --from or --bundled-r
     Secrets, cloud settings and the location of Terraform state are never copied. The command lists
     what it has left out.
   - Its namespace is created with your kubeconfig, and its objects may use the environment.
-  - It has a default group. Names are unique within a resource group, so radial deploy -e NAME puts
-    resources into that group, where they do not collide with those of other environments.
+  - It has a default group. Names are unique within a resource group, so -e NAME puts resources into
+    that group, where they do not collide with those of other environments.
 
 Such a command takes several names, and you can repeat it: it creates what is missing, and never
-changes an existing environment.
+changes an existing environment. Other commands select one with -e, or use that of radial env switch.
 
 Recipes create their objects in --namespace, unless the resource has its own namespace. Kubernetes
 objects of other namespaces may use the environment only if --allow-namespace lists them:
@@ -56,8 +56,8 @@ func environmentCreate(f *cmdutil.Factory, group *string) *cobra.Command {
 	c := &cobra.Command{
 		Use: "create NAME...", Short: "Create environments", Long: environmentCreateHelp, Args: cobra.MinimumNArgs(1),
 		Annotations: cmdutil.Formats("name"),
-		Example: `  radial env create test staging --bundled-recipes
-  radial env create production --from staging --deletion-policy Retain`,
+		Example: `  radial env create staging production --from default
+  radial env create test --bundled-recipes --deletion-policy Retain`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			o.group = *group
 			return o.run(ctx, f, cp, args)
@@ -102,7 +102,7 @@ func (o *createOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 		}
 		all, texts = append(all, c), append(texts, o.text(c))
 	}
-	v := ui.View{Data: all, Text: strings.Join(texts, "\n") + "\nNext: radial deploy FILE -e " + all[0].Name}
+	v := ui.View{Data: all, Text: strings.Join(texts, "\n") + "\nNext: radial stack apply NAME -f FILE -e " + all[0].Name}
 	if len(all) == 1 {
 		v.Data = all[0]
 	}
@@ -220,7 +220,7 @@ func (o *createOptions) checkExisting(id core.ID, env *arm.Resource) error {
 	case o.policy != "" && o.policy != core.StringAt(env.Properties, "deletionPolicy"):
 	case o.approval != "" && o.approval != core.StringAt(env.Properties, "approval"):
 	case o.recovery.differs(env):
-	case slices.ContainsFunc(o.allow, func(n string) bool { return !slices.Contains(allowedNamespaces(*env), n) }):
+	case slices.ContainsFunc(o.allow, func(n string) bool { return !slices.Contains(AllowedNamespaces(*env), n) }):
 	default:
 		return nil
 	}
@@ -251,17 +251,54 @@ func (o *createOptions) write(
 	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
 		return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
 	}
-	if draft.signatureKeys != nil {
-		if env.Properties["bicepSettings"], err = writeSignatureKeys(ctx, cp, draft); err != nil {
-			return nil, false, err
-		}
-	}
-	env, err = cp.Write(ctx, id, version, env, "creating the environment", client.Precondition{IfNoneMatch: "*"})
+	env, err = draft.create(ctx, cp, env)
 	if core.IsCode(err, core.CodePrecondition) {
 		env, _, err = cp.API.Get(ctx, id, version)
 		return env, false, err
 	}
 	return env, true, err
+}
+
+// create stores the copy with the given body, unless it exists.
+func (c *environmentCopy) create(ctx context.Context, cp *cmdutil.ControlPlane, env *arm.Resource) (_ *arm.Resource, err error) {
+	if c.signatureKeys != nil {
+		if env.Properties["bicepSettings"], err = writeSignatureKeys(ctx, cp, c); err != nil {
+			return nil, err
+		}
+	}
+	return cp.Write(ctx, c.id, setup.EnvironmentVersion(c.id), env, "creating the environment", client.Precondition{IfNoneMatch: "*"})
+}
+
+// Copy is an environment as radial env create --from would create it.
+type Copy struct {
+	arm.Resource
+	draft *environmentCopy
+}
+
+// NewCopy prepares a copy of source whose default group has its name. It writes nothing.
+func NewCopy(ctx context.Context, res *resolve.Resolver, source resolve.Resource, id core.ID, namespace core.Namespace) (*Copy, error) {
+	draft, err := copyEnvironment(ctx, res, source, id)
+	if err != nil {
+		return nil, err
+	}
+	c := &Copy{arm.Resource{ID: id.String(), Name: id.Name(), Type: id.Type(), Location: "global", Properties: draft.properties}, draft}
+	changeNamespaces(&c.Resource, namespace.Name, []string{namespace.String()}, nil)
+	c.Properties["defaultGroup"] = id.Name()
+	return c, nil
+}
+
+// Create stores the environment, but neither its group nor its namespace. It fails if the environment exists.
+func (c *Copy) Create(ctx context.Context, cp *cmdutil.ControlPlane) error {
+	_, err := c.draft.create(ctx, cp, &c.Resource)
+	return err
+}
+
+// Omitted describes each setting that the copy does not get, and how to set it.
+func (c *Copy) Omitted() (texts []string) {
+	for _, left := range c.draft.omitted {
+		texts = append(texts, left.What+": "+left.Remedy)
+	}
+	return texts
 }
 
 // checkCollisions refuses what the new environment would share with another, unless a flag asks for it.
@@ -272,7 +309,7 @@ func (o *createOptions) checkCollisions(id core.ID, env arm.Resource, others []a
 		case strings.EqualFold(name, id.Name()) && (o.group == "" || strings.EqualFold(group, id.Group())):
 			return fmt.Errorf("environment %q already exists in group %q, and two of one name could not be told apart: choose another name",
 				name, group)
-		case o.namespace == "" && resolve.NamespaceOf(other) == resolve.NamespaceOf(env) && computeCluster(other) == computeCluster(env):
+		case o.namespace == "" && Namespace(other) == Namespace(env):
 			return fmt.Errorf("environment %q already uses the namespace %s: set --namespace", name, resolve.NamespaceOf(env))
 		case o.defaultGroup == "" && strings.EqualFold(resolve.DefaultGroup(&other), resolve.DefaultGroup(&env)):
 			return fmt.Errorf("environment %q already has the default group %q: set --default-group", name, resolve.DefaultGroup(&other))
@@ -291,7 +328,7 @@ func (o *createOptions) addBundled(ctx context.Context, f *cmdutil.Factory, cp *
 	if err != nil {
 		return err
 	}
-	clients, err := o.clients(ctx, f, cp, computeCluster(*env))
+	clients, err := Clients(ctx, f, cp, &o.cluster, computeCluster(*env))
 	if err == nil {
 		err = setup.FitStorage(ctx, clients.Config, local)
 	}
@@ -345,7 +382,7 @@ func (o *createOptions) text(c creation) string {
 	}
 	text := head + "\n" + ui.Fields(
 		"Recipes", recipes, "Recipe packs", packs,
-		"Namespace", c.Namespace.text(), "Allowed namespaces", strings.Join(allowedNamespaces(*c.Resource), ", "),
+		"Namespace", c.Namespace.text(), "Allowed namespaces", strings.Join(AllowedNamespaces(*c.Resource), ", "),
 		"Default group", resolve.DefaultGroup(c.Resource)+" (it keeps this environment's resources apart from others of the same name)",
 		"Kubernetes objects use", forObjects)
 	if len(c.Omitted) > 0 {

@@ -15,7 +15,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/core"
 )
 
 func environmentDiff(f *cmdutil.Factory, group *string) *cobra.Command {
@@ -101,8 +100,8 @@ func sideOf(env resolve.Resource, recipes []recipe.Registered) side {
 		ID: env.ID, Name: env.Name, Cluster: computeCluster(*env.Resource), Namespace: resolve.NamespaceOf(*env.Resource),
 		DefaultGroup: resolve.DefaultGroup(env.Resource), settings: map[string]setting{},
 	}
-	own := core.Namespace{Cluster: s.Cluster, Name: s.Namespace}.String()
-	others := slices.DeleteFunc(slices.Sorted(slices.Values(allowedNamespaces(*env.Resource))), func(n string) bool { return n == own })
+	own := Namespace(*env.Resource).String()
+	others := slices.DeleteFunc(slices.Sorted(slices.Values(AllowedNamespaces(*env.Resource))), func(n string) bool { return n == own })
 	if len(others) > 0 {
 		s.add(setting{name: "other allowed namespaces", value: strings.Join(others, ", ")})
 	}

@@ -29,7 +29,8 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	}
 	group := f.PersistentGroupFlag(c, "resource group (default: search all groups, create in \"default\")")
 	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group),
-		environmentDiff(f, group), environmentDelete(f, group), environmentSwitch(f, group), graph.NewEnvironmentCommand(f, group))
+		environmentDiff(f, group), environmentExport(f, group), environmentDelete(f, group), environmentSwitch(f, group))
+	cmdutil.AddAliases(c, graph.NewEnvironmentCommand(f, group))
 	return c
 }
 
@@ -46,7 +47,7 @@ func environmentList(f *cmdutil.Factory, group *string) *cobra.Command {
 				"DELETION POLICY", "DEFAULT GROUP")
 			for _, r := range all {
 				packs, _ := r.Properties["recipePacks"].([]any)
-				t.Add(r.Name, ui.GroupFromID(r.ID), resolve.NamespaceOf(r), strings.Join(allowedNamespaces(r), ","), ui.State(r),
+				t.Add(r.Name, ui.GroupFromID(r.ID), resolve.NamespaceOf(r), strings.Join(AllowedNamespaces(r), ","), ui.State(r),
 					r.Type, fmt.Sprint(len(recipe.Registrations(&r))), fmt.Sprint(len(packs)), core.StringAt(r.Properties, "deletionPolicy"),
 					resolve.DefaultGroup(&r))
 			}
@@ -103,8 +104,8 @@ then waits for the environment.`,
 	return c
 }
 
-// allowedNamespaces returns the namespaces whose objects may use an environment.
-func allowedNamespaces(env arm.Resource) []string {
+// AllowedNamespaces returns the namespaces whose objects may use an environment.
+func AllowedNamespaces(env arm.Resource) []string {
 	var names []string
 	switch list := env.Properties["allowedNamespaces"].(type) {
 	case []any:
@@ -121,6 +122,11 @@ func allowedNamespaces(env arm.Resource) []string {
 func computeCluster(env arm.Resource) string {
 	return strings.ToLower(cmp.Or(core.StringAt(env.Properties, "providers", "kubernetes", "cluster"),
 		core.StringAt(env.Properties, "compute", "cluster"), core.LocalCluster))
+}
+
+// Namespace returns the namespace in which an environment's recipes create objects.
+func Namespace(env arm.Resource) core.Namespace {
+	return core.Namespace{Cluster: computeCluster(env), Name: resolve.NamespaceOf(env)}
 }
 
 // setComputeNamespace sets the namespace property, whose path depends on the environment's type.

@@ -19,8 +19,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// groupsAnnotation lists the resource groups to which a namespace is granted. Package confine reads it.
-const groupsAnnotation = "radapp.io/resource-groups"
+// GroupsAnnotation lists the resource groups to which a namespace is granted. Package confine reads it.
+const GroupsAnnotation = "radapp.io/resource-groups"
 
 // namespaceState says what became of the namespace of a new environment.
 type namespaceState struct {
@@ -42,18 +42,20 @@ func (n namespaceState) text() string {
 	return n.Name + " (not created)"
 }
 
-// clients returns the user's clients for the cluster of an environment. It refuses a kubeconfig that is known to be
+// Clients returns the user's clients for the cluster of an environment. It refuses a kubeconfig that is known to be
 // that of another cluster.
-func (o *createOptions) clients(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, cluster string) (*kube.Clients, error) {
-	selected := o.cluster.Kubeconfig != "" || o.cluster.Context != ""
+func Clients(
+	ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, flags *cmdutil.KubernetesFlags, cluster string,
+) (*kube.Clients, error) {
+	selected := flags.Kubeconfig != "" || flags.Context != ""
 	if cluster == core.LocalCluster {
-		if o.cluster.PreferDevelopmentCluster(f) && !selected { // $KUBECONFIG may name a cluster that this server does not know.
+		if flags.PreferDevelopmentCluster(f) && !selected { // $KUBECONFIG may name a cluster that this server does not know.
 			dir, _, _ := f.StateDir() // Developer mode was found in it.
-			o.cluster.Kubeconfig = dev.Dir(dir).Kubeconfig()
+			flags.Kubeconfig = dev.Dir(dir).Kubeconfig()
 		}
-		return o.cluster.Clients("reach")
+		return flags.Clients("reach")
 	}
-	clients, err := o.cluster.Clients("reach")
+	clients, err := flags.Clients("reach")
 	if err != nil || selected {
 		return clients, err
 	}
@@ -78,8 +80,8 @@ func (o *createOptions) ensureNamespace(
 ) (namespaceState, error) {
 	state := namespaceState{Name: resolve.NamespaceOf(*env), Result: "unknown"}
 	groups := slices.Compact([]string{ui.GroupFromID(env.ID), resolve.DefaultGroup(env)})
-	grant := fmt.Sprintf("kubectl annotate namespace %s %s=%s", state.Name, groupsAnnotation, strings.Join(groups, ","))
-	clients, err := o.clients(ctx, f, cp, computeCluster(*env))
+	grant := fmt.Sprintf("kubectl annotate namespace %s %s=%s", state.Name, GroupsAnnotation, strings.Join(groups, ","))
+	clients, err := Clients(ctx, f, cp, &o.cluster, computeCluster(*env))
 	var namespace *corev1.Namespace
 	if err == nil {
 		state.Cluster = clients.Config.Host
@@ -107,7 +109,7 @@ func createNamespace(ctx context.Context, clients *kube.Clients, name string, gr
 	namespaces := typed.CoreV1().Namespaces()
 	namespace, err := namespaces.Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
-		meta := metav1.ObjectMeta{Name: name, Annotations: map[string]string{groupsAnnotation: strings.Join(groups, ",")}}
+		meta := metav1.ObjectMeta{Name: name, Annotations: map[string]string{GroupsAnnotation: strings.Join(groups, ",")}}
 		if namespace, err = namespaces.Create(ctx, &corev1.Namespace{ObjectMeta: meta}, metav1.CreateOptions{}); err == nil {
 			return namespace, "created", nil
 		}
@@ -122,7 +124,7 @@ func createNamespace(ctx context.Context, clients *kube.Clients, name string, gr
 }
 
 func isGranted(namespace *corev1.Namespace, group string) bool {
-	return slices.ContainsFunc(strings.Split(namespace.Annotations[groupsAnnotation], ","), func(listed string) bool {
+	return slices.ContainsFunc(strings.Split(namespace.Annotations[GroupsAnnotation], ","), func(listed string) bool {
 		return strings.EqualFold(strings.TrimSpace(listed), group)
 	})
 }

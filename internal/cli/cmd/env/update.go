@@ -214,7 +214,7 @@ func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource,
 
 // describe summarizes an environment after radial env update.
 func (o *updateOptions) describe(env *arm.Resource, settings registryChanges) string {
-	text := "allowed namespaces: " + cmp.Or(strings.Join(allowedNamespaces(*env), ", "), "none")
+	text := "allowed namespaces: " + cmp.Or(strings.Join(AllowedNamespaces(*env), ", "), "none")
 	if o.policy != "" {
 		text += "; deletion policy: " + o.policy
 	}
@@ -247,7 +247,7 @@ func packNames(env *arm.Resource) string {
 
 // changeNamespaces sets the namespace of an environment unless that is empty, and changes its allowed namespaces.
 func changeNamespaces(env *arm.Resource, namespace string, allow, disallow []string) {
-	before := allowedNamespaces(*env)
+	before := AllowedNamespaces(*env)
 	now := slices.DeleteFunc(slices.Clone(before), func(n string) bool { return slices.Contains(disallow, n) })
 	for _, n := range allow {
 		if !slices.Contains(now, n) {
