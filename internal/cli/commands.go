@@ -41,6 +41,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/services"
 	"github.com/radial-project/radial/internal/cli/cmd/show"
 	"github.com/radial-project/radial/internal/cli/cmd/stack"
+	"github.com/radial-project/radial/internal/cli/cmd/team"
 	"github.com/radial-project/radial/internal/cli/cmd/upgrade"
 	"github.com/radial-project/radial/internal/cli/cmd/version"
 	"github.com/radial-project/radial/internal/cli/cmd/wait"
@@ -51,7 +52,7 @@ import (
 // constructors has the functions that return top-level commands, by the name of the command.
 type constructors map[string]func(*cmdutil.Factory) *cobra.Command
 
-// sections are the sections of radial --help. The one without a title appears as "Additional Commands".
+// sections are the sections of radial help --all. The one without a title appears as "Additional Commands".
 var sections = []struct {
 	title    string
 	commands constructors
@@ -59,7 +60,6 @@ var sections = []struct {
 	{"Getting started:", constructors{
 		"dev":       dev.NewCommand,
 		"dashboard": dashboard.NewCommand,
-		"init":      initialize.NewCommand,
 		"doctor":    doctor.NewCommand,
 		"login":     login.NewCommand,
 		"logout":    login.NewLogoutCommand,
@@ -103,8 +103,10 @@ var sections = []struct {
 		"installation":  installation.NewCommand,
 	}},
 	{"Administration:", constructors{
+		"init":    initialize.NewCommand,
 		"cluster": cluster.NewCommand,
 		"role":    role.NewCommand,
+		"team":    team.NewCommand,
 		"audit":   audit.NewCommand,
 		"keyset":  keyset.NewCommand,
 		"server":  server.NewCommand,

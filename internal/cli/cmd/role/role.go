@@ -46,8 +46,8 @@ everything below it: the plane, a resource group (-g) or a single resource.
 	return c
 }
 
-// assignment is a role assignment as the CLI prints it.
-type assignment struct {
+// Assignment is a role assignment as the CLI prints it.
+type Assignment struct {
 	Name      string `json:"name"`
 	Principal string `json:"principal"`
 	Role      string `json:"role"`
@@ -57,10 +57,10 @@ type assignment struct {
 }
 
 // Argument implements [ui.Named].
-func (a assignment) Argument() string { return a.ID }
+func (a Assignment) Argument() string { return a.ID }
 
-func assignmentOf(r arm.Resource) assignment {
-	a := assignment{
+func assignmentOf(r arm.Resource) Assignment {
+	a := Assignment{
 		Name: r.Name, ID: r.ID, Role: core.StringAt(r.Properties, "role"), Cluster: core.StringAt(r.Properties, "cluster"),
 		Scope:     core.StringAt(r.Properties, "scope"),
 		Principal: core.StringAt(r.Properties, "principal", "kind") + ":" + core.StringAt(r.Properties, "principal", "name"),
@@ -71,7 +71,8 @@ func assignmentOf(r arm.Resource) assignment {
 	return a
 }
 
-func listAssignments(ctx context.Context, res *resolve.Resolver, group string) ([]assignment, resolve.Type, error) {
+// ListAssignments returns the role assignments that apply within a group, or all for "", and their type.
+func ListAssignments(ctx context.Context, res *resolve.Resolver, group string) ([]Assignment, resolve.Type, error) {
 	t, err := res.FindType(ctx, assignmentType)
 	if err != nil {
 		return nil, t, err
@@ -79,13 +80,13 @@ func listAssignments(ctx context.Context, res *resolve.Resolver, group string) (
 	// An assignment at the plane can have a resource group as its scope.
 	scope := resolve.GroupScope(group)
 	list, err := res.API.List(ctx, core.ID{Plane: scope.Plane}.Resource(assignmentType, "").String(), t.Version())
-	var all []assignment
+	var all []Assignment
 	for _, r := range list {
 		if a := assignmentOf(r); strings.HasPrefix(strings.ToLower(a.Scope)+"/", scope.Key()+"/") {
 			all = append(all, a)
 		}
 	}
-	slices.SortFunc(all, func(a, b assignment) int {
+	slices.SortFunc(all, func(a, b Assignment) int {
 		return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Role, b.Role), cmp.Compare(a.ID, b.ID))
 	})
 	return all, t, err
@@ -99,7 +100,7 @@ func roleList(f *cmdutil.Factory) *cobra.Command {
 		Use: "list", Aliases: []string{"ls"}, Short: "List the role assignments", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
-			all, _, err := listAssignments(ctx, cp.Names, group)
+			all, _, err := ListAssignments(ctx, cp.Names, group)
 			if err != nil {
 				return err
 			}
@@ -172,12 +173,7 @@ that namespace.`,
 			if err != nil {
 				return err
 			}
-			t, err := cp.Names.FindType(ctx, assignmentType)
-			if err != nil {
-				return err
-			}
-			id, body := grant{kind: kind, principal: principal, role: role, cluster: cluster, scope: scopeID}.resource(name)
-			r, err := cp.Write(ctx, id, t.Version(), body, "assigning the role")
+			r, err := Grant{Kind: kind, Principal: principal, Role: role, Cluster: cluster, Scope: scopeID}.Assign(ctx, cp, name)
 			if err != nil {
 				return err
 			}
@@ -192,29 +188,39 @@ that namespace.`,
 	return c
 }
 
-// grant is a role for a principal at a scope.
-type grant struct {
-	kind, principal, role, cluster string
-	scope                          core.ID
+// Grant is a role for a principal at a scope.
+type Grant struct {
+	Kind, Principal, Role, Cluster string
+	Scope                          core.ID
+}
+
+// Assign writes the role assignment of a grant, whose name may be empty.
+func (g Grant) Assign(ctx context.Context, cp *cmdutil.ControlPlane, name string) (*arm.Resource, error) {
+	t, err := cp.Names.FindType(ctx, assignmentType)
+	if err != nil {
+		return nil, err
+	}
+	id, body := g.resource(name)
+	return cp.Write(ctx, id, t.Version(), body, "assigning the role")
 }
 
 // resource returns the role assignment of a grant. If name is empty, it derives one, so that equal grants have
 // the same name.
-func (g grant) resource(name string) (core.ID, arm.Resource) {
-	properties := map[string]any{"principal": map[string]any{"kind": g.kind, "name": g.principal}, "role": g.role}
-	parent := g.scope.Scope()
-	if g.role == "Controller" { // Only Owners of the plane may assign this role.
-		parent = core.ID{Plane: g.scope.Plane}
+func (g Grant) resource(name string) (core.ID, arm.Resource) {
+	properties := map[string]any{"principal": map[string]any{"kind": g.Kind, "name": g.Principal}, "role": g.Role}
+	parent := g.Scope.Scope()
+	if g.Role == "Controller" { // Only Owners of the plane may assign this role.
+		parent = core.ID{Plane: g.Scope.Plane}
 	}
-	if !g.scope.Equal(parent) {
-		properties["scope"] = g.scope.String()
+	if !g.Scope.Equal(parent) {
+		properties["scope"] = g.Scope.String()
 	}
-	if g.cluster != "" {
-		properties["cluster"] = g.cluster
+	if g.Cluster != "" {
+		properties["cluster"] = g.Cluster
 	}
 	if name == "" {
-		sum := sha256.Sum256([]byte(strings.Join([]string{g.kind, g.principal, g.role, g.scope.Key(), g.cluster}, "\x00")))
-		name = strings.ToLower(g.role) + "-" + hex.EncodeToString(sum[:6])
+		sum := sha256.Sum256([]byte(strings.Join([]string{g.Kind, g.Principal, g.Role, g.Scope.Key(), g.Cluster}, "\x00")))
+		name = strings.ToLower(g.Role) + "-" + hex.EncodeToString(sum[:6])
 	}
 	return parent.Resource(assignmentType, name), arm.Resource{Location: "global", Properties: properties}
 }
@@ -239,7 +245,7 @@ func roleRevoke(f *cmdutil.Factory) *cobra.Command {
 		Long: `Revoke a principal's role at a scope, or revoke an assignment by name or id. The scope is the plane
 unless --group or --scope is set. The change takes effect with the next request.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			all, t, err := listAssignments(ctx, cp.Names, group)
+			all, t, err := ListAssignments(ctx, cp.Names, group)
 			if err != nil {
 				return err
 			}
@@ -275,8 +281,8 @@ unless --group or --scope is set. The change takes effect with the next request.
 
 // selectAssignments returns the assignments that match NAME or PRINCIPAL ROLE. It returns an error if there are
 // none.
-func selectAssignments(all []assignment, args []string, group, scope string) ([]assignment, error) {
-	var found []assignment
+func selectAssignments(all []Assignment, args []string, group, scope string) ([]Assignment, error) {
+	var found []Assignment
 	if len(args) == 1 {
 		var names []string
 		for _, a := range all {
@@ -313,8 +319,8 @@ func selectAssignments(all []assignment, args []string, group, scope string) ([]
 }
 
 func completePrincipals(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]assignment, error) {
-		all, _, err := listAssignments(ctx, cp.Names, r.Flag("group"))
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]Assignment, error) {
+		all, _, err := ListAssignments(ctx, cp.Names, r.Flag("group"))
 		return all, err
-	}, func(a assignment) string { return a.Principal })
+	}, func(a Assignment) string { return a.Principal })
 }

@@ -1,0 +1,171 @@
+package team
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/cli/cmd/env"
+	"github.com/radial-project/radial/internal/cli/cmd/role"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// existing is what the caller can see before the first step.
+type existing struct {
+	// storedNamespace and storedGroup have the names that the team needs, or are nil.
+	storedNamespace *corev1.Namespace
+	storedGroup     *arm.Resource
+	groupETag       string
+	environments    []arm.Resource
+	assigned        []role.Grant
+}
+
+func (t *team) isTeamEnvironment(e arm.Resource) bool {
+	return strings.EqualFold(e.ID, t.environment.String())
+}
+
+// checkOwnership refuses a namespace, a group or an environment that is not known to be the team's.
+func (t *team) checkOwnership(e existing) error {
+	for _, other := range e.environments {
+		if err := t.checkEnvironment(other); err != nil {
+			return err
+		}
+	}
+	if err := t.checkNamespace(e); err != nil || e.storedGroup == nil {
+		return err
+	}
+	return t.checkMark("group "+t.group.Name(), e.storedGroup.Tags)
+}
+
+// checkMark refuses something that exists, unless its labels or tags name the team, or name none and the user vouches for it.
+func (t *team) checkMark(what string, marks map[string]string) error {
+	switch owner := marks[teamKey]; {
+	case owner == t.name, owner == "" && t.useExisting:
+		return nil
+	case owner == "":
+		return fmt.Errorf("%s exists, and may be another team's: choose another name, or add --use-existing if it is this team's", what)
+	default:
+		return fmt.Errorf("%s belongs to team %q: choose another name", what, owner)
+	}
+}
+
+func (t *team) checkEnvironment(other arm.Resource) error {
+	hasNamespace, hasGroup := env.Namespace(other) == t.namespace, strings.EqualFold(resolve.DefaultGroup(&other), t.group.Name())
+	switch owner := other.Tags[teamKey]; {
+	case t.own && t.isTeamEnvironment(other):
+		if !hasNamespace || !hasGroup {
+			return fmt.Errorf("environment %q exists with another namespace or default group: choose another name, or its --namespace", other.Name)
+		}
+		return t.checkMark("environment "+other.Name, other.Tags)
+	case t.isTeamEnvironment(other) && owner != "" && owner != t.name:
+		return fmt.Errorf("environment %q belongs to team %q: choose another with -e", other.Name, owner)
+	case t.own && strings.EqualFold(other.Name, t.environment.Name()):
+		return fmt.Errorf("environment %q exists in group %q: choose another name", other.Name, ui.GroupFromID(other.ID))
+	case hasNamespace:
+		return fmt.Errorf("namespace %s is that of environment %q: choose another with --namespace", t.namespace, other.Name)
+	case hasGroup, strings.EqualFold(ui.GroupFromID(other.ID), t.group.Name()):
+		return fmt.Errorf("group %s is that of environment %q: choose another name", t.group.Name(), other.Name)
+	}
+	return nil
+}
+
+func (t *team) checkNamespace(e existing) error {
+	name, stored := t.namespace.Name, e.storedNamespace
+	if strings.HasPrefix(name, "kube-") || strings.HasPrefix(name, v1alpha1.NamespacePrefix) || name == installation.Namespace {
+		return fmt.Errorf("namespace %s belongs to the platform: choose another with --namespace", name)
+	}
+	if stored == nil {
+		i := slices.IndexFunc(e.assigned, func(g role.Grant) bool {
+			n, err := core.ParseNamespace(g.Principal)
+			return g.Kind == "namespace" && err == nil && n.Contains(t.namespace) && !g.Scope.Equal(t.group)
+		})
+		if i >= 0 && !t.useExisting {
+			return fmt.Errorf("namespace %s has the role %s at %s, which the team would get: revoke it, or add --use-existing",
+				name, e.assigned[i].Role, e.assigned[i].Scope)
+		}
+		return nil
+	}
+	if err := t.checkMark("namespace "+name, stored.Labels); err != nil {
+		return err
+	}
+	fixed := strings.TrimSpace(stored.Annotations[radapp.AnnotationFixedEnvironment])
+	switch {
+	case stored.DeletionTimestamp != nil:
+		return fmt.Errorf("namespace %s is being deleted: repeat this command when it is gone", name)
+	case fixed != "" && !strings.EqualFold(fixed, t.environment.Name()) && !strings.EqualFold(fixed, t.environment.String()):
+		return fmt.Errorf("namespace %s is fixed to environment %q: choose another with --namespace", name, ui.NameFromID(fixed))
+	case stored.Labels[teamKey] == t.name:
+		return nil
+	}
+	for group := range strings.SplitSeq(stored.Annotations[env.GroupsAnnotation], ",") {
+		if id := core.GroupID(strings.TrimSpace(group)); id.Name() != "" && !id.Equal(t.group) && !id.Equal(t.environment.Scope()) {
+			return fmt.Errorf("namespace %s is granted to group %s: choose another with --namespace", name, id.Name())
+		}
+	}
+	return nil
+}
+
+// checkIsolation refuses roles with which a member could reach another namespace than the team's, and warns of those who can reach
+// the team's. after is the team's environment when all steps are done.
+func (t *team) checkIsolation(e existing, after arm.Resource) (warnings []string, _ error) {
+	environments := append(slices.DeleteFunc(slices.Clone(e.environments), t.isTeamEnvironment), after)
+	grants, checked := slices.Concat(t.grants, e.assigned), map[string]bool{}
+	for i, g := range grants {
+		who, isMember := principalOf(g), i < len(t.grants)
+		if checked[who] || g.Kind == "namespace" { // The server confines a namespace to itself.
+			continue
+		}
+		checked[who] = true
+		before := reachOf(who, e.assigned, e.environments)
+		for _, r := range reachOf(who, grants, environments) {
+			switch isNew := !slices.ContainsFunc(before, func(b reach) bool { return b.namespace == r.namespace }); {
+			case isMember && isNew && r.namespace != t.namespace:
+				return nil, fmt.Errorf("%s would be a %s at %s who can read environment %q, and so could run pods and read Secrets in "+
+					"namespace %s: a team either shares environments, or has only its own (see radial role list)",
+					who, r.as.Role, r.as.Scope, r.environment, r.namespace)
+			case !isMember && r.namespace == t.namespace && len(r.as.Scope.Scopes) > 0:
+				warnings = append(warnings, fmt.Sprintf("%s is a %s who can read environment %q, and so can run pods and read Secrets in "+
+					"namespace %s. To prevent that, use --own-environment.", who, r.as.Role, r.environment, r.namespace))
+			}
+		}
+	}
+	return slices.Compact(warnings), nil
+}
+
+// reach is a namespace in which a principal can run containers, through an environment and with a role that may write.
+type reach struct {
+	namespace   core.Namespace
+	environment string
+	as          role.Grant
+}
+
+// reachOf returns the namespaces that a principal reaches. Whoever may write a container anywhere can run it in each namespace that
+// an environment names, if they may read that environment.
+func reachOf(principal string, grants []role.Grant, environments []arm.Resource) (all []reach) {
+	grants = slices.DeleteFunc(slices.Clone(grants), func(g role.Grant) bool { return principalOf(g) != principal || g.Role == "Controller" })
+	writes := slices.DeleteFunc(slices.Clone(grants), func(g role.Grant) bool { return g.Role != "Contributor" && g.Role != "Owner" })
+	if len(writes) == 0 {
+		return nil
+	}
+	widest := slices.MinFunc(writes, func(a, b role.Grant) int { return cmp.Compare(len(a.Scope.Scopes), len(b.Scope.Scopes)) })
+	for _, e := range environments {
+		if !slices.ContainsFunc(grants, func(g role.Grant) bool { return strings.HasPrefix(strings.ToLower(e.ID)+"/", g.Scope.Key()+"/") }) {
+			continue
+		}
+		for _, entry := range append([]string{env.Namespace(e).String()}, env.AllowedNamespaces(e)...) {
+			if n, err := core.ParseNamespace(entry); err == nil && n.Name != "*" {
+				all = append(all, reach{n, e.Name, widest})
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,143 @@
+package team
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/cmd/env"
+	"github.com/radial-project/radial/internal/cli/setup"
+)
+
+// roleName is the name of the Role for Radial's kinds, which Kubernetes' role edit does not cover.
+const roleName = "radial-team"
+
+// orNil turns the result of a Get into nil if the object does not exist.
+func orNil[T any](object *T, err error) (*T, error) {
+	if apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	return object, err
+}
+
+// namespaceStep creates the namespace, or labels an existing one. Only a new one is fixed to the environment and granted to the
+// team's groups, because either could stop what already runs there.
+func (p *planner) namespaceStep() step {
+	namespaces, s := p.cluster.CoreV1().Namespaces(), step{What: "namespace " + p.namespace.Name, Action: create}
+	if stored := p.storedNamespace; stored != nil {
+		s.Action, s.run = p.markAction(stored.Labels), func(ctx context.Context) error {
+			stored.Labels = p.marked(stored.Labels)
+			_, err := namespaces.Update(ctx, stored, metav1.UpdateOptions{})
+			return err
+		}
+		return s
+	}
+	fixed := p.environment.String()
+	if strings.EqualFold(p.environment.Group(), setup.DefaultName) {
+		fixed = p.environment.Name()
+	}
+	groups := p.group.Name()
+	if p.own {
+		groups = p.environment.Group() + "," + groups
+	}
+	s.run = func(ctx context.Context) error {
+		_, err := namespaces.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
+			Name: p.namespace.Name, Labels: p.marked(nil),
+			Annotations: map[string]string{radapp.AnnotationFixedEnvironment: fixed, env.GroupsAnnotation: groups},
+		}}, metav1.CreateOptions{})
+		return err
+	}
+	return s
+}
+
+// rbacSteps let the members edit the namespace. Kubernetes refuses a role or a binding with rights that the caller lacks.
+func (p *planner) rbacSteps(ctx context.Context) ([]step, error) {
+	role, err := p.kubernetesRoleStep(ctx)
+	if err != nil {
+		return nil, err
+	}
+	kinds, err := p.bindingStep(ctx, roleName, rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleName})
+	if err != nil {
+		return nil, err
+	}
+	edit, err := p.bindingStep(ctx, roleName+"-edit", rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "edit"})
+	return []step{role, kinds, edit}, err
+}
+
+func (p *planner) kubernetesRoleStep(ctx context.Context) (step, error) {
+	roles, s := p.cluster.RbacV1().Roles(p.namespace.Name), step{What: "Role " + roleName, Action: none}
+	rule := rbacv1.PolicyRule{
+		APIGroups: []string{radapp.GroupVersion.Group}, Resources: []string{"recipes", "deploymenttemplates"},
+		Verbs: []string{"get", "list", "watch", "create", "update", "patch", "delete"},
+	}
+	stored, err := orNil(roles.Get(ctx, roleName, metav1.GetOptions{}))
+	switch {
+	case err != nil:
+		return s, err
+	case stored == nil:
+		s.Action, s.run = create, func(ctx context.Context) error {
+			role := &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: roleName}, Rules: []rbacv1.PolicyRule{rule}}
+			_, err := roles.Create(ctx, role, metav1.CreateOptions{})
+			return err
+		}
+	case !slices.ContainsFunc(stored.Rules, func(other rbacv1.PolicyRule) bool { return reflect.DeepEqual(rule, other) }):
+		return s, fmt.Errorf("the Role %s in namespace %s has other rules: delete it, and this command creates it again", roleName, p.namespace)
+	}
+	return s, nil
+}
+
+// bindingStep adds the members to a RoleBinding, and keeps its other subjects.
+func (p *planner) bindingStep(ctx context.Context, name string, to rbacv1.RoleRef) (step, error) {
+	bindings, s := p.cluster.RbacV1().RoleBindings(p.namespace.Name), step{What: "RoleBinding " + name, Action: none}
+	stored, err := orNil(bindings.Get(ctx, name, metav1.GetOptions{}))
+	switch {
+	case err != nil:
+		return s, err
+	case stored == nil:
+		s.Action, s.run = create, func(ctx context.Context) error {
+			binding := &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Name: name}, RoleRef: to, Subjects: p.subjects}
+			_, err := bindings.Create(ctx, binding, metav1.CreateOptions{})
+			return err
+		}
+	case stored.RoleRef != to:
+		return s, fmt.Errorf("the RoleBinding %s in namespace %s binds another role: delete it, and this command creates it again",
+			name, p.namespace)
+	case len(withSubjects(stored.Subjects, p.subjects...)) > len(stored.Subjects):
+		s.Action, s.run = change, func(ctx context.Context) error {
+			stored.Subjects = withSubjects(stored.Subjects, p.subjects...)
+			_, err := bindings.Update(ctx, stored, metav1.UpdateOptions{})
+			return err
+		}
+	}
+	return s, nil
+}
+
+// subjectOf returns a member as Kubernetes stores it in a binding.
+func subjectOf(kind, name string) rbacv1.Subject {
+	switch namespace, account, _ := strings.Cut(name, "/"); kind {
+	case "serviceAccount":
+		return rbacv1.Subject{Kind: rbacv1.ServiceAccountKind, Namespace: namespace, Name: account}
+	case "group":
+		return rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: name}
+	}
+	return rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: name}
+}
+
+// withSubjects returns a copy of a list with those of the others that it lacks.
+func withSubjects(list []rbacv1.Subject, others ...rbacv1.Subject) []rbacv1.Subject {
+	list = slices.Clone(list)
+	for _, subject := range others {
+		if !slices.Contains(list, subject) {
+			list = append(list, subject)
+		}
+	}
+	return list
+}
