@@ -38,6 +38,7 @@ func Run(ctx context.Context, args []string, getenv func(string) string, streams
 	}
 	o := &rootOptions{args: args}
 	root := rootCommand(f, o)
+	addHelp(root)
 	root.SetArgs(args[1:])
 	root.SetIn(f.Term.In)
 	root.SetOut(f.Term.Out)

@@ -25,7 +25,7 @@ func TestReferenceMatchesCommands(t *testing.T) {
 	doctest.Check(t, page, "commands", reference(root))
 }
 
-// overview lists the top-level commands with their subcommands, in the order of radial --help.
+// overview lists the top-level commands with their subcommands, in the order of radial help --all.
 func overview(root *cobra.Command) string {
 	rows := [][]string{{"Command", "Purpose", "Subcommands"}}
 	for _, section := range append(root.Groups(), &cobra.Group{Title: "Other:"}) {

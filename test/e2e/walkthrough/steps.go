@@ -364,9 +364,9 @@ func (w *Walk) radialCommand(ctx context.Context, args ...string) error {
 	return err
 }
 
-// showGraph reports the output of "radial app graph" and returns the graph.
+// showGraph reports the output of "radial graph" and returns the graph.
 func (w *Walk) showGraph(ctx context.Context) (arm.Graph, error) {
-	if err := w.radialCommand(ctx, "app", "graph", w.Namespace); err != nil {
+	if err := w.radialCommand(ctx, "graph", "app/"+w.Namespace); err != nil {
 		return arm.Graph{}, err
 	}
 	return w.graph(ctx)

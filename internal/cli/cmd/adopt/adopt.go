@@ -179,7 +179,7 @@ func (o *adoptOptions) summary(r *adoptResult) string {
 	case o.chart != "":
 		return fmt.Sprintf("Wrote %s in %s. Review the changes, then run helm upgrade.", ui.Pluralize(r.Changed, "file"), o.chart)
 	}
-	return fmt.Sprintf("Wrote %s. See the result with: radial app graph %s", ui.Pluralize(r.Changed, "object"), r.Workloads[0].Application)
+	return fmt.Sprintf("Wrote %s. See the result with: radial graph app/%s", ui.Pluralize(r.Changed, "object"), r.Workloads[0].Application)
 }
 
 // proposalText describes a plan. A plus sign marks what the cluster does not have yet.

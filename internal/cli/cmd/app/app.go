@@ -22,10 +22,11 @@ import (
 // NewCommand returns radial app.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "app", Aliases: []string{"application", "apps", "applications"}, Short: "Manage applications and show their graphs",
+		Use: "app", Aliases: []string{"application", "apps", "applications"}, Short: "List and delete applications",
 	}
 	group := f.PersistentGroupFlag(c, "resource group (default: all groups)")
-	c.AddCommand(applicationList(f, group), applicationShow(f, group), graph.NewApplicationCommand(f, group), applicationDelete(f, group))
+	c.AddCommand(applicationList(f, group), applicationDelete(f, group))
+	cmdutil.AddAliases(c, applicationShow(f, group), graph.NewApplicationCommand(f, group))
 	return c
 }
 
@@ -34,7 +35,8 @@ const environmentUsage = "environment of the application (default: the current o
 func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 	var environment string
 	c := &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the applications of all groups", Args: cobra.NoArgs,
+		Use: "list", Aliases: []string{"ls"}, Short: "List the applications with their environments and health", Args: cobra.NoArgs,
+		Example:     "  radial app list\n  radial app list -e production",
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
 			all, err := cp.Names.ListKind(ctx, resolve.Application, *group)
@@ -87,7 +89,7 @@ func readHealth(ctx context.Context, cp *cmdutil.ControlPlane) (map[string]arm.H
 func applicationShow(f *cmdutil.Factory, group *string) *cobra.Command {
 	var environment string
 	c := &cobra.Command{
-		Use: "show NAME", Short: "Show the properties of an application; radial show has its health", Args: cobra.ExactArgs(1),
+		Use: "show NAME", Short: "Like radial show app/NAME, but with the stored properties instead of the health", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			r, err := cp.Names.Lookup(ctx, resolve.Filter{Group: *group, Environment: environment, ReadOnly: true}, args, resolve.Application)

@@ -36,10 +36,13 @@ type deployOptions struct {
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var o deployOptions
 	c := &cobra.Command{
-		Use: "deploy FILE", Short: "Deploy a template", Args: cobra.ExactArgs(1), Annotations: cmdutil.Formats("name"),
+		Use: "deploy FILE", Short: "Deploy a template without a stack", Args: cobra.ExactArgs(1), Annotations: cmdutil.Formats("name"),
 		Long: `Deploy a .bicep file, a .bicepparam file or an ARM JSON template to a resource group. Radial
 resources, Kubernetes objects and resources of other extensions are deployed in dependency order.
 Use - as FILE to read JSON from standard input.
+
+Nothing remembers what the template has created. For an application that you will change or delete,
+use radial stack apply and radial stack what-if.
 
 Each step is printed when it finishes. On success, the template's outputs are written to standard
 output. On failure, the error names the resource and the cause. Resources that are not in the
@@ -60,7 +63,7 @@ Set parameters with -p. Later values override earlier ones.
 	}
 	flags := c.Flags()
 	o.addTargetFlags(f, c)
-	flags.BoolVar(&o.preview, "what-if", false, "preview the changes without applying them")
+	flags.BoolVar(&o.preview, "what-if", false, "preview the changes without applying them, as radial stack what-if does for a stack")
 	preview.ExitCodeFlag(c, &o.exitCode)
 	cmdutil.SavePlanFlag(c, &o.savePlan)
 	f.PlanFlag(c, &o.write.Plan)

@@ -65,7 +65,7 @@ values, who changed it and when. Secret values are never shown.
 
 The server notices changes in clusters at once, and checks clouds, Terraform modules and what it may
 not watch on a schedule. radial drift check compares now.`,
-		Example: "  radial drift\n  radial drift -e production --exit-code\n  radial drift stack/platform -o json",
+		Example: "  radial drift\n  radial drift -e production --exit-code\n  radial drift repair -a shop -e production",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			id, err := o.scope(ctx, cp, args)
 			if err != nil {

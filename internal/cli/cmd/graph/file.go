@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/appgraph"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/templatefile"
@@ -22,7 +24,44 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// isTemplateFile reports whether the argument of radial app graph names a file and not an application.
+// acceptFile lets a command take a template in place of a name, and adds the flags for that. The flags in onlyForFile, like those of
+// parameters and comparisons, are refused with a name.
+func acceptFile(f *cmdutil.Factory, c *cobra.Command, group *string, onlyForFile ...string) {
+	var diff, exitCode bool
+	var o templatefile.ParameterOptions
+	o.AddFlags(c)
+	f.LockedFlag(c)
+	o.AddMembershipFlags(f, c)
+	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
+	preview.ExitCodeFlag(c, &exitCode)
+	c.Long += `
+
+With a .bicep, .bicepparam or .json file, show the graph that deploying it to the group (by default,
+"default") would produce. This needs no server. With --diff, compare it with the deployed graph.`
+	isFile, runNamed := func(args []string) bool { return len(args) == 1 && isTemplateFile(args[0]) }, c.RunE
+	c.PreRunE = func(c *cobra.Command, args []string) error {
+		if watching, _ := c.Flags().GetBool("watch"); watching && isFile(args) {
+			return exit.Usagef("--watch needs the name of an application instead of the file %q", args[0])
+		}
+		if exitCode && !diff {
+			return exit.Usagef("--exit-code requires --diff")
+		}
+		for _, flag := range append(onlyForFile, "diff", "parameters", "parameters-file") {
+			if c.Flags().Changed(flag) && !isFile(args) {
+				return exit.Usagef("--%s needs a .bicep, .bicepparam or .json file instead of the name %q", flag, strings.Join(args, " "))
+			}
+		}
+		return nil
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if isFile(args) {
+			return showFileGraph(c.Context(), f, args[0], *group, o, diff, exitCode)
+		}
+		return runNamed(c, args)
+	}
+}
+
+// isTemplateFile reports whether an argument names a file and not an application.
 func isTemplateFile(arg string) bool {
 	switch strings.ToLower(filepath.Ext(arg)) {
 	case ".bicep", ".bicepparam":

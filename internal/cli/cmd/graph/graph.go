@@ -9,10 +9,8 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
-	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
@@ -20,13 +18,18 @@ import (
 
 // NewCommand returns radial graph.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	filter := resolve.Filter{ReadOnly: true}
+	var group string
 	c := withGraphFormats(&cobra.Command{
-		Use: "graph [NAME | app/NAME | env/NAME | ID]", Args: cobra.MaximumNArgs(2),
-		Short:             "Show the resources and connections of an application, an environment, or all that you may read",
+		Use: "graph [NAME | app/NAME | env/NAME | ID | FILE]", Args: cobra.MaximumNArgs(2),
+		Short:             "Show the resources and connections of an application, an environment, a file, or all that you may read",
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
-		Example:           "  radial graph\n  radial graph -e staging\n  radial graph app/shop -e production",
-		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (err error) {
+		Example:           "  radial graph app/shop -e production\n  radial graph -e staging -o mermaid\n  radial graph shop.bicep",
+		RunE: func(c *cobra.Command, args []string) error {
+			cp, err := f.Connect()
+			if err != nil {
+				return err
+			}
+			ctx, filter := c.Context(), filterOf(c, group)
 			root := resolve.Resource{ParsedID: resolve.Plane, APIVersion: setup.GroupVersion}
 			switch {
 			case len(args) > 0:
@@ -42,19 +45,27 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			return showGraph(ctx, cp, root.ParsedID, root.APIVersion, true)
-		}),
+		},
 	})
-	f.GroupFlag(c, &filter.Group, "resource group of the application or the environment (default: search all groups)")
-	f.EnvironmentFlag(c, &filter.Environment, "environment to show, or that of the application")
-	f.ApplicationFlag(c, &filter.Application, "application to show")
+	f.GroupFlag(c, &group, "resource group of the application or the environment (default: search all groups)")
+	acceptFile(f, c, &group)
+	c.Flag("environment").Usage = `environment to show, that of the application, or to pass as the "environment" parameter of FILE`
+	c.Flag("application").Usage = `application to show, or to pass as the "application" parameter of FILE`
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
+}
+
+// filterOf returns the filter of a command whose flags [acceptFile] has added.
+func filterOf(c *cobra.Command, group string) resolve.Filter {
+	return resolve.Filter{
+		Group: group, Environment: c.Flag("environment").Value.String(), Application: c.Flag("application").Value.String(), ReadOnly: true,
+	}
 }
 
 // NewEnvironmentCommand returns radial env graph.
 func NewEnvironmentCommand(f *cmdutil.Factory, group *string) *cobra.Command {
 	c := withGraphFormats(&cobra.Command{
-		Use: "graph [NAME]", Short: "Show an environment's resources and their connections", Args: cobra.MaximumNArgs(1),
+		Use: "graph [NAME]", Short: "Like radial graph env/NAME", Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Environment)),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			r, err := cp.Names.FindEnvironment(ctx, *group, cmp.Or(args...))
@@ -70,52 +81,24 @@ func NewEnvironmentCommand(f *cmdutil.Factory, group *string) *cobra.Command {
 
 // NewApplicationCommand returns radial app graph.
 func NewApplicationCommand(f *cmdutil.Factory, group *string) *cobra.Command {
-	var health, diff, exitCode bool
-	var o templatefile.ParameterOptions
+	var health bool
 	c := withGraphFormats(&cobra.Command{
-		Use: "graph NAME|FILE", Short: "Show an application's resources and their connections", Args: cobra.ExactArgs(1),
+		Use: "graph NAME|FILE", Short: "Like radial graph app/NAME and radial graph FILE", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
-		Example:           "  radial app graph shop -e production\n  radial app graph app.bicep -o mermaid\n  radial app graph app.bicep --diff",
-		PreRunE: func(c *cobra.Command, args []string) error {
-			if watching, _ := c.Flags().GetBool("watch"); watching && isTemplateFile(args[0]) {
-				return exit.Usagef("--watch needs the name of an application instead of the file %q", args[0])
-			}
-			return nil
-		},
 		RunE: func(c *cobra.Command, args []string) error {
-			if exitCode && !diff {
-				return exit.Usagef("--exit-code requires --diff")
-			}
-			if isTemplateFile(args[0]) {
-				return showFileGraph(c.Context(), f, args[0], *group, o, diff, exitCode)
-			}
-			for _, flag := range []string{"diff", "parameters", "parameters-file", "application"} {
-				if c.Flags().Changed(flag) {
-					return exit.Usagef("--%s needs a .bicep, .bicepparam or .json file instead of the name %q", flag, args[0])
-				}
-			}
 			cp, err := f.Connect()
 			if err != nil {
 				return err
 			}
-			filter := resolve.Filter{Group: *group, Environment: c.Flag("environment").Value.String(), ReadOnly: true}
-			r, err := cp.Names.Lookup(c.Context(), filter, args, resolve.Application)
+			r, err := cp.Names.Lookup(c.Context(), filterOf(c, *group), args, resolve.Application)
 			if err != nil {
 				return err
 			}
 			return showGraph(c.Context(), cp, r.ParsedID, r.APIVersion, health)
 		},
 	})
-	c.Long += `
-
-With a .bicep, .bicepparam or .json file, show the graph that deploying it to the group (by default,
-"default") would produce. This needs no server. With --diff, compare it with the deployed graph.`
-	o.AddFlags(c)
-	f.LockedFlag(c)
-	o.AddMembershipFlags(f, c)
+	acceptFile(f, c, group, "application")
 	c.Flag("environment").Usage = `environment of the application NAME, or to pass as the "environment" parameter of FILE`
-	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
-	preview.ExitCodeFlag(c, &exitCode)
 	c.Flags().BoolVar(&health, "health", false, "include health in JSON and YAML output")
 	watch.AddFlag(f, c, watch.AnyType)
 	return c

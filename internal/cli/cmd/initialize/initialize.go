@@ -41,12 +41,14 @@ type initOptions struct {
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var o initOptions
 	c := &cobra.Command{
-		Use: "init", Short: "Set up a cluster and a control plane for Radial", Args: cobra.NoArgs,
-		Long: `Set up a cluster (selected by --kubeconfig and --kube-context) and a control plane for Radial.
+		Use: "init", Short: "Add Radial's CRDs to a cluster, and the default environment to a control plane", Args: cobra.NoArgs,
+		Long: `Finish an installation whose control plane already runs. An administrator does this once, after helm
+install and radial login. It starts no server and writes no project files. To try Radial on this
+machine, use radial dev start instead, which includes this step.
 
-In the cluster, init installs Radial's CRDs, admission policy, ServiceAccounts and RBAC rules with
-server-side apply. Objects installed by the Helm chart are left unchanged. In the control plane, it
-creates the default group and environment and registers the local recipes.
+In the cluster of --kubeconfig and --kube-context, init installs Radial's CRDs, admission policy,
+ServiceAccounts and RBAC rules. Objects installed by the Helm chart are left unchanged. In the control
+plane, it creates the default group and environment and registers the bundled recipes.
 
 Before Kubernetes 1.36, a webhook in radial-controller replaces the admission policy. Run init again
 after upgrading the cluster to switch to the policy.
@@ -56,6 +58,7 @@ the control plane can also read them from a directory on its own machine (--reci
 
 It is safe to run init again: it does not change up-to-date objects or recipes that users
 registered.`,
+		Example: "  radial init --recipe-registry registry.example.com/recipes",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runInit(c.Context(), f, o)
 		},

@@ -16,9 +16,12 @@ import (
 // NewCommand returns radial installation.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "installation", Short: "Show the installation's version and cloud settings", Args: cobra.NoArgs,
-		Long: `Show the platform version and the installation's cloud provider, account and location. Any member of
-an organization can view them. The KMS key name is shown only to organization owners.`,
+		Use: "installation", Short: "Show the version and the cloud account that services use", Args: cobra.NoArgs,
+		Long: `Show the platform version, and the cloud provider, account and location in which services get their
+resources. Any member of an organization can view them. Only its owners see the name of the KMS key.
+
+This command installs nothing, and needs the optional services. To check an installation, use radial
+doctor. To make one, use the Helm chart and radial init, or radial dev start.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var i arm.Installation
 			if err := f.CallProjectAPI(c.Context(), http.MethodGet, "/installation", nil, nil, &i); err != nil {

@@ -34,7 +34,8 @@ With --follow, go on with new lines, new pods and restarted containers until int
 The command uses your own rights in the cluster of --kubeconfig and --kube-context, and refuses
 another cluster than the one that the subject runs in. It removes colors from the lines and escapes
 other control characters. -o json prints one object for each line, with its exact text.`,
-		Example: `  radial logs app/shop -e production --follow
+		Example: `  radial logs app/shop -e production
+  radial logs app/shop -e production --follow
   radial logs deployment/web -n shop --previous
   radial logs recipe/db -n shop --since 10m --tail 50`,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -22,8 +22,13 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "plan", Aliases: []string{"plans"}, Short: "Show, approve and apply saved plans",
 		Long: `A plan is a saved preview. Applying it makes exactly its changes, or fails and names what has moved.
 
-Save one with --save-plan on radial deploy, radial stack what-if or radial recipe what-if. In an
-environment that demands approval, a change that needs it gets a plan by itself, and waits.`,
+Save one with --save-plan on radial stack what-if, radial deploy or radial recipe what-if. In an
+environment that demands approval, a change that needs it gets a plan by itself, and waits.
+A second person with the role Approver or Owner then approves it. Without sign-in, anybody can.`,
+		Example: `  radial env update production --approval All
+  radial plan list
+  radial plan show 3f9c01d27ab4
+  radial plan approve 3f9c01d27ab4 -m "checked in staging"`,
 	}
 	c.AddCommand(list(f), show(f), apply(f), decide(f, true), decide(f, false), remove(f))
 	return c

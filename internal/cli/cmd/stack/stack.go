@@ -80,7 +80,7 @@ type stackBackend interface {
 // NewCommand returns radial stack.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "stack", Aliases: []string{"stacks"}, Short: "Manage the resources of a template as one unit",
+		Use: "stack", Aliases: []string{"stacks"}, Short: "Deploy, preview and delete the resources of a template as one unit",
 		Long: `A stack tracks the resources that a template created. Applying it again deletes resources that are
 no longer in the template, and deleting the stack deletes all of them. A stack stores no
 credentials; they are resolved or supplied on each run.
@@ -251,16 +251,7 @@ func stackApply(f *cmdutil.Factory) *cobra.Command {
 		Use: "apply NAME -f TEMPLATE", Aliases: []string{"create", "update"}, Short: "Create or update a stack from a template",
 		Args:        cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeStacks),
-		Long: `Deploy a template as a stack, then delete the managed resources that are no longer in the template.
-Dependents are deleted first, and objects are matched by the identity recorded at their creation.
-
-If the deployment fails, nothing is deleted. A resource that cannot be deleted stays managed, and
-the next run tries again.
-
-A stack keeps its parameters "environment" and "application" (-e and -a). Changing them needs --move.`,
-		Example: `  radial stack apply shop -f shop.bicep -e staging -p replicas=3
-  radial stack apply shop -f shop.json --deny-settings-mode denyDelete --action-on-unmanage detach
-  radial stack apply shop -f shop.json --local --kube-context kind-dev`,
+		Long: applyHelp, Example: applyExample,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
 			in, backend, err := prepareStack(ctx, f, args[0], o)
@@ -474,6 +465,7 @@ func stackPreview(f *cmdutil.Factory) *cobra.Command {
 	var o stackOptions
 	c := &cobra.Command{
 		Use: "what-if NAME -f TEMPLATE", Short: "Preview the changes that applying a template would make", Args: cobra.ExactArgs(1),
+		Long: previewHelp, Example: previewExample,
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeStacks),
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()

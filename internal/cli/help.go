@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// dailyCommand is a line of the first screen of the help.
+type dailyCommand struct{ path, purpose string }
+
+// tasks has the commands of an ordinary day, in the order in which a new user needs them. The help of each has examples.
+var tasks = []struct {
+	title    string
+	commands []dailyCommand
+}{
+	{"Deploy", []dailyCommand{
+		{"env create", "Create environments, such as staging and production"},
+		{"catalog", "See which databases and other resources you can request"},
+		{"stack what-if", "Preview what a Bicep file would change"},
+		{"stack apply", "Deploy a Bicep file, or promote it to the next environment"},
+		{"wait", "Wait until an application is ready"},
+		{"plan", "Review and approve a change that waits for approval"},
+	}},
+	{"See what runs", []dailyCommand{
+		{"app list", "List the applications with their environments and health"},
+		{"show", "Show the health, members and pods of one"},
+		{"graph", "Show what is connected to what"},
+		{"logs", "Print or follow the logs of all its pods"},
+	}},
+	{"Find a problem", []dailyCommand{
+		{"why", "Explain why something is not ready, and what to do next"},
+		{"drift", "Find and repair what somebody has changed by hand"},
+	}},
+}
+
+const firstScreen = `Radial deploys applications to Kubernetes, provisions what they need, and connects the two.
+
+Usage:
+  radial [command]
+%s
+To begin, sign in with radial login, or run all of Radial on this machine with radial dev start.
+If you deploy with Helm or kubectl, keep doing so, and begin with radial adopt.
+
+  radial COMMAND --help   explains a command, with examples
+  radial help --all       lists all commands, also those for recipes, teams and administration
+
+Flags:
+%s`
+
+// addHelp makes the help of the root show only the tasks, unless radial help --all asks for every command.
+func addHelp(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"}) // It was just added.
+	all := help.Flags().Bool("all", false, "list all commands")
+	standard := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		if c != root || *all {
+			standard(c, args)
+			return
+		}
+		var list strings.Builder
+		for _, task := range tasks {
+			fmt.Fprintf(&list, "\n%s:\n", task.title)
+			for _, command := range task.commands {
+				fmt.Fprintf(&list, "  %-15s %s\n", command.path, command.purpose)
+			}
+		}
+		text := strings.ReplaceAll(firstScreen, " radial ", " "+root.DisplayName()+" ")
+		fmt.Fprintf(c.OutOrStdout(), text, &list, root.LocalFlags().FlagUsages())
+	})
+}
