@@ -55,8 +55,8 @@ func newCompany(t *testing.T, people ...string) company {
 	c.run("env create production --from default --kubeconfig root")
 
 	c.write("token", c.mustKubectl("root", "", "create token radial-controller -n radial-system --audience radial"))
-	command := exec.Command(proctest.Program(t, "radial-controller"), "--kubeconfig", "root", "--server", url, "--server-ca-file", "tls/ca.crt",
-		"--server-token-file", "token", "--health-listen", "0", "--metrics-listen", "0")
+	command := exec.Command(proctest.Program(t, "radial-controller"), "--kubeconfig", "root", "--server", url,
+		"--server-ca-file", "tls/ca.crt", "--server-token-file", "token", "--health-listen", "0", "--metrics-listen", "0")
 	command.Dir = c.dir
 	controller, err := proctest.Start(command, filepath.Join(c.dir, "controller.log"))
 	if err != nil {
@@ -186,8 +186,8 @@ func TestInterruptedTeamIsCompletedAfterApproval(t *testing.T) {
 	first.signal(os.Interrupt)
 	first.exits(130)
 	first.out.await(`^namespace billing +created(?s:.*)^access to environment production +not finished`)
-	if got := c.run("role list") + c.run("env list") + c.mustKubectl("root", "", "get rolebindings -n billing"); strings.Contains(got, ":ann") ||
-		strings.Contains(got, ",billing") || strings.Contains(got, "radial-team") {
+	got := c.run("role list") + c.run("env list") + c.mustKubectl("root", "", "get rolebindings -n billing")
+	if strings.Contains(got, ":ann") || strings.Contains(got, ",billing") || strings.Contains(got, "radial-team") {
 		t.Errorf("the team has rights before the approval:\n%s", got)
 	}
 	c.run("plan approve " + c.run("plan list -o name") + " --context bob")
