@@ -100,8 +100,14 @@ func TestExportedEnvironmentsApplyWithoutAChange(t *testing.T) {
 	}
 	before := runs()
 	s.run("deploy environments.bicep --what-if --exit-code")
-	for _, apply := range []string{"deploy environments.bicep", "stack apply environments -f environments.bicep"} {
-		s.run(apply + " --timeout 50s") // Neither waits for an approval.
+	const stack = "stack apply environments -f environments.bicep"
+	for i, apply := range []string{"deploy environments.bicep", stack, stack} {
+		p := s.start(apply)
+		if i == 1 { // That a stack begins to manage an environment is the only change to approve.
+			p.err.await("waits for the approval")
+			s.run("plan approve " + s.run("plan list -o name"))
+		}
+		p.exits(0)
 		if got := describe(s); got != stored {
 			t.Errorf("radial %s changed the resources to\n%s\nfrom\n%s", apply, got, stored)
 		}
@@ -125,7 +131,7 @@ func TestExportedEnvironmentsApplyWithoutAChange(t *testing.T) {
 	refused := empty.start("deploy environments.bicep")
 	refused.exits(1)
 	refused.err.await("send its value")
-	empty.run("deploy environments.bicep -p secrets=@secrets.json --timeout 50s")
+	empty.run("deploy environments.bicep -p secrets=@secrets.json")
 	if got := describe(empty); got != stored {
 		t.Errorf("the new installation has\n%s\nwant\n%s", got, stored)
 	}
