@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/container"
+	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/controlplane/server"
@@ -44,6 +45,7 @@ func newRecipeEngine(
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
 		BuiltIn: container.Drivers(observe.Driver(recipe.KindBuiltIn,
 			container.NewRenderer(container.RendererOptions{Resolver: resolver, Cluster: c.cluster, Provider: c.cloudProvider}), m)),
+		Grants:    grant.NewDriver(grant.Granter{Resolver: resolver, Cluster: c.cluster}),
 		Canonical: types.Canonical,
 		Resolver:  resolver,
 		Cluster:   c.cluster,

@@ -12,6 +12,12 @@ variable "context" {
   type        = any
 }
 
+variable "connectionIdentity" {
+  description = "Binds the pods to the cloud identity that has the roles of the connections, supplied by Radial."
+  type        = any
+  default     = {}
+}
+
 locals {
   name       = lower(var.context.resource.name)
   namespace  = var.context.runtime.kubernetes.namespace
@@ -105,7 +111,18 @@ resource "terraform_data" "secret_version" {
   depends_on       = [kubernetes_secret_v1.connections]
 }
 
+resource "kubernetes_service_account_v1" "account" {
+  count = can(var.connectionIdentity.serviceAccountAnnotations) ? 1 : 0
+  metadata {
+    name        = local.name
+    namespace   = local.namespace
+    labels      = local.labels
+    annotations = try(var.connectionIdentity.serviceAccountAnnotations, {})
+  }
+}
+
 resource "kubernetes_deployment_v1" "deployment" {
+  depends_on = [kubernetes_service_account_v1.account]
   metadata {
     name      = local.name
     namespace = local.namespace
@@ -118,14 +135,16 @@ resource "kubernetes_deployment_v1" "deployment" {
     }
     template {
       metadata {
-        labels = local.labels
+        labels = merge(local.labels, try(var.connectionIdentity.podLabels, {}))
         annotations = merge(
+          try(var.connectionIdentity.podAnnotations, {}),
           { for key, value in local.dapr : key => value if local.sidecar != null && value != "" },
           [for v in terraform_data.secret_version : { "radapp.io/secret-version" = v.id }]...
         )
       }
       spec {
         enable_service_links = false
+        service_account_name = try(var.connectionIdentity.serviceAccountName, null)
 
         dynamic "init_container" {
           for_each = { for key, c in local.properties.containers : key => c if try(c.initContainer, false) }

@@ -12,7 +12,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/recovery/window"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // environmentProperties holds the environment properties that this package reads.
@@ -66,12 +68,11 @@ func (r *Rules) Kinds() map[string]resource.Kind {
 		strings.ToLower(TypeEnvironment):     {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: environmentEdges},
 		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: environmentEdges},
 		strings.ToLower(TypeApplication):     {RefusesDeleteInUse: true},
-		strings.ToLower(TypeApplicationNext): {RefusesDeleteInUse: true},
+		strings.ToLower(TypeApplicationNext): {Check: r.checkApplication, RefusesDeleteInUse: true},
 		strings.ToLower(typePack):            {RefusesDeleteInUse: true},
 
 		"applications.core/secretstores": {Warning: "this resource is only stored: containers and recipe settings can refer to its values, " +
 			"but no Kubernetes Secret is created for it"},
-		"radius.compute/containers": {WithoutGrants: "use Applications.Core/containers or an adopted workload"},
 		"applications.core/volumes": {Warning: "this resource is only stored, and no volume is created: use Radius.Compute/persistentVolumes"},
 	}
 }
@@ -95,6 +96,27 @@ func environmentEdges(id core.ID, props map[string]any) []core.Edge {
 		}
 	}
 	return edges
+}
+
+// checkApplication refuses a new namespace that the application's environment does not allow, before any member is deployed there.
+func (r *Rules) checkApplication(ctx context.Context, s resource.Subject) error {
+	name, environment := recipe.NamespaceOf(s.Properties), s.Placement.StoredEnvironment
+	if name == "" || environment.ID.IsZero() {
+		return nil
+	}
+	stored, _, err := r.store.Get(ctx, s.ID)
+	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		return err
+	}
+	before, _ := jsonvalue.Decode(stored.Properties) // A new application has none.
+	env, err := recipe.ReadEnvironment(ctx, environment, recipe.NoPacks)
+	if err != nil || name == env.Namespace || name == recipe.NamespaceOf(before) && stored.Environment.Equal(environment.ID) {
+		return err
+	}
+	if err := MayUse(environment, core.Namespace{Cluster: cmp.Or(env.Cluster, s.Cluster, core.LocalCluster), Name: name}); err != nil {
+		return core.AsError(err).WithTarget("properties.extensions")
+	}
+	return nil
 }
 
 func checkEnvironment(_ context.Context, s resource.Subject) error {

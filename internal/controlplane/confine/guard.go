@@ -38,9 +38,14 @@ type guard struct {
 	callerNamespace core.Namespace
 	// writer, unless it is zero, is the namespace of a DeploymentTemplate for which named was narrowed.
 	writer core.Namespace
+	// tenant, unless it is zero, is the group of the resource that a recipe runs for. home has the namespace of its environment, and
+	// that of the object which has asked for it.
+	tenant core.ID
+	home   []core.Namespace
 
-	mu         sync.Mutex
-	namespaces map[core.Namespace]namespaceInfo
+	mu                sync.Mutex
+	namespaces        map[core.Namespace]namespaceInfo
+	applicationGroups map[string][]core.ID
 }
 
 // namespaceInfo holds the metadata of a namespace, and whether it belongs to the platform.
@@ -79,6 +84,9 @@ func (g *guard) Check(ctx context.Context, a extension.Access) error {
 	if err := g.checkGrant(a, ns); err != nil {
 		return err
 	}
+	if err := g.checkTenant(ctx, a, ns); err != nil {
+		return err
+	}
 	return g.policy.checkObject(a, ns.Labels[psa.EnforceLevelLabel] == string(psa.LevelPrivileged))
 }
 
@@ -94,7 +102,7 @@ func (g *guard) checkGrant(a extension.Access, ns namespaceInfo) error {
 			"`radial env update %s --allow-namespace %s` (a Recipe object can use only its own namespace and the environment's)",
 			a.Namespace, g.environment, g.environment.Name(), name)
 	}
-	if g.allNamespaces || slices.Contains(g.approved, name) || g.grantedToGroup(a, ns) {
+	if g.allNamespaces || slices.Contains(g.approved, name) || g.grantedTo(g.group, a, ns) {
 		return nil
 	}
 	// The caller's namespace may contain other accounts, so objects that hold or obtain credentials require a
@@ -106,15 +114,15 @@ func (g *guard) checkGrant(a extension.Access, ns namespaceInfo) error {
 		"`kubectl annotate namespace %[1]s %[3]s=%[2]s` (several groups are separated by commas)", a.Namespace, g.group.Name(), GroupsAnnotation)
 }
 
-// grantedToGroup reports whether a namespace lists the guard's group. A namespace of the server's own cluster
+// grantedTo reports whether a namespace lists a group. A namespace of the server's own cluster
 // that has no such annotation, and is not a project's, belongs to the group of the same name.
-func (g *guard) grantedToGroup(a extension.Access, ns namespaceInfo) bool {
+func (g *guard) grantedTo(group core.ID, a extension.Access, ns namespaceInfo) bool {
 	groups, assigned := ns.Annotations[GroupsAnnotation]
 	if !assigned && strings.EqualFold(a.Cluster, g.policy.Cluster) && !strings.HasPrefix(a.Namespace, v1alpha1.NamespacePrefix) {
 		groups = a.Namespace
 	}
 	return slices.ContainsFunc(strings.Split(groups, ","), func(name string) bool {
-		return core.GroupID(strings.TrimSpace(name)).Equal(g.group)
+		return core.GroupID(strings.TrimSpace(name)).Equal(group)
 	})
 }
 

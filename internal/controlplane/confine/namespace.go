@@ -57,7 +57,7 @@ func (g *guard) limitToWriter(ctx context.Context, r core.Resource) error {
 	if err != nil {
 		return err
 	}
-	if g.approved = append(g.approved, own); governs {
+	if g.approved, g.home = append(g.approved, own), append(g.home, own); governs {
 		g.named = append(g.named, own)
 		return nil
 	}

@@ -45,10 +45,11 @@ func (p *Policy) ForRecipe(ctx context.Context, s authority.Subject) (authority.
 	if err := g.limitTo(ctx, s.Environment); err != nil {
 		return authority.Rights{}, err
 	}
+	g.tenant, g.home = origin.ID.Scope(), []core.Namespace{g.named[0]}
 	if owner := origin.Owner; !owner.IsZero() {
 		// The other entries of allowedNamespaces are the environment's other users.
 		own := namespaceIn(owner.Cluster, owner.Namespace)
-		g.named, g.approved = []core.Namespace{g.named[0], own}, append(g.approved, own)
+		g.named, g.approved, g.home = []core.Namespace{g.named[0], own}, append(g.approved, own), append(g.home, own)
 	} else if err := g.limitToWriter(ctx, origin); err != nil {
 		return authority.Rights{}, err
 	}

@@ -32,6 +32,9 @@ import (
 // Type is the resource type of containers.
 const Type = "Applications.Core/containers"
 
+// typeCompute is the type of the containers that recipes render.
+const typeCompute = "Radius.Compute/containers"
+
 // typeSecretStore is the type of the secret stores that variables reference by ID.
 const typeSecretStore = "Applications.Core/secretStores"
 
@@ -52,9 +55,24 @@ type Rules struct {
 // empty means the local cluster.
 func New(s store.Reader, cluster string) *Rules { return &Rules{s, cluster} }
 
-// Kinds returns the behavior of the container type, keyed by lowercase type name.
+// Kinds returns the behavior of the container types, keyed by lowercase type name.
 func (r *Rules) Kinds() map[string]resource.Kind {
-	return map[string]resource.Kind{strings.ToLower(Type): {Check: r.check, Edges: SecretStoreEdges, Driver: needs}}
+	return map[string]resource.Kind{
+		strings.ToLower(Type):        {Check: r.check, Edges: SecretStoreEdges, Driver: needs},
+		strings.ToLower(typeCompute): {Check: checkCompute, Driver: resource.Driver{Grants: true}},
+	}
+}
+
+// checkCompute validates what a container that a recipe renders says about its cloud identity.
+func checkCompute(_ context.Context, s resource.Subject) error {
+	chosen, _ := s.Properties[resource.PropRecipe].(map[string]any)
+	parameters, _ := chosen["parameters"].(map[string]any)
+	for name := range parameters {
+		if strings.EqualFold(name, recipe.ParameterIdentity) {
+			return invalidProperty("recipe.parameters."+name, "is set by Radial: remove it")
+		}
+	}
+	return grant.Check(s.Properties)
 }
 
 // isManual reports whether a container represents a workload that is managed elsewhere.

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -126,12 +125,7 @@ func deploymentOf(
 
 // Delete implements [recipe.Driver].
 func (d *Renderer) Delete(ctx context.Context, req recipe.Deletion) error {
-	for _, req.Outputs = range grant.DeletionOrder(req.Outputs) {
-		if err := req.Apply(ctx, d.opts.Resolver); err != nil {
-			return err
-		}
-	}
-	return nil
+	return d.granter().Delete(ctx, req)
 }
 
 // items returns the objects of the rendering for the engine.

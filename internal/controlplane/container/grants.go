@@ -10,9 +10,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/reference"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -33,14 +31,8 @@ func (d *Renderer) plan(ctx context.Context, run recipe.Run) (grant.Desired, err
 // grant gives the container its identity and its roles. A role that it had and that is now refused is deleted at once.
 func (d *Renderer) grant(ctx context.Context, run recipe.Run) (grant.Outcome, error) {
 	desired, err := d.plan(ctx, run)
-	if roles := desired.Refused(run.Previous); len(roles) > 0 {
-		q := deploy.DeleteRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
-		if _, failure := d.engine(run).Delete(ctx, q); failure != nil {
-			return grant.Outcome{}, core.Errorf(core.CodeOf(err), "%w. The role that it had remains: %v", err, failure)
-		}
-	}
 	if err != nil {
-		return grant.Outcome{}, err
+		return grant.Outcome{}, d.granter().Refuse(ctx, run, desired, err)
 	}
 	return d.granter().Grant(ctx, run, desired, func(ctx context.Context) (string, error) {
 		if isManual(run.Request.Properties) {

@@ -90,11 +90,7 @@ func keepFirst(earlier error, connection string, err error) error {
 // rolesOf returns the roles that a connection asks for, each with its scope.
 func (p planner) rolesOf(name string) (roles []role, _ error) {
 	c, source := p.Connections[name], p.run.Request.GrantSources[name]
-	var asked []string
-	if c.IAM != nil {
-		asked = c.IAM.Roles
-	}
-	for _, g := range identity.Needed(asked, source.Stated) {
+	for _, g := range identity.Needed(p.askedRoles(name), source.Stated) {
 		if g.Kind == arm.GrantAzure && g.Scope == "" {
 			if g.Scope = scopeOf(c.Source, source); g.Scope == "" {
 				return nil, refused("%s does not stand for exactly one Azure resource, so the %s has no scope: "+

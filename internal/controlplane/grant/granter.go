@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -40,6 +41,29 @@ func (g Granter) Grant(ctx context.Context, run recipe.Run, desired Desired, w W
 // Preview predicts what [Granter.Grant] would do.
 func (g Granter) Preview(ctx context.Context, run recipe.Run, desired Desired) (Outcome, error) {
 	return (&job{Granter: g, run: run, desired: desired, preview: true}).do(ctx)
+}
+
+// Refuse deletes at once the roles that a container has and that its planning has refused, and returns the refusal.
+func (g Granter) Refuse(ctx context.Context, run recipe.Run, desired Desired, refusal error) error {
+	roles := desired.Refused(run.Previous)
+	if len(roles) == 0 {
+		return refusal
+	}
+	q := deploy.DeleteRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
+	if _, err := (&job{Granter: g, run: run}).engine().Delete(ctx, q); err != nil {
+		return core.Errorf(core.CodeOf(refusal), "%w. The role that it had remains: %v", refusal, err)
+	}
+	return refusal
+}
+
+// Delete deletes a container's outputs, each after those that need it.
+func (g Granter) Delete(ctx context.Context, q recipe.Deletion) error {
+	for _, q.Outputs = range DeletionOrder(q.Outputs) {
+		if err := q.Apply(ctx, g.Resolver); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // job is the state of one call of a [Granter].

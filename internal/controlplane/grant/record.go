@@ -2,6 +2,7 @@ package grant
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
@@ -43,10 +44,11 @@ func (record Record) managedIdentity() string {
 	return record.Identity.ID
 }
 
-// ShowIdentity adds the managed identity to a container's properties, unless it stands for an adopted workload.
+// ShowIdentity adds the managed identity to a container's properties, unless it stands for an adopted workload. Only the type of
+// Applications.Core has that property.
 func (record Record) ShowIdentity(r core.Resource, props map[string]any) {
 	id := record.managedIdentity()
-	if id == "" || identity.AccountOf(r.ID.Type(), props) != "" {
+	if id == "" || !strings.EqualFold(r.ID.Provider, "Applications.Core") || identity.AccountOf(r.ID.Type(), props) != "" {
 		return
 	}
 	settings, given := props[propIdentity].(map[string]any)

@@ -38,6 +38,14 @@ func readRequest(properties map[string]any) (q request, err error) {
 	return q, nil
 }
 
+// askedRoles returns the roles that a connection names in place of the stated ones.
+func (q request) askedRoles(connection string) []string {
+	if iam := q.Connections[connection].IAM; iam != nil {
+		return iam.Roles
+	}
+	return nil
+}
+
 // Check validates the iam of a container's connections. What the environment allows is checked by each run instead.
 func Check(properties map[string]any) error {
 	q, err := readRequest(properties)

@@ -2,8 +2,6 @@ package grant
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -50,21 +48,6 @@ func AddSource(
 	}
 	req.GrantSources[name] = source
 	return nil
-}
-
-// Ungranted returns the warning for a container that a recipe runs, if it connects to resources that state roles. Such a container
-// has no identity that could get them. advice says what to use instead, and is empty for any other type.
-func Ungranted(advice string, req recipe.Request) string {
-	if advice == "" {
-		return ""
-	}
-	for _, name := range slices.Sorted(maps.Keys(req.Connections)) {
-		if status, err := recordOf(req.Connections[name]); err == nil && len(status.Grants) > 0 {
-			return fmt.Sprintf("connection %s needs the cloud role %q, which this type of container does not get: %s",
-				name, status.Grants[0].Role, advice)
-		}
-	}
-	return ""
 }
 
 // listedInAzure returns the Azure resources in properties.resources.

@@ -125,7 +125,7 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 	if stale.Reason != "" {
 		next.Recipe, next.Authorship = status.Recipe, status.Authorship
 		stale.record(job, &next, job.Outputs, nil)
-	} else if stale.staged && c.provider.DriverOf(job.Resource.ID).Grants {
+	} else if stale.staged && c.provider.DriverOf(job.Resource.ID).Stateless {
 		if err := c.retireGrants(ctx, job, props, stale, &next); err != nil {
 			return worker.Outcome{}, err
 		}
@@ -189,6 +189,7 @@ func (c *Controller) runRecipe(
 		if c.provider.DriverOf(job.Resource.ID).BuiltIn { // It has no recipe status.
 			return grantFailure(ctx, job, result, inventory.Outputs(), err)
 		}
+		status.Identity = grant.Remaining(cmp.Or(result.Identity, status.Identity), inventory.Outputs())
 		return failureOutcome(job, status, result, err)
 	}
 	req, err := c.BuildRequest(ctx, job, tv, props, &status)
@@ -215,16 +216,16 @@ func (c *Controller) runRecipe(
 	if err := c.recordApplied(ctx, job, req, &applied, result, &status); err != nil {
 		return worker.Outcome{}, err
 	}
-	return c.finishRun(ctx, job, tv, props, req, inventory, status, stale, result)
+	return c.finishRun(ctx, job, tv, props, inventory, status, stale, result)
 }
 
 // finishRun stores the result of a successful run.
 func (c *Controller) finishRun(
-	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, req recipe.Request, inventory *worker.Inventory,
+	ctx context.Context, job *worker.Job, tv *manifest.TypeVersion, props map[string]any, inventory *worker.Inventory,
 	status resource.Status, stale StalePolicy, result recipe.Result,
 ) (worker.Outcome, error) {
 	c.logWarnings(job, result)
-	status.Warning = cmp.Or(result.StateLoss, result.Unoffered, grant.Ungranted(c.provider.KindOf(tv).WithoutGrants, req))
+	status.Warning = cmp.Or(result.StateLoss, result.Unoffered, result.Ungranted)
 	if err := c.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
 	}

@@ -169,7 +169,7 @@ func (c *Controller) CheckAzureScope(ctx context.Context, id core.ID, status res
 	outputs, err := c.provider.Store.Outputs(ctx, id)
 	if err != nil || len(status.AzureResources) == 0 && !slices.ContainsFunc(outputs, func(o core.Output) bool {
 		_, inAzure := extension.ARMID(o.ID)
-		return inAzure && o.Managed && o.State == core.OutputCreated
+		return inAzure && o.Managed && o.State == core.OutputCreated && !recipe.IsGrant(o)
 	}) {
 		return err
 	}

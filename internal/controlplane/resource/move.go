@@ -179,6 +179,8 @@ func (req Request) refuseMove(id core.ID, m move) error {
 			", or send the resource a PATCH with the body {}"
 	case req.leader != nil:
 		advice = "Correct the recipe that contains it, or write the recipe's resource with " + flag
+	case m.from.environment.Equal(m.to.environment):
+		advice += ". Two applications whose containers have equal names also need a namespace each (the extension kubernetesNamespace)"
 	}
 	return core.Errorf(core.CodeMoveRefused, "%s already exists, and this request would move it %s, which can delete its objects and "+
 		"their data. %s", id, m.describe(req.Visible), advice).WithTarget(id.String())

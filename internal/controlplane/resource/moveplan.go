@@ -46,8 +46,8 @@ type movePlan struct {
 }
 
 // CheckMoves finds the moves that a set of writes would make, and returns a sentence about each by the key of its
-// resource. It fails if one would be refused. A value that is not known counts as unchanged: the write itself is
-// checked again.
+// resource. It fails if one would be refused, or if a write collides with another resource. A value that is not known counts as
+// unchanged: the write itself is checked again.
 func (a *API) CheckMoves(ctx context.Context, writes []PlannedWrite) (map[string]string, error) {
 	plan, ordered := movePlan{a.provider, map[string]*plannedResource{}}, []*plannedResource{}
 	for _, w := range writes {
@@ -55,7 +55,7 @@ func (a *API) CheckMoves(ctx context.Context, writes []PlannedWrite) (map[string
 		if err != nil {
 			return nil, err
 		}
-		if r != nil && !r.stored.ID.IsZero() {
+		if r != nil {
 			ordered = append(ordered, r)
 		}
 	}
@@ -83,6 +83,9 @@ func (a *API) CheckMoves(ctx context.Context, writes []PlannedWrite) (map[string
 
 // checkPlannedMove describes the move of one resource, or returns "" if it stays.
 func (a *API) checkPlannedMove(ctx context.Context, plan movePlan, r *plannedResource) (string, error) {
+	if err := a.checkCollision(ctx, plan, r); err != nil || r.stored.ID.IsZero() {
+		return "", err
+	}
 	to, err := plan.positionAfter(ctx, r)
 	if err != nil {
 		return "", err

@@ -42,8 +42,9 @@ type Subject struct {
 	// ImplicitParents requests that a missing group and application be created.
 	ImplicitParents bool
 	SystemData      core.SystemData
-	// Placement is the result of [Membership]. It is set before [Kind].Check is called.
+	// Placement is the result of [Membership], and Cluster is as in [Options]. Both are set before [Kind].Check is called.
 	Placement Placement
+	Cluster   string
 }
 
 // Placement identifies the application and the environment that a resource belongs to.
@@ -74,8 +75,6 @@ type Kind struct {
 	Driver Driver
 	// Warning says what is not created for a resource of a built-in inert type. It is empty if Radial itself acts on them.
 	Warning string
-	// WithoutGrants is set for a type of workload that gets no cloud roles. It says what to use instead.
-	WithoutGrants string
 }
 
 // Driver declares what a driver needs and how its objects behave. The zero value describes the drivers of registered recipes.
@@ -86,7 +85,7 @@ type Driver struct {
 	// ConnectionData asks for the values of the connections, the targets of [Kind].Edges and a hash key. The driver puts the
 	// values into a Secret that is named by their hash.
 	ConnectionData bool
-	// Grants asks for the cloud roles that the connections state, which the driver assigns.
+	// Grants asks for the cloud roles that the connections state, which the driver or the engine assigns.
 	Grants bool
 	// Stateless means that its objects hold no data and that it returns no values. The objects can therefore move, and no deletion
 	// policy retains them.

@@ -181,6 +181,7 @@ func (p *Provider) Place(ctx context.Context, s *Subject, owner *arm.Owner) (err
 			return err
 		}
 	}
+	s.Cluster = p.Cluster
 	if s.Placement, err = p.Members.Place(ctx, *s); err != nil {
 		return err
 	}

@@ -163,6 +163,9 @@ func (p *parser) checkRequired(s *Schema) {
 // additionalProperties is not declared.
 func (s *Schema) Declares(name string) bool { return s.state.props[name] != nil }
 
+// Properties returns the sorted names of the declared top-level properties.
+func (s *Schema) Properties() []string { return slices.Sorted(maps.Keys(s.state.props)) }
+
 // Open reports whether the schema accepts undeclared top-level properties.
 func (s *Schema) Open() bool { return s.state.additional != nil || s.state.open }
 

@@ -268,10 +268,15 @@ type Secrets map[string]any
 // AdviceForOwned says what to do about a resource that is declared although it has another owner. No step of it loses data.
 func AdviceForOwned(owner string) string {
 	const advice = "use another name, or declare it as existing to read it"
-	if id, err := core.ParseID(owner); err != nil || !strings.EqualFold(id.Type(), "Microsoft.Resources/deploymentStacks") {
+	switch id, err := core.ParseID(owner); {
+	case err != nil:
 		return advice
+	case strings.EqualFold(id.Type(), "Microsoft.Resources/deploymentStacks"):
+		return advice + "; a stack leaves it in place with --action-on-unmanage detach, and a DeploymentTemplate with deletionPolicy: Retain"
+	case strings.HasSuffix(strings.ToLower(id.Type()), "/containers"):
+		return advice + "; an application gets a namespace of its own with the extension kubernetesNamespace"
 	}
-	return advice + "; a stack leaves it in place with --action-on-unmanage detach, and a DeploymentTemplate with deletionPolicy: Retain"
+	return advice
 }
 
 // Resolver turns a reference to a scope into a Target.

@@ -104,6 +104,26 @@ func undeclaredError(name string, declared []string) error {
 	return core.Errorf(core.CodeRecipeInvalid, "the template has no parameter %.80q: %s", name, advice).WithTarget("parameters." + name)
 }
 
+// suggestProperty replaces the refusal of a parameter that the recipe lacks if the type has a property of a similar name. A Recipe
+// object has both in one list, and passes on as a parameter whatever is no property.
+func (r Run) suggestProperty(ctx context.Context, driver Driver, err error) error {
+	if !core.IsCode(err, core.CodeRecipeInvalid) || len(r.Supplied) == 0 || r.Request.Schema == nil {
+		return err
+	}
+	declared, unread := driver.Parameters(ctx, r.Definition)
+	if unread != nil {
+		return err
+	}
+	parameters, properties := slices.Collect(maps.Keys(declared)), slices.DeleteFunc(r.Request.Schema.Properties(), r.Request.Schema.ReadOnly)
+	for _, name := range slices.Sorted(slices.Values(r.Supplied)) {
+		if near := core.Nearest(name, properties); len(near) > 0 && !containsFold(parameters, name) && len(core.Nearest(name, parameters)) == 0 {
+			return core.Errorf(core.CodeRecipeInvalid, "the recipe has no parameter %.80q: did you mean the property %q of %s?",
+				name, near[0], r.Owner.Type()).WithTarget("parameters." + name)
+		}
+	}
+	return err
+}
+
 // isRequired reports whether a declaration is known to need a value. A named type may be nullable.
 func isRequired(declaration json.RawMessage) bool {
 	var fields struct {

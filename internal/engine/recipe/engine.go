@@ -27,6 +27,8 @@ type Options struct {
 	Drivers map[string]Driver
 	// BuiltIn maps each lower-case resource type that needs no registered recipe to its driver.
 	BuiltIn map[string]Driver
+	// Grants creates the identities and roles of the workloads that recipes render. If it is nil, they get none.
+	Grants Driver
 	// Load reads a recipe pack.
 	Load func(context.Context, core.ID) (core.Resource, error)
 	// Resolver reaches the clusters of managed Secrets. If it is nil, there are none.
@@ -172,7 +174,7 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	if note := run.withheldNote(); note != "" {
 		r.Progress(note)
 	}
-	res, err := driver.Execute(ctx, run)
+	res, err := e.executeWith(ctx, driver, run)
 	if res.Definition.Path != "" {
 		partial.Definition = res.Definition
 	}
@@ -195,6 +197,17 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 		res.Fingerprint = "" // The same inputs may give other results.
 	}
 	return res, nil
+}
+
+// executeWith runs a recipe once its workload has its roles, so that no pod starts without them.
+func (e *Engine) executeWith(ctx context.Context, driver Driver, run Run) (Result, error) {
+	run, g, err := e.grant(ctx, driver, run, false)
+	if err != nil {
+		return Result{}, err
+	}
+	res, err := driver.Execute(ctx, run)
+	res.Outputs, res.Identity, res.Ungranted = append(res.Outputs, g.Outputs...), cmp.Or(g.Identity, res.Identity), g.Ungranted
+	return res, run.suggestProperty(ctx, driver, err)
 }
 
 // prepare returns the driver and the run of a request. In a simulated environment and with an error, there is no
@@ -280,6 +293,7 @@ func (e *Engine) Parameters(
 	}
 	def.Settings = e.forReading(environment)
 	params, err := reading(ctx, def, driver.Parameters)
+	delete(params, ParameterIdentity)
 	return def, params, err
 }
 
@@ -319,6 +333,23 @@ func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {
 		kind, strings.Join(kinds, ", "))
 }
 
+// deleter returns the driver that deletes the outputs of a kind.
+func (e *Engine) deleter(kind, resourceType string) (Driver, *core.Error) {
+	if kind == KindGrants && e.o.Grants != nil {
+		return e.o.Grants, nil
+	}
+	return e.driver(kind, resourceType)
+}
+
+// deletionOrder sorts the kinds of outputs. Grants go last, because pods need their roles.
+func deletionOrder(groups map[string][]core.Output) []string {
+	kinds := slices.DeleteFunc(slices.Sorted(maps.Keys(groups)), func(kind string) bool { return kind == KindGrants })
+	if groups[KindGrants] != nil {
+		kinds = append(kinds, KindGrants)
+	}
+	return kinds
+}
+
 // handle holds the fields that every driver must store in an output's handle.
 type handle struct {
 	// Kind is the kind of the recipe that created the output. That kind's driver deletes the output, even if
@@ -332,8 +363,8 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request, c
 	if err != nil {
 		return err
 	}
-	for _, kind := range slices.Sorted(maps.Keys(groups)) {
-		driver, err := e.driver(kind, r.Resource.ID.Type())
+	for _, kind := range deletionOrder(groups) {
+		driver, err := e.deleter(kind, r.Resource.ID.Type())
 		if err != nil {
 			return err.WithTarget(r.Resource.ID.String())
 		}

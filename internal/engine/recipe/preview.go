@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
@@ -78,7 +77,15 @@ func (e *Engine) prepareToPreview(ctx context.Context, env Environment, r Reques
 
 // previewWith returns what a driver predicts for a run, after the checks of the engine.
 func (e *Engine) previewWith(ctx context.Context, driver Driver, run Run) (Preview, error) {
-	preview, err := driver.Preview(ctx, run)
+	run, g, err := e.grant(ctx, driver, run, true)
+	var preview Preview
+	if err == nil {
+		preview, err = driver.Preview(ctx, run)
+		err = run.suggestProperty(ctx, driver, err)
+	}
+	if preview.Changes = append(preview.Changes, g.changes...); preview.Result != nil && g.Identity != nil {
+		preview.Result.Identity = g.Identity
+	}
 	if err = run.explain(err); err == nil && preview.Result != nil {
 		err = preview.Result.accept(ctx, run.Definition)
 	}
@@ -144,7 +151,7 @@ func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]change.Change,
 func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Request) ([]change.Change, error) {
 	var changes []change.Change
 	groups, _, err := groupByKind(slices.DeleteFunc(slices.Clone(outputs), func(o core.Output) bool {
-		retained := o.Managed && r.Retention != "" && r.Keep[o.ID.Key()] == ""
+		retained := o.Managed && r.Retention != "" && r.Keep[o.ID.Key()] == "" && !(r.Cause == deletion.Removed && IsGrant(o))
 		if retained {
 			changes = append(changes, change.Change{ID: o.ID, Address: o.LocalID, Action: change.Retain, Reason: change.Kept, Detail: r.Retention})
 		}
@@ -153,8 +160,8 @@ func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Req
 	if err != nil {
 		return nil, err
 	}
-	for _, kind := range slices.Sorted(maps.Keys(groups)) {
-		driver, driverErr := e.driver(kind, r.Resource.ID.Type())
+	for _, kind := range deletionOrder(groups) {
+		driver, driverErr := e.deleter(kind, r.Resource.ID.Type())
 		if driverErr != nil {
 			return nil, driverErr
 		}

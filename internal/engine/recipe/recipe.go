@@ -218,6 +218,8 @@ type Result struct {
 	AzureResources []string
 	// Identity is the cloud identity of a workload. It is also set if the run fails after the identity has its roles.
 	Identity *arm.WorkloadIdentity
+	// Ungranted, if not empty, warns that the workload lacks a role which a connection needs.
+	Ungranted string
 	// Version is the value for [Definition].ResolvedVersion.
 	Version string
 	// Definition is the definition that ran. A driver sets it only if it has added to it.

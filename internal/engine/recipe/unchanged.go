@@ -30,10 +30,11 @@ func (r *Request) fingerprint(inputs any, env Environment, run Run) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// unchanged reports whether a run whose recipe has been fetched would repeat the last one.
+// unchanged reports whether a run whose recipe has been fetched would repeat the last one. The fingerprint does not cover grants.
 func (r *Request) unchanged(env Environment, run Run) bool {
 	digest, fingerprint := run.Definition.Digest, r.fingerprint(r.Compared, env, run)
-	return fingerprint != "" && fingerprint == r.LastFingerprint && digest != "" && r.Recorded != nil && digest == r.Recorded.Digest
+	return fingerprint != "" && fingerprint == r.LastFingerprint && digest != "" && r.Recorded != nil && digest == r.Recorded.Digest &&
+		!r.hasGrants()
 }
 
 // laterInputs returns the inputs that 6c02c775 did not have. It is empty if they change nothing, so that its hashes stay valid.

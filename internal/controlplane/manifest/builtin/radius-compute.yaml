@@ -42,6 +42,12 @@ types:
             hostnames: {type: array, items: {type: string}}
             rules:
               type: array
+              example:
+                - matches: [{httpPath: /}]
+                  destinationContainer:
+                    resourceId: /planes/radius/local/resourceGroups/default/providers/Radius.Compute/containers/web
+                    containerName: main
+                    containerPort: 80
               items:
                 type: object
                 properties:
@@ -83,6 +89,7 @@ types:
             containers:
               type: object
               description: Containers by name.
+              example: {main: {image: 'nginx:stable', ports: {http: {containerPort: 80}}}}
               additionalProperties:
                 type: object
                 properties:
@@ -159,6 +166,22 @@ types:
                 daprSidecar:
                   type: object
                   properties: {appId: {type: string}, appPort: {type: integer}, config: {type: string}}
+            connections:
+              type: object
+              description: Connections to other resources, keyed by name.
+              additionalProperties:
+                type: object
+                properties:
+                  source: {type: string, description: ID of the connected resource.}
+                  disableDefaultEnvVars: {type: boolean, description: Do not set environment variables for this connection.}
+                  iam:
+                    type: object
+                    description: The cloud roles that the container gets on the source, in place of those that its recipe states.
+                    properties:
+                      kind: {type: string, enum: [azure, none]}
+                      roles: {type: array, items: {type: string}}
+                    required: [kind]
+                required: [source]
             hosts:
               type: object
               readOnly: true

@@ -136,7 +136,17 @@ types:
       2025-08-01-preview:
         schema:
           type: object
-          properties: {}
+          properties:
+            extensions:
+              type: array
+              maxItems: 1
+              description: Gives the application a namespace of its own. By default, its objects are in that of the environment.
+              items:
+                type: object
+                properties:
+                  kind: {type: string, enum: [kubernetesNamespace]}
+                  namespace: {type: string, maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'}
+                required: [kind, namespace]
           required: [environment]
 
   recipePacks:
