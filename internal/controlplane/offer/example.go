@@ -107,6 +107,7 @@ func (s Source) build(ctx context.Context, e *example) (*arm.CatalogExample, err
 	rules, locked := s.constraints(ctx, e)
 	return &arm.CatalogExample{
 		Environment: e.environment.ID.String(), Manifest: text, Variables: variables, Notes: e.notes, Rules: rules, LockedParameters: locked,
+		Parameters: parametersOf(description, locked),
 		Annotations: fmt.Sprintf("metadata:\n  annotations:\n    %s%s: %s\n", radapp.AnnotationConnection, e.name, e.name) +
 			environmentAnnotation(spec),
 	}, nil

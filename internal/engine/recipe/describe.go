@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/secrecy"
 )
 
 // ResultNames has the names of a recipe's values and secrets, as far as its source shows them without a run.
@@ -45,11 +46,14 @@ func NamesOf(names ...string) ResultNames {
 	return n
 }
 
-// Description is what someone who requests a resource needs to know about its recipe. It has no parameter's value.
+// Description is what someone who requests a resource needs to know about its recipe. It has no registered value.
 type Description struct {
-	// Required holds the declarations of the parameters that each resource must set.
-	Required map[string]json.RawMessage
-	Results  ResultNames
+	// Required holds the declarations of the parameters that each resource must set, and Optional those of the others.
+	Required, Optional map[string]json.RawMessage
+	// Registered names the parameters that the environment gives a value, and Marks say which of them are secrets.
+	Registered []string
+	Marks      secrecy.Marks
+	Results    ResultNames
 }
 
 // Describe fetches a registered recipe and describes it. It runs nothing.
@@ -60,8 +64,18 @@ func (e *Engine) Describe(ctx context.Context, environment core.Resource, resour
 	}
 	env, _ := ReadEnvironment(ctx, environment, NoPacks) // Parameters has reported any error.
 	given := slices.Collect(maps.Keys(replaceParameters(def.Parameters, env.parametersFor(def, resourceType, e.o.Canonical))))
-	maps.DeleteFunc(declared, func(name string, d json.RawMessage) bool { return containsFold(given, name) || !isRequired(d) })
-	d := Description{Required: declared}
+	d := Description{Required: map[string]json.RawMessage{}, Optional: map[string]json.RawMessage{}, Marks: def.Marks}
+	for name, declaration := range declared {
+		registered := containsFold(given, name)
+		if registered {
+			d.Registered = append(d.Registered, name)
+		}
+		if registered || !isRequired(declaration) {
+			d.Optional[name] = declaration
+		} else {
+			d.Required[name] = declaration
+		}
+	}
 	driver, _ := e.driver(def.Kind, resourceType)
 	if len(def.Outputs) > 0 {
 		d.Results = NamesOf()

@@ -30,7 +30,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Long: `List the types that the environments offer, through their own recipes or through recipe packs.
 
 With TYPE, print a Recipe object that requests it, the annotation that connects a workload to it,
-and the variables that the workload gets. -o manifest prints only the Recipe.`,
+the variables that the workload gets, and the recipe's parameters. -o manifest prints only the Recipe.`,
 		Example: `  radial catalog -e production
   radial catalog redisCaches
   radial catalog postgreSqlDatabases -o manifest | kubectl apply -f -`,
@@ -164,6 +164,20 @@ func listView(catalog arm.Catalog, where string) ui.View {
 	return ui.View{Data: catalog, Table: table, Names: names}
 }
 
+func parametersText(all []arm.CatalogParameter) string {
+	table := ui.NewTable("PARAMETER", "TYPE", "DEFAULT", "DESCRIPTION")
+	for _, p := range all {
+		switch {
+		case p.Required:
+			p.Default = "(required)"
+		case p.Registered:
+			p.Default = "(the environment's)"
+		}
+		table.Add(p.Name, p.Type, p.Default, ui.OneLine(p.Description))
+	}
+	return strings.TrimRight(table.String(), "\n") + "\n"
+}
+
 func exampleText(t arm.CatalogType, e *arm.CatalogExample) string {
 	text := ui.Fields("Type", t.Name, "Description", description(t), "Offered in", offeredIn(t, environmentLabels([]arm.CatalogType{t})),
 		"Recipes", recipeNames(t.Offers...), "Properties", "see radial resource-type show "+t.Name)
@@ -171,6 +185,9 @@ func exampleText(t arm.CatalogType, e *arm.CatalogExample) string {
 	text += "\nTo connect a workload, annotate it:\n\n" + e.Annotations
 	if len(e.Variables) > 0 {
 		text += "\nIts containers get these variables:\n\n" + strings.Join(e.Variables, "\n") + "\n"
+	}
+	if len(e.Parameters) > 0 {
+		text += "\nThe recipe takes these parameters in spec.parameters:\n\n" + parametersText(e.Parameters)
 	}
 	if len(e.LockedParameters) > 0 {
 		text += "\nThese parameters are locked: " + ui.Printable(strings.Join(e.LockedParameters, ", ")) + "\n"
