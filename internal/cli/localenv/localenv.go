@@ -22,7 +22,11 @@ var (
 	// mongoURL captures all up to the end of the first host, the database and the options.
 	mongoURL    = lazyregexp.New(`^(mongodb://(?:[^/]*@)?[^,/?]+)[^/?]*/?([^?]*)\??(.*)$`)
 	portSetting = lazyregexp.New(`(?i)(?:^|[;&?\s])port\s*=\s*([0-9]{1,5})\b`)
+	// hostSetting precedes a host in a connection string.
+	hostSetting = lazyregexp.New(`(?i)\b(host|server|source|address)\s*=\s*(tcp:)?$`)
 
+	// listSuffixes end the names of the variables that hold several addresses, separated by commas or as JSON.
+	listSuffixes = []string{"HOSTS", "HOSTNAMES", "SERVERS", "BROKERS", "NODES", "ADDRESSES", "ENDPOINTS", "URLS"}
 	// hostSuffixes end the names of the variables that hold only a host, and addressSuffixes of those that may begin with one.
 	hostSuffixes    = []string{"HOST", "HOSTNAME", "SERVER"}
 	addressSuffixes = []string{"HOST", "HOSTNAME", "SERVER", "CONNECTIONSTRING", "ADDRESS", "ADDR", "ENDPOINT"}
@@ -58,6 +62,8 @@ func ParseHost(name, namespace string) (Host, bool) {
 type mention struct {
 	Host
 	start, end int
+	// bare means that the host is an entry of a list and has no port, so that the program must know the port by itself.
+	bare bool
 }
 
 func hasSuffix(name string, suffixes []string) bool {
@@ -76,11 +82,52 @@ func mentions(name, value, namespace string) (all []mention) {
 	for _, span := range word().FindAllStringIndex(value, -1) {
 		rest := value[span[1]:]
 		isHost := span[0] == hostAt && (rest == "" || adjacentPort().MatchString(rest) || hostAt > 0 && strings.ContainsAny(rest[:1], "/?#"))
-		if host, ok := ParseHost(value[span[0]:span[1]], namespace); ok && (host.Certain || isHost) {
-			all = append(all, mention{host, span[0], span[1]})
+		listed, bare := inList(name, value[:span[0]], rest)
+		if host, ok := ParseHost(value[span[0]:span[1]], namespace); ok && (host.Certain || isHost || listed || followsSetting(value, span[0])) {
+			all = append(all, mention{host, span[0], span[1], bare})
 		}
 	}
 	return all
+}
+
+// followsSetting reports whether a position in a connection string is that of its host.
+func followsSetting(value string, at int) bool {
+	const longestSetting = 24
+	return hostSetting().MatchString(value[max(at-longestSetting, 0):at])
+}
+
+// inList reports whether the word between two texts is the host of an entry in a list of addresses, and whether it is the whole entry.
+func inList(name, before, after string) (listed, bare bool) {
+	if !hasSuffix(name, listSuffixes) || strings.HasPrefix(after, `":`) { // The key of a JSON object is no host.
+		return false, false
+	}
+	ends, hasPort := after == "" || strings.ContainsAny(after[:1], `", `), adjacentPort().MatchString(after)
+	if before == "" || strings.ContainsAny(before[len(before)-1:], `", `) {
+		return ends || hasPort, ends && !hasPort
+	}
+	entry, _, _ := strings.Cut(after, ",")
+	inURL := strings.HasSuffix(before, "://") || strings.HasSuffix(before, "@")
+	return inURL && !strings.Contains(entry, "@") && (ends || hasPort || after[0] == '/'), false
+}
+
+// Bare returns the names of the variables that list a host without a port. They lead to it only if its ports keep their numbers.
+func Bare(variables map[string]string, namespace string, host Host) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		if slices.ContainsFunc(mentions(name, variables[name], namespace), func(m mention) bool { return m.bare && m.Host == host }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// keepsNumbers reports whether each port of a host is forwarded from the same local one.
+func keepsNumbers(local map[int]int) bool {
+	for port, from := range local {
+		if port != from {
+			return false
+		}
+	}
+	return len(local) > 0
 }
 
 // Hosts returns the Services that the variables of a pod in a namespace may mean. One may appear with several spellings.
@@ -106,7 +153,7 @@ func Rewrite(variables map[string]string, namespace string, ports Ports) (rewrit
 		value, ok := variables[name], true
 		found := slices.DeleteFunc(mentions(name, value, namespace), func(m mention) bool { return ports[m.Host] == nil })
 		switch {
-		case len(found) == 1 && found[0].end-found[0].start == len(value):
+		case len(found) == 1 && !found[0].bare && found[0].end-found[0].start == len(value):
 			rewritten[name], ok = rewriteHost(variables, rewritten, name, ports[found[0].Host])
 		case len(found) > 0:
 			rewritten[name], ok = rewriteText(value, found, ports)
@@ -152,7 +199,11 @@ func rewriteText(value string, found []mention, ports Ports) (string, bool) {
 	setting := portSetting().FindStringSubmatchIndex(value)
 	for _, m := range found {
 		local, port, end := ports[m.Host], 0, m.end
-		scheme, _, isURL := strings.Cut(value[:m.start], "://")
+		if m.bare && keepsNumbers(local) {
+			edits = append(edits, edit{m.start, m.end, loopback})
+			continue
+		}
+		scheme, isURL := schemeBefore(value[:m.start])
 		address := loopback + ":"
 		switch adjacent := adjacentPort().FindStringSubmatch(value[m.end:]); {
 		case adjacent != nil:
@@ -162,9 +213,9 @@ func rewriteText(value string, found []mention, ports Ports) (string, bool) {
 			port, _ = strconv.Atoi(value[setting[2]:setting[3]])
 			edits = append(edits, edit{m.start, m.end, loopback})
 			address, m.start, end = "", setting[2], setting[3]
-		case isURL && schemePorts[strings.ToLower(scheme)] != 0:
+		case isURL && !m.bare && schemePorts[strings.ToLower(scheme)] != 0:
 			port = schemePorts[strings.ToLower(scheme)]
-		case isURL && len(local) == 1:
+		case isURL && !m.bare && len(local) == 1:
 			port = slices.Collect(maps.Keys(local))[0]
 		}
 		if local[port] == 0 || len(edits) > 0 && address != "" && edits[len(edits)-1].end > m.start {
@@ -177,6 +228,15 @@ func rewriteText(value string, found []mention, ports Ports) (string, bool) {
 		value = value[:e.start] + e.text + value[e.end:]
 	}
 	return connectDirectly(value), true
+}
+
+// schemeBefore returns the scheme of the last URL that begins in a text.
+func schemeBefore(text string) (scheme string, isURL bool) {
+	i := strings.LastIndex(text, "://")
+	if i < 0 {
+		return "", false
+	}
+	return text[strings.LastIndexAny(text[:i], `", `)+1 : i], true
 }
 
 // connectDirectly limits a MongoDB URL to its first host. A client would otherwise learn the members' names in the cluster

@@ -45,6 +45,25 @@ func TestRewriteChangesOnlyAddresses(t *testing.T) {
 	}
 }
 
+func TestRewriteFindsTheEntriesOfLists(t *testing.T) {
+	ports := Ports{{Service: "api", Namespace: "shop"}: {8080: 8080}, {Service: "mq", Namespace: "shop"}: {9092: 40001, 80: 40002}}
+	for _, c := range []struct{ name, value, want string }{
+		{"C_HOSTS", `{"api":"api.shop"}`, `{"api":"127.0.0.1"}`},
+		{"C_HOSTS", `["api","other.shop"]`, `["127.0.0.1","other.shop"]`},
+		{"C_HOSTS", `api.shop`, `127.0.0.1`},
+		{"C_BROKERS", `mq.shop:9092,api.shop:8080`, `127.0.0.1:40001,127.0.0.1:8080`},
+		{"C_URLS", `["grpc://api:8080/a","http://mq/b"]`, `["grpc://127.0.0.1:8080/a","http://127.0.0.1:40002/b"]`},
+		{"C_DSN", `Host=mq.shop;Port=9092;Database=mq`, `Host=127.0.0.1;Port=40001;Database=mq`},
+		{"C_TAGS", `["api"]`, `["api"]`},
+		{"C_HOSTS", `{"mq":"mq.shop"}`, ""}, // The program could not know the local port.
+	} {
+		got, unclear := Rewrite(map[string]string{c.name: c.value}, "shop", ports)
+		if c.want != "" && (got[c.name] != c.want || unclear != nil) || c.want == "" && (got[c.name] != c.value || unclear == nil) {
+			t.Errorf("%s=%s became %s (unclear: %q), want %q", c.name, c.value, got[c.name], unclear, c.want)
+		}
+	}
+}
+
 func TestRewriteKeepsHostsAndPortsTogether(t *testing.T) {
 	variables, want := map[string]string{}, map[string]string{}
 	for _, row := range [][3]string{

@@ -135,19 +135,18 @@ func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstruc
 	if c == nil {
 		return nil, core.Errorf(core.CodeNotFound, "%s has no container %q with connection variables", pods.Describe(w), container)
 	}
-	v, err := readVariables(c.Env, newReferences(ctx, cluster, w.GetNamespace()))
+	references := newReferences(ctx, cluster, w.GetNamespace())
+	env, err := references.expand(c)
 	if err != nil {
 		return nil, err
 	}
-	ports := localenv.Ports{}
-	for _, host := range localenv.Hosts(v.values, w.GetNamespace()) {
-		if ports[host], err = forward(ctx, cluster, host, w.GetNamespace()); err != nil {
-			return nil, err
-		}
+	v, err := readVariables(env, references.lookup)
+	if err != nil {
+		return nil, err
 	}
-	values, unclear := localenv.Rewrite(v.values, w.GetNamespace(), ports)
-	for _, name := range unclear {
-		cluster.Notify("Warning: " + name + " has a host of the cluster without a port of its Service, so it is not rewritten.")
+	values, err := redirect(ctx, cluster, w, v.values)
+	if err != nil {
+		return nil, err
 	}
 	for alias, name := range v.aliases {
 		values[alias] = values[name]
@@ -162,8 +161,42 @@ func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstruc
 	return environment, nil
 }
 
-// forward forwards all ports of a host from free local ones, and returns them. It returns nil if the host is no Service.
-func forward(ctx context.Context, cluster *pods.Cluster, host localenv.Host, namespace string) (map[int]int, error) {
+// redirect forwards the hosts in a workload's variables, and returns the variables with the local addresses. It warns of each
+// address that the program cannot reach.
+func redirect(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured, values map[string]string,
+) (_ map[string]string, err error) {
+	ports, namespace := localenv.Ports{}, w.GetNamespace()
+	var bare []string
+	for _, host := range localenv.Hosts(values, namespace) {
+		names := localenv.Bare(values, namespace, host)
+		bare = append(bare, names...)
+		// The program takes the place of the workload, and so needs that workload's ports for itself.
+		keep := func(port int) bool { return len(names) > 0 && !slices.Contains(pods.ToWorkload(w).Ports, port) }
+		if ports[host], err = forward(ctx, cluster, host, namespace, keep); err != nil {
+			return nil, err
+		}
+	}
+	rewritten, unclear := localenv.Rewrite(values, namespace, ports)
+	for _, name := range unclear {
+		if slices.Contains(bare, name) {
+			cluster.Notify("Warning: " + name + " has no port, and the number of its Service's port is not free here, so it is not rewritten. " +
+				"Give the program the forwarded address above.")
+		} else {
+			cluster.Notify("Warning: " + name + " has a host of the cluster without a port of its Service, so it is not rewritten.")
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if connection, ok := strings.CutSuffix(name, "_CONTAINER"); ok && strings.HasPrefix(values[name], "{") {
+			cluster.Notify("Warning: " + connection + " leads to a container, but has no address to forward. Use radial port-forward, " +
+				"or connect to the container's URL.")
+		}
+	}
+	return rewritten, nil
+}
+
+// forward forwards all ports of a host from free local ones, and returns them. It returns nil if the host is no Service. keep says
+// which ports are to keep their number if that is free.
+func forward(ctx context.Context, cluster *pods.Cluster, host localenv.Host, namespace string, keep func(int) bool) (map[int]int, error) {
 	d, err := cluster.ToService(ctx, host)
 	switch missing := core.IsCode(err, core.CodeNotFound); {
 	case missing && host.Certain:
@@ -180,8 +213,13 @@ func forward(ctx context.Context, cluster *pods.Cluster, host localenv.Host, nam
 	}
 	local := map[int]int{}
 	for _, port := range d.Ports {
-		if local[port], err = forwarder.Listen(ctx, 0, port); err != nil {
-			return nil, err
+		if keep(port) {
+			local[port], _ = forwarder.Listen(ctx, port, port) // Any free port is used instead.
+		}
+		if local[port] == 0 {
+			if local[port], err = forwarder.Listen(ctx, 0, port); err != nil {
+				return nil, err
+			}
 		}
 		cluster.Notify(fmt.Sprintf("Forwarding %s:%d to port %d of %s.", pods.Loopback, local[port], port, d.Name))
 	}

@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -22,10 +23,15 @@ var reference = lazyregexp.New(`\$\$|\$\([^)]*\)`)
 
 func isConnection(e corev1.EnvVar) bool { return strings.HasPrefix(e.Name, connectionPrefix) }
 
+// isConnectedSecret reports whether a source gives a container each key of a Secret as a connection variable.
+func isConnectedSecret(s corev1.EnvFromSource) bool {
+	return s.SecretRef != nil && strings.HasPrefix(s.Prefix, connectionPrefix)
+}
+
 // findContainer returns the container with a name, or any container if name is empty, that has connection variables.
 func findContainer(spec corev1.PodSpec, name string) *corev1.Container {
 	for _, c := range slices.Concat(spec.Containers, spec.InitContainers) {
-		if (name == "" || name == c.Name) && slices.ContainsFunc(c.Env, isConnection) {
+		if (name == "" || name == c.Name) && (slices.ContainsFunc(c.Env, isConnection) || slices.ContainsFunc(c.EnvFrom, isConnectedSecret)) {
 			return &c
 		}
 	}
@@ -111,11 +117,17 @@ func (e *evaluation) value(i int) *string {
 	return e.known[i]
 }
 
-// newReferences returns the lookup in the Secrets and ConfigMaps of a namespace. It reads each once, so that the values of
-// one connection are of one version.
-func newReferences(ctx context.Context, cluster *pods.Cluster, namespace string) lookup {
+// references reads the Secrets and ConfigMaps of a namespace. It reads each once, so that the values of one connection are of one
+// version.
+type references struct {
+	namespace string
+	// read returns the data of an object, which is empty if that does not exist.
+	read func(resource, name string) (map[string]string, error)
+}
+
+func newReferences(ctx context.Context, cluster *pods.Cluster, namespace string) references {
 	api, cache := cluster.Typed.CoreV1(), map[[2]string]map[string]string{}
-	read := func(resource, name string) (map[string]string, error) {
+	fetch := func(resource, name string) (map[string]string, error) {
 		if resource == "configmaps" {
 			configMap, err := api.ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
 			return configMap.Data, err
@@ -127,28 +139,51 @@ func newReferences(ctx context.Context, cluster *pods.Cluster, namespace string)
 		}
 		return data, err
 	}
-	get := func(resource, name, key string, optional *bool) (string, bool, error) {
+	return references{namespace, func(resource, name string) (data map[string]string, err error) {
 		data, cached := cache[[2]string{resource, name}]
 		if !cached {
-			var err error
-			if data, err = read(resource, name); err != nil && !apierrors.IsNotFound(err) {
-				return "", false, pods.Explain(err, "get", resource, namespace)
+			if data, err = fetch(resource, name); err != nil && !apierrors.IsNotFound(err) {
+				return nil, pods.Explain(err, "get", resource, namespace)
 			}
 			cache[[2]string{resource, name}] = data
 		}
-		if value, ok := data[key]; ok || optional != nil && *optional {
-			return value, ok, nil
+		return data, nil
+	}}
+}
+
+// expand returns the variables of a container, after one for each key of the Secrets that its connections provide as a whole.
+func (r references) expand(c *corev1.Container) (env []corev1.EnvVar, _ error) {
+	for _, source := range c.EnvFrom {
+		if !isConnectedSecret(source) {
+			continue
 		}
-		return "", false, core.Errorf(core.CodeNotFound, "%s/%s in namespace %s does not exist or has no key %s (see radial why)",
-			resource, name, namespace, key)
+		data, err := r.read("secrets", source.SecretRef.Name)
+		if err != nil {
+			return nil, err
+		}
+		for _, key := range slices.Sorted(maps.Keys(data)) {
+			env = append(env, corev1.EnvVar{Name: source.Prefix + key, Value: strings.ReplaceAll(data[key], "$", "$$")})
+		}
 	}
-	return func(source *corev1.EnvVarSource) (string, bool, error) {
-		if ref := source.SecretKeyRef; ref != nil {
-			return get("secrets", ref.Name, ref.Key, ref.Optional)
-		}
-		if ref := source.ConfigMapKeyRef; ref != nil {
-			return get("configmaps", ref.Name, ref.Key, ref.Optional)
-		}
-		return "", false, nil // The fields of a pod mean nothing outside it.
+	return append(env, c.Env...), nil
+}
+
+// lookup is the [lookup] in the namespace.
+func (r references) lookup(source *corev1.EnvVarSource) (string, bool, error) {
+	if ref := source.SecretKeyRef; ref != nil {
+		return r.get("secrets", ref.Name, ref.Key, ref.Optional)
 	}
+	if ref := source.ConfigMapKeyRef; ref != nil {
+		return r.get("configmaps", ref.Name, ref.Key, ref.Optional)
+	}
+	return "", false, nil // The fields of a pod mean nothing outside it.
+}
+
+func (r references) get(resource, name, key string, optional *bool) (string, bool, error) {
+	data, err := r.read(resource, name)
+	if value, ok := data[key]; ok || err != nil || optional != nil && *optional {
+		return value, ok, err
+	}
+	return "", false, core.Errorf(core.CodeNotFound, "%s/%s in namespace %s does not exist or has no key %s (see radial why)",
+		resource, name, r.namespace, key)
 }
