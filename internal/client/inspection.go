@@ -14,6 +14,8 @@ import (
 type HealthQuery struct {
 	ID   core.ID
 	Name string
+	// Group, Environment and Namespace narrow the pending objects that name an application.
+	Group, Environment, Namespace string
 }
 
 // Health returns the health that the server computes. If after is the current revision, it waits for a change for up to
@@ -23,7 +25,7 @@ func (c *Client) Health(ctx context.Context, q HealthQuery, after string) (list 
 	if !q.ID.IsZero() {
 		query.Set("id", q.ID.String())
 	} else if q.Name != "" {
-		query.Set("name", q.Name)
+		query = url.Values{"name": {q.Name}, "group": {q.Group}, "environment": {q.Environment}, "namespace": {q.Namespace}}
 	}
 	if after != "" {
 		query.Set("after", after)

@@ -36,6 +36,20 @@ type recipeView struct {
 	// reason and cause explain why the connection has no data yet. They are empty when the Recipe is Ready.
 	reason string
 	cause  string
+	// why is the Recipe's own explanation, if it has one.
+	why string
+}
+
+// explain returns why the connection has no data, without repeating the explanation of an earlier one.
+func (v recipeView) explain(earlier []recipeView) string {
+	i := slices.IndexFunc(earlier, func(other recipeView) bool { return other.why == v.why })
+	switch {
+	case v.why == "":
+		return v.cause
+	case i >= 0:
+		return v.cause + ", for the same reason as " + earlier[i].Recipe
+	}
+	return v.cause + ": " + v.why
 }
 
 // findRecipes looks up the Recipes of all connections.
@@ -172,9 +186,7 @@ func (r *Reconciler) findRecipe(ctx context.Context, from string, c workload.Con
 		}
 		v.reason = radapp.ReasonRecipeNotReady
 		v.cause = fmt.Sprintf("connection %s: Recipe %s is not Ready", c.Name, c.Recipe)
-		if why := recipeCause(recipe); why != "" {
-			v.cause += ": " + why
-		}
+		v.why = recipeCause(recipe)
 	}
 	return v, nil
 }

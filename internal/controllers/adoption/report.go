@@ -73,9 +73,9 @@ func (rep *report) requeueWithin(d time.Duration) {
 func (rep *report) recipesReady(recipes []recipeView) bool {
 	var reason string
 	var causes []string
-	for _, v := range recipes {
+	for i, v := range recipes {
 		if v.cause != "" {
-			causes = append(causes, v.cause)
+			causes = append(causes, v.explain(recipes[:i]))
 			if reason == "" || v.reason != radapp.ReasonRecipeNotReady {
 				reason = v.reason
 			}

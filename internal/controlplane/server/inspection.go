@@ -66,7 +66,10 @@ func (api inspectionAPI) id(r *armhttp.Request, parameter string) (core.ID, erro
 }
 
 func (api inspectionAPI) health(w http.ResponseWriter, r *armhttp.Request) error {
-	q := topology.Question{Name: r.Query("name"), After: r.Query("after"), Wait: r.Wait()}
+	q := topology.Question{
+		Name: r.Query("name"), Group: r.Query("group"), Environment: r.Query("environment"), Namespace: r.Query("namespace"),
+		After: r.Query("after"), Wait: r.Wait(),
+	}
 	if r.Query("id") != "" {
 		id, err := api.id(r, "id")
 		if err != nil {

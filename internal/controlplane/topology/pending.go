@@ -42,24 +42,38 @@ func declare(object core.ID, namespace, application, environment string) declara
 	return declaration{core.ImplicitGroup(object.Plane.Name, path.Base(cmp.Or(environment, "default")), name), name}
 }
 
-// pendingIn describes the unregistered nodes that name the application of a question and do not count for its health.
-func pendingIn(nodes []*node, r rights, q Question) (pending []string) {
+// pendingIn describes the unregistered nodes that name the application of a question and do not count for its health. failures has
+// those of them that have failed.
+func pendingIn(nodes []*node, r rights, q Question) (pending, failures []string) {
 	id, _ := core.ParseID(q.Subject.ID) // It is zero for a question by name.
 	for _, n := range nodes {
 		if n.declared == nil || n.full.subject.own.run {
 			continue
 		}
-		named := core.IsApplication(id.Type()) && *n.declared == declarationOf(id)
-		switch s := n.full.subject; {
+		s, named, text := n.full.subject, core.IsApplication(id.Type()) && *n.declared == declarationOf(id), pendingHidden
+		switch {
 		case !r.plane && named:
-			return []string{pendingHidden}
 		case r.plane && named && s.memberOf.Value().application != id.Key(),
 			r.plane && q.Subject.ID == "" && strings.EqualFold(n.declared.name, q.Name):
 			d := n.describe(r)
-			pending = append(pending, fmt.Sprintf("%s in namespace %s is %s: %s", d.Owner, d.Namespace, d.Health, d.Reason))
+			if !named && !q.selects(*n.declared, d) {
+				continue
+			}
+			text = fmt.Sprintf("%s in namespace %s is %s: %s", d.Owner, d.Namespace, d.Health, d.Reason)
+		default:
+			continue
+		}
+		if pending = append(pending, text); s.own.value == arm.HealthFailed {
+			failures = append(failures, text)
 		}
 	}
-	return pending
+	return pending, failures
+}
+
+// selects reports whether a question by name admits an object and the application that it names.
+func (q Question) selects(d declaration, object arm.TopologyNode) bool {
+	return (q.Group == "" || strings.EqualFold(d.group, q.Group)) && (q.Namespace == "" || q.Namespace == object.Namespace) &&
+		(q.Environment == "" || d.group == core.ImplicitGroup(object.Cluster, path.Base(q.Environment), d.name))
 }
 
 // confirmedAnswer is like [model.answer]. Before it newly reports an application as ready, it reads the workloads and
@@ -85,7 +99,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 		return a, err
 	}
 	if a, err = m.answer(ctx, q); behind && len(a.Pending) == 0 {
-		a.addPending("a workload or a Recipe of the application has just changed")
+		a.addPending([]string{"a workload or a Recipe of the application has just changed"}, nil)
 	}
 	return a, err
 }

@@ -29,6 +29,8 @@ type Question struct {
 	// or those with Name.
 	Subject store.Node
 	Name    string
+	// Group, Environment and Namespace, if set, narrow the pending objects of a question by name.
+	Group, Environment, Namespace string
 	// Wait is how long the answer is delayed while it has the revision After.
 	After string
 	Wait  time.Duration
@@ -132,7 +134,7 @@ func (m *model) answer(ctx context.Context, q Question) (a answer, _ error) {
 	} else {
 		a.addSubject(nodes, t, r, q.Subject.ID)
 	}
-	a.addPending(pendingIn(nodes, r, q)...)
+	a.addPending(pendingIn(nodes, r, q))
 	return a, nil
 }
 
@@ -187,11 +189,12 @@ func (n *node) describe(r rights) (d arm.TopologyNode) {
 }
 
 // addPending adds to the pending objects, and sets the revision.
-func (a *answer) addPending(pending ...string) {
-	a.Pending = append(a.Pending, pending...)
-	slices.Sort(a.Pending)
-	a.Pending, a.Revision = slices.Compact(a.Pending), ""
-	a.Pending = a.Pending[:min(len(a.Pending), maxWarnings)]
+func (a *answer) addPending(pending, failures []string) {
+	add := func(list, more []string) []string {
+		list = slices.Compact(slices.Sorted(slices.Values(append(list, more...))))
+		return list[:min(len(list), maxWarnings)]
+	}
+	a.Pending, a.Failures, a.Revision = add(a.Pending, pending), add(a.Failures, failures), ""
 	sum := fnv.New64a()
 	_ = json.NewEncoder(sum).Encode(a.HealthList) // Strings always encode.
 	a.Revision = strconv.FormatUint(sum.Sum64(), 36)

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
@@ -43,6 +44,8 @@ func judge(list arm.HealthList) (verdict, string) {
 	switch r := list.Value[0]; {
 	case r.Health == arm.HealthFailed || r.Health == arm.HealthDegraded:
 		return failed, r.Reason
+	case len(list.Failures) > 0:
+		return failed, firstOf(list.Failures)
 	case r.Health != arm.HealthReady:
 		return undecided, r.Reason
 	case len(list.Pending) > 0:
@@ -51,6 +54,14 @@ func judge(list arm.HealthList) (verdict, string) {
 		return undecided, "it has no workloads or resources yet"
 	}
 	return ready, "all its workloads and resources are ready"
+}
+
+// firstOf returns the first of some objects' states, and counts the others, which often have the same cause.
+func firstOf(states []string) string {
+	if first := strings.TrimSuffix(states[0], "."); len(states) > 1 {
+		return fmt.Sprintf("%s (and %s; see radial doctor)", first, ui.Pluralize(len(states)-1, "other object"))
+	}
+	return states[0]
 }
 
 // mayRecover reports whether pods fail, and a later pod of each of their workloads is still starting. That is the rollout
@@ -127,24 +138,51 @@ func (w *applicationWait) find(ctx context.Context) (resolve.Resource, error) {
 	return w.cp.Names.Find(ctx, w.target.filter, w.target.Ref, resolve.Application, resolve.Member)
 }
 
-// awaitExistence returns the application once it exists, or a resource that has its bare name.
+// awaitExistence returns the application once it exists, or a resource that has its bare name. It fails once objects that would
+// create the application have stayed failed for the time to settle.
 func (w *applicationWait) awaitExistence(ctx context.Context) (r resolve.Resource, _ error) {
+	f := w.target.filter
+	implied, _ := w.cp.Names.ImpliedEnvironment(f) // The search for the application reports an error.
+	q := client.HealthQuery{
+		Name: w.target.Name, Group: cmp.Or(w.target.ID.Group(), f.Group), Environment: cmp.Or(f.Environment, implied), Namespace: f.Namespace,
+	}
+	var settled time.Time
 	for revision := ""; ; {
-		list, err := w.cp.API.Health(ctx, client.HealthQuery{Name: w.target.Name}, revision)
+		list, err := w.nextHealth(ctx, q, revision, settled)
 		if err == nil {
 			w.connected, w.outages, revision = true, 0, list.Revision
 			if r, err = w.find(ctx); core.IsCode(err, core.CodeNotFound) {
-				w.cp.Term.ReportWaiting(strings.TrimSuffix(strings.Join(append([]string{err.Error()}, list.Pending...), "; "), "."))
+				if settled, err = w.reportMissing(ctx, err, list, settled); err != nil {
+					return r, err
+				}
 				continue
 			}
 		}
 		if err == nil {
 			return r, nil
 		}
-		if revision, err = "", w.tolerate(ctx, err); err != nil {
+		if revision, settled, err = "", (time.Time{}), w.tolerate(ctx, err); err != nil {
 			return r, err
 		}
 	}
+}
+
+// reportMissing says why the application does not exist yet. settled is the time from which the failure of its objects counts, or
+// zero while none has failed. It returns the next such time, or the failure.
+func (w *applicationWait) reportMissing(ctx context.Context, missing error, list arm.HealthList, settled time.Time) (time.Time, error) {
+	switch {
+	case len(list.Failures) == 0 && len(list.Pending) > 0:
+		w.cp.Term.ReportWaiting(strings.TrimSuffix(missing.Error()+"; "+firstOf(list.Pending), "."))
+	case len(list.Failures) == 0:
+		w.cp.Term.ReportWaiting(missing.Error())
+	case settled.IsZero():
+		return w.settledAt(ctx, failed), nil
+	case time.Now().Before(settled):
+		return settled, nil
+	default:
+		return settled, fmt.Errorf("application %s cannot be created: %s", w.target.Name, firstOf(list.Failures))
+	}
+	return time.Time{}, nil
 }
 
 // awaitVerdict returns nil once the application is ready.
@@ -152,7 +190,7 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 	var current verdict
 	var settled time.Time
 	for revision := ""; ; {
-		list, err := w.nextHealth(ctx, revision, settled)
+		list, err := w.nextHealth(ctx, client.HealthQuery{ID: w.id}, revision, settled)
 		if core.IsCode(err, core.CodeNotFound) {
 			return core.Errorf(core.CodeNotFound, "application %s was deleted", w.id.Name())
 		} else if err != nil {
@@ -166,7 +204,7 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 		if revision, w.outages = list.Revision, 0; v != current {
 			current, settled = v, w.settledAt(ctx, v)
 		}
-		if v != ready {
+		if v == undecided { // The error has the reason of a failure.
 			w.cp.Term.ReportWaiting("application " + w.id.Name() + ": " + strings.TrimSuffix(reason, "."))
 		}
 		if v == undecided || time.Now().Before(settled) {
@@ -178,24 +216,21 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 		if objects, err := w.cp.API.Objects(ctx, w.id); err != nil || !mayRecover(objects.Objects) {
 			return errors.New(strings.TrimSpace(fmt.Sprintf("application %s has failed: %s\n%s", w.id.Name(), reason, w.explain(ctx))))
 		}
+		w.cp.Term.ReportWaiting("application " + w.id.Name() + ": " + strings.TrimSuffix(reason, "."))
 		settled = time.Now().Add(max(w.settle, time.Second))
 	}
 }
 
-// settledAt returns the time from which a verdict counts. It leaves time for the last request before --timeout.
+// settledAt returns the time from which a verdict counts.
 func (w *applicationWait) settledAt(ctx context.Context, v verdict) time.Time {
 	if v == undecided {
 		return time.Time{}
 	}
-	if deadline, ok := ctx.Deadline(); ok {
-		return time.Now().Add(min(w.settle, time.Until(deadline)/2))
-	}
-	return time.Now().Add(w.settle)
+	return time.Now().Add(settleWithin(ctx, w.settle))
 }
 
 // nextHealth returns the health when it differs from a revision, or at the given time unless that is zero.
-func (w *applicationWait) nextHealth(ctx context.Context, revision string, latest time.Time) (arm.HealthList, error) {
-	q := client.HealthQuery{ID: w.id}
+func (w *applicationWait) nextHealth(ctx context.Context, q client.HealthQuery, revision string, latest time.Time) (arm.HealthList, error) {
 	if latest.IsZero() {
 		return w.cp.API.Health(ctx, q, revision)
 	}

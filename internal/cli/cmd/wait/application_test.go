@@ -22,6 +22,7 @@ func TestOnlyAWholeApplicationIsReady(t *testing.T) {
 		"progressing":         {list(arm.HealthProgressing, 1), undecided},
 		"gone":                {arm.HealthList{}, undecided},
 		"failed":              {list(arm.HealthFailed, 1, "web"), failed},
+		"partly refused":      {arm.HealthList{Value: list(arm.HealthReady, 1).Value, Failures: []string{"web"}}, failed},
 		"using what failed":   {list(arm.HealthDegraded, 1), failed},
 	} {
 		if got, _ := judge(c.list); got != c.want {

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -12,19 +15,29 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
-// waitObject watches a Kubernetes object until check finds it ready or fails. In the meantime it reports each
-// reason for waiting.
-func waitObject[T any](ctx context.Context, k *cmdutil.KubernetesFlags, gvr schema.GroupVersionResource, kind, name string,
-	check func(*T) (done bool, reason string, err error), report func(object *T, reason string),
-) (w waitResult, err error) {
+// objectWait is the wait for one Kubernetes object.
+type objectWait[T any] struct {
+	gvr        schema.GroupVersionResource
+	kind, name string
+	// check returns whether the object is ready, and why. An error ends the wait, and a [refusal] does so after the time to settle.
+	check  func(*T) (done bool, reason string, err error)
+	settle time.Duration
+	// report shows each reason for waiting.
+	report func(object *T, reason string)
+}
+
+// run watches the object until it is ready or has failed.
+func (o objectWait[T]) run(ctx context.Context, term *ui.Terminal, k *cmdutil.KubernetesFlags) (w waitResult, err error) {
 	clients, err := k.Clients("watch")
 	if err != nil {
 		return w, err
@@ -37,7 +50,7 @@ func waitObject[T any](ctx context.Context, k *cmdutil.KubernetesFlags, gvr sche
 	if err != nil {
 		return w, err
 	}
-	objects := dyn.Resource(gvr).Namespace(namespace)
+	objects, kind, name := dyn.Resource(o.gvr).Namespace(namespace), o.kind, o.name
 	if _, err := objects.Get(ctx, name, metav1.GetOptions{}); err != nil {
 		if apierrors.IsNotFound(err) {
 			return w, core.Errorf(core.CodeNotFound, "%s %s/%s does not exist in cluster %s (use -n to select another namespace)",
@@ -45,26 +58,47 @@ func waitObject[T any](ctx context.Context, k *cmdutil.KubernetesFlags, gvr sche
 		}
 		return w, fmt.Errorf("cannot read %s %s/%s: %w", kind, namespace, name, err)
 	}
-	w = waitResult{Name: fmt.Sprintf("%s %s/%s", kind, namespace, name), State: "Ready"}
-	err = setup.WatchObject(ctx, objects, name, func(event watch.EventType, u *unstructured.Unstructured) (bool, error) {
+	return o.watch(ctx, term, objects, fmt.Sprintf("%s %s/%s", kind, namespace, name))
+}
+
+func (o objectWait[T]) watch(ctx context.Context, term *ui.Terminal, objects dynamic.ResourceInterface, title string) (waitResult, error) {
+	w := waitResult{Name: title, State: "Ready"}
+	watching, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	var lasting patience
+	defer lasting.observe("", 0, nil)
+	err := setup.WatchObject(watching, objects, o.name, func(event watch.EventType, u *unstructured.Unstructured) (bool, error) {
 		if event == watch.Deleted {
-			return false, core.Errorf(core.CodeNotFound, "%s %s/%s was deleted", kind, namespace, name)
+			return false, core.Errorf(core.CodeNotFound, "%s was deleted", title)
 		}
 		object := new(T)
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, object); err != nil {
-			return false, fmt.Errorf("cannot decode %s %s/%s: %w", kind, namespace, name, err)
+			return false, fmt.Errorf("cannot decode %s: %w", title, err)
 		}
-		done, reason, err := check(object)
-		if err != nil {
-			return false, fmt.Errorf("%s: %w", w.Name, err)
+		done, reason, err := o.check(object)
+		switch {
+		case isRefusal(err):
+			lasting.observe(err.Error(), settleWithin(ctx, o.settle), func() { end(fmt.Errorf("%s: %w", title, err)) })
+			return false, nil
+		case err != nil:
+			return false, fmt.Errorf("%s: %w", title, err)
+		case reason == unseen:
+			if lasting.observe(reason, doubtAfter, func() { term.ReportWaiting(title + ": " + unseen + doubt) }) {
+				o.report(object, title+": "+reason)
+			}
+			return false, nil
+		default:
+			lasting.observe(reason, 0, nil)
 		}
-		w.Message = reason
-		if !done {
-			report(object, w.Name+": "+reason)
+		if w.Message = reason; !done {
+			o.report(object, title+": "+reason)
 		}
 		return done, nil
 	})
-	if ctx.Err() != nil && !errors.As(err, new(*core.Error)) {
+	if err != nil && watching.Err() != nil && !errors.As(err, new(*core.Error)) {
+		if cause := context.Cause(watching); isRefusal(cause) {
+			return w, cause
+		}
 		return w, ctx.Err() // watchtools replaces the context's error with its own.
 	}
 	return w, err
@@ -72,20 +106,24 @@ func waitObject[T any](ctx context.Context, k *cmdutil.KubernetesFlags, gvr sche
 
 // ForRecipe waits until a Recipe in the selected namespace is ready, as radial wait does.
 func ForRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, name string) error {
-	_, err := waitRecipe(ctx, f, k, name)
+	_, err := waitRecipe(ctx, f, k, name, defaultSettle)
 	return err
 }
 
-func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, name string) (waitResult, error) {
+func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, name string, settle time.Duration,
+) (waitResult, error) {
 	log := waitReporter{factory: f}
 	defer log.stop()
-	return waitObject(ctx, k, cmdutil.RecipesGVR, "Recipe", name, recipeProgress, func(r *radapp.Recipe, reason string) {
-		operation := ""
-		if op := r.Status.Operation; op != nil {
-			operation = client.OperationName(op.ResumeToken)
-		}
-		log.follow(ctx, reason, operation)
-	})
+	return objectWait[radapp.Recipe]{
+		gvr: cmdutil.RecipesGVR, kind: "Recipe", name: name, check: recipeProgress, settle: settle,
+		report: func(r *radapp.Recipe, reason string) {
+			operation := ""
+			if op := r.Status.Operation; op != nil {
+				operation = client.OperationName(op.ResumeToken)
+			}
+			log.follow(ctx, reason, operation)
+		},
+	}.run(ctx, f.Term, k)
 }
 
 // recipeProgress reports whether a Recipe is ready, and why. It returns an error if the Recipe cannot become
@@ -96,12 +134,28 @@ func recipeProgress(r *radapp.Recipe) (done bool, reason string, err error) {
 	case r.DeletionTimestamp != nil:
 		return false, "", core.Errorf(core.CodeConflict, "it is being deleted")
 	case ready == nil || r.Status.ObservedGeneration != r.Generation:
-		return false, "the controller has not seen it yet; is a radial-controller running for this cluster?", nil
+		return false, unseen, nil
 	case ready.Status == metav1.ConditionTrue:
 		return true, ready.Message, nil
 	}
 	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionStalled); c != nil && c.Status == metav1.ConditionTrue {
 		return false, "", core.Errorf(core.CodeConflict, "%s: %s", c.Reason, c.Message)
 	}
+	if isRefused(ready) {
+		return false, "", refusal{core.Errorf(core.CodeConflict, "%s: %s", ready.Reason, ready.Message)}
+	}
 	return false, ready.Reason + ": " + ready.Message, nil
+}
+
+// isRefused reports whether the Ready condition of a Recipe says that a retry of the same request cannot succeed. The message of a
+// failed provisioning begins with the code of its error.
+func isRefused(ready *metav1.Condition) bool {
+	switch ready.Reason {
+	case radapp.ReasonEnvironmentRefused, radapp.ReasonEnvironmentNotFound, radapp.ReasonRecipeNotFound, radapp.ReasonTypeNotFound:
+		return true
+	case radapp.ReasonProvisioningFailed:
+		code, _, _ := strings.Cut(ready.Message, ":")
+		return slices.Contains([]core.Code{core.CodeRecipeInvalid, core.CodeInvalidContent, core.CodeBadRequest}, core.Code(code))
+	}
+	return false
 }

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
 )
 
 func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
@@ -18,6 +19,9 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 	condition := func(kind string, status metav1.ConditionStatus, message string) metav1.Condition {
 		return metav1.Condition{Type: kind, Status: status, Reason: "Because", Message: message}
 	}
+	failedWith := func(reason, message string) *radapp.Recipe {
+		return recipe(metav1.Condition{Type: "Ready", Status: metav1.ConditionFalse, Reason: reason, Message: message})
+	}
 	old := recipe(condition("Ready", metav1.ConditionTrue, "stale"))
 	old.Generation = 3
 	for name, c := range map[string]struct {
@@ -27,10 +31,14 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 		wantErr string
 	}{
 		"ready":             {r: recipe(condition("Ready", metav1.ConditionTrue, "there")), done: true, reason: "there"},
-		"stale status":      {r: old, reason: "not seen it"},
-		"no conditions yet": {r: recipe(), reason: "not seen it"},
+		"stale status":      {r: old, reason: unseen},
+		"no conditions yet": {r: recipe(), reason: unseen},
 		"provisioning": {r: recipe(condition("Ready", metav1.ConditionFalse, "on its way"),
 			condition("Reconciling", metav1.ConditionTrue, "")), reason: "Because: on its way"},
+		"a refused namespace": {r: failedWith(radapp.ReasonEnvironmentRefused, "Forbidden: no"), wantErr: "EnvironmentRefused: Forbidden"},
+		"a misspelt property": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeInvalid)+": no"), wantErr: ": no"},
+		"a registry that is down": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeDownload)+": later"),
+			reason: "later"},
 		"stalled": {r: recipe(condition("Ready", metav1.ConditionFalse, "x"),
 			condition("Stalled", metav1.ConditionTrue, "wrong spec")), wantErr: "Because: wrong spec"},
 	} {

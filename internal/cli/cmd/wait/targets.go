@@ -87,9 +87,9 @@ func (t target) mayBeApplication() bool {
 func (t target) wait(ctx context.Context, f *cmdutil.Factory, o *options) (waitResult, error) {
 	switch {
 	case t.Object == resolve.RecipeKind:
-		return waitRecipe(ctx, f, &o.cluster, t.Name)
+		return waitRecipe(ctx, f, &o.cluster, t.Name, o.settle)
 	case t.Kind == resolve.Object:
-		return waitWorkload(ctx, f, &o.cluster, workload.ParseKind(t.Type), t.Name)
+		return waitWorkload(ctx, f, o, workload.ParseKind(t.Type), t.Name)
 	case t.Kind == resolve.Operation:
 		return waitOperation(ctx, f, t)
 	}

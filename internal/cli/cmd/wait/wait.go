@@ -82,7 +82,7 @@ waiting is printed to standard error. The default --timeout is 15 minutes.`,
 	o.cluster.Add(f, c)
 	o.cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
 	f.FilterFlags(c, &o.filter)
-	c.Flags().DurationVar(&o.settle, "settle", defaultSettle, "how long an application must stay ready, or stay failed, to count as such")
+	c.Flags().DurationVar(&o.settle, "settle", defaultSettle, "how long an application must stay ready, or a failure must last, to count")
 	return c
 }
 

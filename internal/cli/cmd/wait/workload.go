@@ -3,8 +3,12 @@ package wait
 import (
 	"context"
 	"fmt"
+	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -13,10 +17,48 @@ import (
 )
 
 // waitWorkload waits until an adopted workload is ready.
-func waitWorkload(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, kind *workload.Kind, name string,
-) (waitResult, error) {
-	return waitObject(ctx, k, kind.GroupVersionResource(), kind.Name, name, workloadProgress,
-		func(_ *unstructured.Unstructured, reason string) { f.Term.ReportWaiting(reason) })
+func waitWorkload(ctx context.Context, f *cmdutil.Factory, o *options, kind *workload.Kind, name string) (waitResult, error) {
+	return objectWait[unstructured.Unstructured]{
+		gvr: kind.GroupVersionResource(), kind: kind.Name, name: name, settle: o.settle,
+		check: func(u *unstructured.Unstructured) (bool, string, error) {
+			done, reason, err := workloadProgress(u)
+			if err == nil && !done && waitsInVain(ctx, &o.cluster, workload.Of(u)) {
+				err = refusal{core.Errorf(core.CodeConflict, "%s", reason)}
+			}
+			return done, reason, err
+		},
+		report: func(_ *unstructured.Unstructured, reason string) { f.Term.ReportWaiting(reason) },
+	}.run(ctx, f.Term, &o.cluster)
+}
+
+// waitsInVain reports whether a workload is held for a Recipe that cannot become ready without intervention. A Recipe that the user
+// cannot read may still become ready.
+func waitsInVain(ctx context.Context, k *cmdutil.KubernetesFlags, w *workload.Workload) bool {
+	return slices.ContainsFunc(w.Assess().Blockers, func(b workload.Blocker) bool {
+		r, err := readRecipe(ctx, k, b.Key(w.GetNamespace()))
+		if err != nil || r.DeletionTimestamp != nil { // A successor of the same name may follow.
+			return false
+		}
+		_, _, err = recipeProgress(r)
+		return err != nil
+	})
+}
+
+func readRecipe(ctx context.Context, k *cmdutil.KubernetesFlags, key types.NamespacedName) (*radapp.Recipe, error) {
+	clients, err := k.Clients("watch")
+	if err != nil {
+		return nil, err
+	}
+	dyn, err := clients.Dynamic()
+	if err != nil {
+		return nil, err
+	}
+	u, err := dyn.Resource(cmdutil.RecipesGVR).Namespace(key.Namespace).Get(ctx, key.Name, metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+	r := new(radapp.Recipe)
+	return r, runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, r)
 }
 
 func waitFailure(format string, args ...any) (bool, string, error) {
@@ -32,6 +74,8 @@ func workloadProgress(o *unstructured.Unstructured) (done bool, reason string, e
 	switch {
 	case a.State == workload.Deleting:
 		return waitFailure("%s", a.Message)
+	case reported && (a.Reason == radapp.ReasonEnvironmentRefused || a.Reason == radapp.ReasonGrantRefused):
+		return false, "", refusal{core.Errorf(core.CodeConflict, "%s: %s", a.Reason, a.Condition.Message)}
 	case reported && (a.State == workload.Failed || !w.Intent.Adopted):
 		return waitFailure("%s: %s", a.Reason, a.Condition.Message)
 	case !w.Intent.Adopted:
@@ -40,7 +84,7 @@ func workloadProgress(o *unstructured.Unstructured) (done bool, reason string, e
 	case reported:
 		return false, fmt.Sprintf("%s: %s", a.Reason, a.Condition.Message), nil
 	case a.Condition == nil:
-		return false, "the controller has not seen its latest version; is a radial-controller running for this cluster?", nil
+		return false, unseen, nil
 	case a.Stage == workload.InAdoption:
 		return false, "the rollout is about to be released", nil
 	case a.State == workload.Ready:

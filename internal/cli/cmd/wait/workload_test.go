@@ -1,9 +1,14 @@
 package wait
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/testenv/workloadtest"
 )
@@ -11,7 +16,7 @@ import (
 // The command reads no pods, so a failing container does not end its wait. It refuses a workload that is not adopted.
 func TestWaitPassesTheTableOfWorkloads(t *testing.T) {
 	says := map[string]string{
-		"a workload that the controller has not seen":   "is a radial-controller running",
+		"a workload that the controller has not seen":   unseen,
 		"a workload that is about to be released":       "about to be released",
 		"a workload that has opted out":                 "it is not adopted: annotate it with radapp.io/enabled",
 		"an annotation with a misspelled name":          "UnknownAnnotation: unknown annotation",
@@ -40,5 +45,23 @@ func TestWaitPassesTheTableOfWorkloads(t *testing.T) {
 	})
 	if len(says) > 0 {
 		t.Errorf("the table lacks the cases %q", says)
+	}
+}
+
+func TestRefusalOfTheEnvironmentMayBeOutdated(t *testing.T) {
+	for reason, want := range map[string]bool{
+		radapp.ReasonGrantRefused: true, radapp.ReasonEnvironmentRefused: true, radapp.ReasonInvalidAnnotation: false,
+	} {
+		u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "apps/v1", "kind": "Deployment"}}
+		annotations := map[string]string{radapp.AnnotationEnabled: "true"}
+		status, _ := json.Marshal(radapp.DeploymentStatus{
+			ObservedHash: radapp.ObservedHash(annotations, workload.Of(u).Template()), Phrase: radapp.PhraseFailed,
+			Conditions: []metav1.Condition{{Type: radapp.ConditionReady, Status: metav1.ConditionFalse, Reason: reason}},
+		})
+		annotations[radapp.AnnotationStatus] = string(status)
+		u.SetAnnotations(annotations)
+		if _, _, err := workloadProgress(u); err == nil || isRefusal(err) != want {
+			t.Errorf("%s: got %v, want a failure that must last: %t", reason, err, want)
+		}
 	}
 }
