@@ -140,7 +140,11 @@ func (s *Service) Waiting(ctx context.Context, target core.ID) (plans []arm.Plan
 	visible := visibleTo(ctx)
 	for _, r := range found {
 		if r.State == arm.PlanWaiting && visible(r) {
-			plans = append(plans, r.Plan)
+			shown, err := s.show(ctx, r)
+			if err != nil {
+				return nil, err
+			}
+			plans = append(plans, shown)
 		}
 	}
 	return plans, err

@@ -51,20 +51,37 @@ func (s *Server) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	if err == nil {
 		err = s.explainDrift(ctx, plane.canonical(id), &explanation)
 	}
+	if err == nil {
+		err = s.explainPlans(ctx, &explanation)
+	}
 	if err != nil {
 		return err
 	}
-	for _, cause := range explanation.Chain {
-		if id, err := core.ParseID(cause.ID); err == nil {
-			waiting, err := s.plans.Waiting(ctx, id)
+	w.Header().Set("Cache-Control", "no-store")
+	return armhttp.WriteJSON(w, http.StatusOK, explanation)
+}
+
+// explainPlans adds the waiting plans of the resources in an explanation, and of the stacks that manage them.
+func (s *Server) explainPlans(ctx context.Context, e *wire.Explanation) error {
+	for _, cause := range e.Chain {
+		id, err := core.ParseID(cause.ID)
+		if err != nil {
+			continue
+		}
+		targets := []core.ID{id}
+		stored, _, _ := s.o.Store.Get(ctx, id) // A Kubernetes object is not stored.
+		if stack, err := core.ParseID(stored.Tags[resource.OwnerTag]); err == nil {
+			targets = append(targets, stack)
+		}
+		for _, target := range targets {
+			waiting, err := s.plans.Waiting(ctx, target)
 			if err != nil {
 				return err
 			}
-			diagnose.AddWaiting(&explanation, waiting)
+			diagnose.AddWaiting(e, waiting)
 		}
 	}
-	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, explanation)
+	return nil
 }
 
 // observer returns the resolver for diagnoses and the topology, which authorize each object that they show. It is nil without clusters.

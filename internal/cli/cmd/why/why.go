@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
@@ -69,8 +70,7 @@ func Explain(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 	sources := whySources(f, k)
 	explanation, err := diagnose.Explain(ctx, sources, id)
 	if f.Connection != nil && err == nil {
-		waiting, _ := f.Connection.API.Plans(ctx, arm.PlanWaiting) // The explanation says if the server cannot be reached.
-		diagnose.AddWaiting(&explanation, waiting)
+		diagnose.AddWaiting(&explanation, waitingPlans(ctx, f.Connection.API))
 	}
 	if err == nil && explanation.Chain[0].Reason == diagnose.ReasonNotFound {
 		err = core.Errorf(core.CodeNotFound, "%s does not exist", diagnose.Describe(explanation.Chain[0]))
@@ -79,6 +79,22 @@ func Explain(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 		err = subject.WithHint(id, suggestSubject(ctx, f, sources, id, err))
 	}
 	return explanation, err
+}
+
+// maxReadPlans limits the plans whose changes one explanation reads.
+const maxReadPlans = 20
+
+// waitingPlans returns the plans that wait for approval, with the changes of those that delete something. It ignores errors, because
+// the explanation says if the server cannot be reached.
+func waitingPlans(ctx context.Context, api *client.Client) []arm.Plan {
+	waiting, _ := api.Plans(ctx, arm.PlanWaiting)
+	for i, read := 0, 0; i < len(waiting) && read < maxReadPlans; i++ {
+		if waiting[i].Destructive {
+			whole, _ := api.Plan(ctx, waiting[i].Name)
+			waiting[i].Changes, read = whole.Changes, read+1
+		}
+	}
+	return waiting
 }
 
 // suggestSubject adds similar names to the error for a subject that does not exist, if they can be listed.
