@@ -41,8 +41,13 @@ func (c *Client) Expunge(ctx context.Context, name string) error {
 }
 
 // DeletionOutlook returns what the deletion of a resource, a stack, an application, an environment or a group would do to data.
-func (c *Client) DeletionOutlook(ctx context.Context, id core.ID) (outlook arm.DeletionOutlook, err error) {
-	_, err = c.callJSON(ctx, http.MethodGet, arm.OutlookPath, url.Values{"id": {id.String()}}, nil, nil, &outlook)
+// With cascade, it fails if the cascading deletion would be refused.
+func (c *Client) DeletionOutlook(ctx context.Context, id core.ID, cascade bool) (outlook arm.DeletionOutlook, err error) {
+	query := url.Values{"id": {id.String()}}
+	if cascade {
+		query.Set("cascade", "true")
+	}
+	_, err = c.callJSON(ctx, http.MethodGet, arm.OutlookPath, query, nil, nil, &outlook)
 	return outlook, err
 }
 

@@ -126,7 +126,7 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 			err = cp.warnOfOutsiders(ctx, r.What, dependents)
 		}
 		if err == nil && n > 0 {
-			_, err = cp.ShowOutlook(ctx, r.ID, false)
+			err = cp.showCascadeOutlook(ctx, r.ID)
 		}
 		if err != nil {
 			return err

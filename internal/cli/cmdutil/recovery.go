@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -21,10 +22,31 @@ func PurgeFlag(c *cobra.Command, purge *bool) {
 // ShowOutlook says before a deletion what it does to data. With purge, it returns the entries for [ControlPlane.Purge]. Without, a
 // server that cannot tell does not hold up the deletion.
 func (cp *ControlPlane) ShowOutlook(ctx context.Context, id core.ID, purge bool) (entries []string, _ error) {
-	outlook, err := cp.API.DeletionOutlook(ctx, id)
+	outlook, err := cp.API.DeletionOutlook(ctx, id, false)
 	if err != nil && purge {
 		return nil, fmt.Errorf("cannot find the volumes to purge, so nothing was deleted: %w", err)
-	} else if core.IsCode(err, core.CodeTarget) {
+	}
+	cp.printOutlook(id, outlook, err, purge)
+	if !purge {
+		return nil, nil
+	}
+	return outlook.Entries, nil
+}
+
+// showCascadeOutlook is like [ControlPlane.ShowOutlook] for a cascading deletion. It returns the refusal of that instead, if the
+// server foresees one.
+func (cp *ControlPlane) showCascadeOutlook(ctx context.Context, id core.ID) error {
+	outlook, err := cp.API.DeletionOutlook(ctx, id, true)
+	if core.IsCode(err, core.CodeConflict) || core.IsCode(err, core.CodeDeletionRefused) {
+		return dependentsByName(err, id)
+	}
+	cp.printOutlook(id, outlook, err, false)
+	return nil
+}
+
+// printOutlook prints an outlook, or why the server has none.
+func (cp *ControlPlane) printOutlook(id core.ID, outlook arm.DeletionOutlook, err error, purge bool) {
+	if core.IsCode(err, core.CodeTarget) {
 		cp.Term.PrintLine(ui.Printable("Warning: cannot tell whether the deletion can be undone: " + err.Error()))
 	}
 	for i, o := range outlook.Objects {
@@ -43,10 +65,6 @@ func (cp *ControlPlane) ShowOutlook(ctx context.Context, id core.ID, purge bool)
 	if outlook.Omitted > 0 {
 		cp.Term.PrintLine(fmt.Sprintf("%d more with data are not shown.", outlook.Omitted))
 	}
-	if !purge {
-		return nil, nil
-	}
-	return outlook.Entries, nil
 }
 
 // Purge deletes the volumes of the entries that a deletion has left.

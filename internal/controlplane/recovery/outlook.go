@@ -153,6 +153,11 @@ func (s *Service) serveOutlook(w http.ResponseWriter, r *armhttp.Request) error 
 	} else if id.IsZero() {
 		return core.Errorf(core.CodeBadRequest, "the query parameter id is required").WithTarget("id")
 	}
+	if r.Query("cascade") == "true" {
+		if err := s.o.CheckCascade(ctx, id); err != nil {
+			return err
+		}
+	}
 	queue, q := []core.ID{id}, store.Query{Fields: store.OnlyID}
 	switch {
 	case id.IsScope():

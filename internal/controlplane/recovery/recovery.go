@@ -61,6 +61,8 @@ type Options struct {
 	Provider *resource.Provider
 	Plans    *plan.Service
 	Stacks   Stacks
+	// CheckCascade returns the reason why the cascading deletion of a resource or a group would be refused, or nil.
+	CheckCascade func(context.Context, core.ID) error
 	// Resolver reaches clusters, of which Cluster is the server's own. Without it, nothing is protected.
 	Resolver extension.Resolver
 	Cluster  string

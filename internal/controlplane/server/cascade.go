@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
@@ -109,6 +110,18 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t deleteTarg
 	armhttp.SetAsync(w, r, id, op.ID)
 	w.WriteHeader(http.StatusAccepted)
 	return nil
+}
+
+// check returns the reason why the cascade of a resource or a group would be refused now. It tells only a caller who may ask for
+// that cascade, because the reason names resources of any group.
+func (s *cascader) check(ctx context.Context, id core.ID) error {
+	if caller := auth.From(ctx); caller != nil {
+		if d, err := caller.May(ctx, auth.Access{Verb: auth.Delete, ID: localPlane}); err != nil || !d.Allowed {
+			return err
+		}
+	}
+	_, err := s.survey(ctx, deleteTarget{ID: id.String()}, nil)
+	return err
 }
 
 // Run advances a cascading deletion until it finishes or has to wait for child operations.

@@ -154,6 +154,7 @@ type Server struct {
 	// topology is the source of health. It serves the streams and decides who may inspect its nodes.
 	topology *topology.Hub
 	drift    *drift.Service
+	cascades *cascader
 	recovery *recovery.Service
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
@@ -200,6 +201,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	d := deps{store: s.store, feed: o.Feed, types: o.Types, provider: s.provider, plans: s.plans, log: o.Log, now: o.Now, stopping: s.stopping}
 	types := &manifestStore{deps: d, rules: s.rules, loaded: map[string]loadedManifest{}, changes: o.Feed.Subscribe(0)}
 	cascades := &cascader{d, types, s.deployments, s.whatIf()}
+	s.cascades = cascades
 	scopes := &scopeAPI{d, cascades, s.deployments}
 	if _, err := types.loadTypes(ctx); err != nil {
 		return nil, err
@@ -294,7 +296,8 @@ func (s *Server) createServices() (err error) {
 	s.recovery = recovery.New(recovery.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Plans: s.plans, Stacks: s.deployments,
 		Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster, Auth: o.Auth, Confine: o.Deployments.Confine,
-		Window: o.RecoveryWindow, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+		CheckCascade: func(ctx context.Context, id core.ID) error { return s.cascades.check(ctx, id) },
+		Window:       o.RecoveryWindow, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
 	})
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
