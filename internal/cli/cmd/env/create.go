@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const environmentCreateHelp = `Create an environment. With --from or --bundled-recipes, it is ready for use:
@@ -73,7 +74,7 @@ func environmentCreate(f *cmdutil.Factory, group *string) *cobra.Command {
 	f.DeletionPolicyFlag(c, &o.policy)
 	f.ApprovalFlag(c, &o.approval)
 	o.recovery.addTo(c)
-	flags.StringVarP(&o.namespace, "namespace", "n", "", "namespace in which recipes create objects (default: the environment's name)")
+	flags.StringVarP(&o.namespace, "namespace", "n", "", "namespace in which recipes create objects (default: derived from the name)")
 	f.CompleteFlag(c, "namespace", nil) // The namespace may be in any cluster.
 	flags.StringSliceVar(&o.allow, "allow-namespace", nil, "namespaces whose objects may use the environment (may be repeated)")
 	o.cluster.Add(f, c)
@@ -118,13 +119,33 @@ func (o *createOptions) createEmpty(ctx context.Context, cp *cmdutil.ControlPlan
 		return err
 	}
 	body := arm.Resource{Type: id.Type(), Location: "global", Properties: map[string]any{"compute": map[string]any{"kind": "kubernetes"}}}
-	o.apply(&body, cmp.Or(o.namespace, name), o.allow)
+	namespace, err := namespaceFor(o.namespace, name)
+	if err != nil {
+		return err
+	}
+	o.apply(&body, namespace, o.allow)
 	r, err := cp.Write(ctx, id, setup.CoreVersion, body, "creating the environment")
 	if err != nil {
 		return err
 	}
 	return cp.Term.ShowResult(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %[1]s.\n"+
 		"Only --from ENVIRONMENT or --bundled-recipes would also have given it recipes, a namespace and a group of its own.", name, id.Group())
+}
+
+// notInNamespace matches the characters of a name in lower case that a namespace cannot have.
+var notInNamespace = lazyregexp.New(`[^a-z0-9]+`)
+
+// namespaceFor returns the value of --namespace, or else derives a namespace from the name of an environment.
+func namespaceFor(flag, environment string) (string, error) {
+	name := cmp.Or(flag, environment)
+	if flag == "" && len(validation.IsDNS1123Label(name)) > 0 {
+		name = notInNamespace().ReplaceAllString(strings.ToLower(name), "-")
+		name = strings.Trim(name[:min(len(name), validation.DNS1123LabelMaxLength)], "-")
+	}
+	if len(validation.IsDNS1123Label(name)) > 0 {
+		return "", exit.Usagef("%.80q is not a valid namespace: set --namespace to at most 63 lowercase letters, digits and dashes", name)
+	}
+	return name, nil
 }
 
 func alreadyExists(id core.ID) error {
@@ -233,10 +254,9 @@ func (o *createOptions) write(
 ) (env *arm.Resource, created bool, err error) {
 	id, version := draft.id, setup.EnvironmentVersion(draft.id)
 	env = &arm.Resource{Type: id.Type(), Location: "global", Properties: draft.properties}
-	own := core.Namespace{Cluster: computeCluster(*env), Name: cmp.Or(o.namespace, id.Name())}
-	if len(validation.IsDNS1123Label(own.Name)) > 0 {
-		return nil, false, exit.Usagef("%.80q is not a valid namespace: set --namespace to at most 63 lowercase letters, digits and dashes",
-			own.Name)
+	own := core.Namespace{Cluster: computeCluster(*env)}
+	if own.Name, err = namespaceFor(o.namespace, id.Name()); err != nil {
+		return nil, false, err
 	}
 	o.apply(env, own.Name, append([]string{own.String()}, o.allow...))
 	env.Properties["defaultGroup"] = cmp.Or(o.defaultGroup, id.Name())

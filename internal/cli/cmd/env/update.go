@@ -75,6 +75,9 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 	if err = cmp.Or(err, o.providers.check()); err != nil {
 		return err
 	}
+	if _, err := namespaceFor(o.namespace, ""); o.namespace != "" && err != nil {
+		return err
+	}
 	others := len(slices.Concat(o.allow, o.disallow, o.addPacks, o.removePacks, o.parameters, o.set)) + o.roles.count()
 	if o.namespace == "" && o.policy == "" && o.approval == "" && others+len(settings) == 0 && !o.providers.given() && !o.recovery.given() {
 		return exit.Usagef("nothing to change: specify --allow-namespace, --namespace, --recipe-pack or another flag of radial env update")
