@@ -3,6 +3,7 @@ package recipe
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -101,8 +102,9 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, environments []reso
 	for i, env := range environments {
 		var warnings []string
 		err := setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {
+			dropped := droppedParameters(env, r)
 			changed := setup.Register(env, r, true)
-			warnings = remainingLocks(env, r)
+			warnings = append(dropped, remainingLocks(env, r)...)
 			return changed
 		})
 		if err != nil && i > 0 {
@@ -117,6 +119,26 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, environments []reso
 		}
 	}
 	return affected, nil
+}
+
+// droppedParameters returns a warning if a registration replaces one that has parameters which it lacks.
+func droppedParameters(env *arm.Resource, r setup.Registration) []string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(setup.TemplateOf(entryOf(env, r)).Parameters)), func(name string) bool {
+		_, kept := r.Parameters[setup.KeyOf(r.Parameters, name)]
+		return kept
+	})
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Warning: the recipe in environment %q no longer has the parameters %s, because a registration replaces "+
+		"them all. To keep one, register the recipe again with -p NAME=VALUE.", env.Name, strings.Join(names, ", "))}
+}
+
+// entryOf returns the entry that an environment has for the type and the name of a registration, or nil.
+func entryOf(env *arm.Resource, r setup.Registration) map[string]any {
+	recipes := setup.Object(env.Properties, "recipes")
+	entry, _ := setup.Object(recipes, setup.KeyOf(recipes, r.ResourceType))[r.Name].(map[string]any)
+	return entry
 }
 
 // describeEnvironments returns a phrase such as: environments "staging", "production".

@@ -81,9 +81,7 @@ func remainingLocks(env *arm.Resource, r setup.Registration) (warnings []string)
 			}
 		}
 	}
-	recipes := setup.Object(env.Properties, "recipes")
-	entry, _ := setup.Object(recipes, setup.KeyOf(recipes, r.ResourceType))[r.Name].(map[string]any)
-	warn("the recipe", entry["lockedParameters"])
+	warn("the recipe", entryOf(env, r)["lockedParameters"])
 	own, _ := env.Properties["lockedParameters"].(map[string]any)
 	for _, selector := range slices.Sorted(maps.Keys(own)) {
 		if rule.Selects(selector, r.ResourceType, func(string) (string, bool) { return "", false }) {
