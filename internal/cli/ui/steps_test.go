@@ -14,7 +14,7 @@ func running(reason, text string) arm.OperationMessage {
 func TestTerminalShowsWarningsAndReasonsForWaiting(t *testing.T) {
 	var out strings.Builder
 	l := StepPrinter{Term: &Terminal{IOStreams: IOStreams{Err: &out, Terminal: true}}}
-	l.PrintMessage(running("", "creating web"))
+	l.PrintMessage(running("", "applying web"))
 	l.PrintMessage(running("NotReady", "not ready: no image"))
 	l.PrintMessage(running("Warning", "warning: left behind"))
 	if want := eraseLine + "not ready: no image\n" + eraseLine + "warning: left behind\n"; out.String() != want {
@@ -38,10 +38,10 @@ func TestResumedDeploymentShowsEachStartOnceAndEveryRetry(t *testing.T) {
 	l := StepPrinter{Term: &Terminal{IOStreams: IOStreams{Err: &out}}}
 	for range 2 {
 		l.PrintMessage(running("", "deploying the template"))
-		l.PrintMessage(running("", "creating web"))
+		l.PrintMessage(running("", "applying web"))
 		l.PrintMessage(running("Retrying", "retrying web"))
 	}
-	if want := "deploying the template\ncreating web\nretrying web\nretrying web\n"; out.String() != want {
+	if want := "deploying the template\napplying web\nretrying web\nretrying web\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
 }

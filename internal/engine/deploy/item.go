@@ -136,11 +136,12 @@ func (it *item) resource(body map[string]any) extension.Resource {
 	return res
 }
 
-// apply creates or updates the resource unless an earlier attempt has, and reports its progress.
+// apply creates or updates the resource unless an earlier attempt has, and reports its progress. Whether the resource exists or
+// changes is not known before the write.
 func (it *item) apply(ctx context.Context) error {
 	start := it.r.e.opts.Now()
 	if it.entry == nil || !it.entry.completedIn(it.r) {
-		it.r.emit(it.event("Create", "Running", "creating "+it.title()))
+		it.r.emit(it.event("Create", "Running", "applying "+it.title()))
 	}
 	return it.reportEnd(ctx, start, it.applyOnce(ctx))
 }

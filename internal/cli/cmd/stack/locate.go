@@ -70,6 +70,8 @@ type placement struct {
 	name string
 	// settled is true once the group no longer depends on the parameters.
 	settled bool
+	// searched is true once the stack has been looked for by its name.
+	searched bool
 	// backend is cached by open, for the group in opened.
 	backend stackBackend
 	opened  string
@@ -100,9 +102,10 @@ func (p *placement) use(ctx context.Context, environment string) error {
 		p.o.Group, err = cp.Names.GroupFor(ctx, "", environment)
 		return err
 	}
-	if current, err := cp.Names.CurrentEnvironment(); err != nil || current == "" {
+	if current, err := cp.Names.CurrentEnvironment(); err != nil || current == "" || p.searched {
 		return err // The name means the stack of the group "default".
 	}
+	p.searched = true
 	found, err := cp.Names.Find(ctx, resolve.Filter{}, resolve.Ref{Name: p.name}, resolve.Stack)
 	if p.o.Group = found.ParsedID.Group(); errors.As(err, new(resolve.Missing)) {
 		return nil

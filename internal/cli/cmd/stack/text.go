@@ -47,8 +47,12 @@ func appliedText(w arm.Stack) string {
 	sum("- deleted ", p.Deleted)
 	sum("> detached", p.Detached)
 	sum("! failed  ", p.Failed)
-	ui.Layoutf(&b, "Stack %s %s: %s managed, %d deleted, %d detached, %d failed.", w.Name, statePhrase(p.ProvisioningState),
-		ui.Pluralize(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached), len(p.Failed))
+	ui.Layoutf(&b, "Stack %s %s: %s managed, %d deleted, %d detached", w.Name, statePhrase(p.ProvisioningState),
+		ui.Pluralize(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached))
+	if len(p.Failed) > 0 || stack.State(p.ProvisioningState) == stack.StateSucceeded { // The list has only failed deletions.
+		fmt.Fprintf(&b, ", %d failed", len(p.Failed))
+	}
+	b.WriteString(".")
 	for _, name := range slices.Sorted(maps.Keys(p.Outputs)) {
 		o := p.Outputs[name]
 		value := "(secure)"

@@ -222,7 +222,7 @@ func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change
 			h, err := (&reader{namespace: scope.Namespace}).decode(ctx, m)
 			if err == nil && endsRelease(q, s) && wasInstalled(q, s) {
 				changes = append(changes, change.Change{
-					Address: deploy.HookPrefix + symbolOf(h), Action: change.Create, Reason: change.Hook, Detail: "it runs as a hook of the deletion",
+					Address: h.String(), Action: change.Create, Reason: change.Hook, Detail: "it runs as a hook of the deletion",
 				})
 			}
 		}
