@@ -52,8 +52,14 @@ type background struct {
 
 func (i installation) start(t *testing.T, args ...string) background {
 	t.Helper()
+	return i.startWith(t, "", args...)
+}
+
+// startWith starts a command with a value for KUBECONFIG.
+func (i installation) startWith(t *testing.T, kubeconfig string, args ...string) background {
+	t.Helper()
 	cmd := exec.Command(filepath.Join(i.bin, "radial"), args...)
-	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), "RADIAL_DIR="+i.dir, "RADIAL_SERVER=", "KUBECONFIG=")
+	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), "RADIAL_DIR="+i.dir, "RADIAL_SERVER=", "KUBECONFIG="+kubeconfig)
 	log := filepath.Join(t.TempDir(), "output")
 	p, err := proctest.Start(cmd, log)
 	if err != nil {
