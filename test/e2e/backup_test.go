@@ -198,7 +198,7 @@ func (b backupTest) testLifecycle(t *testing.T) {
 	b.mustFail(t, b.args("list mySqlDatabases orders"), "if it was deleted", "--bucket")
 	b.mustPrint(t, "list mySqlDatabases orders -n "+namespace+bucketFlags, backupName)
 	b.mustPrint(t, "list mySqlDatabases other -n "+namespace+bucketFlags, "No backups found")
-	b.mustPrint(t, "restore mySqlDatabases orders --set username=bob --set database=new -n "+namespace+bucketFlags,
+	b.mustPrint(t, "restore orders --set username=bob --set database=new -n "+namespace+bucketFlags,
 		"new resource orders in environment default.")
 	b.mustHaveRestored(t, restore+" new")
 	if jobs := b.kubectl(t, "", "get", "jobs", "-A", "-o", "name"); jobs != "" {
@@ -241,6 +241,10 @@ func (b backupTest) testOtherEnvironment(t *testing.T) {
 	}
 	b.mustHaveRestored(t)
 	b.mustPrint(t, "restore mySqlDatabases trial --into trial-restored --yes"+bucketFlags, "restored into trial-restored")
+
+	id, namespace := b.create(t, "gone")
+	b.mustRun(t, "resource", "delete", id, "--yes")
+	b.mustFail(t, b.args("restore gone -e production -n "+namespace+bucketFlags), "to copy the data of another environment")
 }
 
 func (b backupTest) testOtherTypes(t *testing.T) {

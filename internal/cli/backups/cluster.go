@@ -120,7 +120,7 @@ func unsupported(r *arm.Resource) error {
 		return core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, state, r.ID)
 	}
 	return core.Errorf(core.CodeConflict, "the recipe of %s does not support radial backup: use the current version of a bundled "+
-		"recipe for a data service (see radial recipe what-if before you register it)", r.Name)
+		"recipe for a data service (see radial recipe what-if before you register it)", ui.Describe(r.ID, ""))
 }
 
 // settingsOutput returns the id and the UID of the resource's ConfigMap NAME-backup, or the zero id.

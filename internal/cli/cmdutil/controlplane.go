@@ -146,7 +146,7 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 		return refusal
 	case !r.Cascade && r.Dependents != nil && hasDependents(err):
 		return fmt.Errorf("%w (use --cascade to do this)", dependentsByName(err, r.ID))
-	case core.IsCode(err, core.CodeNotFound) && a != nil: // The deletion also removed its own operation record.
+	case core.IsCode(err, core.CodeNotFound) && a != nil && cp.isGone(ctx, r): // The deletion also removed its own operation record.
 	case err != nil:
 		return dependentsByName(err, r.ID)
 	case a.Missing:
@@ -154,6 +154,11 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 	}
 	return cp.Term.ShowResult(DeleteResult{ID: r.ID.String(), Deleted: true, With: n, Environment: r.Environment},
 		"%s deleted%s.", ui.Capitalize(whole), FromEnvironment(r.Environment))
+}
+
+func (cp *ControlPlane) isGone(ctx context.Context, r Removal) bool {
+	_, _, err := cp.API.Get(ctx, r.ID, r.Version)
+	return core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) // The user's role may have gone with a group.
 }
 
 // Members returns a function that lists the resources in a scope that belong to an application or an environment.

@@ -29,14 +29,34 @@ func (res *Resolver) CurrentEnvironment() (string, error) {
 	return file.Environments[res.API.URL()], nil
 }
 
-// FindEnvironment finds an environment in a group, or in any. An empty name means the current one, or else "default".
-func (res *Resolver) FindEnvironment(ctx context.Context, group, name string) (_ Resource, err error) {
+// FindEnvironment finds an environment that is in a group or has it as its default group, or in any group. An empty name means the
+// one that has that default group, or else the current one, or else "default".
+func (res *Resolver) FindEnvironment(ctx context.Context, group, name string) (env Resource, err error) {
+	implied := ""
 	if name == "" {
-		if name, err = res.CurrentEnvironment(); err != nil {
-			return Resource{}, err
+		if implied, err = res.CurrentEnvironment(); err != nil {
+			return env, err
 		}
 	}
-	return res.FindKind(ctx, Environment, group, cmp.Or(name, setup.DefaultName))
+	if env, err = res.FindKind(ctx, Environment, group, cmp.Or(name, implied, setup.DefaultName)); err == nil || group == AnyGroup {
+		return env, err
+	}
+	owners, _ := res.withDefaultGroup(ctx, group) // The first error says more.
+	if owners = keep(owners, func(id string) bool { return hasNamed([]string{id}, name) }); len(owners) == 1 {
+		return res.FindKind(ctx, Environment, AnyGroup, owners[0])
+	}
+	return env, err
+}
+
+// withDefaultGroup returns the ids of the environments that have a group as their default group.
+func (res *Resolver) withDefaultGroup(ctx context.Context, group string) (ids []string, _ error) {
+	all, err := res.ListKind(ctx, Environment, AnyGroup)
+	for _, env := range all {
+		if strings.EqualFold(DefaultGroup(&env), group) {
+			ids = append(ids, env.ID)
+		}
+	}
+	return ids, err
 }
 
 // CheckEnvironment returns the error for a filter whose environment does not exist. It explains why nothing has passed it.
@@ -73,9 +93,9 @@ func (res *Resolver) CurrentEnvironmentFor(ctx context.Context, group string) (s
 	if err != nil || current == "" || group == AnyGroup {
 		return current, err
 	}
-	all, err := res.ListKind(ctx, Environment, AnyGroup)
-	if all = keep(all, func(r arm.Resource) bool { return strings.EqualFold(DefaultGroup(&r), group) }); len(all) == 1 {
-		return all[0].ID, err
+	owners, err := res.withDefaultGroup(ctx, group)
+	if len(owners) == 1 {
+		return owners[0], err
 	}
 	return current, err
 }
@@ -105,7 +125,7 @@ func (res *Resolver) ApplicationFor(ctx context.Context, f Filter, name string) 
 
 // DefaultGroupOf returns "" for a text that is not the id of a readable environment. A write that uses it reports the cause.
 func (res *Resolver) DefaultGroupOf(ctx context.Context, environment string) (string, error) {
-	if kindOfID(environment) != Environment {
+	if !isEnvironmentID(environment) {
 		return "", nil
 	}
 	if last := res.environment.Resource; last != nil && strings.EqualFold(last.ID, environment) {

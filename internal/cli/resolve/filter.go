@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // Filter has the values of --group, --environment, --application and --namespace. Environment and Application are names or ids,
@@ -106,7 +107,8 @@ func (res *Resolver) locate(ctx context.Context, all ...arm.Resource) (located [
 			if err = cmp.Or(err, json.Unmarshal(raw, &s)); err != nil {
 				return nil, err
 			}
-			found.Environments, found.applications = LocateStack(s).Environments, LocateStack(s).applications
+			at := LocateStack(s)
+			found.Environments, found.applications = at.Environments, at.applications
 		}
 		located = append(located, found)
 	}
@@ -125,24 +127,28 @@ func nonEmpty(id string) []string {
 func LocateStack(s arm.Stack) Resource {
 	id, _ := core.ParseID(s.ID) // A stack with an invalid id is in no group.
 	r, parameters := Resource{ParsedID: id, Environments: s.Properties.Environments}, stack.PlacementOf(s.Properties.Parameters)
-	if kindOfID(parameters["environment"]) == Environment {
+	if isEnvironmentID(parameters["environment"]) {
 		r.Environments = []string{parameters["environment"]}
 	}
 	r.applications = nonEmpty(parameters["application"])
 	for _, managed := range s.Properties.Resources {
-		if kindOfID(managed.ID) == Application {
-			r.applications = append(r.applications, managed.ID)
+		declared, err := template.ParseExtensionID(managed.ID)
+		if err != nil || !core.IsApplication(declared.Get(template.KeyType)) {
+			continue
 		}
+		group := id.Group()
+		if managed.Extension != nil {
+			group = cmp.Or(ui.GroupFromID(managed.Extension.ConfigID), group)
+		}
+		application := core.GroupID(group).Resource(declared.Get(template.KeyType), declared.Get("properties.name"))
+		r.applications = append(r.applications, application.String())
 	}
 	return r
 }
 
-func kindOfID(text string) Kind {
+func isEnvironmentID(text string) bool {
 	id, err := core.ParseID(text)
-	if err != nil {
-		return Kind{}
-	}
-	return KindOf(id.Type())
+	return err == nil && id.IsResource() && core.IsEnvironment(id.Type())
 }
 
 // namespaces returns the namespaces of a resource's objects and of the objects that ask for it or for its members. A resource

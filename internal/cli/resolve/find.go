@@ -199,32 +199,29 @@ func (res *Resolver) searches(ctx context.Context, ref Ref, kinds []Kind) (all [
 
 // run fills in the results of a search.
 func (res *Resolver) run(ctx context.Context, f Filter, s *search) error {
-	hasName := func(r arm.Resource) bool { return strings.EqualFold(r.Name, s.name) }
-	var named []arm.Resource
+	all, err := Gather(ctx, func(ctx context.Context, path, apiVersion string) ([]arm.Resource, error) {
+		return res.API.Named(ctx, path, apiVersion, s.name)
+	}, f.Group, s.types)
 	if s.kind == Member && len(s.types) == 0 {
-		all, err := res.API.Members(ctx, GroupScope(f.Group), core.ID{}, core.ID{})
-		if err != nil {
-			return err
-		}
+		all, err = res.API.Members(ctx, GroupScope(f.Group), core.ID{}, core.ID{})
 		all = keep(all, func(r arm.Resource) bool {
 			return !core.IsApplication(r.Type) && !core.IsEnvironment(r.Type) && !graph.IsAdministrative(r.Type)
 		})
 		s.known = Names(all)
-		for _, r := range keep(all, hasName) { // The list has no properties.
-			if r, err = res.get(ctx, r.ID); err == nil {
-				named = append(named, r)
-			} else if !core.IsCode(err, core.CodeNotFound) {
+	}
+	if err != nil {
+		return err
+	}
+	var named []arm.Resource
+	for _, r := range keep(all, func(r arm.Resource) bool { return strings.EqualFold(r.Name, s.name) }) {
+		if s.kind == Member { // A list lacks some or all of its properties.
+			if r, err = res.get(ctx, r.ID); core.IsCode(err, core.CodeNotFound) {
+				continue
+			} else if err != nil {
 				return err
 			}
 		}
-	} else {
-		all, err := Gather(ctx, func(ctx context.Context, path, apiVersion string) ([]arm.Resource, error) {
-			return res.API.Named(ctx, path, apiVersion, s.name)
-		}, f.Group, s.types)
-		if err != nil {
-			return err
-		}
-		named = keep(all, hasName) // An older server ignores the name.
+		named = append(named, r)
 	}
 	located, err := res.locate(ctx, named...)
 	res.apply(ctx, f, s, located)

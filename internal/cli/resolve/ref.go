@@ -67,7 +67,11 @@ func Parse(args ...string) (Ref, error) {
 	case isID(text):
 		return parseID(text)
 	case isID(rest) && (isResource || kindOfWord(first) != Kind{}):
-		return parseID(rest)
+		r, err := parseID(rest)
+		if err == nil && !isResource {
+			err = r.Check(Filter{}, kindOfWord(first))
+		}
+		return r, err
 	case isResource:
 		text = rest
 	}

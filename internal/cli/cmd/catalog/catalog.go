@@ -66,7 +66,7 @@ func (o options) run(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	}
 	name, err := findType(ctx, cp, catalog, args[0])
 	if err == nil {
-		catalog, err = cp.API.Catalog(ctx, id, name, o.recipe)
+		catalog, err = o.example(ctx, cp, id, name)
 	}
 	switch {
 	case err != nil:
@@ -83,11 +83,25 @@ func (o options) run(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	return cp.Term.Show(ui.View{Data: catalog, Text: exampleText(catalog.Types[0], catalog.Example), Names: []string{name}})
 }
 
+// example returns the catalog of one type. Without an environment, it is that of the current one if that offers the type.
+func (o options) example(ctx context.Context, cp *cmdutil.ControlPlane, environment, typeName string) (arm.Catalog, error) {
+	current, err := cp.Names.ImpliedEnvironment(resolve.Filter{Environment: environment})
+	if err != nil {
+		return arm.Catalog{}, err
+	}
+	if current != "" {
+		if catalog, err := cp.API.Catalog(ctx, current, typeName, o.recipe); err == nil && catalog.Example != nil {
+			cp.Names.Announce(current)
+			return catalog, nil
+		}
+	}
+	return cp.API.Catalog(ctx, environment, typeName, o.recipe)
+}
+
 // findType prefers the offered types for a short name, and among those the one without a successor.
 func findType(ctx context.Context, cp *cmdutil.ControlPlane, catalog arm.Catalog, name string) (string, error) {
 	matches := slices.DeleteFunc(slices.Clone(catalog.Types), func(t arm.CatalogType) bool {
-		_, short, _ := strings.Cut(t.Name, "/")
-		return !strings.EqualFold(t.Name, name) && (t.Successor != "" || !strings.EqualFold(short, name))
+		return !strings.EqualFold(t.Name, name) && (t.Successor != "" || !resolve.IsType(name, t.Name))
 	})
 	if len(matches) == 1 {
 		return matches[0].Name, nil

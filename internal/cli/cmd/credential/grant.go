@@ -28,7 +28,7 @@ func (o *grantFlags) addAllowTemplates(c *cobra.Command) {
 }
 
 func (o *grantFlags) find(ctx context.Context, cp *cmdutil.ControlPlane) (resolve.Resource, error) {
-	return cp.Names.FindKind(ctx, resolve.Environment, o.group, o.environment)
+	return cp.Names.FindEnvironment(ctx, o.group, o.environment)
 }
 
 func (o *grantFlags) request(environment resolve.Resource) arm.CredentialGrant {

@@ -38,6 +38,9 @@ shown, and two sealed parameters cannot be compared.`,
 			if err != nil {
 				return err
 			}
+			if *group != "" && !a.isIn(*group) && !b.isIn(*group) {
+				return exit.Usagef("neither environment is in group %q: omit --group", *group)
+			}
 			d := compare(a, b)
 			if err := f.Term.Show(ui.View{Data: d, Text: d.text()}); err != nil || !exitCode || len(d.Differences)+len(d.NotCompared) == 0 {
 				return err
@@ -78,6 +81,11 @@ func (s setting) shown() any {
 		return "(hidden)"
 	}
 	return s.value
+}
+
+// isIn reports whether the environment is in a group, or has it as its default group.
+func (s side) isIn(group string) bool {
+	return strings.EqualFold(ui.GroupFromID(s.ID), group) || strings.EqualFold(s.DefaultGroup, group)
 }
 
 func readSide(ctx context.Context, cp *cmdutil.ControlPlane, name, group string) (side, error) {

@@ -51,9 +51,7 @@ local ports. :REMOTE chooses a free local port. The command uses your own rights
   radial port-forward deployment/web 8080:80 -n shop
   radial port-forward svc/web 8080:80 -n shop`,
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) > 1 && !strings.Contains(args[0], "/") && strings.Trim(args[1], "0123456789") != "" && !strings.Contains(args[1], ":") {
-				args = append([]string{args[0] + "/" + args[1]}, args[2:]...) // The second argument is no port, so they are TYPE NAME.
-			}
+			args = joinTypeAndName(args)
 			var ports []forwarding
 			for _, arg := range args[1:] {
 				p, err := parsePort(arg)
@@ -67,6 +65,17 @@ local ports. :REMOTE chooses a free local port. The command uses your own rights
 	}
 	o.AddFlags(f, c, "")
 	return c
+}
+
+// joinTypeAndName makes one argument of the first two if the second is no port, and the first may be a type.
+func joinTypeAndName(args []string) []string {
+	if len(args) < 2 || strings.Trim(args[1], "0123456789") == "" || strings.Contains(args[1], ":") {
+		return args
+	}
+	if ref, err := resolve.Parse(args[0]); err != nil || ref.Type != "" && (ref.Kind != resolve.Member || strings.Contains(ref.Type, "/")) {
+		return args
+	}
+	return append([]string{args[0] + "/" + args[1]}, args[2:]...)
 }
 
 func parsePort(arg string) (forwarding, error) {

@@ -92,7 +92,7 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	for _, r := range found {
 		choices = append(choices, fmt.Sprintf("%s (group %s, deleted %s)", r.Name, r.ParsedID.Group(), ui.FormatTime(byName[r.Name].DeleteTime)))
 	}
-	return none, fmt.Errorf("%q has several entries: name one of %s", ref.Name, strings.Join(choices, ", "))
+	return none, exit.Usagef("%q has several entries: name one of %s", ref.Name, strings.Join(choices, ", "))
 }
 
 func completeEntries(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {

@@ -121,7 +121,7 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		fmt.Fprint(f.Term.Err, w.explain(ctx))
 	}
-	return waitResult{Name: "Application " + w.id.Name(), State: arm.HealthReady}, cmp.Or(ctx.Err(), err)
+	return waitResult{Name: "Application " + w.id.Name(), ID: w.id.String(), State: arm.HealthReady}, cmp.Or(ctx.Err(), err)
 }
 
 // tolerate returns nil, after a pause, for the outage of a server that has answered before. It returns any other error.

@@ -27,6 +27,8 @@ const defaultWaitTimeout = 15 * time.Minute
 // waitResult is the final state of one target of radial wait.
 type waitResult struct {
 	Name string `json:"name"`
+	// ID is set for an application and a resource.
+	ID string `json:"id,omitempty"`
 	// State is Ready, or the provisioning state of a resource.
 	State   string `json:"state"`
 	Message string `json:"message,omitempty"`
@@ -172,7 +174,7 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resourc
 	case !errors.Is(err, errSettled):
 		return waitResult{}, err
 	}
-	w := waitResult{Name: ui.Capitalize(ui.NameAndType(id.String())), State: string(stateOf(last))}
+	w := waitResult{Name: ui.Capitalize(ui.NameAndType(id.String())), ID: found.ID, State: string(stateOf(last))}
 	if st := stateOf(last); st == core.StateFailed || st == core.StateCanceled {
 		return w, lastFailure(ctx, cp, id, st)
 	}
