@@ -49,9 +49,9 @@ func parametersOf(d recipe.Description, locks []string) (all []arm.CatalogParame
 func shownDefault(name string, value any, marks secrecy.Marks) string {
 	text, _ := value.(string)
 	raw, err := json.Marshal(value)
-	guess := secrecy.Guess{Marks: marks, Named: secrecy.Secret}
-	if value == nil || err != nil || len(raw) > maxDefault || strings.HasPrefix(text, "[") ||
-		!guess.Fields(map[string]any{name: value}).IsPublic() {
+	named := map[string]any{name: value}
+	secret := secrecy.Guess{Marks: marks, Named: secrecy.Secret}.Fields(named).With(marks.Tree(named))
+	if value == nil || err != nil || len(raw) > maxDefault || strings.HasPrefix(text, "[") || !secret.IsPublic() {
 		return ""
 	}
 	return string(raw)
