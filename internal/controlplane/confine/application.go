@@ -36,7 +36,8 @@ func (g *guard) groupsWithApplicationIn(ctx context.Context, namespace string) (
 		return g.applicationGroups[namespace], nil
 	}
 	groups := map[string][]core.ID{}
-	for q, more := (store.Query{Type: application.TypeApplicationNext, Environment: g.environment}), true; more; more = q.After != "" {
+	q := store.Query{Type: application.TypeApplicationNext, Environment: g.environment, Limit: 200}
+	for more := true; more; more = q.After != "" {
 		var err error
 		q.After, err = store.VisitPage(ctx, g.policy.Store, q, func(r core.Resource, _ []core.Output) error {
 			if name := recipe.NamespaceOf(propertiesOf(r)); name != "" && !r.Implicit {

@@ -90,6 +90,15 @@ func (w *world) Get(_ context.Context, id core.ID) (core.Resource, *core.Operati
 	return r, nil, nil
 }
 
+func (w *world) List(_ context.Context, q store.Query) (page store.Page, _ error) {
+	for _, r := range w.rows {
+		if strings.EqualFold(r.ID.Type(), q.Type) && r.Environment.Equal(q.Environment) {
+			page.Resources = append(page.Resources, r)
+		}
+	}
+	return page, nil
+}
+
 func (w *world) Execute(ctx context.Context, run recipe.Run) (_ recipe.Result, err error) {
 	a := run.Execution.Authority
 	if err := a.Inherit(ctx, w.record); err != nil {
