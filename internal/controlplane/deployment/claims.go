@@ -106,7 +106,8 @@ func (c *claimingAPI) checkOwner(ctx context.Context, id core.ID) error {
 		}
 	}
 	if owner != "" {
-		return core.Errorf(core.CodeConflict, "%s belongs to %s: %s", id, owner, extension.AdviceForOwned(owner)).WithTarget(id.String())
+		return core.Errorf(core.CodeConflict, "%s belongs to %s: %s. Another application can have the same names in a group of its own (-g)",
+			id, owner, extension.AdviceForOwned(owner)).WithTarget(id.String())
 	}
 	return nil
 }

@@ -179,8 +179,8 @@ func redirect(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstru
 	rewritten, unclear := localenv.Rewrite(values, namespace, ports)
 	for _, name := range unclear {
 		if slices.Contains(bare, name) {
-			cluster.Notify("Warning: " + name + " has no port, and the number of its Service's port is not free here, so it is not rewritten. " +
-				"Give the program the forwarded address above.")
+			cluster.Notify("Warning: " + name + " has no port, and its Service's port is in use here or is the workload's own, " +
+				"so it is not rewritten. Give the program the forwarded address above.")
 		} else {
 			cluster.Notify("Warning: " + name + " has a host of the cluster without a port of its Service, so it is not rewritten.")
 		}
