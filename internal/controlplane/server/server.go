@@ -200,9 +200,8 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	}
 	d := deps{store: s.store, feed: o.Feed, types: o.Types, provider: s.provider, plans: s.plans, log: o.Log, now: o.Now, stopping: s.stopping}
 	types := &manifestStore{deps: d, rules: s.rules, loaded: map[string]loadedManifest{}, changes: o.Feed.Subscribe(0)}
-	cascades := &cascader{d, types, s.deployments, s.whatIf()}
-	s.cascades = cascades
-	scopes := &scopeAPI{d, cascades, s.deployments}
+	s.cascades = &cascader{d, types, s.deployments, s.whatIf()}
+	scopes := &scopeAPI{d, s.cascades, s.deployments}
 	if _, err := types.loadTypes(ctx); err != nil {
 		return nil, err
 	}
@@ -211,7 +210,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	}
 	new(task.Group).Supervise(ctx, types.watchTypes)
 	rotator := s.startKeyRotator(ctx)
-	s.workers = s.newWorkers(cascades)
+	s.workers = s.newWorkers()
 	o.Probes.AddReadiness("plane", s.checkStore)
 	s.addRoutes(
 		(&changeAPI{d, types, o.Metrics}).routes,
@@ -228,7 +227,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.ruleRoutes,
 		s.batchRoutes,
 		plan.API{Service: s.plans, Send: s.sendStored}.Routes,
-		(&registrationAPI{types: o.Types, manifestStore: types, cascader: cascades}).routes,
+		(&registrationAPI{types: o.Types, manifestStore: types, cascader: s.cascades}).routes,
 		(&adminAPI{o.Store, rotator}).routes,
 		(&operationAPI{d}).routes,
 		s.projects.Routes,
@@ -238,7 +237,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		s.recipeChanges().routes,
 		// These patterns match every type, so they come last.
 		(&resourceAPI{
-			deps: d, cascader: cascades, recipes: o.Recipes, topology: s.topology, installationGraph: share.NewPool("installation graphs", 1),
+			deps: d, cascader: s.cascades, recipes: o.Recipes, topology: s.topology, installationGraph: share.NewPool("installation graphs", 1),
 		}).routes,
 	)
 	return s, nil
@@ -307,13 +306,13 @@ func (s *Server) createServices() (err error) {
 }
 
 // newWorkers returns the worker pool, with a controller for each kind of operation.
-func (s *Server) newWorkers(cascades *cascader) *worker.Pool {
+func (s *Server) newWorkers() *worker.Pool {
 	o := s.o
 	controllers := &worker.Registry{}
 	controllers.Register(worker.AnyType, s.plans.BindRecipes(s.recovery.Around(s.resources)),
 		core.KindWrite, core.KindDelete, core.KindRefresh, core.KindRetry, core.KindRevoke, core.KindRevokeOnly)
 	controllers.Register(worker.AnyType, s.recovery.Around(worker.ControllerFunc(s.drift.Repair)), core.KindRepair)
-	controllers.Register(typeCascade, s.plans.Bind(cascades), core.KindDelete)
+	controllers.Register(typeCascade, s.plans.Bind(s.cascades), core.KindDelete)
 	controllers.Register(deployment.Type, s.plans.Bind(s.deployments), core.KindWrite)
 	controllers.Register(stack.Type, s.plans.Bind(s.recovery.Around(s.deployments)), core.KindWrite, core.KindDelete)
 	controllers.Register(stack.Type, worker.ControllerFunc(s.recovery.UndeleteInStack), core.KindUndelete)
