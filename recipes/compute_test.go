@@ -238,6 +238,25 @@ func TestContainersRunWithConnectionsVolumesAndAutoscaler(t *testing.T) {
 	})
 }
 
+func TestContainersBindTheirPodsToTheIdentityOfConnections(t *testing.T) {
+	t.Parallel()
+	inBothLanguages(t, "containers", "Radius.Compute/containers", func(f *fixture) {
+		deploy := func(binding string) {
+			_, err := f.try(input{
+				Name: "Shop", Properties: f.parse(`{containers: {web: {image: "web:1"}}}`),
+				Parameters: f.parse(recipe.ParameterIdentity + ": " + binding),
+			})
+			f.must(err)
+		}
+		deploy(`{serviceAccountName: shop, serviceAccountAnnotations: {client: a}, podLabels: {use: "true"}, podAnnotations: {bound: b}}`)
+		f.wantFields("ServiceAccount", "shop", `metadata: {annotations: {client: a}}`)
+		f.wantFields("Deployment", "shop",
+			`spec: {template: {metadata: {labels: {use: "true"}, annotations: {bound: b}}, spec: {serviceAccountName: shop}}}`)
+		deploy(`{serviceAccountName: default}`)
+		f.wantFields("Deployment", "shop", `spec: {template: {metadata: {labels: {use: null}}, spec: {serviceAccountName: default}}}`)
+	})
+}
+
 func TestContainersGetTheSecretsOfConnectionsThroughASecret(t *testing.T) {
 	t.Parallel()
 	inBothLanguages(t, "containers", "Radius.Compute/containers", func(f *fixture) {

@@ -22,7 +22,7 @@ import (
 
 // kinds lists what the recipes create, as resource.version.group.
 var kinds = []string{
-	"secrets.v1.", "configmaps.v1.", "services.v1.", "persistentvolumeclaims.v1.",
+	"secrets.v1.", "configmaps.v1.", "services.v1.", "persistentvolumeclaims.v1.", "serviceaccounts.v1.",
 	"deployments.v1.apps", "statefulsets.v1.apps", "cronjobs.v1.batch", "horizontalpodautoscalers.v2.autoscaling",
 	"httproutes.v1.gateway.networking.k8s.io", "tlsroutes.v1alpha2.gateway.networking.k8s.io",
 	"tcproutes.v1alpha2.gateway.networking.k8s.io", "udproutes.v1alpha2.gateway.networking.k8s.io",

@@ -13,8 +13,10 @@ var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\(
 // deleters lists the files that delete without asking the rule themselves, by the reason why they need not.
 var deleters = map[string][]string{
 	"passes the deletion on to code that asks": {
-		"internal/controlplane/container/grants.go",
+		"internal/controlplane/container/driver.go",
 		"internal/controlplane/draft/children.go",
+		"internal/controlplane/grant/driver.go",
+		"internal/controlplane/grant/granter.go",
 		"internal/services/project/routes.go",
 		"internal/controlplane/provision/controller.go",
 		"internal/controlplane/provision/grants.go",
