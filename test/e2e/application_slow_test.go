@@ -193,7 +193,7 @@ func testPortForward(t *testing.T, i installation) {
 	_, port, _ := net.SplitHostPort(address)
 	i.mustFail(t, []string{"port-forward", "db", port + ":6379", "-e", "production"}, "local port "+port+" is already in use")
 	i.start(t, "port-forward", "db", ":16379", "-e", "production").await("has no port 16379, .* use 16379:6379")
-	service := strings.TrimSpace(i.kubectl(t, "", "get", "services", "-n", "live", "-o", "name"))
+	service := regexp.MustCompile(`service/redis-\w+`).FindString(i.kubectl(t, "", "get", "services", "-n", "live", "-o", "name"))
 	i.start(t, "port-forward", service, ":6379", "-n", "live").await("to port 6379 of Service live/")
 	wantText(t, i.mustRun(t, "logs", service, "-n", "live"), `\[redis-\S+\] INFO`)
 	i.mustFail(t, []string{"port-forward", "svc/none", "-n", "live"}, "does not exist", "--project")
