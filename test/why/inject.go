@@ -54,7 +54,7 @@ type Fault struct {
 
 // Args returns the arguments of radial why for the fault.
 func (f Fault) Args() []string {
-	if f.group() != f.Name {
+	if f.group() != f.Name || strings.HasPrefix(f.subject, extenders) {
 		return []string{"why", f.subject, "-p", f.Name, "-g", f.group()}
 	}
 	return []string{"why", cmp.Or(f.subject, "deployment/web"), "-n", f.Name}
