@@ -69,8 +69,9 @@ func (s *Server) explainPlans(ctx context.Context, e *wire.Explanation) error {
 			continue
 		}
 		targets := []core.ID{id}
-		stored, _, _ := s.o.Store.Get(ctx, id) // A Kubernetes object is not stored.
-		if stack, err := core.ParseID(stored.Tags[resource.OwnerTag]); err == nil {
+		if stack, err := s.o.Store.Claimant(ctx, id); err != nil {
+			return err
+		} else if !stack.IsZero() {
 			targets = append(targets, stack)
 		}
 		for _, target := range targets {
