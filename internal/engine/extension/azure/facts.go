@@ -1,0 +1,98 @@
+package azure
+
+import (
+	"slices"
+	"strings"
+	"sync"
+)
+
+// This file defines what may differ between the types of Azure. facts_table.go says which types differ, and how that is known.
+
+// trait is a set of ways in which a type differs from a resource that can be read, written, tagged and deleted.
+type trait uint
+
+const (
+	// noGet means that a resource cannot be read.
+	noGet trait = 1 << iota
+	// noDelete means that a resource is deleted only with its parent.
+	noDelete
+	// alwaysExists means that Azure creates a resource with its parent or scope, so that a template only configures it.
+	alwaysExists
+	// noTags means that a resource has no tags of its own, although it may show a location, or the tags of its parent.
+	noTags
+	// hidesValues means that a GET shows none of the properties, and a POST of the action list shows them all.
+	hidesValues
+	// isAction means that a PUT changes the parent and creates nothing, so that many may declare the same ID.
+	isAction
+)
+
+// inlineList is a property of a parent that holds children.
+type inlineList struct {
+	// property is the name of the list in the parent's properties.
+	property string
+	// child is the last segment of the children's type.
+	child string
+	// key names the fields that identify an item. If it is empty, that is the field name, which is the name in the child's ID.
+	// Otherwise the items have no IDs, and the child is an action that changes the list.
+	key []string
+	// keptIfOmitted means that a PUT of the parent without the property keeps the children in every API version. A PUT with the
+	// property always deletes those that it lacks.
+	keptIfOmitted bool
+}
+
+// fact is a row of the table.
+type fact struct {
+	// kind is a resource type without the prefix "Microsoft.".
+	kind string
+	// names restricts the row to the resources with one of these names. It is empty for a row about all resources of the type.
+	names []string
+	is    trait
+	// inline lists the properties that hold children.
+	inline []inlineList
+	// source says how the fact is known.
+	source string
+}
+
+// facts is what the table says about one resource. It is the zero value for an unknown type.
+type facts struct {
+	traits trait
+	inline []inlineList
+}
+
+// has reports whether the resource has one of the traits.
+func (f facts) has(t trait) bool { return f.traits&t != 0 }
+
+// factsByKind holds the rows of the table by their whole type in lower case.
+var factsByKind = sync.OnceValue(func() map[string][]fact {
+	rows := map[string][]fact{}
+	for _, row := range factTable() {
+		kind := "microsoft." + strings.ToLower(row.kind)
+		rows[kind] = append(rows[kind], row)
+	}
+	return rows
+})
+
+// facts returns what the table says about the resource.
+func (a address) facts() (f facts) {
+	name := a.id[strings.LastIndexByte(a.id, '/')+1:]
+	for _, row := range factsByKind()[a.kind()] {
+		if len(row.names) == 0 || slices.ContainsFunc(row.names, func(n string) bool { return strings.EqualFold(n, name) }) {
+			f.traits, f.inline = f.traits|row.is, append(f.inline, row.inline...)
+		}
+	}
+	return f
+}
+
+// inlineIn returns the list of its parent that holds the resource, or that it changes if it is an action.
+func (a address) inlineIn() (inlineList, bool) {
+	kind := a.kind()
+	i := strings.LastIndexByte(kind, '/')
+	for _, row := range factsByKind()[kind[:max(i, 0)]] {
+		for _, list := range row.inline {
+			if strings.EqualFold(list.child, kind[i+1:]) {
+				return list, true
+			}
+		}
+	}
+	return inlineList{}, false
+}
