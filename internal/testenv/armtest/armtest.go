@@ -11,6 +11,7 @@
 //	arm.TakeName("Microsoft.Storage/storageAccounts", "taken")
 //	arm.Fail(armtest.Fault{Method: "PUT", Status: 429, RetryAfter: "1", Times: 1})
 //	release := arm.Hold(id) // The resource's long operation does not end until release is called.
+//	arm.SetDelays(armtest.Late) // Changes take effect only after some requests.
 //	ids, writes, secrets := arm.Resources(), arm.Writes(), arm.Secrets()
 //
 // Managed clusters return kubeconfigs for real API servers:
@@ -110,11 +111,14 @@ type Server struct {
 	types      map[string]Type
 	operations map[string]*operation
 	running    []*operation
+	// stored counts the resources that were ever created.
+	stored int
 	// assigned holds the roles that a test has given, which are not resources.
 	assigned []assignment
 
 	directory
 	trouble
+	lateness
 }
 
 // Start starts a server that stops when the test finishes.
@@ -131,6 +135,7 @@ func start(http2 bool) *Server {
 	s := &Server{
 		timing: Quick, resources: map[string]*resource{}, clusters: map[string]*Cluster{}, types: map[string]Type{},
 		operations: map[string]*operation{}, directory: newDirectory(), trouble: newTrouble(),
+		lateness: lateness{deleted: map[string]*resource{}, registrations: map[string]*registration{}},
 	}
 	for name, t := range KnownTypes() {
 		s.Define(name, t)

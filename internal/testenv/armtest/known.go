@@ -10,7 +10,9 @@ import (
 // KnownTypes returns the types that a new server imitates. Their host names end in .invalid.
 func KnownTypes() map[string]Type {
 	types := managementTypes()
-	for _, more := range []func() map[string]Type{networkTypes, storageTypes, cacheTypes, sqlTypes, cosmosTypes, messagingTypes, aiTypes} {
+	for _, more := range []func() map[string]Type{
+		networkTypes, storageTypes, cacheTypes, sqlTypes, cosmosTypes, messagingTypes, aiTypes, webTypes, settingTypes,
+	} {
 		maps.Copy(types, more())
 	}
 	return types
@@ -56,12 +58,15 @@ func managementTypes() map[string]Type {
 				"fqdn":"{name}.hcp.azmk8s.invalid","powerState":{"code":"Running"},"nodeResourceGroup":"MC_{parent}_{name}",
 				"oidcIssuerProfile":{"enabled":false}}}`,
 		},
-		"Microsoft.KeyVault/vaults": {
+		typeVault: {
 			Created: http.StatusOK, Create: ProvisioningState, Running: "RegisteringDns", NameTaken: "VaultAlreadyExists",
 			Defaults: `{"tags":{},"properties":{"vaultUri":"https://{name}.vault.azure.invalid/","enableSoftDelete":true}}`,
 		},
-		"Microsoft.KeyVault/vaults/secrets": bare(Type{
-			Created: http.StatusOK, Undeletable: true, WriteOnly: []string{"properties.value"},
+		// Its DELETE got 405 at first, and 400 in 2025 (Azure/terraform-provider-azapi issue 879). The specification gives it tags,
+		// and a location that is read-only.
+		typeVault + "/secrets": bare(Type{
+			Created: http.StatusOK, DeleteDisallowed: true, WriteOnly: []string{"properties.value"},
+			Tags: KeepsOnlyTags, FromParent: []string{"location"},
 			Defaults: `{"properties":{"attributes":{"enabled":true},"secretUri":"https://{parent}.vault.azure.invalid/secrets/{name}",
 				"secretUriWithVersion":"https://{parent}.vault.azure.invalid/secrets/{name}/1"}}`,
 		}),
@@ -76,11 +81,15 @@ func networkTypes() map[string]Type {
 		return t
 	}
 	const guid = `{"properties":{"resourceGuid":"{guid}"}}`
+	child := network(Type{NotFound: "NotFound"})
+	// A PUT without the list deletes the children (Azure/azure-service-operator issue 1944). A network keeps its subnets since
+	// the API version 2023-09-01 (Azure/azure-quickstart-templates issue 2786).
 	return map[string]Type{
 		"Microsoft.Network/virtualNetworks": network(Type{
-			InUse:    "InUseSubnetCannotBeDeleted",
-			Defaults: `{"properties":{"resourceGuid":"{guid}","subnets":[],"virtualNetworkPeerings":[],"enableDdosProtection":false}}`,
+			InUse: "InUseSubnetCannotBeDeleted", Children: map[string]string{"subnets": "2023-09-01", "virtualNetworkPeerings": ""},
+			Defaults: `{"properties":{"resourceGuid":"{guid}","enableDdosProtection":false}}`,
 		}),
+		"Microsoft.Network/virtualNetworks/virtualNetworkPeerings": network(Type{NotFound: "NotFound", WeakReferences: true}),
 		"Microsoft.Network/virtualNetworks/subnets": network(Type{
 			InUse: "InUseSubnetCannotBeDeleted", NotFound: "NotFound", Overlap: "AnotherOperationInProgress",
 			Defaults: `{"properties":{"delegations":[]}}`,
@@ -89,9 +98,17 @@ func networkTypes() map[string]Type {
 			InUse: "PublicIPAddressCannotBeDeleted", Zones: true, Updating: "Updating",
 			Defaults: `{"properties":{"resourceGuid":"{guid}","ipAddress":"192.0.2.1","dnsSettings":{"fqdn":"{name}.cloudapp.azure.invalid"}}}`,
 		}),
-		"Microsoft.Network/networkSecurityGroups": network(Type{InUse: "InUseNetworkSecurityGroupCannotBeDeleted", Defaults: guid}),
-		"Microsoft.Network/loadBalancers":         network(Type{Defaults: guid}),
-		"Microsoft.Network/natGateways":           network(Type{Defaults: guid}),
+		"Microsoft.Network/networkSecurityGroups": network(Type{
+			InUse: "InUseNetworkSecurityGroupCannotBeDeleted", Defaults: guid, Children: map[string]string{"securityRules": ""},
+		}),
+		"Microsoft.Network/routeTables": network(Type{
+			InUse: "InUseRouteTableCannotBeDeleted", Defaults: guid, Children: map[string]string{"routes": ""},
+		}),
+		"Microsoft.Network/loadBalancers":                       network(Type{Defaults: guid, Children: map[string]string{"inboundNatRules": ""}}),
+		"Microsoft.Network/networkSecurityGroups/securityRules": child,
+		"Microsoft.Network/routeTables/routes":                  child,
+		"Microsoft.Network/loadBalancers/inboundNatRules":       child,
+		"Microsoft.Network/natGateways":                         network(Type{Defaults: guid}),
 	}
 }
 
@@ -190,6 +207,7 @@ func messagingTypes() map[string]Type {
 	const bus, hubs = "Microsoft.ServiceBus/namespaces", "Microsoft.EventHub/namespaces"
 	const endpoint = `{"tags":{},"properties":{"serviceBusEndpoint":"https://{name}.servicebus.windows.invalid:443/","status":"Active"}}`
 	const connection = "Endpoint=sb://{parent}.servicebus.windows.invalid/;SharedAccessKeyName={name};SharedAccessKey={key}"
+	// The specification gives the children of a namespace a location that is read-only, and no tags.
 	item := bare(Type{Created: http.StatusOK, Defaults: `{"location":"` + Location + `"}`})
 	rule, subscription := item, item
 	rule.Actions = map[string]string{"listKeys": `{"keyName":"{name}","primaryKey":"{key}","secondaryKey":"{key}-2",
@@ -197,14 +215,15 @@ func messagingTypes() map[string]Type {
 	root, topicRule := rule, rule
 	topicRule.Defaults = ""
 	root.ImplicitName, subscription.NotFound = "RootManageSharedAccessKey", "SubscriptionNotFound"
+	// A namespace refuses its children until it is active (mspnp/serverless-reference-implementation issue 30).
 	return map[string]Type{
 		bus: {
 			Create: ProvisioningState, Update: ProvisioningState, Delete: LocationHeader, Created: http.StatusOK, Running: "Created",
-			NoSystemData: true, DisplayLocation: true, Defaults: endpoint,
+			NoSystemData: true, DisplayLocation: true, Defaults: endpoint, Inactive: "NotFound",
 		},
 		hubs: {
 			Create: ProvisioningState, Update: ProvisioningState, Delete: BothHeaders, NoSystemData: true, NotFound: "NamespaceNotFound",
-			Defaults: endpoint,
+			Defaults: endpoint, Inactive: "NotFound",
 		},
 		bus + "/authorizationRules": root, bus + "/queues": item, bus + "/topics": item, bus + "/topics/authorizationRules": topicRule,
 		bus + "/topics/subscriptions": subscription,

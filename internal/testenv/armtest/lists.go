@@ -16,6 +16,9 @@ const pageSize = 50
 func (s *Server) list(q request) reply {
 	filter, all := q.query.Get("$filter"), strings.EqualFold(q.rest, "resources")
 	authorization := strings.HasPrefix(strings.ToLower(q.restType), "microsoft.authorization/")
+	if s.types[strings.ToLower(q.restType)].Unreadable {
+		return methodNotAllowed(q)
+	}
 	var entries []object
 	if strings.EqualFold(q.restType, typeRoleDefinition) {
 		for _, role := range builtinRoles() {
@@ -29,9 +32,9 @@ func (s *Server) list(q request) reply {
 		case !r.is(q.restType):
 		case authorization && within(q.id, r.parent):
 			// Assignments and locks are inherited.
-			entries = append(entries, r.body)
+			entries = append(entries, s.view(r))
 		case within(r.id, q.id) && !strings.Contains(filter, "atScope()"):
-			entries = append(entries, r.body)
+			entries = append(entries, s.view(r))
 		}
 	}
 	entries = slices.DeleteFunc(entries, func(e object) bool { return !matches(e, filter) })
@@ -108,7 +111,7 @@ func (s *Server) describe(q request) reply {
 		}
 		return ok(object{"value": list})
 	case q.rest == "" && (q.is(typeSubscription+"/providers") || q.is("/providers")):
-		return ok(s.provider(q))
+		return ok(s.provider(q.id, q.name))
 	case q.rest == "" && q.is(typeRoleDefinition):
 		if role, found := builtinRole(q.name); found {
 			return ok(role.definition(q.subscription))
@@ -118,7 +121,7 @@ func (s *Server) describe(q request) reply {
 }
 
 // provider describes the types of a namespace that are defined or have resources.
-func (s *Server) provider(q request) object {
+func (s *Server) provider(id, namespace string) object {
 	names := map[string]string{}
 	for _, r := range s.resources {
 		names[strings.ToLower(r.resourceType)] = r.resourceType
@@ -128,8 +131,8 @@ func (s *Server) provider(q request) object {
 	}
 	types := []object{}
 	for _, key := range slices.Sorted(maps.Keys(names)) {
-		namespace, name, _ := strings.Cut(names[key], "/")
-		if !strings.EqualFold(namespace, q.name) {
+		prefix, name, _ := strings.Cut(names[key], "/")
+		if !strings.EqualFold(prefix, namespace) {
 			continue
 		}
 		entry := object{"resourceType": name, "locations": []string{}, "apiVersions": []string{"2024-01-01"}, "capabilities": "None"}
@@ -143,7 +146,7 @@ func (s *Server) provider(q request) object {
 		}
 		types = append(types, entry)
 	}
-	return object{"id": q.id, "namespace": q.name, "registrationState": "Registered", "resourceTypes": types}
+	return object{"id": id, "namespace": namespace, "registrationState": s.registrationState(namespace), "resourceTypes": types}
 }
 
 func displayNames() map[string]string {

@@ -44,13 +44,15 @@ func (s *Server) begin(q request, r *resource, style Style, status int, isNew bo
 	}
 	switch {
 	case style == Immediate && deletes:
-		s.remove(r.id)
+		answer := reply{status: status}
 		if t.Echo {
-			return r.reply(status)
+			answer = s.show(r, status)
 		}
-		return reply{status: status}
+		s.remove(r.id)
+		s.outlive(r)
+		return answer
 	case style == Immediate:
-		answer := r.reply(status)
+		answer := s.show(r, status)
 		if isNew && t.SelfLocation {
 			answer.header["Location"] = r.id
 		}
@@ -71,6 +73,9 @@ func (s *Server) begin(q request, r *resource, style Style, status int, isNew bo
 		name: newGUID(), apiVersion: q.query.Get("api-version"), resource: r, style: style, creates: isNew, deletes: deletes,
 		started: now, ends: now.Add(s.timing.Operation), failure: s.doomed[r.key()],
 	}
+	if style == ProvisioningState {
+		r.late = s.delays.Unfinished
+	}
 	s.operations[r.operation.name] = r.operation
 	s.running = append(s.running, r.operation)
 	return s.accepted(r.operation, status)
@@ -80,7 +85,7 @@ func (s *Server) begin(q request, r *resource, style Style, status int, isNew bo
 func (s *Server) accepted(op *operation, status int) reply {
 	answer := reply{status: status, header: retryAfter(s.timing.RetryAfter)}
 	if status != http.StatusAccepted {
-		answer.body = op.resource.body
+		answer.body = s.view(op.resource)
 	}
 	namespace, _, _ := strings.Cut(op.resource.resourceType, "/")
 	address := func(kind string) string {
@@ -101,7 +106,7 @@ func (s *Server) settle() {
 	now := time.Now()
 	s.running = slices.DeleteFunc(s.running, func(op *operation) bool {
 		r := op.resource
-		if now.Before(op.ends) || s.held[r.key()] {
+		if now.Before(op.ends) || op.style == ProvisioningState && r.late > 0 || s.held[r.key()] {
 			return false
 		}
 		op.done, r.operation = true, nil
@@ -119,6 +124,23 @@ func (s *Server) settle() {
 	})
 }
 
+// checkActive counts a request for the operations of its resource and of the resource's parents. It refuses the request if a
+// parent that is still being created serves no children yet.
+func (s *Server) checkActive(q request) reply {
+	for _, op := range s.running {
+		r := op.resource
+		if !within(q.id, r.id) {
+			continue
+		}
+		spend(&r.late)
+		if code := s.typeOf(r.path).Inactive; code != "" && op.creates && q.key() != r.key() && q.isChild() {
+			return failure(http.StatusNotFound, code, "The namespace %s is not active, its current state is %s.", r.name,
+				textAt(r.body, "properties.provisioningState"))
+		}
+	}
+	return reply{}
+}
+
 func (s *Server) poll(op *operation, q request) reply {
 	if strings.HasSuffix(q.resourceType, "/operationResults") {
 		switch {
@@ -129,7 +151,7 @@ func (s *Server) poll(op *operation, q request) reply {
 		case op.deletes:
 			return reply{status: http.StatusOK}
 		}
-		return op.resource.reply(http.StatusOK)
+		return s.show(op.resource, http.StatusOK)
 	}
 	body := object{"name": op.name, "status": "InProgress", "startTime": op.started.Format(time.RFC3339Nano)}
 	if !op.done {

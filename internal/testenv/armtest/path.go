@@ -19,6 +19,9 @@ const (
 	typeRoleAssignment = "Microsoft.Authorization/roleAssignments"
 	typeRoleDefinition = "Microsoft.Authorization/roleDefinitions"
 	typeLock           = "Microsoft.Authorization/locks"
+	typeVault          = "Microsoft.KeyVault/vaults"
+	typeAccessPolicies = typeVault + "/accessPolicies"
+	typeSite           = "Microsoft.Web/sites"
 )
 
 // path is a parsed request path: an ID, and possibly the name of a collection or an action after it.
@@ -113,6 +116,22 @@ func set(o object, dotted string, value any) {
 	}
 }
 
+// visit calls change with each object that has the last member of a dotted path, in which * stands for the items of a list.
+func visit(v any, dotted string, change func(o object, member string)) {
+	name, rest, nested := strings.Cut(dotted, ".")
+	o, _ := v.(object)
+	switch items, _ := v.([]any); {
+	case name == "*":
+		for _, item := range items {
+			visit(item, rest, change)
+		}
+	case nested:
+		visit(o[name], rest, change)
+	case o[name] != nil:
+		change(o, name)
+	}
+}
+
 // clone returns a deep copy that has only the types of decoded JSON. It is never nil.
 func clone(o object) object {
 	c := object{}
@@ -135,6 +154,8 @@ func fill(o, defaults object) {
 }
 
 func newGUID() string { return guidOf(rand.Text()) }
+
+func newETag() string { return `W/"` + newGUID() + `"` }
 
 func guidOf(text string) string {
 	b := sha256.Sum256([]byte(text))

@@ -20,7 +20,14 @@ type resource struct {
 	secret string
 	// operation is the long operation that is running, or nil.
 	operation *operation
+	// number orders the resources by their creation.
+	number int
+	// late is the number of requests that are left of a delay.
+	late int
 }
+
+// author is who writes a resource, as its systemData names it.
+type author struct{ name, kind string }
 
 func (r *resource) creating() bool { return r.operation != nil && r.operation.creates }
 
@@ -31,6 +38,9 @@ func (s *Server) AddGroup(id string) { s.AddResource(id) }
 
 // AddResource is [Server.Put] with only a location.
 func (s *Server) AddResource(id string) { s.Put(id, object{"location": Location}) }
+
+// latestVersion sorts after every API version.
+const latestVersion = "9999"
 
 // Put creates or replaces a resource at once and without checks, as if a person had done it. It also creates the
 // subscription, the group and the parents that are missing. It is not recorded as a call.
@@ -45,7 +55,8 @@ func (s *Server) place(p path, body object) {
 	if p.parent != "" && s.find(p.parent) == nil {
 		s.place(parsePath(p.parent), object{"location": Location})
 	}
-	s.store(p, body, "somebody@example.com", "User")
+	somebody := author{"somebody@example.com", "User"}
+	s.writeChildren(s.store(p, body, somebody), latestVersion, somebody)
 }
 
 // Remove deletes a resource or a group with everything below it, as if a person had done it.
@@ -56,6 +67,8 @@ func (s *Server) Remove(id string) {
 }
 
 func (s *Server) remove(id string) {
+	s.changeParent(parsePath(id))
+	maps.DeleteFunc(s.deleted, func(_ string, r *resource) bool { return within(r.parent, id) })
 	for key, r := range s.resources {
 		if within(key, id) {
 			delete(s.resources, key)
@@ -73,7 +86,7 @@ func (s *Server) Resource(id string) map[string]any {
 	defer s.mu.Unlock()
 	s.settle()
 	if r := s.find(id); r != nil {
-		return clone(r.body)
+		return s.view(r)
 	}
 	return nil
 }
@@ -113,17 +126,19 @@ func (s *Server) find(id string) *resource {
 	}
 	p := parsePath(id)
 	if t := s.typeOf(p); (t.Implicit || t.ImplicitName != "" && strings.EqualFold(t.ImplicitName, p.name)) && s.find(p.parent) != nil {
-		return &resource{path: p, body: t.render(p, object{})}
+		return &resource{path: p, body: t.render(p, expand(t.Initial, p, ""))}
 	}
 	return nil
 }
 
 // store writes a resource in the state Succeeded.
-func (s *Server) store(p path, written object, by, byType string) *resource {
+func (s *Server) store(p path, written object, by author) *resource {
 	t, now := s.typeOf(p), time.Now().UTC()
 	r := s.resources[p.key()]
 	if r == nil {
-		r = &resource{path: p, created: now}
+		s.stored++
+		r = &resource{path: p, created: now, number: s.stored}
+		delete(s.deleted, p.key())
 		if parent := s.find(p.parent); parent != nil {
 			// The ID keeps the spelling with which its parent was created.
 			r.path = parsePath(parent.id + p.id[len(p.parent):])
@@ -134,29 +149,36 @@ func (s *Server) store(p path, written object, by, byType string) *resource {
 	r.body, r.written, r.changed = t.render(r.path, clone(written)), written, now
 	if !t.NoSystemData {
 		r.body["systemData"] = object{
-			"createdBy":      cmp.Or(textAt(former, "systemData.createdBy"), by),
-			"createdByType":  cmp.Or(textAt(former, "systemData.createdByType"), byType),
+			"createdBy":      cmp.Or(textAt(former, "systemData.createdBy"), by.name),
+			"createdByType":  cmp.Or(textAt(former, "systemData.createdByType"), by.kind),
 			"createdAt":      r.created.Format(time.RFC3339Nano),
-			"lastModifiedBy": by, "lastModifiedByType": byType, "lastModifiedAt": now.Format(time.RFC3339Nano),
+			"lastModifiedBy": by.name, "lastModifiedByType": by.kind, "lastModifiedAt": now.Format(time.RFC3339Nano),
 		}
 	}
 	s.addPrincipals(r, former)
+	if r.is(typeRoleAssignment) {
+		r.completeAssignment()
+	}
+	s.changeParent(p)
 	return r
 }
 
 func (s *Server) get(q request) reply {
-	r := s.find(q.id)
+	r := s.findLate(q.path)
 	switch {
+	case s.typeOf(q.path).Unreadable:
+		return methodNotAllowed(q)
 	case r == nil, r.creating() && s.typeOf(q.path).Hidden:
 		return s.notFound(q.path)
 	case q.method == http.MethodHead:
 		return reply{status: http.StatusNoContent}
 	}
-	return r.reply(http.StatusOK)
+	return s.show(r, http.StatusOK)
 }
 
-func (r *resource) reply(status int) reply {
-	answer := reply{status: status, body: r.body, header: map[string]string{}}
+// show returns the response that has a resource as its body.
+func (s *Server) show(r *resource, status int) reply {
+	answer := reply{status: status, body: s.view(r), header: map[string]string{}}
 	if etag := textAt(r.body, "etag"); etag != "" {
 		answer.header["ETag"] = etag
 	}
@@ -180,18 +202,29 @@ func (s *Server) put(q request) reply {
 		}
 		fill(body, kept)
 	}
-	checks := []func(request, *resource, object) reply{s.checkState, s.checkContent, s.checkNew, s.checkAssignment, s.checkFederation}
+	checks := []func(request, *resource, object) reply{
+		s.checkState, s.checkContent, s.checkNew, s.checkAssignment, s.checkFederation, s.checkOmitted,
+	}
 	for _, check := range checks {
 		if r := check(q, old, body); r.refuses() {
 			return r
 		}
 	}
-	r := s.store(q.path, body, q.caller.clientID, "Application")
+	by := author{q.caller.clientID, "Application"}
+	r := s.store(q.path, body, by)
+	if q.method == http.MethodPut {
+		s.writeChildren(r, q.query.Get("api-version"), by)
+	}
 	style, status := t.Create, cmp.Or(t.Created, http.StatusCreated)
 	if old != nil {
 		style, status = t.Update, cmp.Or(t.Updated, http.StatusOK)
 	}
-	return s.begin(q, r, style, status, old == nil)
+	answer := s.begin(q, r, style, status, old == nil)
+	if shown, ok := answer.body.(object); ok && old == nil && r.is(typeRoleAssignment) {
+		r.late = s.delays.NewAssignment
+		set(shown, "properties.createdOn", r.created.Add(-assignmentSkew).Format(time.RFC3339Nano))
+	}
+	return answer
 }
 
 // checkState refuses a write during a long operation, and one whose precondition fails.
@@ -260,6 +293,9 @@ func (s *Server) delete(q request) reply {
 	switch {
 	case t.Undeletable:
 		return failure(http.StatusMethodNotAllowed, "DeleteNotSupported", "The type '%s' does not support deletion.", q.resourceType)
+	case t.DeleteDisallowed:
+		return failure(http.StatusBadRequest, "DisallowedResourceOperation", "The operation 'delete' on resource type '%s' is disallowed.",
+			q.resourceType)
 	case r == nil:
 		return reply{status: http.StatusNoContent}
 	case r.deleting():
@@ -268,26 +304,30 @@ func (s *Server) delete(q request) reply {
 	if refusal := s.checkState(q, r, nil); refusal.refuses() {
 		return refusal
 	}
-	if user := s.userOf(r); t.InUse != "" && user != "" {
-		return failure(http.StatusBadRequest, t.InUse, "The resource '%s' is in use by '%s' and cannot be deleted.", r.name, user)
+	if refusal := s.checkUnused(r); refusal.refuses() {
+		return refusal
 	}
 	s.resources[r.key()] = r
 	return s.begin(q, r, t.Delete, cmp.Or(t.Deleted, http.StatusOK), false)
 }
 
-// userOf returns the ID of a resource that refers to r or to a part of it, if the type of r cares.
-func (s *Server) userOf(r *resource) string {
-	if s.typeOf(r.path).InUse == "" {
-		return ""
+// checkUnused refuses to delete a resource to which, or to a part of which, another one refers, if its type cares.
+func (s *Server) checkUnused(r *resource) reply {
+	code := s.typeOf(r.path).InUse
+	if code == "" {
+		return reply{}
 	}
 	for _, other := range s.sorted() {
-		raw, _ := json.Marshal(other.written["properties"])
+		if within(other.id, r.id) || s.typeOf(other.path).WeakReferences {
+			continue
+		}
+		raw, _ := json.Marshal(other.body["properties"])
 		text, reference := strings.ToLower(string(raw)), `"id":"`+r.key()
-		if !within(other.id, r.id) && (strings.Contains(text, reference+`"`) || strings.Contains(text, reference+"/")) {
-			return other.id
+		if strings.Contains(text, reference+`"`) || strings.Contains(text, reference+"/") {
+			return failure(http.StatusBadRequest, code, "The resource '%s' is in use by '%s' and cannot be deleted.", r.name, other.id)
 		}
 	}
-	return ""
+	return reply{}
 }
 
 // act answers an action, such as listKeys.
@@ -296,6 +336,11 @@ func (s *Server) act(q request) reply {
 	if r != nil && (r.is(typeCluster) || s.clusters[r.key()] != nil) &&
 		slices.Contains([]string{"listclusteradmincredential", "listclusterusercredential", "listcredentials"}, action) {
 		return s.credentials(r, action)
+	}
+	if r != nil && action == "list" && len(s.typeOf(q.path).ListedOnly) > 0 {
+		listed := s.view(r)
+		set(listed, "properties", r.written["properties"])
+		return reply{status: http.StatusOK, body: listed}
 	}
 	for name, result := range s.typeOf(q.path).Actions {
 		if r == nil || !strings.EqualFold(name, action) {

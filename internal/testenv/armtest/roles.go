@@ -164,6 +164,17 @@ func assignmentOf(p path, body object) assignment {
 	return assignment{textAt(body, "properties.principalId"), strings.ToLower(role), strings.ToLower(p.parent)}
 }
 
+// assignmentSkew is how much earlier the createdOn of a role assignment is in the answer to its PUT than in later reads
+// (Azure/azure-cli, the recording test_role_assignment_at_scope.yaml of April 2025).
+const assignmentSkew = 820 * time.Millisecond
+
+// completeAssignment adds the time of creation, and spells the role's ID as that recording does, below the subscription.
+func (r *resource) completeAssignment() {
+	role := lastSegment(textAt(r.body, "properties.roleDefinitionId"))
+	set(r.body, "properties.roleDefinitionId", r.subscription+"/providers/"+typeRoleDefinition+"/"+role)
+	set(r.body, "properties.createdOn", r.created.Format(time.RFC3339Nano))
+}
+
 // checkRoles refuses a request that the caller's roles do not allow. Roles at a scope vanish with the scope, so such a
 // caller gets 403 and not 404 for what was below it.
 func (s *Server) checkRoles(q request) reply {
@@ -172,7 +183,7 @@ func (s *Server) checkRoles(q request) reply {
 	case q.id == "" || q.method == http.MethodGet && q.is(typeSubscription) && q.rest == "":
 		return reply{}
 	case q.method == http.MethodPost:
-		action = q.resourceType + "/" + q.rest + "/action"
+		action = q.restType + "/action"
 	case q.method == http.MethodDelete:
 		action = q.resourceType + "/delete"
 	case isWrite(q.method):
@@ -231,14 +242,22 @@ func (s *Server) checkLocks(q request) reply {
 	if q.method == http.MethodDelete {
 		operation = "delete"
 	}
-	for _, r := range s.resources {
-		if !r.is(typeLock) {
-			continue
-		}
+	forbids := func(r *resource) bool {
 		above := within(q.id, r.parent)
-		if operation == "delete" && (above || within(r.parent, q.id)) || above && textAt(r.body, "properties.level") == "ReadOnly" {
-			return failure(http.StatusConflict, "ScopeLocked", "The scope '%s' cannot perform %s operation because following scope(s) "+
-				"are locked: '%s'. Please remove the lock and try again.", q.id, operation, r.parent)
+		return operation == "delete" && (above || within(r.parent, q.id)) || above && textAt(r.body, "properties.level") == "ReadOnly"
+	}
+	refusal := func(r *resource) reply {
+		return failure(http.StatusConflict, "ScopeLocked", "The scope '%s' cannot perform %s operation because following scope(s) "+
+			"are locked: '%s'. Please remove the lock and try again.", q.id, operation, r.parent)
+	}
+	for _, r := range s.resources {
+		if r.is(typeLock) && forbids(r) {
+			return refusal(r)
+		}
+	}
+	for _, r := range s.deleted {
+		if r.is(typeLock) && forbids(r) && spend(&r.late) {
+			return refusal(r)
 		}
 	}
 	return reply{}

@@ -156,7 +156,7 @@ func (s *Server) route(q request) reply {
 	if r := s.describe(q); r.status != 0 {
 		return r
 	}
-	for _, check := range []func(request) reply{s.checkRoles, s.checkScope, s.checkLocks} {
+	for _, check := range []func(request) reply{s.checkRoles, s.checkScope, s.checkRegistration, s.checkActive, s.checkLocks} {
 		if r := check(q); r.refuses() {
 			return r
 		}
@@ -164,11 +164,15 @@ func (s *Server) route(q request) reply {
 	switch {
 	case q.overlaps:
 		return failure(http.StatusConflict, s.typeOf(q.path).Overlap, "Another write below '%s' is in progress.", q.parent)
+	case q.is(typeSubscription) && q.method == http.MethodPost && strings.EqualFold(q.rest, "register"):
+		return s.register(q)
 	case q.rest != "" && q.method == http.MethodPost:
 		return s.act(q)
 	case q.rest != "" && q.method == http.MethodGet:
 		return s.list(q)
 	case q.rest != "" || q.id == "":
+	case q.is(typeAccessPolicies):
+		return s.serveAccessPolicies(q)
 	case q.is(typeTags):
 		return s.serveTags(q)
 	case q.method == http.MethodGet, q.method == http.MethodHead:
@@ -178,6 +182,10 @@ func (s *Server) route(q request) reply {
 	case q.method == http.MethodDelete:
 		return s.delete(q)
 	}
+	return methodNotAllowed(q)
+}
+
+func methodNotAllowed(q request) reply {
 	return failure(http.StatusMethodNotAllowed, "MethodNotAllowed", "The method %s is not allowed here.", q.method)
 }
 

@@ -3,6 +3,7 @@ package armtest
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 )
 
@@ -18,6 +19,8 @@ const (
 	IgnoresTags
 	// RefusesTags answers a body with tags with 400.
 	RefusesTags
+	// KeepsOnlyTags keeps them, although the type takes no location and is not listed in its group.
+	KeepsOnlyTags
 )
 
 // Type describes how a resource type behaves. The zero value, which unknown types have, ends every request at once,
@@ -33,7 +36,15 @@ type Type struct {
 	// {parent} for its parent's, {scope} for its parent's ID, and {guid} for a GUID that depends on its ID.
 	Defaults string
 	// WriteOnly lists the dotted paths that a response never has, such as properties.administratorLoginPassword.
-	WriteOnly []string
+	// Capitalized lists those whose text is returned with a capital letter. In both, * stands for the items of a list.
+	WriteOnly, Capitalized []string
+	// ListedOnly has the names of the resources whose properties a response never has. The action list returns them.
+	ListedOnly []string
+	// FromParent lists the members, such as location, in which a resource shows the values of its parent.
+	FromParent []string
+	// Children has the collections of child resources that are also lists in the properties. A PUT writes the children that it
+	// lists, and deletes the others. The value, if set, is the first API version in which a PUT without the list keeps them.
+	Children map[string]string
 	// Actions maps the names of actions to their results, as JSON like Defaults. In them, {key} becomes a secret.
 	Actions map[string]string
 	// NameTaken, if set, makes names globally unique, and is the error code for a name that is in use.
@@ -46,6 +57,10 @@ type Type struct {
 	Validate func(name string, body map[string]any) (code, message string)
 	// InUse, if set, is the error code for the deletion of a resource to which another one refers with a member "id".
 	InUse string
+	// WeakReferences says that the references of this type keep nothing in use.
+	WeakReferences bool
+	// Inactive, if set, is the error code for a request for a child during the creation of its parent.
+	Inactive string
 	// Running, Updating and Succeeded replace the provisioningStates Creating, Updating and Succeeded.
 	Running, Updating, Succeeded string
 	// Terse answers a write with only the properties, and Echo answers an immediate deletion with the resource.
@@ -66,6 +81,10 @@ type Type struct {
 	Implicit, Undeletable bool
 	// ImplicitName is like Implicit, for one name only.
 	ImplicitName string
+	// Initial is the body, as JSON like Defaults, of an implicit resource that was never written.
+	Initial string
+	// DeleteDisallowed refuses DELETE with 400, and Unreadable refuses GET with 405.
+	DeleteDisallowed, Unreadable bool
 	// Zones gives the type three availability zones in [Location].
 	Zones bool
 
@@ -91,13 +110,28 @@ func (t Type) tracks(p path) bool {
 // render turns a written body into what the service returns for it.
 func (t Type) render(p path, body object) object {
 	for _, dotted := range t.WriteOnly {
-		set(body, dotted, nil)
+		visit(body, dotted, func(o object, member string) { delete(o, member) })
+	}
+	for _, dotted := range t.Capitalized {
+		visit(body, dotted, func(o object, member string) {
+			if text := textAt(o, member); text != "" {
+				o[member] = strings.ToUpper(text[:1]) + text[1:]
+			}
+		})
+	}
+	for collection := range t.Children {
+		set(body, "properties."+collection, nil)
+	}
+	if slices.Contains(t.ListedOnly, strings.ToLower(p.name)) {
+		body["properties"] = object{}
 	}
 	dropNulls(body)
 	body["id"], body["name"], body["type"] = p.id, p.name, cmp.Or(t.name, p.resourceType)
 	if location := locationName(textAt(body, "location")); !t.tracks(p) {
-		delete(body, "tags")
 		delete(body, "location")
+		if t.Tags != KeepsOnlyTags {
+			delete(body, "tags")
+		}
 	} else if body["location"] = location; t.DisplayLocation {
 		body["location"] = cmp.Or(displayNames()[location], location)
 	}
@@ -107,7 +141,7 @@ func (t Type) render(p path, body object) object {
 		nameItems(body)
 	}
 	if t.ETags {
-		body["etag"] = `W/"` + newGUID() + `"`
+		body["etag"] = newETag()
 	}
 	if p.is(typeSubscription) {
 		return object{

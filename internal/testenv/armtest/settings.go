@@ -1,0 +1,62 @@
+package armtest
+
+import "net/http"
+
+// settingTypes returns the resources that exist as soon as their parent does. They and their first values are those of
+// pulumi/pulumi-azure-native, provider/pkg/openapi/defaults/defaultResourcesState.go. Storage and databases have more.
+func settingTypes() map[string]Type {
+	setting := func(properties string) Type {
+		return bare(Type{Created: http.StatusOK, Implicit: true, Undeletable: true, Initial: `{"properties":{` + properties + `}}`})
+	}
+	const server, database, disabled = "Microsoft.Sql/servers/", "Microsoft.Sql/servers/databases/", `"state":"Disabled"`
+	types := map[string]Type{
+		"Microsoft.Security/defenderForStorageSettings":       setting(`"isEnabled":false`),
+		"Microsoft.Security/advancedThreatProtectionSettings": setting(`"isEnabled":false`),
+		"Microsoft.ServiceBus/namespaces/networkRuleSets":     setting(`"defaultAction":"Deny"`),
+		"Microsoft.EventHub/namespaces/networkRuleSets":       setting(`"defaultAction":"Deny"`),
+		"Microsoft.DBforPostgreSQL/servers/configurations":    setting(`"source":"system-default"`),
+		"Microsoft.DBforMySQL/servers/configurations":         setting(`"source":"system-default"`),
+		server + "encryptionProtector":                        setting(`"serverKeyType":"ServiceManaged"`),
+		database + "backupShortTermRetentionPolicies":         setting(`"retentionDays":7`),
+		database + "backupLongTermRetentionPolicies":          setting(`"weeklyRetention":"PT0S"`),
+		database + "transparentDataEncryption":                setting(""),
+	}
+	for _, name := range []string{"auditingSettings", "extendedAuditingSettings", "securityAlertPolicies"} {
+		types[server+name], types[database+name] = setting(disabled), setting(disabled)
+	}
+	for _, site := range []string{typeSite, typeSite + "/slots"} {
+		// A site's settings show its location and tags, and hide their secret values (Azure/arm-template-whatif issue 149).
+		config := setting("")
+		config.FromParent, config.ListedOnly = []string{"location", "tags"}, []string{"appsettings", "connectionstrings"}
+		types[site+"/config"], types[site+"/basicPublishingCredentialsPolicies"] = config, setting(`"allow":true`)
+	}
+	return types
+}
+
+// webTypes returns the types of App Service and Container Apps.
+func webTypes() map[string]Type {
+	site := bare(Type{
+		Created: http.StatusOK, Tags: KeepsTags, DisplayLocation: true,
+		// A GET of a site has null for these (Azure/arm-template-whatif issue 149).
+		WriteOnly: []string{"properties.siteConfig.appSettings", "properties.siteConfig.connectionStrings"},
+		Defaults:  `{"properties":{"state":"Running","defaultHostName":"{name}.azurewebsites.invalid",
+			"hostNames":["{name}.azurewebsites.invalid"]}}`,
+	})
+	return map[string]Type{
+		typeSite: site, typeSite + "/slots": site,
+		"Microsoft.Web/staticSites": bare(Type{
+			Created: http.StatusOK, DisplayLocation: true, WriteOnly: []string{"properties.repositoryToken"},
+			Defaults: `{"properties":{"defaultHostname":"{name}.azurestaticapps.invalid"}}`,
+		}),
+		// It answers GET and DELETE with 405 (Azure/terraform-provider-azapi issues 241 and 256).
+		"Microsoft.Web/staticSites/config": bare(Type{Created: http.StatusOK, Unreadable: true, Undeletable: true}),
+		// The specification marks the value of a secret x-ms-secret. The transport comes back as Auto or Http
+		// (Azure/azure-cli issue 28864).
+		"Microsoft.App/containerApps": {
+			Create: AsyncOperation, Update: AsyncOperation, Delete: LocationHeader, Running: "InProgress", Updating: "InProgress",
+			DisplayLocation: true, WriteOnly: []string{"properties.configuration.secrets.*.value"},
+			Capitalized: []string{"properties.configuration.ingress.transport"},
+			Defaults:    `{"properties":{"configuration":{"ingress":{"fqdn":"{name}.azurecontainerapps.invalid"}}}}`,
+		},
+	}
+}
