@@ -163,7 +163,7 @@ func (d *deleter) noteSurvivor(m *removal, v deletion.Verdict) {
 			d.survivors[id.Key()] = append(d.survivors[id.Key()], name)
 		}
 	}
-	if m.ref.MayBeMade() && (v.Action == deletion.Leave || v.Gone == deletion.Superseded) {
+	if m.ref.MayBeMade() && (v.Action == deletion.Leave && v.Keep != deletion.Integral || v.Gone == deletion.Superseded) {
 		add(m.relations.Containers, m.relations.Name)
 	}
 	if v.Action == deletion.Leave && v.Keep != deletion.Collected {
@@ -250,7 +250,7 @@ func (d *deleter) settle(ctx context.Context, m *removal, announce func(deletion
 
 // detach removes the owner's mark from a resource that is left, unless the owner still has a part in it.
 func (m *removal) detach(ctx context.Context, keep deletion.Keep) error {
-	if m.dest == nil || keep == deletion.Collected {
+	if m.dest == nil || keep == deletion.Collected || keep == deletion.Integral {
 		return nil
 	}
 	return m.dest.target.Detach(ctx, m.ref)

@@ -27,6 +27,10 @@ type write struct {
 	body map[string]any
 	// state has what is known of the resource so far.
 	state extension.State
+	// hidden is what [write.readHidden] has last found out.
+	hidden string
+	// keptTags holds the tags of its scope that a resource of the type Microsoft.Resources/tags must keep.
+	keptTags map[string]any
 }
 
 func (t *Target) newWrite(r extension.Resource) (w *write, err error) {
@@ -36,7 +40,12 @@ func (t *Target) newWrite(r extension.Resource) (w *write, err error) {
 		ID: r.ID, Type: r.Type, APIVersion: r.APIVersion, Owner: r.Owner,
 		UID: cmp.Or(r.Recorded.UID, r.UID), Requested: r.Recorded.Requested, Applied: r.Recorded.Applied,
 	}
-	w.address, err = addressOf(w.state.Ref)
+	switch w.address, err = addressOf(w.state.Ref); {
+	case w.facts().has(isAction):
+		w.state.Ref.Applied = "" // Several declarations share this record, and the parent shows the result of each.
+	case w.isTagsOfScope():
+		w.body["properties"] = withoutMark(propertiesOf(w.body))
+	}
 	return w, err
 }
 
@@ -51,7 +60,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		t.expect(w.address)
 		return w.state, nil
 	}
-	live, err := t.readExpected(ctx, w.address)
+	live, err := w.readBy(ctx, t.readExpected)
 	if err != nil {
 		return w.state, err
 	}
@@ -63,6 +72,7 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	if err := w.claim(ctx, live); err != nil {
 		return w.state, err
 	}
+	w.readHidden(ctx, live)
 	s := w.state
 	if s.Before, s.Properties = withoutMark(live), withoutMark(live); w.isUpToDate(live) {
 		s.Unchanged = true
@@ -72,9 +82,14 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	if w.body["tags"] != nil && len(r.Unevaluated) == 0 {
 		s.Properties["tags"] = w.tags(live)
 	}
+	if w.isTagsOfScope() && len(r.Unevaluated) == 0 {
+		s.Properties["properties"] = w.body["properties"]
+	}
 	switch {
 	case hasFailed(live):
 		s.Note = "its last operation in Azure failed"
+	case w.hidden == hiddenUnknown:
+		s.Note = "Azure does not show its values, so it is written each time"
 	case w.isShown(live) && w.mark(live) != tagOf(live, OwnerTag) && !r.Owner.IsZero():
 		s.Note = "it gets the tag of its new owner"
 	case w.isShown(live):
@@ -90,8 +105,8 @@ func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 		return extension.State{}, err
 	}
 	action, read := "create", t.readExpected
-	err = t.retry(ctx, r.Hooks, func() error {
-		live, err := read(ctx, w.address)
+	err = t.retry(ctx, w.address, r.Hooks, func() error {
+		live, err := w.readBy(ctx, read)
 		if read = t.read; err != nil {
 			return err
 		}
@@ -109,62 +124,11 @@ func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 	return w.state, err
 }
 
-func provisioningState(live map[string]any) string {
-	return strings.ToLower(core.StringAt(live, "properties", "provisioningState"))
-}
-
-func hasFailed(live map[string]any) bool {
-	return strings.Contains(provisioningState(live), "failed") || strings.HasPrefix(provisioningState(live), "cancel")
-}
-
-func isBusy(live map[string]any) bool {
-	state := provisioningState(live) // Providers have their own states, such as Scaling and RegisteringDns.
-	return state == "accepted" || state == "inprogress" || strings.Contains(state, "ing") && state != "running" && !hasFailed(live)
-}
-
-// claim decides whether the owner may write a live resource, and whether that makes it the owner's.
-func (w *write) claim(ctx context.Context, live map[string]any) error {
-	s, mark := &w.state, tagOf(live, OwnerTag)
-	o := w.originOf(live, s.Ref)
-	switch {
-	case o == ownedByOther:
-		return core.Errorf(core.CodeConflict, "%s belongs to %.300s: %s; if that owner is gone, set the tag %s to %s", w.address, mark,
-			extension.AdviceForOwned(mark), OwnerTag, cmp.Or(markFor(w.r.Owner), markNone)).WithTarget(w.id)
-	case w.r.Owner.IsZero():
-		s.Ref.UID = ""
-		return nil
-	case o == made, mayTakeOver(mark, w.r.Owner), o == markRemoved && s.Ref.UID == uidMarked+createdAt(live) && createdAt(live) != "":
-		s.Ref.UID, s.Ref.Requested = cmp.Or(s.Ref.UID, uidOf(live)), time.Time{}
-		return nil
-	case w.isSetting():
-		s.Found, s.Ref.UID, s.Ref.Requested = true, "", time.Time{}
-		return nil
-	case live["location"] != nil || mark != "":
-		return core.Errorf(core.CodeConflict, "%s exists and was not created for this stack or recipe, so it is not taken over: declare it "+
-			"as existing, use another name, or hand it over by setting its tag %s to %s", w.address, OwnerTag, markFor(w.r.Owner)).WithTarget(w.id)
-	}
-	inOwn, err := w.ownsParent(ctx, w.address, w.r.Owner)
-	switch {
-	case err != nil:
-		return err
-	case inOwn && o == unproven:
-		s.Ref.UID, s.Ref.Requested = uidOf(live), time.Time{}
-	case inOwn && !w.isExtension() || w.isShown(live):
-		s.Found, s.Ref.UID, s.Ref.Requested = true, "", time.Time{}
-		s.Note = "it exists already, so Radial uses it but will not delete it"
-	default:
-		return core.Errorf(core.CodeConflict, "%s exists with other values, and nothing shows that it was created for this stack or recipe, "+
-			"so it is not taken over: declare it as existing, or use another name", w.address).WithTarget(w.id)
-	}
-	return nil
-}
-
 // mark returns the mark that the resource must have, or "" for none. The live resource is nil before its creation.
 func (w *write) mark(live map[string]any) string {
 	has := tagOf(live, OwnerTag)
-	tracked := w.body["location"] != nil && !w.isExtension() && !strings.HasPrefix(w.kind(), "microsoft.authorization/")
 	switch {
-	case live == nil && !tracked && w.body["tags"] == nil, live != nil && has == "" && !strings.HasPrefix(w.state.Ref.UID, uidMarked):
+	case w.facts().has(noTags), live == nil && !w.takesTags(), live != nil && has == "" && !strings.HasPrefix(w.state.Ref.UID, uidMarked):
 		return ""
 	case isOwner(has, w.r.Owner), w.state.Found:
 		return has
@@ -177,14 +141,12 @@ func (w *write) mark(live map[string]any) string {
 	return markNone + ":" + digest(nil, shapeOf(w.body))[:8]
 }
 
-// tags returns the tags that the resource must have, apart from the mark. A template that declares none leaves them alone. No
-// template removes those that prevent a deletion, or that the portal keeps for itself.
+// tags returns the tags that the resource must have, apart from the mark. A template that declares none leaves them alone.
 func (w *write) tags(live map[string]any) map[string]any {
 	tags := map[string]any{}
 	for name, v := range tagsOf(withoutMark(live)) {
-		lower := strings.ToLower(name)
 		_, declared := field(tagsOf(w.body), name)
-		if declared == nil && (w.body["tags"] == nil || lower == policyTag || lower == protectTag || strings.HasPrefix(lower, "hidden-")) {
+		if declared == nil && (w.body["tags"] == nil || isKeptTag(name)) {
 			tags[name] = v
 		}
 	}
@@ -194,6 +156,9 @@ func (w *write) tags(live map[string]any) map[string]any {
 
 // isShown reports whether a live resource shows all declared values, and no tag that a write would remove.
 func (w *write) isShown(live map[string]any) bool {
+	if w.isTagsOfScope() && len(w.r.Unevaluated) == 0 && len(tagsOf(propertiesOf(live))) != len(tagsOf(propertiesOf(w.body))) {
+		return false
+	}
 	return shows("", live, w.body) && (len(w.r.Unevaluated) > 0 || len(w.tags(live)) == len(tagsOf(withoutMark(live))))
 }
 
@@ -201,8 +166,8 @@ func (w *write) isShown(live map[string]any) bool {
 func (w *write) applied(live map[string]any) (sent, result string) {
 	hidden, modified := false, ""
 	part := project(live, w.body, &hidden)
-	if hidden { // Only the time shows that someone else has changed such a value.
-		modified = core.StringAt(live, "systemData", "lastModifiedAt")
+	if hidden { // Only this shows that someone else has changed such a value.
+		modified = core.StringAt(live, "systemData", "lastModifiedAt") + w.hidden
 	}
 	return digest(w.r.HashKey, strings.ToLower(w.id), w.version, w.body),
 		digest(w.r.HashKey, part, modified, len(tagsOf(live))-len(w.tags(live)))
@@ -213,13 +178,14 @@ func (w *write) applied(live map[string]any) (sent, result string) {
 func (w *write) isUpToDate(live map[string]any) bool {
 	lastSent, lastResult, recorded := strings.Cut(w.state.Ref.Applied, ".")
 	switch {
-	case hasFailed(live), w.mark(live) != tagOf(live, OwnerTag), w.state.Ref.Applied == appliedUnknown:
+	case hasFailed(live), w.mark(live) != tagOf(live, OwnerTag), w.state.Ref.Applied == appliedUnknown, w.hidden == hiddenUnknown:
 		return false
-	case !recorded || len(w.r.HashKey) == 0 || len(w.r.Unevaluated) > 0:
+	case !recorded || len(w.r.HashKey) == 0 || len(w.r.Unevaluated) > 0,
+		w.hasCreatedAbove(w.address): // The record is about a resource that was deleted with its parent.
 		return w.isShown(live)
 	}
 	sent, result := w.applied(live)
-	return sent == lastSent && (result == lastResult || w.isShown(live))
+	return sent == lastSent && (result == lastResult || w.hidden == hiddenLocked || w.isShown(live))
 }
 
 // record stores the reference before the next step.
@@ -266,6 +232,13 @@ func (w *write) update(ctx context.Context, live map[string]any) error {
 	if isBusy(live) {
 		return errBusy
 	}
+	if !isFinal(live) && (!w.r.Recorded.Requested.IsZero() || w.r.Recorded.Applied == appliedUnknown) { // A write was interrupted.
+		var err error
+		if live, _, err = w.awaitResult(ctx, live, nil, false); err != nil {
+			return err
+		}
+	}
+	w.readHidden(ctx, live)
 	if w.state.Unchanged = w.isUpToDate(live); w.state.Unchanged {
 		w.finish(live)
 		return nil
@@ -283,15 +256,19 @@ func (w *write) update(ctx context.Context, live map[string]any) error {
 // put writes the resource and waits for its operation. The live resource is nil for a creation.
 func (w *write) put(ctx context.Context, live map[string]any) (accepted bool, _ error) {
 	body, tags, mark := maps.Clone(w.body), w.tags(live), w.mark(live)
+	if mark == "" && w.facts().has(hasTags) && w.state.Ref.UID != "" { // An earlier release has made it without the mark.
+		mark = markFor(w.r.Owner)
+	}
 	if mark != "" {
 		tags[OwnerTag] = mark
 	}
 	if len(tags) > 0 {
 		body["tags"] = tags
 	}
+	w.addKeptTags(body)
 	first, err := w.send(ctx, request{method: http.MethodPut, path: w.id, version: w.version, body: body, ifAbsent: live == nil})
 	if err != nil {
-		return false, err
+		return false, w.register(ctx, w.address, err)
 	}
 	unmarked := live == nil && !w.r.Owner.IsZero() && (mark == "" || first.body != nil && tagOf(first.object(), OwnerTag) == "")
 	if unmarked { // Only the record will show who has made it.
@@ -304,47 +281,41 @@ func (w *write) put(ctx context.Context, live map[string]any) (accepted bool, _ 
 	if err != nil {
 		return true, err
 	}
-	result := last.object()
-	if result["id"] == nil || isBusy(result) || live != nil || unmarked || !w.isShown(result) || w.hasSecret(ctx) {
-		// The next run compares with a GET, which may differ from the response to a PUT.
-		if result, err = w.readResult(ctx, result); err != nil {
-			return true, err
+	return true, w.complete(ctx, last.object(), live, unmarked, first.isAsync())
+}
+
+// complete determines the result of a write from Azure's answer. before is nil for a creation.
+func (w *write) complete(ctx context.Context, answer, before map[string]any, unmarked, polled bool) (err error) {
+	written := w.view(w.ownFields(answer))
+	result, visible := written, true
+	// The next run compares with a GET, which may differ from the response to a PUT, also in the time of creation.
+	if result["id"] == nil || !isFinal(result) || before != nil || unmarked || !w.isShown(result) || w.hasSecret(ctx) ||
+		createdAt(result) != "" && !polled {
+		if result, visible, err = w.awaitResult(ctx, written, before, polled); err != nil {
+			return err
 		}
+	}
+	if before == nil {
+		w.noteCreated(w.address)
 	}
 	if hasFailed(result) {
 		r := &refusal{status: http.StatusOK}
 		r.add(cloudError{Message: "its provisioning state is " + provisioningState(result)})
-		return true, r
+		return r
 	}
-	w.finish(result)
-	return true, nil
+	w.readHidden(ctx, result)
+	if w.finish(result); !visible && w.state.Ref.UID != "" { // A deletion must not take it for gone.
+		w.state.Ref.UID, w.state.Ref.Requested = strings.TrimSuffix(w.state.Ref.UID, createdAt(result)), time.Now().UTC()
+	}
+	if isUnreadable(result) && written["id"] != nil {
+		w.state.Properties = withoutMark(written)
+	}
+	return nil
 }
 
 func (w *write) hasSecret(ctx context.Context) bool {
 	text, _ := json.Marshal(w.body) // The body comes from JSON.
 	return redact.Text(ctx, string(text)) != string(text)
-}
-
-// readResult reads a resource that has been written, until its operation has finished. It returns the response to the write
-// for a type that cannot be read.
-func (w *write) readResult(ctx context.Context, written map[string]any) (map[string]any, error) {
-	for attempt := 0; ; attempt++ {
-		live, err := w.read(ctx, w.address)
-		switch {
-		case live == nil && !isBusy(written) && (err == nil || refusalOf(err).status == http.StatusMethodNotAllowed):
-			return written, nil
-		case err != nil:
-			return nil, err
-		case live == nil:
-			return nil, core.Errorf(core.CodeConflict, "%s disappeared while Azure was provisioning it: look for the cause in the activity log, "+
-				"and try again", w.address).WithTarget(w.id)
-		case !isBusy(live):
-			return live, nil
-		}
-		if err := w.r.Hooks.Idle(func() error { return w.pause(ctx, pollBackoff.Delay(attempt)) }); err != nil {
-			return nil, err
-		}
-	}
 }
 
 // finish completes the state from the resource as it is after the write.
@@ -353,7 +324,7 @@ func (w *write) finish(live map[string]any) {
 	if s.Properties, s.Ref.UID, s.Ref.Requested = withoutMark(live), "", (time.Time{}); !s.Found && !w.r.Owner.IsZero() {
 		s.Ref.UID = uidOf(live)
 	}
-	if s.Ref.Applied = ""; len(w.r.HashKey) > 0 {
+	if s.Ref.Applied = ""; len(w.r.HashKey) > 0 && !w.facts().has(isAction) {
 		sent, result := w.applied(live)
 		s.Ref.Applied = sent + "." + result
 	}

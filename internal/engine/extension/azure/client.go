@@ -64,6 +64,7 @@ func newClient(identity cloudauth.Azure) (*client, error) {
 	}
 	var err error
 	if c.endpoint, err = url.Parse(identity.Cloud.Services[cloud.ResourceManager].Endpoint); err == nil {
+		// The SDK's own registration of providers would also run in previews, and polls at a fixed interval.
 		c.pipeline, err = armruntime.NewPipeline("radial", core.Version, c, runtime.PipelineOptions{PerCall: []policy.Policy{c}},
 			&armpolicy.ClientOptions{ClientOptions: options, DisableRPRegistration: true})
 	}
@@ -260,25 +261,4 @@ func (c *client) list(ctx context.Context, path, version string) (items []map[st
 		}
 	}
 	return nil, core.Errorf(core.CodeTarget, "the list has more than %d pages", maxPages)
-}
-
-// retry repeats a call while Azure refuses it for a reason that passes by itself. Other resources proceed meanwhile.
-func (c *client) retry(ctx context.Context, hooks extension.WaitHooks, call func() error) error {
-	var waited time.Duration
-	for attempt, reported := 0, ""; ; attempt++ {
-		err := call()
-		reason, limit := patienceFor(err)
-		if waited >= limit {
-			return err
-		}
-		if reason != reported {
-			reported = reason
-			hooks.Progress(reason)
-		}
-		wait := retryBackoff.Delay(attempt)
-		if err := hooks.Idle(func() error { return c.pause(ctx, wait) }); err != nil {
-			return err
-		}
-		waited += wait
-	}
 }

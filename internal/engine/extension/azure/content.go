@@ -39,19 +39,6 @@ func contentOf(kind string) []string {
 	return nil
 }
 
-// isBuiltIn reports whether Azure itself creates the child of a type and name, which are in lower case.
-func isBuiltIn(kind, name string) bool {
-	switch {
-	case strings.HasSuffix(kind, "/databases"):
-		return slices.Contains([]string{
-			"master", "postgres", "azure_maintenance", "azure_sys", "mysql", "sys", "information_schema", "performance_schema",
-		}, name)
-	case strings.HasPrefix(kind, "microsoft.storage/"):
-		return strings.HasPrefix(name, "$") && name != "$web" && name != "$root"
-	}
-	return false
-}
-
 // findInGroup returns the summary of a resource in the group of a, or nil if the group lists none with that ID.
 func (t *Target) findInGroup(ctx context.Context, a address, id string) (map[string]any, error) {
 	items, err := t.list(ctx, a.group()+"/resources", resourcesVersion)
@@ -102,8 +89,9 @@ func (t *Target) foreignContent(ctx context.Context, a address, live map[string]
 	}
 	for _, item := range items {
 		id := core.StringAt(item, "id")
-		kind, name := extension.AzureName(strings.ToLower(id))
-		if !goes(id) && !goes(core.StringAt(item, "managedBy")) && !isBuiltIn(kind, name[strings.LastIndexByte(name, '/')+1:]) {
+		facts := address{id: id}.facts()
+		awaitsParent := facts.has(noDelete) && isOwned(tagOf(item, OwnerTag)) && tagOf(item, OwnerTag) == tagOf(live, OwnerTag)
+		if !goes(id) && !goes(core.StringAt(item, "managedBy")) && !facts.has(alwaysExists) && !awaitsParent {
 			names = append(names, extension.DescribeAzure(id))
 		}
 	}

@@ -35,11 +35,15 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 		return f, nil
 	case err != nil:
 		return f, err
+	case live == nil && ref.UID != "" && a.facts().has(grantsAccess): // A read may miss a role that is in force.
+		f.Made, f.Version = true, versionUnseen
+		return f, nil
 	case live == nil && time.Since(ref.Requested) < maxCreation:
 		f.Made, f.Unread, f.Version = true, true, versionUnseen
 		return f, nil
 	case live == nil:
 		f.Gone = deletion.Missing
+		t.noteDeleted(a) // An interrupted run may just have deleted it.
 		return f, nil
 	}
 	if q.Cause != deletion.Named {
@@ -51,6 +55,8 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 	case provisioningState(live) == "deleting": // Nothing can keep it any more.
 	case strings.EqualFold(tagOf(live, policyTag), radapp.DeletionPolicyRetain), strings.EqualFold(tagOf(live, protectTag), "true"):
 		f.Keep = deletion.Retained
+	case a.facts().has(noDelete), q.Cause != deletion.Named && (a.facts().isIntegral() || isUnreadable(live)):
+		f.Keep = deletion.Integral
 	case q.Cause != deletion.Named: // Whoever names a group or a parent for deletion means its content too.
 		f.Holds, err = t.foreignContent(ctx, a, live, q)
 	}
@@ -68,6 +74,8 @@ func (t *Target) factsOf(ctx context.Context, a address, live map[string]any, re
 		c.Keep = deletion.Unmarked
 	case replaced:
 		c.Gone = deletion.Superseded
+	case maybeReplaced:
+		c.Keep = keepMaybeReplaced
 	case unproven:
 		if c.Made, err = t.ownsParent(ctx, a, ref.Owner); !c.Made {
 			c.Keep = deletion.Unproven
@@ -98,23 +106,27 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 	if err != nil {
 		return err
 	}
-	err = t.retry(ctx, extension.WaitHooks{}, func() error {
+	err = t.retry(ctx, a, extension.WaitHooks{}, func() error {
 		if ref.Version == versionUnseen {
 			if live, err := t.read(ctx, a); live != nil || err != nil {
 				return cmp.Or(err, extension.ErrChanged)
 			}
 		}
-		return t.remove(ctx, a)
+		if err := t.remove(ctx, a); err != nil {
+			return err
+		}
+		return t.checkRevoked(ctx, a)
 	})
 	switch r := refusalOf(err); {
 	case errors.Is(err, extension.ErrChanged):
 		return err
 	case err == nil, r.isMissing(), t.isScopeGone(ctx, a, err):
+		t.noteDeleted(a)
 		return nil
 	case ref.Version == versionUnseen && slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusConflict}, r.status):
 		// An invalid name, a missing role or a lock says nothing about it, and would have refused its creation too.
 		return nil
-	case r.status == http.StatusMethodNotAllowed, r.status == http.StatusBadRequest && a.isSetting():
+	case r.isUnsupported(), r.status == http.StatusBadRequest && a.facts().has(alwaysExists):
 		return extension.ErrIntegral
 	}
 	return t.explain(ctx, "delete", a, err)

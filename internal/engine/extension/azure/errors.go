@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
@@ -123,21 +122,17 @@ func (r *refusal) isMissing() bool {
 	return r.status == http.StatusNotFound && r.fromARM && !r.isUnknownSubscription() && !r.isUnknownType()
 }
 
-// errBusy means that a resource has an operation in progress, which an interrupted run may have started.
-var errBusy = errors.New("it has another operation in progress")
+// isUnsupported reports whether the type of the resource lacks the method of the request.
+func (r *refusal) isUnsupported() bool {
+	return r.fromARM && (r.status == http.StatusMethodNotAllowed || r.status >= 400 && r.status < 500 &&
+		r.has("disallowedresourceoperation", "methodnotallowed", "methodnotsupported", "deletenotsupported"))
+}
 
-// patienceFor returns why a failed call is worth repeating, and for how long. The limit is zero if it is not.
-func patienceFor(err error) (reason string, limit time.Duration) {
-	switch r := refusalOf(err); {
-	case errors.Is(err, errBusy), r.has("operationinprogress", "retryableerror", "serverisbusy", "serverbusy", "concurrent") && !r.isQuota(),
-		r.status == http.StatusConflict && (r.says("in progress") || r.says("in-progress")):
-		return "waiting for another operation of Azure to finish", time.Hour
-	case r.has("principalnotfound"):
-		return "waiting until Azure knows the new principal", 3 * time.Minute
-	case r.status == http.StatusPreconditionFailed:
-		return "another client has created it", time.Second
-	}
-	return "", 0
+func (r *refusal) isLocked() bool { return r.has("scopelocked") }
+
+// isUnregistered reports whether the subscription has yet to register a resource provider.
+func (r *refusal) isUnregistered() bool {
+	return r.has("missingsubscriptionregistration", "missingregistrationforresourceprovider")
 }
 
 // advice returns the code of a refusal, and the next step.
@@ -146,8 +141,8 @@ func (c *client) advice(r *refusal) (core.Code, string) {
 	switch {
 	case r.status == http.StatusUnauthorized:
 		return core.CodeForbidden, "check that " + who + " exists in the subscription's tenant; radial credential list shows its credential"
-	case r.has("scopelocked"):
-		return core.CodeConflict, "have the lock's owner remove it (az lock list), and try again"
+	case r.isLocked():
+		return core.CodeConflict, "have the lock's owner remove it (az lock list), and try again; a removed lock can last some minutes"
 	case r.isQuota():
 		return core.CodeQuotaExceeded, "request more quota, delete unused resources, or choose another size or location, and try again"
 	case r.has("disallowedbypolicy"):
@@ -156,8 +151,8 @@ func (c *client) advice(r *refusal) (core.Code, string) {
 		return core.CodeForbidden, "assign " + who + " a role that allows this, and try again"
 	case r.isUnknownSubscription():
 		return core.CodeTarget, "check the subscription's ID, and that " + who + " has a role in it"
-	case r.has("missingsubscriptionregistration"):
-		return core.CodeTarget, "register the provider in the subscription (az provider register), and try again"
+	case r.isUnregistered():
+		return core.CodeTarget, "have a Contributor of the subscription register the provider (az provider register), and try again"
 	case r.isUnknownType():
 		return core.CodeInvalidTemplate, "correct the type, the API version or the location"
 	case r.has("roleassignmentexists"):
@@ -210,7 +205,7 @@ func (c *client) explain(ctx context.Context, action string, a address, err erro
 			e = e.WithDetails(core.Error{Code: core.Code(code), Message: code}) // A detail that the message quotes is not shown again.
 		}
 		return e
-	case errors.Is(err, errBusy):
+	case errors.Is(err, errBusy), errors.Is(err, errLingers):
 		return core.Errorf(core.CodeConflict, "cannot %s %s: %w: try again when that has finished", action, a, err).WithTarget(a.id)
 	case errors.Is(err, errOtherHost), errors.Is(err, errNotJSON):
 		return core.Errorf(core.CodeTarget, "cannot %s %s: %w: check the address of Azure Resource Manager", action, a, err).WithTarget(a.id)

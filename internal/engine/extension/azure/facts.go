@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -12,19 +13,37 @@ import (
 type trait uint
 
 const (
-	// noGet means that a resource cannot be read.
+	// noGet means that a resource cannot be read. With hasHead, a HEAD request tells whether it exists.
 	noGet trait = 1 << iota
+	hasHead
 	// noDelete means that a resource is deleted only with its parent.
 	noDelete
-	// alwaysExists means that Azure creates a resource with its parent or scope, so that a template only configures it.
+	// alwaysExists means that Azure creates a resource with its parent or scope, so that a template only configures it. Radial does
+	// not delete it, unless resettable says that its DELETE restores the default.
 	alwaysExists
+	resettable
+	// singleton means that the type prescribes the name, so that a template can only configure a resource that exists.
+	singleton
 	// noTags means that a resource has no tags of its own, although it may show a location, or the tags of its parent.
 	noTags
-	// hidesValues means that a GET shows none of the properties, and a POST of the action list shows them all.
-	hidesValues
+	// hasTags means that a child has tags, as nearly every resource directly in a group has.
+	hasTags
 	// isAction means that a PUT changes the parent and creates nothing, so that many may declare the same ID.
 	isAction
+	// grantsAccess means that a resource is nothing but a permission under a GUID, and cannot be changed. Its reads lag behind its
+	// writes, and differ in its time of creation.
+	grantsAccess
 )
+
+// hiddenValues describes values that a GET does not show, and how their change can be seen nonetheless.
+type hiddenValues struct {
+	// path leads to the values in the body of a request.
+	path []string
+	// action lists the values. It is a path relative to the resource's ID.
+	action string
+	// version, if there is no action, names a property that changes with the values.
+	version string
+}
 
 // inlineList is a property of a parent that holds children.
 type inlineList struct {
@@ -49,6 +68,7 @@ type fact struct {
 	is    trait
 	// inline lists the properties that hold children.
 	inline []inlineList
+	hidden []hiddenValues
 	// source says how the fact is known.
 	source string
 }
@@ -57,27 +77,31 @@ type fact struct {
 type facts struct {
 	traits trait
 	inline []inlineList
+	hidden []hiddenValues
 }
 
 // has reports whether the resource has one of the traits.
 func (f facts) has(t trait) bool { return f.traits&t != 0 }
 
+// isIntegral reports whether the resource goes only with its parent.
+func (f facts) isIntegral() bool { return f.has(noDelete) || f.has(alwaysExists) && !f.has(resettable) }
+
 // factsByKind holds the rows of the table by their whole type in lower case.
 var factsByKind = sync.OnceValue(func() map[string][]fact {
-	rows := map[string][]fact{}
+	byKind := map[string][]fact{}
 	for _, row := range factTable() {
 		kind := "microsoft." + strings.ToLower(row.kind)
-		rows[kind] = append(rows[kind], row)
+		byKind[kind] = append(byKind[kind], row)
 	}
-	return rows
+	return byKind
 })
 
 // facts returns what the table says about the resource.
 func (a address) facts() (f facts) {
-	name := a.id[strings.LastIndexByte(a.id, '/')+1:]
+	name := path.Base(a.id)
 	for _, row := range factsByKind()[a.kind()] {
 		if len(row.names) == 0 || slices.ContainsFunc(row.names, func(n string) bool { return strings.EqualFold(n, name) }) {
-			f.traits, f.inline = f.traits|row.is, append(f.inline, row.inline...)
+			f.traits, f.inline, f.hidden = f.traits|row.is, append(f.inline, row.inline...), append(f.hidden, row.hidden...)
 		}
 	}
 	return f

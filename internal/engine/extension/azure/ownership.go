@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -35,9 +37,6 @@ const (
 	uidUnmarked = "unmarked@"
 )
 
-// clockSkew is how far Azure's clock may be from the server's.
-const clockSkew = 5 * time.Minute
-
 // markFor returns the mark of an owner. The value of a tag has at most 256 characters.
 func markFor(owner core.ID) string {
 	text := owner.String()
@@ -61,13 +60,22 @@ func tagOf(resource map[string]any, name string) string {
 // withoutMark returns a resource as templates see it, which must not copy the mark with its other tags.
 func withoutMark(resource map[string]any) map[string]any {
 	name, mark := field(tagsOf(resource), OwnerTag)
-	if mark == nil {
+	if mark == nil && !isUnreadable(resource) {
 		return resource
 	}
-	resource, tags := maps.Clone(resource), maps.Clone(tagsOf(resource))
-	delete(tags, name)
-	resource["tags"] = tags
+	resource = maps.Clone(resource)
+	if delete(resource, fieldUnreadable); mark != nil {
+		tags := maps.Clone(tagsOf(resource))
+		delete(tags, name)
+		resource["tags"] = tags
+	}
 	return resource
+}
+
+// isKeptTag reports whether a tag survives a template that does not declare it, because it prevents a deletion or is the portal's.
+func isKeptTag(name string) bool {
+	name = strings.ToLower(name)
+	return name == policyTag || name == protectTag || strings.HasPrefix(name, "hidden-")
 }
 
 func isOwned(mark string) bool { return strings.HasPrefix(mark, "/") }
@@ -84,11 +92,16 @@ func mayTakeOver(mark string, owner core.ID) bool {
 	return isStack(owner) && strings.HasPrefix(mark, markNone) || strings.EqualFold(mark, markFormer+markFor(owner))
 }
 
-// createdAt returns when a resource was created, in Azure's own text, or "" if it does not say.
+// createdAt returns when a resource was created, in Azure's own text, or "" if it does not say. Radial never compares it with a
+// clock. It only tells a resource from a later one of the same name, as a UID would.
 func createdAt(live map[string]any) string {
-	return cmp.Or(core.StringAt(live, "systemData", "createdAt"), core.StringAt(live, "properties", "createdOn"),
+	at := cmp.Or(core.StringAt(live, "systemData", "createdAt"), core.StringAt(live, "properties", "createdOn"),
 		core.StringAt(live, "properties", "createdAt"), core.StringAt(live, "properties", "creationTime"),
 		core.StringAt(live, "properties", "creationDate"))
+	if strings.HasPrefix(at, "0001-") { // This is the zero time.
+		return ""
+	}
+	return at
 }
 
 // uidOf returns the UID of a resource that an owner has made.
@@ -110,35 +123,51 @@ const (
 	ownedByOther
 	// markRemoved means that the owner has made one of this name, and that this one lacks its mark.
 	markRemoved
-	// replaced means that the owner has made one of this name, and that this is another.
+	// replaced means that the owner has made one of this name with its mark, and that this is another.
 	replaced
+	// maybeReplaced means that the owner has made one of this name without a mark, and that this one has another time of creation.
+	maybeReplaced
 	// unproven means that a creation was interrupted, and that Azure does not say who has made the resource.
 	unproven
 )
 
+// keepMaybeReplaced is why a resource of the origin maybeReplaced is left. It is not reported as gone, because some types change
+// their time of creation.
+const keepMaybeReplaced deletion.Keep = "Azure reports another time of creation for it, so somebody may have made it again"
+
 // originOf weighs the mark of a live resource and the evidence in its reference.
 func (t *Target) originOf(live map[string]any, ref extension.Ref) origin {
-	mark := tagOf(live, OwnerTag)
+	id, _ := extension.ARMID(ref.ID)
+	facts, mark := address{id: id}.facts(), tagOf(live, OwnerTag)
+	// Earlier releases have recorded the mark of a parent, which some children without tags show.
+	hadMark := strings.HasPrefix(ref.UID, uidMarked) && !facts.has(noTags)
 	_, was, _ := strings.Cut(ref.UID, "@")
-	switch is := createdAt(live); {
+	another := was != "" && createdAt(live) != "" && was != createdAt(live) && !facts.has(grantsAccess|alwaysExists)
+	switch {
 	case isOwner(mark, ref.Owner):
 		return made
 	case isOwned(mark):
 		return ownedByOther
-	case was != "" && is != "" && was != is:
+	case another && hadMark:
 		return replaced
-	case strings.HasPrefix(ref.UID, uidMarked), ref.UID != "" && mark != "":
+	case another:
+		return maybeReplaced
+	case hadMark, ref.UID != "" && mark != "":
 		return markRemoved
 	case ref.UID != "":
 		return made
 	case ref.Requested.IsZero() || mark != "" || live["tags"] != nil: // With tags, it would have the mark.
 		return foreign
 	}
-	return t.creatorOf(live, ref.Requested)
+	o := t.creatorOf(live)
+	if o == unproven && facts.has(grantsAccess) { // Its GUID was free when it was requested, and a role that is left behind does harm.
+		return made
+	}
+	return o
 }
 
-// creatorOf tells whether this identity has created a resource since it was requested.
-func (t *Target) creatorOf(live map[string]any, requested time.Time) origin {
+// creatorOf tells whether Azure names this identity as the creator of a resource.
+func (t *Target) creatorOf(live map[string]any) origin {
 	t.stateMu.Lock()
 	principal := t.objectID
 	t.stateMu.Unlock()
@@ -146,12 +175,7 @@ func (t *Target) creatorOf(live map[string]any, requested time.Time) origin {
 	if creator == "" && principal != "" {
 		creator = core.StringAt(live, "properties", "createdBy")
 	}
-	at, err := time.Parse(time.RFC3339Nano, createdAt(live))
 	switch {
-	case err == nil && at.Year() > 2000 && at.Before(requested.Add(-clockSkew)):
-		return foreign
-	case creator == "" && strings.EqualFold(core.StringAt(live, "type"), "Microsoft.Authorization/roleAssignments"):
-		return made // Its name is a GUID that was free when it was requested, and a role that is left behind does harm.
 	case creator == "":
 		return unproven
 	case strings.EqualFold(creator, t.identity.ClientID), strings.EqualFold(creator, principal):
@@ -165,6 +189,9 @@ func (t *Target) ownsParent(ctx context.Context, a address, owner core.ID) (bool
 	root := a.root()
 	if root == "" || root == a.id {
 		return false, nil
+	}
+	if t.hasCreated(root) { // A list may lack a new resource.
+		return true, nil
 	}
 	var parent map[string]any
 	var err error
@@ -180,17 +207,69 @@ func (t *Target) ownsParent(ctx context.Context, a address, owner core.ID) (bool
 	return isOwner(mark, owner) || mayTakeOver(mark, owner), err
 }
 
-// isSetting reports whether a resource is a part of its parent that Azure creates, and that templates only configure.
-func (a address) isSetting() bool {
-	kind, name := extension.AzureName(strings.ToLower(a.id))
-	name = name[strings.LastIndexByte(name, '/')+1:]
-	switch last := kind[strings.LastIndexByte(kind, '/')+1:]; {
-	case strings.Count(kind, "/") < 2:
-		return false
-	case isBuiltIn(kind, name), slices.Contains([]string{"config", "configurations", "basicpublishingcredentialspolicies"}, last):
-		return true
-	case slices.Contains([]string{"containers", "shares", "tables", "queues", "topics", "databases", "secrets", "subnets"}, last):
-		return false // Users choose these names, and may choose "default".
+// claim decides whether the owner may write a live resource, and whether that makes it the owner's.
+func (w *write) claim(ctx context.Context, live map[string]any) error {
+	s, mark, facts := &w.state, tagOf(live, OwnerTag), w.facts()
+	o := w.originOf(live, s.Ref)
+	switch {
+	case o == ownedByOther:
+		return core.Errorf(core.CodeConflict, "%s belongs to %.300s: %s; if that owner is gone, set the tag %s to %s", w.address, mark,
+			extension.AdviceForOwned(mark), OwnerTag, cmp.Or(markFor(w.r.Owner), markNone)).WithTarget(w.id)
+	case w.r.Owner.IsZero():
+		s.Ref.UID = ""
+	case o == made, mayTakeOver(mark, w.r.Owner), o == markRemoved && s.Ref.UID == uidMarked+createdAt(live) && createdAt(live) != "",
+		facts.has(isAction): // The owner's record of an action lets a drift check repeat it. Nothing deletes it.
+		s.Ref.UID, s.Ref.Requested = cmp.Or(s.Ref.UID, uidOf(live)), time.Time{}
+	case mark != "", !facts.has(alwaysExists|singleton) && (facts.has(hasTags) || w.takesTags() && (w.isTopLevel() || live["tags"] != nil)):
+		return core.Errorf(core.CodeConflict, "%s exists and was not created for this stack or recipe, so it is not taken over: declare it "+
+			"as existing, use another name, or hand it over by setting its tag %s to %s", w.address, OwnerTag, markFor(w.r.Owner)).WithTarget(w.id)
+	default:
+		return w.claimUntagged(ctx, live, o)
 	}
-	return slices.Contains([]string{"default", "current", "$default", "rootmanagesharedaccesskey"}, name)
+	return nil
+}
+
+// claimUntagged is [write.claim] for a resource that has no tags, and that no record shows to be the owner's.
+func (w *write) claimUntagged(ctx context.Context, live map[string]any, o origin) error {
+	s, facts := &w.state, w.facts()
+	inOwn, err := w.ownsParent(ctx, w.address, w.r.Owner)
+	if err != nil {
+		return err
+	}
+	var note string
+	switch written := w.r.Recorded.Applied != ""; {
+	case inOwn && facts.has(alwaysExists), // It is a part of the owner's resource.
+		o == unproven && (inOwn || w.isShown(live)): // Its name was free when the owner asked for just this resource.
+		s.Ref.UID, s.Ref.Requested = uidOf(live), time.Time{}
+		return nil
+	case facts.has(alwaysExists | singleton), written && wasTakenForSetting(w.address):
+	case isUnreadable(live):
+		note = "Azure cannot show it, so Radial writes it each time and will not delete it"
+	case inOwn && (!w.isExtension() || written || w.hasCreatedAbove(w.address)), w.isShown(live):
+		note = "it exists already, so Radial uses it but will not delete it"
+	default:
+		return core.Errorf(core.CodeConflict, "%s exists with other values, and nothing shows that it was created for this stack or recipe, "+
+			"so it is not taken over: declare it as existing, or use another name", w.address).WithTarget(w.id)
+	}
+	s.Found, s.Note, s.Ref.UID, s.Ref.Requested = true, note, "", time.Time{}
+	return nil
+}
+
+// wasTakenForSetting reports whether earlier releases let any owner write a child, because of its name. An owner that has written
+// it may go on, even if the table lacks its type.
+func wasTakenForSetting(a address) bool {
+	kind, name := path.Base(a.kind()), strings.ToLower(path.Base(a.id))
+	switch {
+	case strings.Count(a.kind(), "/") < 2,
+		slices.Contains([]string{"containers", "shares", "tables", "queues", "topics", "databases", "secrets", "subnets"}, kind):
+		return false
+	}
+	return kind == "config" || kind == "configurations" || slices.Contains([]string{"default", "current", "$default"}, name)
+}
+
+// takesTags reports whether a request may have tags. ARM's contract gives tags to every resource that needs a location. Whether
+// Azure has kept them shows in its answer.
+func (w *write) takesTags() bool {
+	facts := w.facts()
+	return !facts.has(noTags) && (facts.has(hasTags) || w.body["tags"] != nil || w.body["location"] != nil && !w.isExtension())
 }

@@ -1,5 +1,5 @@
-// Package azure is the target for Azure Resource Manager (ARM). It knows no resource types: it reads, writes and deletes
-// any ID with any API version. docs/development/decisions/0039-azure.md gives the reasons for its rules.
+// Package azure is the target for Azure Resource Manager (ARM). It reads, writes and deletes any ID with any API version,
+// and takes what differs between types from one table. docs/development/decisions/0039-azure.md gives the reasons for its rules.
 package azure
 
 import (
@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
@@ -22,6 +23,11 @@ type Target struct {
 	mu sync.Mutex
 	// collections holds the collections in which the run writes, by their path in lower case.
 	collections map[string]*collection
+	// created and unlocked hold the lower-case IDs of the resources that the run has created, and of the locks that it has deleted.
+	created, unlocked map[string]bool
+
+	// registrations remembers the resource providers that the run has registered.
+	registrations extension.RunCache
 }
 
 var _ extension.Target = (*Target)(nil)
@@ -32,7 +38,7 @@ func New(identity cloudauth.Azure) (*Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Target{client: c, collections: map[string]*collection{}}, nil
+	return &Target{client: c, collections: map[string]*collection{}, created: map[string]bool{}, unlocked: map[string]bool{}}, nil
 }
 
 // Resolve returns the target of an [extension.AzureScope], if the run may use the identity of its environment.
@@ -88,20 +94,16 @@ func (a address) prefix(pairs int) string {
 func (a address) group() string { return a.prefix(2) }
 func (a address) root() string  { return a.prefix(4) }
 
+// parent returns what contains the resource, with the same API version.
+func (a address) parent() address { return address{extension.AzureParent(a.id), a.version} }
+
+// isTopLevel reports whether the resource is a group, or lies directly in one.
+func (a address) isTopLevel() bool { return a.id == a.root() || a.id == a.group() }
+
+func (a address) isLock() bool { return a.kind() == "microsoft.authorization/locks" }
+
 // isExtension reports whether the resource is attached to one of another provider, as a role assignment is.
 func (a address) isExtension() bool { return strings.Count(strings.ToLower(a.id), "/providers/") > 1 }
-
-// read returns the live resource, or nil if it does not exist.
-func (t *Target) read(ctx context.Context, a address) (map[string]any, error) {
-	answer, err := t.send(ctx, request{method: http.MethodGet, path: a.id, version: a.version})
-	if refusalOf(err).isMissing() {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, t.explain(ctx, "read", a, err)
-	}
-	return answer.object(), nil
-}
 
 // Get implements [extension.Target].
 func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, error) {
@@ -113,8 +115,14 @@ func (t *Target) Get(ctx context.Context, ref extension.Ref) (extension.State, e
 	if a.kind() == "microsoft.resources/subscriptions" && refusalOf(err).status == http.StatusForbidden {
 		live, err = map[string]any{"tenantId": t.identity.TenantID}, nil // A role on one resource need not allow this read.
 	}
-	if err == nil && live == nil {
+	switch {
+	case err == nil && live == nil:
 		err = core.Errorf(core.CodeNotFound, "%s does not exist in Azure", a).WithTarget(a.id)
+	case isUnreadable(live) && ref.UID == "" && ref.Applied == "":
+		err = core.Errorf(core.CodeNotFound, "%s cannot be read, because its type has no GET", a).WithTarget(a.id)
+	}
+	if a.isTagsOfScope() && live != nil {
+		live["properties"] = withoutMark(propertiesOf(live))
 	}
 	return extension.State{Ref: ref, Properties: withoutMark(live)}, err
 }
@@ -131,7 +139,11 @@ func (t *Target) Invoke(ctx context.Context, ref extension.Ref, action string, a
 	if !strings.HasPrefix(strings.ToLower(action), "list") || strings.Contains(action, "/") {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%.80q is not a list action", action)
 	}
-	answer, err := t.send(ctx, request{method: http.MethodPost, path: a.id + "/" + action, version: a.version, body: args})
+	var answer answer
+	err = t.retryWith(ctx, extension.WaitHooks{}, func() (err error) {
+		answer, err = t.send(ctx, request{method: http.MethodPost, path: a.id + "/" + action, version: a.version, body: args})
+		return err
+	}, func(err error) (string, time.Duration) { return t.patienceAfterCreation(a, err) })
 	if err == nil {
 		answer, err = t.await(ctx, answer, extension.WaitHooks{})
 	}
@@ -153,7 +165,7 @@ func (*Target) Relations(ref extension.Ref) (r extension.Relations) {
 		return r
 	}
 	r.Containers, r.Name = extension.AzureLineage(extension.AzureParent(id)), extension.DescribeAzure(id)
-	r.Lock = address{id: id}.kind() == "microsoft.authorization/locks"
+	r.Lock = address{id: id}.isLock()
 	if ref.MayBeMade() {
 		r.Key = ref.ID.Key()
 	}
