@@ -53,7 +53,8 @@ func isBusy(live map[string]any) bool {
 
 // isFinal reports whether a resource is known to have none. A state such as Created is neither busy nor final.
 func isFinal(live map[string]any) bool {
-	return hasFailed(live) || slices.Contains([]string{"", "succeeded", "completed", "ready", "running", "provisioned"}, provisioningState(live))
+	final := []string{"", "succeeded", "completed", "ready", "running", "provisioned"}
+	return hasFailed(live) || slices.Contains(final, provisioningState(live))
 }
 
 // awaitResult reads a resource that has been written until it shows the finished write. written is Azure's answer to the write,
