@@ -77,6 +77,7 @@ func (s *grantFixture) wantNoDeployment() {
 
 func TestContainerGetsAndLosesItsRoles(t *testing.T) {
 	s := newGrantFixture(t)
+	s.azure.SetDelays(armtest.Late)
 	s.wantFailure(s.connected(""), arm.CodeGrantRefused, "radial env update test --allow-role '"+granttest.Stated+"'")
 	s.allow(granttest.Stated, granttest.Other, "No Such Role")
 	misspelt := fmt.Sprintf(`{"connections":{"f":{"source":%q,"iam":{"kind":"azure","roles":["No Such Role"]}}}}`, s.id(caches, "files"))

@@ -2,6 +2,7 @@ package azure_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,8 +40,8 @@ func TestRoleThatIsReadLateIsDeletedAndSeenToBeGone(t *testing.T) {
 			}
 			w.apply(account)
 			w.want("roles", w.Resources(assignmentType), "[]")
-			calls := w.Calls()
-			w.want("the last request", []any{calls[len(calls)-1].Method, calls[len(calls)-1].Status}, "[GET 404]")
+			calls := slices.DeleteFunc(w.Calls(), func(c armtest.Call) bool { return !strings.Contains(c.Path, assignmentType) })
+			w.want("the last request for the role", []any{calls[len(calls)-1].Method, calls[len(calls)-1].Status}, "[GET 404]")
 		})
 	}
 }

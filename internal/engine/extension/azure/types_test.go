@@ -232,6 +232,7 @@ func TestTypeWithoutGetIsWrittenAndGoesWithItsParent(t *testing.T) {
 			w := newWorld(t)
 			c.fault.Type, c.fault.Method = partType, "GET"
 			w.Fail(c.fault)
+			w.Fail(armtest.Fault{Method: "POST", Status: 403, Code: "AuthorizationFailed"}) // Its values cannot be listed either.
 			w.apply(c.source)
 			w.want("writes", w.writes(), "PUT one; PUT one/"+c.child)
 			w.want("the preview announces a write", strings.Contains(w.preview(c.source), "modify one/"+c.child), true)
