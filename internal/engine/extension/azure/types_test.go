@@ -24,7 +24,7 @@ var (
 const (
 	ownVault      = "resource vault 'Microsoft.KeyVault/vaults@2023-07-01' = { name: 'keys', location: 'westeurope', properties: {} }\n"
 	existingVault = "resource vault 'Microsoft.KeyVault/vaults@2023-07-01' existing = { name: 'keys' }\n"
-	vaultSecret   = "resource url 'Microsoft.KeyVault/vaults/secrets@2023-07-01' = { parent: vault, name: 'url', properties: { value: 'a' } }\n"
+	vaultSecret   = "resource s 'Microsoft.KeyVault/vaults/secrets@2023-07-01' = { parent: vault, name: 'url', properties: { value: 'a' } }\n"
 	addPolicy     = `resource access 'Microsoft.KeyVault/vaults/accessPolicies@2023-07-01' = {
   parent: vault
   name: 'add'
@@ -194,7 +194,9 @@ func TestHiddenSettingsAreWrittenAgainWhenTheyAreLost(t *testing.T) {
 
 func TestHiddenSettingOfAnUnknownTypeIsWrittenAgainWithItsParent(t *testing.T) {
 	w := newWorld(t)
-	w.Define(partType, armtest.Type{Implicit: true, NoSystemData: true, WriteOnly: []string{"properties.key"}, Initial: `{"properties":{"size":1}}`})
+	w.Define(partType, armtest.Type{
+		Implicit: true, NoSystemData: true, WriteOnly: []string{"properties.key"}, Initial: `{"properties":{"size":1}}`,
+	})
 	source := ownThing + strings.Replace(thingPart, "size: 1", "size: 1, key: 'a'", 1)
 	w.apply(source)
 	w.Server.Remove(thingID)
