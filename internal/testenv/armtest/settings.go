@@ -39,7 +39,7 @@ func webTypes() map[string]Type {
 		Created: http.StatusOK, Tags: KeepsTags, DisplayLocation: true,
 		// A GET of a site has null for these (Azure/arm-template-whatif issue 149).
 		WriteOnly: []string{"properties.siteConfig.appSettings", "properties.siteConfig.connectionStrings"},
-		Defaults:  `{"properties":{"state":"Running","defaultHostName":"{name}.azurewebsites.invalid",
+		Defaults: `{"properties":{"state":"Running","defaultHostName":"{name}.azurewebsites.invalid",
 			"hostNames":["{name}.azurewebsites.invalid"]}}`,
 	})
 	return map[string]Type{
