@@ -89,7 +89,11 @@ func (s *azureSetup) write(name, content string) string {
 }
 
 func compileForAzure(source string) string {
-	return string(bicep.Compile(&bicep.MemoryHost{Files: map[string]string{"main.bicep": source}}, "main.bicep").Template)
+	return compileFilesForAzure(map[string]string{"main.bicep": source})
+}
+
+func compileFilesForAzure(files map[string]string) string {
+	return string(bicep.Compile(&bicep.MemoryHost{Files: files}, "main.bicep").Template)
 }
 
 // run runs a command, and checks its exit code, a part of its output, and the number of its writes to Azure.
@@ -106,22 +110,28 @@ func (s *azureSetup) run(code int, want string, writes int, args ...string) {
 	}
 }
 
+// checkStore fails the test if the store's files have the password.
+func (s *azureSetup) checkStore() {
+	s.t.Helper()
+	s.Stop()
+	stored, _ := filepath.Glob(filepath.Join(filepath.Dir(s.dir), "*", "radial.db*"))
+	for _, name := range stored {
+		if content, _ := os.ReadFile(name); strings.Contains(string(content), azurePassword) {
+			s.t.Errorf("%s has the password", name)
+		}
+	}
+	if s.Start(); len(stored) == 0 {
+		s.t.Error("the store was not found")
+	}
+}
+
 func TestAzureStackThroughTheCommandLine(t *testing.T) {
 	s := newAzureSetup(t)
 	file, password := s.write("shop.bicep", azureTemplate), "password="+azurePassword
 	s.run(1, "--environment", 0, "deploy", file, "-p", password)
 	s.run(0, "shop (Microsoft.Sql/servers)", 0, "deploy", file, "-p", password, "-e", "prod", "--what-if")
 	s.run(0, "", 1, "stack", "apply", "shop", "-f", file, "-p", password, "-e", "prod")
-	s.Stop()
-	stored, _ := filepath.Glob(filepath.Join(filepath.Dir(s.dir), "*", "radial.db*"))
-	for _, name := range stored {
-		if content, _ := os.ReadFile(name); strings.Contains(string(content), azurePassword) {
-			t.Errorf("%s has the password", name)
-		}
-	}
-	if s.Start(); len(stored) == 0 {
-		t.Error("the store was not found")
-	}
+	s.checkStore()
 	s.run(0, "", 0, "stack", "what-if", "shop", "-f", file, "-p", password, "--exit-code")
 	s.run(0, "", 0, "stack", "apply", "shop", "-f", file, "-p", password)
 	s.run(0, "", 1, "stack", "apply", "shop", "-f", file, "-p", password+"!")

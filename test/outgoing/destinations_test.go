@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
 	"github.com/radial-project/radial/internal/engine/extension"
+	azuretarget "github.com/radial-project/radial/internal/engine/extension/azure"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/extension/remote"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -90,7 +91,8 @@ var destinations = map[string]struct {
 			RegistryLogin(t.Context(), strings.TrimPrefix(url, "https://"), cloudauth.Principal{})
 		return err
 	}},
-	"registry": {true, fetch},
+	"key vault": {true, visitVault},
+	"registry":  {true, fetch},
 	"registry's token service": {true, func(t *testing.T, url string, p *httpclient.Policy) error {
 		return fetchFromRegistry(t, url, "", p)
 	}},
@@ -168,6 +170,35 @@ func visitAzure(t *testing.T, url string, p *httpclient.Policy) error {
 		Cloud: azure.Endpoint(url, url), Credential: armtest.Start(t).Credential(),
 		Retry: policy.RetryOptions{MaxRetries: -1}, Kubernetes: kubernetes.Options{Addresses: p},
 	}), nil)
+}
+
+// movedTransport sends requests to another server, as if their host had resolved to it.
+type movedTransport struct {
+	next policy.Transporter
+	host string
+}
+
+func (m movedTransport) Do(r *http.Request) (*http.Response, error) {
+	r.URL.Host = m.host
+	return m.next.Do(r)
+}
+
+func visitVault(t *testing.T, url string, p *httpclient.Policy) error {
+	cloud, id := armtest.Start(t), armtest.ResourceID("Microsoft.KeyVault/vaults", "keys")
+	cloud.Put(id, map[string]any{"properties": map[string]any{
+		"enabledForTemplateDeployment": true, "vaultUri": "https://keys.vault.azure.net/",
+	}})
+	o := signin.Options{Azure: cloud.Cloud(), Addresses: p}
+	identity := session(o, cloudauth.InAzure, arm.CredentialServicePrincipal).Azure(cloudauth.Placement{})
+	identity.VaultTransport = movedTransport{identity.VaultTransport, strings.TrimPrefix(url, "https://")}
+	target, err := azuretarget.New(identity)
+	if err != nil {
+		t.Fatal(err)
+	}
+	vault, _ := extension.AzureID(id)
+	_, err = target.Invoke(t.Context(), extension.Ref{ID: vault, APIVersion: "1"}, extension.GetSecret,
+		map[string]any{extension.SecretName: "a"})
+	return err
 }
 
 func visitIssuer(t *testing.T, url string, _ *httpclient.Policy) error {

@@ -64,7 +64,7 @@ type Inputs struct {
 	files []*parametersFile
 	// environment is the id of the environment that --environment names for resources of Azure, if no parameter takes it.
 	environment string
-	// mentionsAzure reports that --environment is set for a template that names a resource type of Azure.
+	// mentionsAzure reports that --environment is set for a template that names a resource type of Azure, or whose inputs name a key vault.
 	mentionsAzure bool
 }
 
@@ -164,7 +164,7 @@ func Properties(text []byte, g Inputs) map[string]any {
 	}
 	parameters := map[string]any{}
 	for name, v := range g.Parameters {
-		parameters[name] = map[string]any{"value": v}
+		parameters[name] = template.ParameterEntry(v)
 	}
 	properties["parameters"] = parameters
 	if g.environment != "" {
@@ -213,6 +213,7 @@ func deployParameters(ctx context.Context, f *cmdutil.Factory, t *template.Templ
 	if err := g.evaluateFiles(f); err != nil {
 		return g, err
 	}
+	g.mentionsAzure = g.mentionsAzure || o.environment != "" && template.HasSecretReferences(g.Parameters, g.Extensions)
 	if err := setMembershipParameters(ctx, f, declared, o, &g); err != nil {
 		return g, err
 	}
@@ -301,13 +302,16 @@ type parametersFile struct {
 	parsed *template.ParameterFile
 }
 
-// AddParametersFile adds the values in the JSON of a parameters file. Its references are resolved locally, because the
-// server has no key vault.
+// AddParametersFile adds the values in the JSON of a recipe's parameters file. They are stored with the recipe, so they cannot
+// refer to a key vault.
 func (g *Inputs) AddParametersFile(f *cmdutil.Factory, file string, raw []byte) error {
 	if err := g.addFile(file, raw); err != nil {
 		return err
 	}
-	return g.evaluateFiles(f)
+	if err := g.evaluateFiles(f); err != nil || !template.HasSecretReferences(g.Parameters, nil) {
+		return err
+	}
+	return fmt.Errorf("%s: a parameter of a recipe cannot refer to a key vault: call getSecret() in the recipe, for a module's parameter", file)
 }
 
 // addFile adds a parameters file without evaluating it, because a value that is overridden later needs no input.

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 const (
@@ -119,7 +120,7 @@ func (q *request) body(hash string, owner *arm.Owner, description string) any {
 	maps.Copy(tags, q.Tags)
 	for _, values := range []object{q.Parameters, q.secret} {
 		for name, v := range values {
-			parameters[name] = object{"value": v}
+			parameters[name] = template.ParameterEntry(v)
 		}
 	}
 	return object{"owner": owner, "tags": tags, "properties": object{

@@ -76,7 +76,8 @@ func (s *Service) chooseAzure(ctx context.Context, a *request, named string) err
 		a.in.HashKey = []byte(rand.Text())
 	}
 	before, _ := readSpec(stored) // A new row has none.
-	if named == "" && before.Azure.Environment.IsZero() && !mayUseAzure(a.text) {
+	if named == "" && before.Azure.Environment.IsZero() && !mayUseAzure(a.text) &&
+		!template.HasSecretReferences(a.in.Parameters, a.in.ExtensionConfigs) {
 		a.spec.Azure = azureSpec{}
 		return nil
 	}
@@ -147,6 +148,17 @@ func (s *Service) azure(f spec, in inputs) deploy.Azure {
 	return deploy.Azure{
 		Environment: a.Environment, Scope: a.Scope, KeepGroups: a.KeepGroups, Registered: s.o.Provider.Serves, HashKey: in.HashKey,
 	}
+}
+
+// resolveSecrets reads the secrets to which the inputs of a request refer, as its caller. From then on they are secure inputs like any
+// other: they are stored sealed, every attempt of the run has the same values, and a plan is bound to them.
+func (s *Service) resolveSecrets(ctx context.Context, a *request) error {
+	if !template.HasSecretReferences(a.in.Parameters, a.in.ExtensionConfigs) {
+		return nil
+	}
+	return badTemplate(s.engine(ctx, a.actor(ctx)).ResolveSecrets(ctx, deploy.Request{
+		Parsed: a.template, Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, Azure: s.azure(a.spec, a.in),
+	}))
 }
 
 // azureOptions returns the Azure scope for planning a request before it runs. It reads Azure at most once for each scope.

@@ -172,6 +172,13 @@ func (s *Service) readRequest(ctx context.Context, w http.ResponseWriter, id cor
 	if p.WhatIfSettings != nil {
 		a.format = p.WhatIfSettings.ResultFormat
 	}
+	a.spec.Parameters = wireParameters(a.template, a.in.Parameters)
+	if err := s.chooseAzure(ctx, a, p.Environment); err != nil {
+		return nil, err
+	}
+	if err := s.resolveSecrets(ctx, a); err != nil {
+		return nil, err
+	}
 	a.spec.Withheld = a.hasKubeConfig()
 	if err := a.rejectPlaintextKubeConfig(); err != nil {
 		return nil, err
@@ -179,10 +186,6 @@ func (s *Service) readRequest(ctx context.Context, w http.ResponseWriter, id cor
 	a.in.Seed = make([]byte, 32)
 	_, _ = rand.Read(a.in.Seed) // Read never fails.
 	a.in.Fingerprint = requestFingerprint(a.in.Seed, a.spec.TemplateHash, a.in)
-	a.spec.Parameters = wireParameters(a.template, a.in.Parameters)
-	if err := s.chooseAzure(ctx, a, p.Environment); err != nil {
-		return nil, err
-	}
 	return a, s.plan(ctx, a)
 }
 
@@ -257,7 +260,7 @@ func (s *Service) fetch(ctx context.Context, at string, l arm.ContentLink) ([]by
 	return s.o.Link(ctx, template.Link{URI: l.URI, QueryString: l.QueryString})
 }
 
-// readParameters reads inline parameters of the form {name: {value}}, or a linked parameter file.
+// readParameters reads inline parameters of the form {name: {value}} or {name: {reference}}, or a linked parameter file.
 func (s *Service) readParameters(ctx context.Context, a *request, raw json.RawMessage, link *arm.ContentLink) error {
 	if len(raw) > 0 && raw[0] == '"' { // The parameters are encoded in a JSON string.
 		var text string
@@ -283,31 +286,42 @@ func (s *Service) readParameters(ctx context.Context, a *request, raw json.RawMe
 		return badContent("properties.parameters."+one, "differs from %q by case only, so both name the same parameter: send only one", other)
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		at := "properties.parameters." + name
-		entry, ok := given[name].(map[string]any)
-		if !ok {
-			return badContent(at, `must be {"value": …}`)
-		}
-		for field := range entry {
-			switch field {
-			case "value", "type", "metadata":
-			case "reference":
-				return badContent(at+".reference", "refers to a key vault secret, which this server cannot access: "+
-					"read the secret on the client and pass its value to a secure parameter")
-			case "expression":
-				return badContent(at+".expression",
-					"is only valid in a parameters file: evaluate it on the client and send the value, as radial deploy does")
-			default:
-				return badContent(at+"."+field, `is not known: a parameter is {"value": …}`)
-			}
-		}
-		v, ok := entry["value"]
-		if !ok {
-			return badContent(at, `has no value: a parameter is {"value": …}`)
+		v, err := readParameter("properties.parameters."+name, given[name])
+		if err != nil {
+			return err
 		}
 		a.in.Parameters[name] = v
 	}
 	return nil
+}
+
+// readParameter returns the value or the [template.SecretReference] in the entry of a parameter.
+func readParameter(at string, given any) (any, error) {
+	entry, ok := given.(map[string]any)
+	if !ok {
+		return nil, badContent(at, `must be {"value": …}`)
+	}
+	for field := range entry {
+		switch field {
+		case "value", "reference", "type", "metadata":
+		case "expression":
+			return nil, badContent(at+".expression",
+				"is only valid in a parameters file: evaluate it on the client and send the value, as radial deploy does")
+		default:
+			return nil, badContent(at+"."+field, `is not known: a parameter is {"value": …}`)
+		}
+	}
+	v, hasValue := entry["value"]
+	switch reference, hasReference := entry["reference"]; {
+	case hasValue && hasReference:
+		return nil, badContent(at+".reference", "refers to a key vault, but the parameter also has a value: send only one")
+	case hasReference:
+		ref, err := template.ReadSecretReference(reference, at+".reference")
+		return ref, badTemplate(err)
+	case !hasValue:
+		return nil, badContent(at, `has no value: a parameter is {"value": …}`)
+	}
+	return v, nil
 }
 
 func (s *Service) fetchParameters(ctx context.Context, a *request, link *arm.ContentLink) error {

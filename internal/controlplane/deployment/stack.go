@@ -115,7 +115,7 @@ func (b credentialsBody) read() (map[string]extension.Secrets, error) {
 			if m, ok := v.(map[string]any); ok {
 				if _, ok := m["reference"]; ok {
 					return nil, badContent("credentials."+name+"."+entry,
-						"refers to a key vault secret, which this server cannot access: read the secret on the client and send its value")
+						"refers to a key vault secret, which credentials cannot do: read the secret on the client and send its value")
 				}
 				v = m["value"]
 			}

@@ -45,7 +45,7 @@ func TestInvalidRequestsAreRejected(t *testing.T) {
 		"onError": {strings.Replace(body(templateWith(app)), `"mode"`,
 			`"onErrorDeployment":{"type":"LastSuccessful"},"mode"`, 1), "InvalidRequestContent", []string{"onErrorDeployment"}},
 		"key vault reference": {`{"properties":{"template":` + templateWith(app) +
-			`,"parameters":{"p":{"reference":{"keyVault":{"id":"/x"},"secretName":"s"}}}}}`, "InvalidRequestContent",
+			`,"parameters":{"p":{"reference":{"keyVault":{"id":"/x"}}}}}}`, "InvalidTemplate",
 			[]string{"properties.parameters.p.reference", "key vault"}},
 		"parameter expression": {`{"properties":{"template":` + templateWith(app) +
 			`,"parameters":{"p":{"expression":"[externalInputs('x')]"}}}}`, "InvalidRequestContent", []string{"properties.parameters.p.expression"}},

@@ -48,6 +48,8 @@ type Azure struct {
 	Cloud cloud.Configuration
 	// Transport sends the requests to Azure.
 	Transport policy.Transporter
+	// VaultTransport sends those to key vaults, whose hosts users name. If it is nil, they are not reached.
+	VaultTransport policy.Transporter
 	// TenantID and ClientID name the application or managed identity as which the run signs in.
 	TenantID, ClientID string
 	// Subscription and ResourceGroup come from the environment's providers.azure. Each may be empty.

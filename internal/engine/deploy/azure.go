@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -36,6 +37,27 @@ func (e *Engine) AzureOptions(ctx context.Context, q Request) template.Azure {
 // DescribeAzure reads the resource group or the subscription with an ARM ID, with the identity of a request.
 func (e *Engine) DescribeAzure(ctx context.Context, q Request, id string) (map[string]any, error) {
 	return e.newRun(q).describeAzureScope(ctx, id)
+}
+
+// ResolveSecrets replaces the key vault references in the parameters and the extension configs of a request with their secrets, which
+// it reads with the request's identity.
+func (e *Engine) ResolveSecrets(ctx context.Context, q Request) error {
+	r := e.newRun(q)
+	return q.Parsed.ResolveSecrets(q.Parameters, q.ExtensionConfigs, func(q template.Query) (any, error) { return r.query(ctx, nil, q) })
+}
+
+// changesSecret reports whether a preview has predicted a write of the secret that a query reads.
+func (r *run) changesSecret(q template.Query) bool {
+	args, _ := itemAt(q.Args, 0).(map[string]any)
+	id := r.azureIDOf(q) + "/secrets/" + core.StringAt(args, extension.SecretName)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, n := range r.previewState.written {
+		if strings.EqualFold(n.publicID, id) && n.predicted.change.Action != change.None {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *run) azureOptions(ctx context.Context) template.Azure {

@@ -151,7 +151,7 @@ func (e *Engine) expand(ctx context.Context, q Request, azure template.Azure) (*
 	o := template.Options{
 		Parameters: q.Parameters, ExtensionConfigs: q.ExtensionConfigs, ExternalInputs: q.ExternalInputs,
 		Deployment: q.deploymentName(), Scope: q.Scope, At: q.At, Location: q.Location, Namespace: q.Base.Namespace,
-		Now: q.Started, URI: q.URI, Secret: q.Secret, CheckQuery: checkQuery, Azure: azure,
+		Now: q.Started, URI: q.URI, CheckQuery: checkQuery, Azure: azure,
 		Redact: func(v any) { redact.Mask(ctx, v) }, Hold: budget.From(ctx).Charge,
 		Run: redact.From(ctx), FindSecrets: q.Kind != "", // The context of a recipe carries secrets in a plain parameter.
 	}

@@ -24,7 +24,7 @@ func (f *frame) answer(ctx context.Context, q template.Query) (value any, known 
 	}
 	function := strings.ToLower(q.Function)
 	switch {
-	case function == "target", n != nil && state == nil:
+	case function == "target", n != nil && state == nil, q.Function == extension.GetSecret && r.changesSecret(q):
 		return nil, false
 	case r.azureIDOf(q) != "" && (n == nil || function != "reference" && extension.IsARMID(n.publicID) && n.child == nil):
 		value, err := r.query(ctx, nil, q) // If it fails, the deployment may create the resource first.

@@ -227,6 +227,10 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 func (r *run) query(ctx context.Context, api ResourceAPI, q template.Query) (any, error) {
 	publicID := r.azureIDOf(q)
 	read := extension.AzureLineage(publicID)
+	if publicID == "" && q.Function == extension.GetSecret {
+		return nil, core.Errorf(core.CodeInvalidTemplate, "cannot read a secret of %.300q, which is no key vault in Azure: deploy through a "+
+			"Radial server with an --environment that has providers.azure, or pass the value itself", q.ID)
+	}
 	if publicID == "" {
 		id, err := core.ParseID(q.ID)
 		if err != nil || !id.IsResource() {

@@ -89,8 +89,6 @@ type Request struct {
 	// and outcomes in batches. A run that succeeds omits the entries of resources that were up to date. If nil,
 	// nothing is stored.
 	Record Record
-	// Secret resolves references to key stores. If nil, they are rejected.
-	Secret func(template.SecretReference) (string, error)
 	// Secrets holds credentials supplied with the request instead of the template. Kubeconfigs, such as those
 	// for deleting in UserOwned scopes, are keyed by the scope's fingerprint; the empty key matches any scope.
 	// The secret configuration of other extensions is keyed by extension name.

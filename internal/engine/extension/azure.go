@@ -131,6 +131,13 @@ func DescribeAzure(armID string) string {
 	return resourceType + " " + strconv.Quote(name)
 }
 
+// GetSecret is the action of a key vault that returns the value of a secret. SecretName and SecretVersion are its arguments.
+const (
+	GetSecret     = "getSecret"
+	SecretName    = "name"
+	SecretVersion = "version"
+)
+
 // FunctionArguments is the entry of an action's arguments that holds those of a template function.
 const FunctionArguments = "functionArguments"
 

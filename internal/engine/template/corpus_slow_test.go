@@ -206,7 +206,6 @@ func corpusOptions(t *Template, file string) Options {
 		Azure: Azure{Query: func(q Query) (any, error) {
 			return map[string]any{"apiVersions": []any{"2020-01-01"}, "locations": []any{"westus"}}, nil
 		}},
-		Secret: func(SecretReference) (string, error) { return "from the vault", nil },
 	}
 	switch t.Level() {
 	case LevelGroup:

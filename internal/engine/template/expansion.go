@@ -16,8 +16,7 @@ type Options struct {
 	// Parameters are the values of declared parameters, as decoded by encoding/json. Strings are never
 	// evaluated as expressions.
 	Parameters map[string]any
-	// ExtensionConfigs overrides the configuration of extensions, by alias and entry name. Each entry is
-	// {"value": …} or {"keyVaultReference": …}.
+	// ExtensionConfigs overrides the configuration of extensions, by alias and entry name. Each entry is {"value": …}.
 	ExtensionConfigs map[string]map[string]any
 	// ExternalInputs are the values of externalInputs(), by name.
 	ExternalInputs map[string]any
@@ -53,8 +52,6 @@ type Options struct {
 	// FindSecrets makes the expansion search its parameters that are not declared secure, such as the context of a recipe, and the
 	// resources that it reads, for the secrets of Run.
 	FindSecrets bool
-	// Secret resolves a key vault reference. If it is nil, such references are rejected.
-	Secret func(SecretReference) (string, error)
 	// Link loads a linked template or parameters file. If it is nil, links are rejected.
 	Link func(Link) ([]byte, error)
 	// URI is where this template came from, for relative links.
@@ -83,7 +80,7 @@ type Runtime interface {
 // Query is a request for runtime data other than the properties of the template's own resources.
 type Query struct {
 	// Function is "reference" (for an external resource or with Full), "target", a name that starts with
-	// "list", or a function handled by [Azure].Query.
+	// "list", [extension.GetSecret], or a function handled by [Azure].Query.
 	Function string
 	// Resource is the queried resource of the expansion, or nil for an external resource.
 	Resource *Resource
@@ -303,7 +300,9 @@ func (p *Expansion) readParameters(values map[string]any) error {
 		cell := &lazyValue{secret: q.secure || p.secure[strings.ToLower(q.name)] == isSecret}
 		p.params[q] = cell
 		raw, given := supplied[strings.ToLower(q.name)]
-		switch {
+		switch _, isReference := raw.(SecretReference); {
+		case isReference:
+			return unresolvedSecretError("parameters." + q.name)
 		case given && raw == Unknown:
 			cell.state = cellUnknown
 		case given:

@@ -416,9 +416,6 @@ func FuzzParameters(f *testing.F) {
 		if err != nil {
 			return
 		}
-		_, _, _ = file.Values(ParameterSources{
-			Secret: func(SecretReference) (string, error) { return "s", nil },
-			Input:  func(string, InputDefinition) (any, error) { return "i", nil },
-		})
+		_, _, _ = file.Values(ParameterSources{Input: func(string, InputDefinition) (any, error) { return "i", nil }})
 	})
 }

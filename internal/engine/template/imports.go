@@ -2,7 +2,6 @@ package template
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
 	"sort"
@@ -381,7 +380,7 @@ func (p *Expansion) override(x *Extension, config map[string]any) error {
 				break
 			}
 		}
-		v, secure, err := p.resolveConfigEntry(overrides[name], "extensionConfigs."+x.Alias+"."+name)
+		v, secure, err := configValue(overrides[name], "extensionConfigs."+x.Alias+"."+name)
 		if err != nil {
 			return err
 		}
@@ -394,8 +393,8 @@ func (p *Expansion) override(x *Extension, config map[string]any) error {
 	return nil
 }
 
-// resolveConfigEntry returns the value of a {"value": v} or {"keyVaultReference": …} entry.
-func (p *Expansion) resolveConfigEntry(entry any, target string) (v any, secure bool, err error) {
+// configValue returns the value of an entry of [Options].ExtensionConfigs.
+func configValue(entry any, target string) (v any, secure bool, err error) {
 	m, ok := entry.(map[string]any)
 	if !ok {
 		return nil, false, core.Errorf(core.CodeInvalidTemplate, "%s must be an object with value or keyVaultReference", target).
@@ -404,55 +403,8 @@ func (p *Expansion) resolveConfigEntry(entry any, target string) (v any, secure 
 	if v, ok := m["value"]; ok {
 		return v, m["secure"] == true, nil
 	}
-	for _, name := range []string{"keyVaultReference", "reference"} {
-		if ref, ok := m[name]; ok {
-			v, err := p.resolveSecret(ref, target)
-			return v, true, err
-		}
+	if referenceIn(m) != nil {
+		return nil, false, unresolvedSecretError(target)
 	}
 	return nil, false, core.Errorf(core.CodeInvalidTemplate, "%s has neither value nor keyVaultReference", target).WithTarget(target)
-}
-
-// SecretReference identifies a secret in a key vault.
-type SecretReference struct {
-	Vault   string
-	Name    string
-	Version string
-}
-
-func readSecretReference(v any, target string) (SecretReference, error) {
-	var wire struct {
-		KeyVault struct {
-			ID string `json:"id"`
-		} `json:"keyVault"`
-		SecretName    string `json:"secretName"`
-		SecretVersion string `json:"secretVersion"`
-	}
-	text, err := json.Marshal(Export(v))
-	if err == nil {
-		err = json.Unmarshal(text, &wire)
-	}
-	if err != nil || wire.KeyVault.ID == "" || wire.SecretName == "" {
-		return SecretReference{}, core.Errorf(core.CodeRecipeInvalid, "%s: a reference must have keyVault.id and secretName", target).
-			WithTarget(target)
-	}
-	return SecretReference{wire.KeyVault.ID, wire.SecretName, wire.SecretVersion}, nil
-}
-
-// resolveSecret resolves a reference to a key vault.
-func (p *Expansion) resolveSecret(v any, target string) (any, error) {
-	ref, err := readSecretReference(v, target)
-	if err != nil {
-		return nil, err
-	}
-	if p.options.Secret == nil {
-		return nil, core.Errorf(core.CodeRecipeInvalid, "%s refers to the secret %q of %s: no source of secrets is configured; "+
-			"pass the value itself", target, ref.Name, ref.Vault).WithTarget(target)
-	}
-	value, err := p.options.Secret(ref)
-	if err == nil {
-		p.registerSecret(value)
-		p.noteSecret(true)
-	}
-	return value, err
 }

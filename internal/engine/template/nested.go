@@ -188,10 +188,11 @@ func (p *Expansion) linkedParameters(e *evaluator, link *node, secure map[string
 	if err != nil {
 		return nil, err
 	}
-	values, _, err := f.values(ParameterSources{Secret: p.options.Secret}, p.shared)
-	for name := range values {
-		if m := f.n.get("parameters").get(name); m.get("value") == nil && m.get("expression") == nil {
+	values, _, err := f.values(ParameterSources{}, p.shared)
+	for name, v := range values {
+		if ref, ok := v.(SecretReference); ok && err == nil {
 			secure[strings.ToLower(name)] = isSecret
+			values[name], err = e.secretParameter(ref, name)
 		}
 	}
 	return values, err
@@ -310,10 +311,7 @@ func (p *Expansion) nestedParameter(e *evaluator, m *node) (any, error) {
 			return inner, nil
 		}
 		if ref, has := o.Get("reference"); has {
-			if e.previews() && p.options.Secret == nil {
-				return Unknown, nil
-			}
-			return p.resolveSecret(ref, m.path())
+			return e.secretParameter(Export(ref), m.path())
 		}
 	}
 	return nil, m.errorf("a deployment parameter must be an object with value or reference")
@@ -346,7 +344,7 @@ func (p *Expansion) parametersFromExpression(
 		}
 		inner, has := entry.Get("value")
 		if ref, is := entry.Get("reference"); is && !has {
-			if inner, err = p.resolveSecret(ref, ps.path()+"."+k); err != nil {
+			if inner, err = e.secretParameter(Export(ref), ps.path()+"."+k); err != nil {
 				return nil, err
 			}
 			secure[strings.ToLower(k)] = isSecret
@@ -370,28 +368,37 @@ func (p *Expansion) nestedConfigs(e *evaluator, n *node) (map[string]map[string]
 	}
 	out := map[string]map[string]any{}
 	for _, m := range n.fields {
-		v, err := e.result(m, "")
+		config, err := p.nestedConfig(e, m)
 		if e.previews() && errors.Is(err, errRuntime) && p.assumed == nil {
 			continue // The configuration is not known yet. A prediction fails instead, because it would name the wrong targets.
 		}
 		if err != nil {
 			return nil, err
 		}
-		o, ok := v.(*orderedMap)
-		if !ok {
-			return nil, m.errorf("the configuration of an extension must be an object, got %s", typeName(v))
-		}
-		config := Export(o).(map[string]any)
-		for k, entry := range config {
-			fields, ok := entry.(map[string]any)
-			if !ok {
-				return nil, m.errorf("the entry %q must be an object with value or keyVaultReference", k)
-			}
-			if c := m.get(k); c != nil && p.tainted(c) || m.kind == kindString && p.tainted(m) {
-				fields["secure"] = true
-			}
-		}
 		out[m.key] = config
 	}
 	return out, nil
+}
+
+// nestedConfig evaluates the configuration of one extension, and reads its secrets.
+func (p *Expansion) nestedConfig(e *evaluator, m *node) (map[string]any, error) {
+	v, err := e.result(m, "")
+	if err != nil {
+		return nil, err
+	}
+	o, ok := v.(*orderedMap)
+	if !ok {
+		return nil, m.errorf("the configuration of an extension must be an object, got %s", typeName(v))
+	}
+	config := Export(o).(map[string]any)
+	for k, entry := range config {
+		fields, ok := entry.(map[string]any)
+		if !ok {
+			return nil, m.errorf("the entry %q must be an object with value or keyVaultReference", k)
+		}
+		if c := m.get(k); c != nil && p.tainted(c) || m.kind == kindString && p.tainted(m) {
+			fields["secure"] = true
+		}
+	}
+	return config, resolveConfig(m.key, config, e.readSecret)
 }

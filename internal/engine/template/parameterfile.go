@@ -25,11 +25,10 @@ type InputDefinition struct {
 	Config any
 }
 
-// ParameterSources resolves the secrets and external inputs that a parameters file refers to. If a function is
-// nil, references of that kind are rejected.
+// ParameterSources has what a parameters file needs from elsewhere.
 type ParameterSources struct {
-	Secret func(SecretReference) (string, error)
-	Input  func(name string, d InputDefinition) (any, error)
+	// Input resolves an external input. If it is nil, one without a value is rejected.
+	Input func(name string, d InputDefinition) (any, error)
 	// Overridden, if set, selects the parameters that get their values elsewhere. They are not evaluated, and the
 	// external inputs that only they use need no value.
 	Overridden func(parameter string) bool
@@ -137,7 +136,8 @@ func (f *ParameterFile) Names() (names []string) {
 }
 
 // Values returns the parameter values, and the extension configurations for [Options.ExtensionConfigs]. String
-// values are never evaluated, even if they look like expressions. Errors never include values.
+// values are never evaluated, even if they look like expressions. A key vault reference stays one; see
+// [Template.ResolveSecrets]. Errors never include values.
 func (f *ParameterFile) Values(s ParameterSources) (params map[string]any, extensions map[string]map[string]any, err error) {
 	return f.values(s, newShared(f.limits))
 }
@@ -148,7 +148,6 @@ func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[stri
 	if err != nil {
 		return nil, nil, err
 	}
-	p.options.Secret = s.Secret
 	if p.options.ExternalInputs, err = f.inputs(s); err != nil {
 		return nil, nil, err
 	}
@@ -176,7 +175,10 @@ func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[stri
 			if err != nil {
 				return nil, nil, p.publicError(err)
 			}
-			config[m.key] = map[string]any{"value": v, "secure": m.get("value") == nil && m.get("expression") == nil}
+			config[m.key] = map[string]any{"value": v, "secure": false}
+			if ref, ok := v.(SecretReference); ok {
+				config[m.key] = map[string]any{"keyVaultReference": ref}
+			}
 		}
 		extensions[x.key] = config
 	}
@@ -229,7 +231,7 @@ func (f *ParameterFile) value(e *evaluator, m *node) (any, error) {
 		return Export(v.raw()), nil
 	}
 	if r := cmp.Or(m.get("reference"), m.get("keyVaultReference")); r != nil {
-		return e.p.resolveSecret(r.raw(), m.path())
+		return ReadSecretReference(Export(r.raw()), m.path())
 	}
 	x := m.get("expression")
 	if err := x.expectKind("an expression", kindString); err != nil {

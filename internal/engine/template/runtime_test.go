@@ -63,10 +63,12 @@ func TestExtensionConfigsAreResolvedAndPassedToModules(t *testing.T) {
 	o.ExtensionConfigs = map[string]map[string]any{
 		"K8S": {"kubeconfig": map[string]any{"keyVaultReference": map[string]any{"keyVault": map[string]any{"id": "/v"}, "secretName": "s"}}},
 	}
-	if _, err := planOf(t, text, o); err == nil || !strings.Contains(err.Error(), `the secret "s" of /v: no source of secrets is configured`) {
-		t.Errorf("got %v, want an error about the missing secret source", err)
+	if _, err := planOf(t, text, o); err == nil || !strings.Contains(err.Error(), "k8s.kubeconfig refers to a key vault") {
+		t.Errorf("got %v, want an error about the unresolved reference", err)
 	}
-	o.Secret = func(r SecretReference) (string, error) { return "from " + r.Vault, nil }
+	if err := resolveConfig("K8S", o.ExtensionConfigs["K8S"], func(q Query) (any, error) { return "from " + q.ID, nil }); err != nil {
+		t.Fatal(err)
+	}
 	if p, err = planOf(t, text, o); err != nil {
 		t.Fatal(err)
 	}

@@ -158,8 +158,14 @@ type credential struct {
 	clientID string
 }
 
-func (c credential) GetToken(context.Context, policy.TokenRequestOptions) (azcore.AccessToken, error) {
-	return azcore.AccessToken{Token: c.s.Token(c.clientID), ExpiresOn: time.Now().Add(time.Hour)}, nil
+func (c credential) GetToken(_ context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
+	c.s.mu.Lock()
+	defer c.s.mu.Unlock()
+	audience := c.s.URL
+	if slices.Contains(o.Scopes, vaultAudience+"/.default") {
+		audience = vaultAudience
+	}
+	return azcore.AccessToken{Token: c.s.issue(c.s.mustApplication(c.clientID), audience), ExpiresOn: time.Now().Add(time.Hour)}, nil
 }
 
 // issue creates a token that has the form and the main claims of a real one.

@@ -60,7 +60,7 @@ func managementTypes() map[string]Type {
 		},
 		typeVault: {
 			Created: http.StatusOK, Create: ProvisioningState, Running: "RegisteringDns", NameTaken: "VaultAlreadyExists",
-			Defaults: `{"tags":{},"properties":{"vaultUri":"https://{name}.vault.azure.invalid/","enableSoftDelete":true}}`,
+			Defaults: `{"tags":{},"properties":{"enableSoftDelete":true}}`,
 		},
 		// Its DELETE got 405 at first, and 400 in 2025 (Azure/terraform-provider-azapi issue 879). The specification gives it tags,
 		// and a location that is read-only.

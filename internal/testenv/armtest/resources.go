@@ -159,6 +159,9 @@ func (s *Server) store(p path, written object, by author) *resource {
 	if r.is(typeRoleAssignment) {
 		r.completeAssignment()
 	}
+	if r.is(typeVault) {
+		fill(r.body, object{"properties": object{"vaultUri": s.URL + vaultsPath + r.name + "/"}})
+	}
 	s.changeParent(p)
 	return r
 }

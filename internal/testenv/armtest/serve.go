@@ -91,6 +91,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer.write(w, answer.encode())
 		return
 	}
+	if strings.HasPrefix(r.URL.Path, vaultsPath) {
+		answer := s.serveSecret(r)
+		answer.write(w, answer.encode())
+		return
+	}
 	q := request{path: parsePath(r.URL.Path), method: r.Method, url: r.URL.EscapedPath(), query: r.URL.Query(), header: r.Header}
 	q.raw, _ = io.ReadAll(r.Body)
 	call := Call{Method: r.Method, Path: r.URL.Path, APIVersion: q.query.Get("api-version"), Body: string(q.raw)}

@@ -33,7 +33,8 @@ func (c *Client) AzureEnvironment() string {
 func (s *Session) Azure(scope cloudauth.Placement) cloudauth.Azure {
 	return cloudauth.Azure{
 		Environment: s.subject.Environment, Credential: s, Cloud: s.client.o.Azure, Transport: s.client.resourceManager,
-		TenantID: s.credential.TenantID, ClientID: s.credential.ClientID, Subscription: scope.Subscription, ResourceGroup: scope.ResourceGroup,
+		VaultTransport: s.client.named,
+		TenantID:       s.credential.TenantID, ClientID: s.credential.ClientID, Subscription: scope.Subscription, ResourceGroup: scope.ResourceGroup,
 	}
 }
 
@@ -81,7 +82,7 @@ func (s *Session) acrLogin(ctx context.Context, host string) (username, password
 		if err != nil {
 			return err
 		}
-		body, err := s.send(s.client.registries, r)
+		body, err := s.send(s.client.named, r)
 		if err == nil && (json.Unmarshal(body, &answer) != nil || answer.RefreshToken == "") {
 			return httpclient.ErrNotUnderstood
 		}

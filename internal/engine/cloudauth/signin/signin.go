@@ -36,7 +36,7 @@ type Options struct {
 	STS, ECR string
 	// Google replaces the endpoints of Google's services for tokens.
 	Google string
-	// Addresses restricts the registries that users name; nil allows all.
+	// Addresses restricts the registries and the key vaults that users name; nil allows all.
 	Addresses *httpclient.Policy
 	// HTTP, if set, sends all requests.
 	HTTP *http.Client
@@ -44,8 +44,9 @@ type Options struct {
 
 // Client creates sessions. It is safe for concurrent use.
 type Client struct {
-	o                                     Options
-	services, registries, resourceManager *http.Client
+	o Options
+	// named reaches the hosts that users name.
+	services, named, resourceManager *http.Client
 }
 
 // New returns a Client.
@@ -56,7 +57,7 @@ func New(o Options) *Client {
 	o.Azure.ActiveDirectoryAuthorityHost = cmp.Or(o.Azure.ActiveDirectoryAuthorityHost, cloud.AzurePublic.ActiveDirectoryAuthorityHost)
 	client := func(options httpclient.Options) *http.Client { return cmp.Or(o.HTTP, httpclient.New(options)) }
 	return &Client{
-		o: o, services: client(httpclient.Options{}), registries: client(httpclient.Options{Addresses: o.Addresses}),
+		o: o, services: client(httpclient.Options{}), named: client(httpclient.Options{Addresses: o.Addresses}),
 		resourceManager: client(httpclient.Options{MaxBytes: maxResourceManagerResponse, Timeout: time.Minute}),
 	}
 }

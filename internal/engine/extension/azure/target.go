@@ -136,6 +136,9 @@ func (t *Target) Invoke(ctx context.Context, ref extension.Ref, action string, a
 	if list, ok := isDescription(a, args); ok {
 		return t.describe(ctx, a, action, list)
 	}
+	if action == extension.GetSecret {
+		return t.getSecret(ctx, a, args)
+	}
 	if !strings.HasPrefix(strings.ToLower(action), "list") || strings.Contains(action, "/") {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%.80q is not a list action", action)
 	}
