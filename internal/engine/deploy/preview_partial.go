@@ -38,7 +38,12 @@ func (it *item) excuse(err error) error {
 // bindAllPartly is [frame.bindAll] for a preview. It also prepares the nested deployments that have no dependencies, so that
 // the targets know of all objects before the first dry run, and can read them together.
 func (f *frame) bindAllPartly(ctx context.Context) error {
-	f.expansion.Assume(func(template.Query) (any, bool) { return nil, false })
+	f.expansion.Assume(func(q template.Query) (any, bool) {
+		if q.Function != extension.GetSecret { // A module may read a secret without depending on anything.
+			return nil, false
+		}
+		return f.answer(ctx, q)
+	})
 	for _, n := range f.nodes {
 		if n.res.Uncertain {
 			n.err = n.giveUp(change.UnknownValue, "its condition, count or name is only known during deployment")
