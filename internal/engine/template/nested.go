@@ -64,13 +64,8 @@ func (p *Expansion) nested(r *Resource, rt Runtime) (*Expansion, error) {
 		return nil, &nodeRuntimeError{props, &runtimeError{"the template of " + r.Symbol}}
 	}
 	secure := map[string]secrecy{}
-	// Only inner deployments, linked ones and those of an import have their own parameters.
-	if p.t.nested[r.n] != nil || props.get("templateLink") != nil || r.n.alias() != nil {
-		if o.Parameters, err = p.nestedParameters(e, t, r, props, secure); err != nil {
-			return nil, err
-		}
-	} else if ps := props.get("parameters"); ps != nil && len(ps.fields) > 0 {
-		return nil, ps.errorf("a deployment with outer scope cannot have parameters: set expressionEvaluationOptions.scope to inner")
+	if o.Parameters, err = p.nestedParameters(e, t, r, props, secure); err != nil {
+		return nil, err
 	}
 	if o.ExtensionConfigs, err = p.nestedConfigs(e, props.get("extensionConfigs")); err != nil {
 		return nil, err
@@ -131,7 +126,7 @@ func (p *Expansion) nestedTemplate(e *evaluator, r *Resource, props *node) (*Tem
 		return t, l.URI, err
 	}
 	body := props.get("template")
-	instance, err := e.instantiate(body)
+	instance, err := e.instantiate(p.t.authoredTemplate(body))
 	if err != nil {
 		return nil, "", err
 	}
@@ -141,6 +136,19 @@ func (p *Expansion) nestedTemplate(e *evaluator, r *Resource, props *node) (*Tem
 	instance.parent, instance.key, instance.arrayIndex = props, body.key, body.arrayIndex
 	t, err := load(instance, p.t.limits, p.t.depth+1)
 	return t, p.options.URI, err
+}
+
+// authoredTemplate returns the object in the variable to which the template of a deployment refers, as Bicep compiles
+// loadJsonContent(), or else body. The author has written that object, so its escaped expressions are those of the nested template.
+// The result of any other expression is data.
+func (t *Template) authoredTemplate(body *node) *node {
+	if c, ok := body.expr.(*call); ok && c.fn != nil && c.fn.name == "variables" {
+		name, _ := literalArg(c, 0)
+		if v := t.variables[strings.ToLower(name)]; v != nil && v.kind == kindObject {
+			return v
+		}
+	}
+	return body
 }
 
 // loadLinked parses a linked template, once for all deployments that link to it.

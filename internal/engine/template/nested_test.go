@@ -114,7 +114,7 @@ func TestNestedErrorsReportCauseAndPosition(t *testing.T) {
 		"parent's parameter in inner scope": {nestedTemplate("inner", "", body("[parameters('name')]")),
 			`resources.dep.properties.template.outputs.x.value (line 8, column 44): parameters: there is no parameter "name"`},
 		"outer parameters": {nestedTemplate("outer", `,"parameters":{"a":{"value":1}}`, body("x")),
-			"set expressionEvaluationOptions.scope to inner"},
+			`the template of dep has no parameter "a"`},
 		"unknown parameter": {nestedTemplate("inner", `,"parameters":{"nam":{"value":1}}`, body("x")),
 			`the template of dep has no parameter "nam"`},
 		"complete": {strings.Replace(nestedTemplate("inner", "", body("x")), "Incremental", "Complete", 1),
@@ -320,5 +320,24 @@ func TestLimitsAcceptMaximumAndRejectOneMore(t *testing.T) {
 	if _, err := ParseParameters([]byte(`"` + strings.Repeat("x", 4<<20-1) + `"`)); err == nil ||
 		!strings.Contains(err.Error(), "the limit is 4194304") {
 		t.Errorf("parameters file of 4 MiB and one byte: got %v, want a limit error", err)
+	}
+}
+
+func TestOuterTemplateFromAVariableTakesParameters(t *testing.T) {
+	const body = `{"contentVersion":"1","parameters":{"a":{"type":"string"}},"resources":[],
+	 "outputs":{"x":{"type":"string","value":"[[parameters('a')]"}}}`
+	for _, given := range []string{body, `"[variables('file')]"`} {
+		text := nestedTemplate("Outer", `,"parameters":{"a":{"value":"[parameters('name')]"}}`, given)
+		p, err := planOf(t, strings.Replace(text, `"variables":{`, `"variables":{"file":`+body+`,`, 1), Options{Scope: core.GroupID("g")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		n, err := p.Nested(p.Resources[1], fakeRuntime{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if outs, err := n.Outputs(fakeRuntime{}); err != nil || outs[0].Value != "parent" {
+			t.Errorf("got %v and %v, want the parent's value", outs, err)
+		}
 	}
 }
