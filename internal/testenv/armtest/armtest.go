@@ -114,7 +114,8 @@ type Server struct {
 	// stored counts the resources that were ever created.
 	stored int
 	// assigned holds the roles that a test has given, which are not resources.
-	assigned []assignment
+	assigned      []assignment
+	anyRoleExists bool
 
 	directory
 	trouble

@@ -96,14 +96,19 @@ func (s *Server) changeParent(child path) {
 }
 
 // Tag sets one tag of a resource and changes nothing else, as if a person had done it. An empty value removes the tag.
-func (s *Server) Tag(id, name, value string) {
+// It reports false if the resource has no tags of its own.
+func (s *Server) Tag(id, name, value string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.find(id)
+	if t := s.typeOf(r.path); !t.tracks(r.path) && t.Tags != KeepsOnlyTags {
+		return false
+	}
 	tags, _ := r.body["tags"].(object)
 	tags = clone(tags)
 	if tags[name] = value; value == "" {
 		delete(tags, name)
 	}
 	r.body["tags"], r.written["tags"] = tags, tags
+	return true
 }

@@ -11,7 +11,7 @@ import (
 func KnownTypes() map[string]Type {
 	types := managementTypes()
 	for _, more := range []func() map[string]Type{
-		networkTypes, storageTypes, cacheTypes, sqlTypes, cosmosTypes, messagingTypes, aiTypes, webTypes, settingTypes,
+		networkTypes, storageTypes, cacheTypes, sqlTypes, cosmosTypes, messagingTypes, aiTypes, webTypes, settingTypes, serviceTypes,
 	} {
 		maps.Copy(types, more())
 	}
@@ -104,7 +104,9 @@ func networkTypes() map[string]Type {
 		"Microsoft.Network/routeTables": network(Type{
 			InUse: "InUseRouteTableCannotBeDeleted", Defaults: guid, Children: map[string]string{"routes": ""},
 		}),
-		"Microsoft.Network/loadBalancers":                       network(Type{Defaults: guid, Children: map[string]string{"inboundNatRules": ""}}),
+		"Microsoft.Network/loadBalancers": network(Type{
+			Defaults: `{"properties":{"resourceGuid":"{guid}","backendAddressPools":[]}}`, Children: map[string]string{"inboundNatRules": ""},
+		}),
 		"Microsoft.Network/networkSecurityGroups/securityRules": child,
 		"Microsoft.Network/routeTables/routes":                  child,
 		"Microsoft.Network/loadBalancers/inboundNatRules":       child,

@@ -342,7 +342,7 @@ func (s *Server) act(q request) reply {
 	}
 	if r != nil && action == "list" && len(s.typeOf(q.path).ListedOnly) > 0 {
 		listed := s.view(r)
-		set(listed, "properties", r.written["properties"])
+		listed["properties"] = s.listedProperties(r)
 		return reply{status: http.StatusOK, body: listed}
 	}
 	for name, result := range s.typeOf(q.path).Actions {

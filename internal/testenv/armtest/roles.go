@@ -198,6 +198,13 @@ func (s *Server) checkRoles(q request) reply {
 		"action '%s' over scope '%s' or the scope is invalid.", q.caller.clientID, q.caller.principalID, action, q.id)
 }
 
+// AcceptAnyRole lets assignments name the built-in roles that the server lacks. They allow nothing.
+func (s *Server) AcceptAnyRole() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.anyRoleExists = true
+}
+
 // checkAssignment refuses a role assignment that is invalid, changes an existing one, or repeats another.
 func (s *Server) checkAssignment(q request, old *resource, body object) reply {
 	if !q.is(typeRoleAssignment) {
@@ -209,7 +216,7 @@ func (s *Server) checkAssignment(q request, old *resource, body object) reply {
 	switch {
 	case len(q.name) != len(Tenant) || strings.Count(q.name, "-") != 4:
 		return failure(http.StatusBadRequest, "InvalidRoleAssignmentId", "The role assignment ID '%s' is not a GUID.", q.name)
-	case !defined:
+	case !defined && !s.anyRoleExists:
 		return failure(http.StatusBadRequest, "RoleDefinitionDoesNotExist", "The role definition '%s' does not exist.", wanted.role)
 	case old != nil && assignmentOf(old.path, old.body) != wanted:
 		return failure(http.StatusBadRequest, "RoleAssignmentUpdateNotPermitted",

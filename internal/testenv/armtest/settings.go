@@ -1,6 +1,9 @@
 package armtest
 
-import "net/http"
+import (
+	"net/http"
+	"strings"
+)
 
 // settingTypes returns the resources that exist as soon as their parent does. They and their first values are those of
 // pulumi/pulumi-azure-native, provider/pkg/openapi/defaults/defaultResourcesState.go. Storage and databases have more.
@@ -28,9 +31,27 @@ func settingTypes() map[string]Type {
 		// A site's settings show its location and tags, and hide their secret values (Azure/arm-template-whatif issue 149).
 		config := setting("")
 		config.FromParent, config.ListedOnly = []string{"location", "tags"}, []string{"appsettings", "connectionstrings"}
-		types[site+"/config"], types[site+"/basicPublishingCredentialsPolicies"] = config, setting(`"allow":true`)
+		publishing := setting(`"allow":true`)
+		publishing.FromParent = config.FromParent
+		types[site+"/config"], types[site+"/basicPublishingCredentialsPolicies"] = config, publishing
 	}
 	return types
+}
+
+// listedProperties returns the hidden properties of a setting. The app settings of a site are those of the later of two writes: the
+// setting's, and the site's with siteConfig.appSettings.
+func (s *Server) listedProperties(r *resource) object {
+	properties, _ := r.written["properties"].(object)
+	site := s.find(r.parent)
+	items, listed := itemsOf(site.written, "siteConfig.appSettings")
+	if !listed || !strings.EqualFold(r.name, "appsettings") || r.changed.After(site.changed) {
+		return clone(properties)
+	}
+	properties = object{}
+	for _, item := range items {
+		properties[textAt(item, "name")] = item["value"]
+	}
+	return properties
 }
 
 // webTypes returns the types of App Service and Container Apps.
@@ -40,7 +61,7 @@ func webTypes() map[string]Type {
 		// A GET of a site has null for these (Azure/arm-template-whatif issue 149).
 		WriteOnly: []string{"properties.siteConfig.appSettings", "properties.siteConfig.connectionStrings"},
 		Defaults: `{"properties":{"state":"Running","defaultHostName":"{name}.azurewebsites.invalid",
-			"hostNames":["{name}.azurewebsites.invalid"]}}`,
+			"hostNames":["{name}.azurewebsites.invalid"],"customDomainVerificationId":"{guid}","outboundIpAddresses":"192.0.2.8"}}`,
 	})
 	return map[string]Type{
 		typeSite: site, typeSite + "/slots": site,
