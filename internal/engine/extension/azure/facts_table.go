@@ -13,8 +13,10 @@ const (
 	fromOperator = "Azure/azure-service-operator, v2/api/network/customizations and issue 1944"
 	// fromDefaults is Pulumi's list of the resources that exist before their first PUT.
 	fromDefaults = "pulumi/pulumi-azure-native, defaultResourcesState.go"
-	// fromService is what a service creates by itself according to its documentation. These rows were not checked against a recording.
-	fromService = "the documentation of the service"
+	// fromSpecsInferred is for a type whose specification prescribes its names. That they exist from the start is inferred.
+	fromSpecsInferred = "inferred from " + fromSpecs
+	// fromService is for the well-known names of what a service creates by itself.
+	fromService = "general knowledge of the service, not checked against a recording"
 )
 
 // factTable returns what is known to differ between types. A type may have several rows.
@@ -58,7 +60,7 @@ func methodFacts() []fact {
 		rows(noGet|noDelete|alwaysExists|noTags, "Azure/terraform-provider-azapi, issue 241", staticSites+": config"),
 		rows(noGet, fromSpecs, sites+": functions/keys", "RecoveryServices/vaults/certificates",
 			"Sql/servers/databases/dataMaskingPolicies/rules"),
-		rows(noGet|hasHead, fromSpecs, apis+": gateways/apis", apis+" "+apis+"/workspaces: products/apis products/groups groups/users",
+		rows(noGet|hasHead, fromSpecs, apis+": gateways/apis products/apis products/groups groups/users workspaces/groups/users",
 			apis+"/notifications "+apis+"/workspaces/notifications: recipientEmails recipientUsers"),
 		rows(noDelete, "Azure/terraform-provider-azapi, issue 879", "KeyVault/vaults/secrets"),
 		rows(noDelete, "Azure/terraform-provider-azapi, issues 199 and 685", "Authorization/roleEligibilityScheduleRequests"),
@@ -75,15 +77,18 @@ func defaultFacts() []fact {
 		rows(alwaysExists|noTags, fromDefaults,
 			"Resources/tags", "Security: advancedThreatProtectionSettings defenderForStorageSettings",
 			"Storage/storageAccounts: blobServices fileServices queueServices tableServices",
-			ossServers+": configurations securityAlertPolicies", namespaces+": networkRuleSets",
-			sqlServers+": advisors auditingSettings extendedAuditingSettings securityAlertPolicies encryptionProtector azureADOnlyAuthentications",
-			sqlDatabases+": advisors auditingSettings extendedAuditingSettings securityAlertPolicies transparentDataEncryption",
-			sqlDatabases+": backupLongTermRetentionPolicies backupShortTermRetentionPolicies dataMaskingPolicies geoBackupPolicies",
+			ossServers+": configurations", "DBforMySQL/servers DBforPostgreSQL/servers DBforMariaDB/servers: securityAlertPolicies",
+			namespaces+": networkRuleSets",
+			sqlServers+": securityAlertPolicies encryptionProtector azureADOnlyAuthentications",
+			sqlDatabases+": securityAlertPolicies transparentDataEncryption", "Sql/servers Sql/servers/databases: advisors",
+			"Sql/servers Sql/servers/databases Synapse/workspaces Synapse/workspaces/sqlPools: auditingSettings extendedAuditingSettings",
+			"Sql/servers/databases Sql/managedInstances/databases: backupLongTermRetentionPolicies backupShortTermRetentionPolicies",
+			"Sql/servers/databases Synapse/workspaces/sqlPools: dataMaskingPolicies geoBackupPolicies",
 			"Insights/components: currentBillingFeatures proactiveDetectionConfigs",
 			"AppPlatform/Spring: configServers monitoringSettings buildServices/agentPools",
 			sites+": config basicPublishingCredentialsPolicies"),
 		rows(alwaysExists|resettable|noTags, fromDefaults, sites+": networkConfig sourcecontrols"),
-		rows(alwaysExists|noTags, fromSpecs,
+		rows(alwaysExists|noTags, fromSpecsInferred,
 			"Security: pricings settings autoProvisioningSettings", "Insights/components/pricingPlans",
 			"DBforMySQL/flexibleServers DBforPostgreSQL/flexibleServers: advancedThreatProtectionSettings",
 			"DBforPostgreSQL/serverGroupsv2: coordinatorConfigurations nodeConfigurations",
@@ -157,7 +162,7 @@ func tagFacts() []fact {
 			"Resources/templateSpecs/versions", "SignalRService/signalR SignalRService/webPubSub: replicas"),
 		rows(noTags, fromSpecs,
 			"Authorization: locks policyAssignments policyDefinitions policySetDefinitions policyExemptions roleDefinitions",
-			namespaces+": authorizationRules disasterRecoveryConfigs privateEndpointConnections",
+			namespaces+": authorizationRules privateEndpointConnections", "ServiceBus/namespaces EventHub/namespaces: disasterRecoveryConfigs",
 			"ServiceBus/namespaces: queues queues/authorizationRules",
 			"ServiceBus/namespaces: topics topics/authorizationRules topics/subscriptions topics/subscriptions/rules",
 			"EventHub/namespaces: eventhubs eventhubs/authorizationRules eventhubs/consumergroups applicationGroups schemagroups",
