@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -28,6 +29,7 @@ func newTargetResolver(c options, resources store.Reader) (*scope.Resolver, erro
 		}
 	}
 	r := scope.NewSharedResolver()
+	r.Inventories = deployment.Inventories(resources)
 	if c.hasCluster() {
 		// An empty path selects the in-cluster configuration.
 		r.Member(c.cluster, scope.File(c.cluster, c.kubeconfig, kubernetes.Options{}, configureClient))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
@@ -54,6 +55,7 @@ func newAzureSetup(t *testing.T) *azureSetup {
 	clouds := cloudauthtest.Fixed(cloudauth.Azure{Credential: s.arm.Credential(), Cloud: s.arm.Cloud(), Transport: s.arm.Client()})
 	s.Plane = servertest.StartWith(t, func(o *server.Options) {
 		resolver, rows := scope.NewSharedResolver(), o.Store
+		resolver.Inventories = deployment.Inventories(rows)
 		driver := arm.New(arm.Options{Fetcher: s, Resolver: resolver, Now: time.Now, NewGUID: uuid.NewString})
 		load := func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := rows.Get(ctx, id)

@@ -10,13 +10,3 @@
 #   tries        is how often that is run, if the failure depends on a race.
 #
 # Keep failure and after so narrow that they cannot hide another fault.
-
-- name: retained-account-loses-container
-  finding: clouds 1
-  description: A storage account with the tag Retain is kept, but its container is deleted.
-  failure: '[\w-]+ by \w+: Data: Azure/SITE<azure>/blobServices/default/containers/data was deleted although it is marked to be kept'
-  after: ['toggle \S+ keep']
-  history: |
-    add a/config/owl azure
-    toggle a/config/owl keep
-    remove a/config/owl

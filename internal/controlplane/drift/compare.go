@@ -3,7 +3,6 @@ package drift
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -29,6 +28,8 @@ const (
 	sharesAdded    = "a repair would also remove what others have added"
 	sharesIgnored  = "a repair would also undo the changes that are ignored"
 	isTerminating  = "its deletion has not finished"
+	parentUnknown  = "its parent cannot be compared, and may be another's"
+	parentMissing  = "its parent cannot be recreated"
 	isAnotherOne   = "another object has taken its name"
 	deletesStorage = "scaling it down would delete claims: scale it yourself"
 	isSuperseded   = "the failed run has changed it too: deploy again with --force-conflicts"
@@ -129,70 +130,6 @@ func (in *inspection) objectRepair(it item, applied baseline.Object, c *kubernet
 			in.replaced.addObject(it, applied.Assigned, extension.Assigned(s.Properties))
 		}
 		return inventory.Record(ctx, []core.Output{it.with(s.Ref, s.Mark)}, nil)
-	}
-}
-
-// inspectExternal compares a resource of Azure or of a third-party extension.
-func (in *inspection) inspectExternal(ctx context.Context, it item, applied baseline.Object) (*finding, error) {
-	target, err := in.access.Resolver.Resolve(ctx, &in.cache, it.handle.Scope, nil)
-	if err != nil {
-		return nil, err
-	}
-	var live extension.State
-	if applied.Hashed {
-		if live, err = target.Get(ctx, it.handle.Ref); err != nil && !core.IsCode(err, core.CodeNotFound) {
-			return nil, err
-		}
-	}
-	properties, complete := in.record.Restore(ctx, applied, live.Properties)
-	r := in.owner.resource(it, maps.Clone(properties))
-	if r.HashKey = in.access.HashKey; extension.IsAzure(it.handle.Scope) {
-		r.ID = it.ID
-	}
-	differences, gone, err := deploy.CompareApplied(ctx, target, it.handle.Scope, r)
-	if err != nil {
-		return nil, err
-	}
-	drifted := slices.DeleteFunc(slices.Clone(differences), in.ignoring(it))
-	ignores := len(drifted) < len(differences)
-	if !complete { // The target may never return a secret, or return it masked.
-		drifted = slices.DeleteFunc(drifted, func(d extension.Difference) bool { return baseline.IsSecret(ctx, d.Expected) })
-	}
-	f := modified(ctx, it.describe(arm.DriftModified), drifted)
-	if gone {
-		f = &finding{DriftedObject: it.describe(arm.DriftDeleted)}
-		f.HoldsData = true
-	}
-	switch {
-	case f == nil:
-	case !complete:
-		f.Unrepairable = secretUnknown
-	case ignores:
-		f.Unrepairable = sharesIgnored
-	default:
-		f.repair = in.externalRepair(it, target, r, gone)
-	}
-	return f, nil
-}
-
-func (in *inspection) externalRepair(it item, target extension.Target, r extension.Resource, gone bool) repairFunc {
-	return func(ctx context.Context, inventory *worker.Inventory) error {
-		if gone {
-			in.replaced.addUnknown(it)
-		}
-		r.Record = func(ref extension.Ref) error {
-			return inventory.Record(context.WithoutCancel(ctx), []core.Output{it.with(ref, "")}, nil)
-		}
-		s, err := target.Apply(ctx, r)
-		if !s.Ref.ID.IsZero() {
-			if s.Ref.Owner = r.Owner; s.Ref.ConfigID == "" {
-				s.Ref.ConfigID = it.handle.Ref.ConfigID
-			}
-			if err := r.Record(s.Ref); err != nil {
-				return err
-			}
-		}
-		return err
 	}
 }
 

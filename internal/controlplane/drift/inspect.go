@@ -31,6 +31,8 @@ type finding struct {
 	arm.DriftedObject
 	// repair restores the object. It is nil if the object is unrepairable, or belongs to a Terraform module.
 	repair repairFunc
+	// external is set for a resource of Azure or of a third-party extension.
+	external *item
 	// release, if set, lets the next run restore an unrepairable object without a conflict.
 	release func(context.Context) error
 }
@@ -154,7 +156,7 @@ func (in *inspection) derive(ctx context.Context) {
 }
 
 func (in *inspection) inspectItems(ctx context.Context, items []item) {
-	found := make([]*finding, len(items))
+	found, failed := make([]*finding, len(items)), make([]bool, len(items))
 	group, _ := task.WithLimit(ctx, parallelReads)
 	for i, it := range items {
 		var applied baseline.Object
@@ -169,7 +171,7 @@ func (in *inspection) inspectItems(ctx context.Context, items []item) {
 				found[i], err = in.inspectItem(ctx, it, applied)
 				return err
 			})
-			if err != nil {
+			if failed[i] = err != nil; failed[i] {
 				in.note(&in.failures, describeFailure(ctx, title(it.describe("")), err))
 				if j := slices.IndexFunc(in.owner.state.Report.Objects, func(o arm.DriftedObject) bool { return o.ID == it.publicID() }); j >= 0 {
 					found[i] = new(unconfirmed(in.owner.state.Report.Objects[j]))
@@ -179,6 +181,7 @@ func (in *inspection) inspectItems(ctx context.Context, items []item) {
 		})
 	}
 	_ = group.Wait() // Each comparison has noted its own error.
+	blockChildren(items, found, failed)
 	for _, f := range found {
 		if f != nil {
 			in.findings = append(in.findings, *f)
@@ -229,7 +232,7 @@ func (in *inspection) inspectItem(ctx context.Context, it item, applied baseline
 		return in.inspectChild(ctx, it, applied)
 	case it.isObject():
 		return in.inspectObject(ctx, it, applied)
-	case applied.Properties == nil:
+	case applied.Properties == nil && (in.record == nil || in.derived):
 		in.skip(it, "it is not known what was applied")
 		return nil, nil
 	}

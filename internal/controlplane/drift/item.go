@@ -37,9 +37,13 @@ func itemsOf(r core.Resource, outputs []core.Output) (items []item) {
 		status, _ := resource.ReadStatus(r)
 		stale = slices.Concat(status.RetainedOutputs, status.ReplacedOutputs)
 	}
+	managed := map[string]bool{}
+	for _, o := range outputs {
+		managed[o.ID.Key()] = o.Managed
+	}
 	for _, o := range outputs {
 		h, err := deploy.ReadHandle(o)
-		if err != nil || !o.Managed || slices.Contains(stale, o.ID.String()) {
+		if err != nil || !o.Managed && !isInManaged(o, managed) || slices.Contains(stale, o.ID.String()) {
 			continue
 		}
 		var module struct {
@@ -56,6 +60,11 @@ func itemsOf(r core.Resource, outputs []core.Output) (items []item) {
 		}
 	}
 	return items
+}
+
+// isInManaged reports whether an output is a part of a managed resource, such as a setting that existed before it was first written.
+func isInManaged(o core.Output, managed map[string]bool) bool {
+	return slices.ContainsFunc(extension.AzureParents(extension.PublicID(o.ID)), func(id core.ID) bool { return managed[id.Key()] })
 }
 
 // formerItem returns as much of the item of a Kubernetes object as its [core.KubernetesID] tells. The ID may be zero.
@@ -104,6 +113,13 @@ func (it item) target() policy.Target {
 	return policy.Target{Kind: it.handle.Ref.Type, Name: it.ID.Name()}
 }
 
+// contains reports whether another item is a child or an extension resource of this one, at any depth.
+func (it item) contains(other item) bool {
+	return extension.AzureContains(it.publicID(), other.publicID())
+}
+
+func (it item) isIn(other item) bool { return other.contains(it) }
+
 func (it item) describe(change string) arm.DriftedObject {
 	t := it.target()
 	return arm.DriftedObject{ID: it.publicID(), Kind: t.Kind, Namespace: t.Namespace, Name: t.Name, Change: change}
@@ -112,10 +128,14 @@ func (it item) describe(change string) arm.DriftedObject {
 // resource returns the request that applies an item with the given properties.
 func (o *owner) resource(it item, properties map[string]any) extension.Resource {
 	ref := it.handle.Ref
-	return extension.Resource{
+	r := extension.Resource{
 		Type: ref.Type, APIVersion: ref.APIVersion, Properties: properties, Owner: o.ID, UID: ref.UID, Recorded: ref,
 		Conflicts: o.policy.Conflicts(o.state.Scaled),
 	}
+	if extension.IsAzure(it.handle.Scope) {
+		r.ID, r.Conflicts.KeepAdded = it.ID, true
+	}
+	return r
 }
 
 // with returns the inventory entry with another reference and mark. It keeps the fields that a driver has added to the handle.

@@ -199,11 +199,18 @@ func (in *inspection) restore(ctx context.Context, job *worker.Job, inventory *w
 // restoreObjects is [inspection.restore] for objects that are repaired one by one.
 func (in *inspection) restoreObjects(ctx context.Context, todo []finding, inventory *worker.Inventory) (failure error) {
 	for _, f := range todo {
-		if err := f.repair(ctx, inventory); err != nil {
-			failure = cmp.Or(failure, fmt.Errorf("%s: %w", title(f.DriftedObject), err))
-		} else {
-			in.findings = slices.DeleteFunc(in.findings, func(other finding) bool { return other.ID == f.ID })
+		if f.external == nil {
+			failure = cmp.Or(failure, in.restoreOne(ctx, f, inventory))
 		}
 	}
-	return failure
+	return cmp.Or(failure, in.restoreExternal(ctx, todo, inventory))
+}
+
+// restoreOne repairs a finding, and removes it.
+func (in *inspection) restoreOne(ctx context.Context, f finding, inventory *worker.Inventory) error {
+	if err := f.repair(ctx, inventory); err != nil {
+		return fmt.Errorf("%s: %w", title(f.DriftedObject), err)
+	}
+	in.findings = slices.DeleteFunc(in.findings, func(other finding) bool { return other.ID == f.ID })
+	return nil
 }

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -35,7 +36,7 @@ func (h Handle) InControlPlane() bool { return h.inControlPlane() }
 // noteWritten keeps what the run needs of a successful write.
 func (it *item) noteWritten(s extension.State, body map[string]any) {
 	it.written = extension.State{Unchanged: s.Unchanged, Note: s.Note}
-	if it.r.req.Applied == nil {
+	if it.noteOutcome(s); it.r.req.Applied == nil {
 		return
 	}
 	if it.written.Sent, it.written.Properties = s.Sent, s.Properties; s.Sent == nil {
@@ -71,6 +72,9 @@ func (it *item) reportApplied(ctx context.Context) {
 	}
 	if err != nil {
 		a.Properties = nil // The deployment has succeeded nonetheless.
+	}
+	if it.relations.Repeatable {
+		a.Properties = it.entry.track(a.Properties, it.relations.Additive)
 	}
 	report(a)
 }
@@ -130,32 +134,25 @@ func digitsAsZero(text string) string {
 	}, text)
 }
 
-// CompareApplied previews applying a resource of Azure or of a third-party extension again. It returns the applied fields that
-// have other values now, or reports that the resource is gone.
-func CompareApplied(
-	ctx context.Context, t extension.Target, scope extension.Scope, r extension.Resource,
-) (differences []extension.Difference, gone bool, err error) {
+// CompareApplied returns the applied fields of a resource of Azure or of a third-party extension that have other values now, or a
+// NotFound error. For a target that cannot compare, it previews applying the resource again.
+func CompareApplied(ctx context.Context, t extension.Target, r extension.Resource) ([]extension.Difference, error) {
 	r.Properties, r.PreviewOnly = maps.Clone(r.Properties), true
-	azure := extension.IsAzure(scope)
-	var live extension.State
-	if !azure { // Azure's preview reads the resource itself.
-		if live, err = t.Get(ctx, r.Recorded); core.IsCode(err, core.CodeNotFound) {
-			return nil, true, nil
-		} else if err != nil {
-			return nil, false, err
-		}
+	if differences, err := t.Compare(ctx, r); !errors.Is(err, errors.ErrUnsupported) {
+		return differences, err
+	}
+	live, err := t.Get(ctx, r.Recorded)
+	if err != nil {
+		return nil, err
 	}
 	s, err := t.Preview(ctx, r)
-	if azure {
-		live.Properties = s.Before
+	if core.IsCode(err, core.CodeNotFound) { // It is not the resource that is missing.
+		return nil, core.Errorf(core.CodeTarget, "%v", err)
+	} else if err != nil || s.Unchanged {
+		return nil, err
 	}
-	if err != nil || live.Properties == nil || s.Unchanged {
-		return nil, err == nil && live.Properties == nil, err
-	}
-	differences = Differences("", predictableFields(s.Properties, s.Metadata), predictableFields(live.Properties, s.Metadata))
-	return slices.DeleteFunc(differences, func(d extension.Difference) bool { // Azure does not return all that it is sent.
-		return d.Expected == nil || azure && d.Actual == nil && !strings.HasPrefix(d.Path, "/tags")
-	}), false, nil
+	differences := Differences("", predictableFields(s.Properties, s.Metadata), predictableFields(live.Properties, s.Metadata))
+	return slices.DeleteFunc(differences, func(d extension.Difference) bool { return d.Expected == nil }), nil
 }
 
 // Differences returns the fields below a JSON pointer in which a preview finds two values to differ. A list is one field.

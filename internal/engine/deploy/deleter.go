@@ -84,6 +84,7 @@ type deleter struct {
 func (r *run) newDeleter(cause deletion.Cause, list []*removal) *deleter {
 	d := &deleter{r: r, list: list, inquiry: extension.Inquiry{Cause: cause, With: map[string]bool{}}, survivors: map[string][]string{}}
 	d.relate()
+	d.inquiry.Recorded = r.recordedContainers(list)
 	d.dependents = deletionOrder(list, cause)
 	return d
 }
@@ -107,6 +108,20 @@ func (d *deleter) relate() {
 			m.relations = other.target.Relations(m.ref)
 		}
 	}
+}
+
+// recordedContainers returns the references of the inventory to what contains a removal.
+func (r *run) recordedContainers(list []*removal) map[string]extension.Ref {
+	refs, seen := map[string]extension.Ref{}, map[string]bool{}
+	for _, m := range list {
+		for _, id := range m.relations.Containers {
+			if key := id.Key(); !seen[key] {
+				h, _ := readHandle(r.previous[key]) // The inventory need not have it.
+				refs[key], seen[key] = h.Ref, true
+			}
+		}
+	}
+	return refs
 }
 
 // each calls do for every removal, dependents first, and stores its error. It skips the dependencies of one that has an error.

@@ -7,6 +7,9 @@
 // Items have two producers. A template (run.go, node.go, nested.go) evaluates its resources on demand, and fetches the live state
 // that expressions read outside the expansion's lock (runtime.go). A caller that already has objects passes them as they are (given.go).
 //
+// Targets say how resources relate. A child may be a resource or a part of its parent's body (children.go), several nested deployments
+// may declare one resource (repeated.go), and one may need what another has yet to create (siblings.go).
+//
 // A preview (preview.go) is the same run with a dry run in place of each write and each deletion.
 //
 // # Guarantees

@@ -96,6 +96,9 @@ func (r *run) execute(ctx context.Context) (_ *Result, err error) {
 	} else {
 		err = r.applyItems(runCtx)
 	}
+	if err == nil {
+		err = r.closeItems(runCtx)
+	}
 	if err == nil || r.req.Estimate && IsOutputsError(err) { // The real run may be able to evaluate the outputs.
 		err = cmp.Or(r.findExisting(runCtx), err)
 	}
@@ -133,7 +136,7 @@ func (r *run) dropStaleEntries() {
 		return
 	}
 	for _, o := range r.req.Previous {
-		if r.claimed[o.ID.Key()] == "" {
+		if r.claimed[o.ID.Key()] == nil {
 			r.rec.drop(o.ID)
 		}
 	}

@@ -15,6 +15,14 @@ import (
 //
 // errs[i] is the result of do for i, and notRun lists the skipped indexes in order. The graph must be acyclic.
 func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx context.Context, i int) error) (errs []error, notRun []int) {
+	return runCountedGraph(ctx, needs, parallel, func(int) {}, do)
+}
+
+// runCountedGraph is [runGraph], and passes to count each change in the number of goroutines that work. The caller is one of them except
+// while it waits for a call, whose goroutine then hands its count over.
+func runCountedGraph(
+	ctx context.Context, needs [][]int, parallel int, count func(delta int), do func(ctx context.Context, i int) error,
+) (errs []error, notRun []int) {
 	n := len(needs)
 	errs = make([]error, n)
 	waits := make([]int, n)      // number of unfinished dependencies
@@ -40,6 +48,7 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 			ready = ready[1:]
 			called[i] = true
 			running++
+			count(1)
 			end := core.Begin(ctx)
 			task.Go(func() error { return do(ctx, i) }, func(err error) {
 				defer end()
@@ -51,6 +60,7 @@ func runGraph(ctx context.Context, needs [][]int, parallel int, do func(ctx cont
 			break
 		}
 		var i int
+		count(-1)
 		_ = core.Wait(ctx, func(context.Context) error { // Wait only returns the callback's error.
 			i = <-finished
 			return nil

@@ -55,8 +55,12 @@ type item struct {
 	dest  *destination
 	id    template.ExtensionID
 	ref   extension.Ref
-	// entry is the resource's journal entry. It is nil for resources that are only read.
+	// relations is set for an item that is bound by its ID.
+	relations extension.Relations
+	// entry is the resource's journal entry, which all items that declare the resource share. It is nil for resources that are only read.
 	entry *journalEntry
+	// digest is the keyed hash of the body of an item that may share its entry. It is empty if that is not known.
+	digest string
 	// created reports that this or an earlier attempt has created the resource. It is guarded by run.mu.
 	created bool
 	// written is the result of the write, and has the request in Sent. Both are dropped once [Request].Applied has got them.
@@ -113,6 +117,7 @@ func (it *item) bindID(ctx context.Context) error {
 	}
 	it.dest, it.declared.ID, it.bound = dest, id, true
 	it.ref = extension.Ref{ID: id, Type: it.declared.Type, APIVersion: it.declared.APIVersion, Owner: it.r.req.Owner}
+	it.relations = dest.target.Relations(it.ref)
 	return nil
 }
 
@@ -123,7 +128,11 @@ func (it *item) reference() extension.Ref {
 	}
 	it.r.mu.Lock()
 	defer it.r.mu.Unlock()
-	return it.entry.handle.Ref
+	ref := it.entry.handle.Ref
+	if it.relations.Repeatable { // Another declaration may have another version.
+		ref.APIVersion = it.ref.APIVersion
+	}
+	return ref
 }
 
 // resource returns the request to the target for a body.
@@ -140,7 +149,10 @@ func (it *item) resource(body map[string]any) extension.Resource {
 // changes is not known before the write.
 func (it *item) apply(ctx context.Context) error {
 	start := it.r.e.opts.Now()
-	if it.entry == nil || !it.entry.completedIn(it.r) {
+	it.r.mu.Lock()
+	completed := it.isCompleted()
+	it.r.mu.Unlock()
+	if !completed {
 		it.r.emit(it.event("Create", "Running", "applying "+it.title()))
 	}
 	return it.reportEnd(ctx, start, it.applyOnce(ctx))
@@ -171,6 +183,11 @@ func (it *item) reportEnd(ctx context.Context, start time.Time, err error) error
 	return err
 }
 
+// isCompleted reports whether an earlier attempt has deployed the item. The caller must hold run.mu.
+func (it *item) isCompleted() bool {
+	return it.entry != nil && it.entry.completedIn(it.r) && it.entry.out.LocalID == it.name()
+}
+
 // applyOnce deploys the resource between the journal entries that make it happen once in a run.
 func (it *item) applyOnce(ctx context.Context) error {
 	r := it.r
@@ -181,10 +198,19 @@ func (it *item) applyOnce(ctx context.Context) error {
 	if err := it.planLate(ctx); err != nil {
 		return err
 	}
+	if it.relations.Repeatable {
+		defer it.endTurn()
+		if err := it.awaitTurn(ctx); err != nil {
+			return err
+		}
+		if superseded, err := it.beginTurn(ctx); superseded || err != nil {
+			return err
+		}
+	}
 	r.mu.Lock()
 	it.entry.out.DependsOn = outputIDs(it.dependencies())
 	before := it.entry.handle
-	completed := it.entry.completedIn(r)
+	completed := it.isCompleted()
 	it.created = completed && it.entry.out.State == core.OutputCreated
 	r.mu.Unlock()
 	if before.Error != nil && before.Run == r.req.Run && r.req.Run != "" {
@@ -193,7 +219,7 @@ func (it *item) applyOnce(ctx context.Context) error {
 	if completed {
 		it.warn(before.Warning)
 		it.reportApplied(ctx)
-		return nil
+		return it.recall(ctx)
 	}
 	err := it.producer.deploy(ctx)
 	if err != errWaiting && ctx.Err() == nil {
@@ -214,7 +240,7 @@ func (it *item) settle(ctx context.Context, err error) {
 	it.r.mu.Lock()
 	defer it.r.mu.Unlock()
 	h := &it.entry.handle
-	h.Done, h.Error, h.Warning = err == nil, nil, it.written.Note
+	h.Done, h.Error, h.Warning = err == nil && !it.entry.unsettled, nil, it.written.Note
 	if err != nil {
 		h.Error = core.AsError(redact.From(ctx).Error(err))
 	}
@@ -254,6 +280,7 @@ func (it *item) write(ctx context.Context, onlyIfNotExists bool) (*extension.Sta
 	res := it.resource(body)
 	res.Recorded = it.reference()
 	res.UID = res.Recorded.UID
+	it.relate(ctx, &res)
 	if err := it.checkPlanned(ctx, res); err != nil {
 		return nil, err
 	}
@@ -312,6 +339,9 @@ func (it *item) waitHooks(ctx context.Context) extension.WaitHooks {
 // that the contents of a scope are deleted before the scope. The caller must hold run.mu unless the run has finished.
 func (it *item) dependencies() []*item {
 	list := it.producer.declaredDependencies()
+	if it.entry != nil && len(it.entry.turns) > 1 {
+		list = it.entry.dependencies()
+	}
 	if it.dest == nil || it.dest.scope.ID == "" {
 		return list
 	}

@@ -38,6 +38,8 @@ type Handle struct {
 	Mark string `json:"mark,omitempty"`
 	// WasOrdinary marks a hook whose object existed before it became one. It has the protection of an ordinary object until it is deleted.
 	WasOrdinary bool `json:"wasOrdinary,omitempty"`
+	// Superseded holds the keyed hashes of the declarations that a later one of the same run has written over.
+	Superseded []string `json:"superseded,omitempty"`
 	// CreatedBy identifies the run that created the resource, if that run may delete it to start again.
 	CreatedBy string `json:"createdBy,omitempty"`
 }
@@ -74,6 +76,7 @@ type journalEntry struct {
 	// stored is the entry of an earlier deployment of the resource, as long as this run has neither written the resource
 	// nor replaced the entry. A run that succeeds leaves it in place, so that it stores only what it changes.
 	stored *journalEntry
+	sharing
 }
 
 // isStored reports whether the stored entry says everything that w does, apart from the progress of the run.
@@ -85,7 +88,7 @@ func (w *journalEntry) isStored() bool {
 	return a.out.LocalID == b.out.LocalID && a.out.Managed == b.out.Managed &&
 		slices.EqualFunc(a.out.DependsOn, b.out.DependsOn, core.ID.Equal) &&
 		a.handle.Kind == b.handle.Kind && a.handle.Scope == b.handle.Scope && a.handle.ID == b.handle.ID && a.handle.Ref.Equal(b.handle.Ref) &&
-		a.handle.Mark == b.handle.Mark && a.handle.WasOrdinary == b.handle.WasOrdinary
+		a.handle.Mark == b.handle.Mark && a.handle.WasOrdinary == b.handle.WasOrdinary && slices.Equal(a.handle.Superseded, b.handle.Superseded)
 }
 
 // output returns the entry in its stored form, for a caller that writes it.
@@ -146,9 +149,10 @@ func (r *run) planEntry(id core.ID, localID string, h Handle) *journalEntry {
 	}
 	w.handle.Ref.UID, w.handle.Ref.Created = cmp.Or(w.handle.Ref.UID, old.Ref.UID), old.Ref.Created
 	w.handle.Ref.Requested, w.handle.Ref.Applied, w.handle.Mark = old.Ref.Requested, old.Ref.Applied, old.Mark
+	w.handle.Ref.Fields, w.handle.Ref.Inline, w.handle.Superseded = old.Ref.Fields, old.Ref.Inline, old.Superseded
 	if sameRun {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
-		w.handle.Warning = old.Warning
+		w.handle.Warning, w.resumedAt = old.Warning, before.LocalID
 		if old.Ref.ConfigID != "" {
 			w.handle.Ref, w.handle.Scope = old.Ref, old.Scope
 		}
@@ -170,6 +174,9 @@ func (r *run) recordPlanned(items []*item) error {
 	var outs []core.Output
 	r.mu.Lock()
 	for _, it := range items {
+		if r.claimed[it.entry.out.ID.Key()] != it { // The first declaration has planned it.
+			continue
+		}
 		// The dependencies are complete only when all entries exist.
 		if it.entry.out.DependsOn = outputIDs(it.dependencies()); !r.planRecorded || !it.entry.isStored() {
 			outs, r.planRecorded = append(outs, it.entry.output()), true
@@ -230,7 +237,13 @@ func (it *item) plan() error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	it.entry = r.planEntry(id, it.name(), h)
+	if first := r.claimed[id.Key()]; first != nil && it.relations.Repeatable {
+		it.entry = first.entry
+		return r.claim(id, it)
+	}
+	if it.entry = r.planEntry(id, it.name(), h); it.relations.Repeatable { // The progress of an earlier attempt is that of one declaration.
+		it.entry.out.LocalID = cmp.Or(it.entry.resumedAt, it.name())
+	}
 	if it.declared.Patch && it.entry.out.State != core.OutputCreated {
 		it.entry.out.Managed = false // A patch changes a resource that somebody else has made.
 	}

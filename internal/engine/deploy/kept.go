@@ -56,7 +56,7 @@ func (r *run) namesOfAffected(a Affected, ref extension.Ref) []string {
 
 // stale returns the entries of [Request].Previous that the owner manages and that no resource of the run has claimed.
 func (r *run) stale() []core.Output {
-	return slices.DeleteFunc(slices.Clone(r.req.Previous), func(o core.Output) bool { return !o.Managed || r.claimed[o.ID.Key()] != "" })
+	return slices.DeleteFunc(slices.Clone(r.req.Previous), func(o core.Output) bool { return !o.Managed || r.claimed[o.ID.Key()] != nil })
 }
 
 // findExisting identifies the existing resources that the run or its owner might otherwise delete. They are identified on
@@ -135,7 +135,7 @@ func (r *run) noteRead(id core.ID) {
 	o, ok := r.previous[id.Key()]
 	h, err := readHandle(o)
 	if !ok || !o.Managed || err != nil || !h.inControlPlane() && !extension.IsAzure(h.Scope) || r.rec == nil ||
-		r.claimed[id.Key()] != "" || h.ReadBy == r.req.Run {
+		r.claimed[id.Key()] != nil || h.ReadBy == r.req.Run {
 		return
 	}
 	h.ReadBy = r.req.Run
@@ -164,11 +164,11 @@ func (r *run) kept() map[string]deletion.Keep {
 	for i, a := range JournalAffected(stale) {
 		h, _ := readHandle(stale[i]) // An unreadable entry has no names.
 		switch names := append(r.namesOf(h.Ref), a.Key()); {
-		case declared.has(names):
+		case declared.has(names) || r.inline[stale[i].ID.Key()]:
 			kept[stale[i].ID.Key()] = deletion.Declared
 		case r.existing.has(names) || used.has(names) || h.ReadBy != "" && h.ReadBy == r.req.Run:
 			kept[stale[i].ID.Key()] = deletion.Existing
-		case r.detached.has(names):
+		case r.detached.has(names) || slices.ContainsFunc(extension.AzureParents(a.ID), func(id core.ID) bool { return r.detached[id.Key()] }):
 			kept[stale[i].ID.Key()] = deletion.Detached
 		}
 	}

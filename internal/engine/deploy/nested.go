@@ -55,7 +55,7 @@ func (n *node) deployNested(ctx context.Context) error {
 
 func (n *node) planNested(ctx context.Context) (*frame, error) {
 	r := n.f.r
-	p, err := evaluate(ctx, n.f, func(rt template.Runtime) (*template.Expansion, error) { return n.f.expansion.Nested(n.res, rt) })
+	p, err := evaluatePatiently(ctx, n.f, func(rt template.Runtime) (*template.Expansion, error) { return n.f.expansion.Nested(n.res, rt) })
 	if r.partial && template.NeedsRuntime(err) {
 		return nil, n.giveUp(change.UnknownValue, "the resources of the nested deployment are only known during deployment")
 	}

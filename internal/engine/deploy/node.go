@@ -69,7 +69,9 @@ func (n *node) execute(ctx context.Context) (err error) {
 	}
 	n.r.mu.Lock()
 	defer n.r.mu.Unlock()
-	n.done = err == nil
+	if n.done = err == nil; n.done && n.relations.Repeatable {
+		n.r.noteDeployed(n.ref.ID)
+	}
 	return err
 }
 
@@ -80,6 +82,9 @@ func (n *node) deploy(ctx context.Context) error {
 		return err
 	}
 	state, err := n.write(ctx, options.OnlyIfNotExists)
+	for seen := 0; core.IsCode(err, core.CodeNotFound) && n.r.awaitSibling(ctx, n.relations.Containers, &seen); {
+		state, err = n.write(ctx, options.OnlyIfNotExists)
+	}
 	for attempt := 0; attempt < options.RetryCount && err != nil && err != errWaiting && ctx.Err() == nil; attempt++ {
 		if !hasAnyCode(err, options.RetryOn) {
 			break
@@ -238,7 +243,7 @@ func (n *node) body(ctx context.Context) (map[string]any, error) {
 	if n.r.partial {
 		return n.knownBody()
 	}
-	return evaluate(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
+	return evaluatePatiently(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
 		if n.res.Extension == nil {
 			return n.f.expansion.Body(n.res, rt)
 		}

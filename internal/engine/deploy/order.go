@@ -57,7 +57,7 @@ func (r *run) applyEach(ctx context.Context, items []*item, apply func(ctx conte
 	for i, it := range items {
 		needs[i] = it.needs
 	}
-	errs, notRun := runGraph(ctx, needs, len(items), apply)
+	errs, notRun := runCountedGraph(ctx, needs, len(items), r.countBusy, apply)
 	for i, err := range errs {
 		items[i].err = err
 	}

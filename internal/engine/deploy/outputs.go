@@ -43,7 +43,7 @@ func (e *Engine) deleterOf(ctx context.Context, q DeleteRequest) (*deleter, erro
 	if q.Cause == deletion.HookPolicy && q.During == nil {
 		return nil, core.Errorf(core.CodeInternal, "a hook cannot be deleted without the stored inventory of its run")
 	}
-	r := e.newRun(Request{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets})
+	r := e.newRun(Request{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets, Previous: q.Outputs})
 	index, list := map[string]int{}, make([]*removal, len(q.Outputs))
 	for i, o := range q.Outputs {
 		index[o.ID.Key()] = i

@@ -51,14 +51,10 @@ func (e *Engine) Preview(ctx context.Context, q Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Preflight, q.Park, q.Run, q.Record, q.Begin, q.Progress = !q.Estimate && !q.IdentifyOnly, false, "", nil, nil, nil
-	dry := *e
-	dry.opts.Sleep = func(context.Context, time.Duration) error { return nil }
-	r, err := dry.start(ctx, q)
+	r, err := e.startPreview(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	r.previewState, r.partial = &previewState{written: map[string]*node{}}, !q.Estimate
 	res, err := r.execute(ctx)
 	if q.Estimate {
 		res.Changes, res.Inconclusive = r.changes(), err != nil && r.previewState.inexact && !r.previewState.refused
@@ -85,18 +81,30 @@ func (e *Engine) Preview(ctx context.Context, q Request) (*Result, error) {
 	return res, err
 }
 
+// startPreview returns the run that predicts a request.
+func (e *Engine) startPreview(ctx context.Context, q Request) (*run, error) {
+	q.Preflight, q.Park, q.Run, q.Record, q.Begin, q.Progress = !q.Estimate && !q.IdentifyOnly, false, "", nil, nil, nil
+	dry := *e
+	dry.opts.Sleep = func(context.Context, time.Duration) error { return nil }
+	r, err := dry.start(ctx, q)
+	if err == nil {
+		r.previewState, r.partial = &previewState{written: map[string]*node{}}, !q.Estimate
+	}
+	return r, err
+}
+
 // changes returns the changes of the items, each followed by its consequences, and then those of the removals.
 func (r *run) changes() (all []change.Change) {
 	for _, it := range r.items() {
 		p := &it.predicted
-		if p.change == nil {
+		if p.change == nil || it.entry != nil && !it.representsEntry() {
 			continue
 		}
 		after := p.after
 		if after == nil {
 			after = p.stated
 		}
-		all = append(all, p.change.WithConsequences(it.ref.ID, p.before, after)...)
+		all = append(all, it.combinedChange().WithConsequences(it.ref.ID, p.before, after)...)
 	}
 	return append(all, r.previewState.removals...)
 }

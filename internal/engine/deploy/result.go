@@ -117,10 +117,12 @@ func (r *run) result(ctx context.Context, err error) (*Result, error) {
 	slices.SortFunc(res.Deployments, func(a, b Nested) int { return cmp.Compare(a.Path, b.Path) })
 	items := r.items()
 	for _, it := range items {
-		if it.entry != nil {
-			res.Journal = append(res.Journal, it.entry.current())
+		if !it.representsEntry() {
+			continue
 		}
-		if it.created && (it.entry.out.Managed || r.req.Owner.IsZero()) {
+		res.Journal = append(res.Journal, it.entry.current())
+		if (it.created || slices.ContainsFunc(it.entry.turns, func(other *item) bool { return other.created })) &&
+			(it.entry.out.Managed || r.req.Owner.IsZero()) {
 			res.Resources = append(res.Resources, it.affected())
 		}
 	}

@@ -40,8 +40,13 @@ type run struct {
 	descriptions atomic.Int32
 
 	mu sync.Mutex // guards the fields below, and the states and journal entries of all nodes
-	// claimed maps the key of each output ID to the name of its node.
-	claimed map[string]string
+	// claimed maps the key of each output ID to the first item that declares it.
+	claimed map[string]*item
+	// inline holds the keys of the children that the bodies of the items have declared so far.
+	inline map[string]bool
+	// closing reports that all items have had their turn, so that claimed and inline are complete.
+	closing bool
+	activity
 	// names maps the key of each deployment ID to the name of its node.
 	names         map[string]string
 	count         int
@@ -99,7 +104,8 @@ func (e *Engine) newRun(q Request) *run {
 	parallel := cmp.Or(q.Parallel, e.opts.Parallel)
 	r := &run{e: e, req: q, api: cmp.Or(q.Resources, e.opts.Resources), targets: newTargets(e.opts.Resolver, q.Cache),
 		previous: map[string]core.Output{}, existing: nameSet{}, detached: nameSet{}, azureGroups: map[string]map[string]any{},
-		slots: make(chan struct{}, parallel), claimed: map[string]string{}, names: map[string]string{}, byID: map[string]*item{}}
+		slots: make(chan struct{}, parallel), claimed: map[string]*item{}, names: map[string]string{}, byID: map[string]*item{},
+		inline: map[string]bool{}, activity: activity{busy: 1, deployed: map[string]bool{}}}
 	for _, o := range q.Previous {
 		r.previous[o.ID.Key()] = o
 		if !r.resumed && q.Run != "" && bytes.Contains(o.Handle, []byte(q.Run)) {
@@ -179,15 +185,18 @@ func (r *run) warn(format string, args ...any) {
 	}
 }
 
-// claim reserves id for an item and fails if another resource of the run has the same ID. Concurrent callers must hold r.mu.
+// claim reserves id for an item and fails if another resource of the run has the same ID, unless its target lets several nested
+// deployments declare it. Concurrent callers must hold r.mu.
 func (r *run) claim(id core.ID, it *item) error {
 	if id.IsZero() { // The ID is only assigned on creation.
 		return nil
 	}
-	if other := r.claimed[id.Key()]; other != "" && other != it.name() {
-		return it.producer.errorf("%s and %s are the same object, %s: rename one of them", other, it.name(), id)
+	switch other := r.claimed[id.Key()]; {
+	case other == nil:
+		r.claimed[id.Key()] = it
+	case other.name() != it.name() && (other.path == it.path || !it.relations.Repeatable):
+		return it.producer.errorf("%s and %s are the same object, %s: rename one of them", other.name(), it.name(), id)
 	}
-	r.claimed[id.Key()] = it.name()
 	return nil
 }
 
@@ -218,7 +227,7 @@ func (f *frame) finish(ctx context.Context) error {
 	defer f.r.releaseSlot()
 	start := f.r.e.opts.Now()
 	var err error
-	if f.outputs, err = evaluate(ctx, f, f.expansion.Outputs); err == nil {
+	if f.outputs, err = evaluatePatiently(ctx, f, f.expansion.Outputs); err == nil {
 		err = f.assert(ctx)
 	}
 	if ctx.Err() != nil {

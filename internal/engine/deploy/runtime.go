@@ -27,6 +27,9 @@ type runtime struct {
 	results map[string]any
 	// pendingFetch fetches the first value that the last evaluation was missing.
 	pendingFetch func(ctx context.Context) error
+	// missing is the ID of a resource that the last evaluation has not found, and reader the existing resource that stands for it, if any.
+	missing string
+	reader  *node
 }
 
 var _ template.Querier = (*runtime)(nil)
@@ -38,7 +41,7 @@ func evaluate[T any](ctx context.Context, f *frame, do func(template.Runtime) (T
 	}
 	rt := &runtime{f: f, results: map[string]any{}}
 	for {
-		rt.pendingFetch = nil
+		rt.pendingFetch, rt.missing = nil, ""
 		v, err := do(rt)
 		if rt.pendingFetch == nil {
 			return v, err
@@ -78,6 +81,7 @@ func (rt *runtime) state(res *template.Resource) (map[string]any, error) {
 	defer r.mu.Unlock()
 	switch {
 	case n.notFound != nil:
+		rt.missing, rt.reader = n.publicID, n
 		return nil, n.notFound
 	case n.state != nil:
 		return n.state, nil
@@ -185,6 +189,9 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 	}
 	if v, ok := rt.results[string(key)]; ok {
 		if err, failed := v.(error); failed {
+			if core.IsCode(err, core.CodeNotFound) {
+				rt.missing, rt.reader = rt.f.r.azureIDOf(q), nil
+			}
 			return nil, err
 		}
 		return v, nil

@@ -69,6 +69,7 @@ func (it *item) simulateWrite(ctx context.Context) (c change.Change, _ *extensio
 	registerSecretData(ctx, it.declared.Type, p.stated)
 	res := it.resource(p.stated)
 	res.Recorded, res.Unevaluated = it.reference(), p.unknown
+	it.relate(ctx, &res)
 	s, err := it.dryRun(ctx, res)
 	if err == nil {
 		err = it.checkRetention(ctx, p.stated)
@@ -83,6 +84,7 @@ func (it *item) simulateWrite(ctx context.Context) (c change.Change, _ *extensio
 		return c, nil, it.reject(err)
 	}
 	p.before, p.after = s.Before, s.Properties
+	it.noteOutcome(s)
 	if c = it.compare(s); !it.r.partial {
 		return it.estimate(ctx, c, s)
 	}

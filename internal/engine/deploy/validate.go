@@ -31,7 +31,8 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 			v.Resources = append(v.Resources, n.describePlanned())
 		}
 	})
-	sortAffected(v.Resources)
+	slices.SortStableFunc(v.Resources, compareIDs)
+	v.Resources = slices.CompactFunc(v.Resources, func(a, b Affected) bool { return a.Scope == nil && a.Key() == b.Key() })
 	slices.Sort(v.Unknown)
 	v.Credentials = r.credentialParameters()
 	if err := r.root.failure(); err != nil {

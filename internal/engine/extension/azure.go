@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 )
 
 // Azure is the extension of the target for Azure Resource Manager (ARM). Templates do not import it: they declare its
@@ -96,6 +97,11 @@ func AzureLineage(armID string) (ids []core.ID) {
 	return ids
 }
 
+// AzureParents is [AzureLineage] without the resource itself, its group and its subscription.
+func AzureParents(armID string) (ids []core.ID) {
+	return slices.DeleteFunc(AzureLineage(AzureParent(armID)), func(id core.ID) bool { return !id.IsResource() })
+}
+
 // AzureContains reports whether the resource with one ARM ID is deleted together with that of another.
 func AzureContains(outer, inner string) bool {
 	return strings.HasPrefix(strings.ToLower(inner), strings.ToLower(outer)+"/")
@@ -137,6 +143,11 @@ const (
 	SecretName    = "name"
 	SecretVersion = "version"
 )
+
+// KeptWith returns the way in which a resource is kept whose parent, which has an ARM ID, is kept.
+func KeptWith(parent string, keep deletion.Keep) deletion.Keep {
+	return deletion.Keep("it stays with " + DescribeAzure(parent) + ", which is left because " + string(keep))
+}
 
 // FunctionArguments is the entry of an action's arguments that holds those of a template function.
 const FunctionArguments = "functionArguments"

@@ -2,8 +2,8 @@ package extension
 
 import "github.com/radial-project/radial/internal/core"
 
-// Conflicts says what a write does about the fields of a Kubernetes object that another client has changed. With the zero value, it
-// fails on them.
+// Conflicts says what a write does about the fields that another client has changed. With the zero value, the write of a
+// Kubernetes object fails on them, and that of a resource of Azure takes them.
 type Conflicts struct {
 	// Force takes the fields, and Repair takes them in the objects that Radial has created.
 	Force, Repair bool
@@ -11,7 +11,7 @@ type Conflicts struct {
 	Ignored func(object core.ID, pointer string) bool
 	// Scaled holds the keys of the objects that an autoscaler was last seen to scale. Kubernetes records no manager for a zero.
 	Scaled []string
-	// KeepAdded keeps the fields that others have added from a program that would remove them. A template never removes them.
+	// KeepAdded keeps the fields that others have added from a program that would remove them, and the tags that they have added in Azure.
 	KeepAdded bool
 	// LastApplied, if set, returns the [Ref].Applied that an earlier run has recorded for an object. The deployment engine sets it.
 	LastApplied func(object core.ID) string

@@ -16,6 +16,7 @@ import (
 // have the form {"import": "Radius", "type": …, "properties": {"name", "properties", "tags"}}, and a resource's ID also serves as
 // its UID. Without one it serves the resources that are declared by their ID.
 type ControlPlane struct {
+	Unsupported
 	API   ResourceAPI
 	Group core.ID
 }
@@ -270,6 +271,3 @@ func (t ControlPlane) Detach(ctx context.Context, ref Ref) error {
 
 // ConfigID implements [Target]. It returns the key of the resource group.
 func (t ControlPlane) ConfigID(context.Context) (string, error) { return t.Group.Key(), nil }
-
-// DefaultNamespace implements [Target].
-func (ControlPlane) DefaultNamespace() string { return "" }

@@ -1,9 +1,11 @@
 package extension
 
 import (
+	"context"
 	"errors"
 	"time"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 )
 
@@ -13,7 +15,13 @@ type Inquiry struct {
 	// With holds the resources that the same request deletes, by their [Relations].Key or else by their UID. They do not count as
 	// users or as content.
 	With map[string]bool
+	// Recorded holds the owner's references to what contains these resources, by the keys of their IDs. The request need not delete those.
+	Recorded map[string]Ref
 }
+
+// Inventories returns the references that any owner has recorded to resources that it has made below a parent. It may keep what it
+// has read in the cache.
+type Inventories func(ctx context.Context, cache *RunCache, parent core.ID) ([]Ref, error)
 
 // Finding is what a target knows about a resource that may be deleted.
 type Finding struct {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,9 +61,27 @@ type Resource struct {
 	PreviewOnly bool
 	// Conflicts applies to the write of a Kubernetes object, and to its preview.
 	Conflicts Conflicts
+	// Inherited reports that the resource is the owner's if it exists, because the owner has declared it inline in its parent, or has
+	// just taken its parent over.
+	Inherited bool
+	// Elsewhere, if set, tells how else the run declares a child that this resource no longer declares inline. Without it, a write
+	// deletes no child.
+	Elsewhere func(child core.ID) (Declaration, error)
 	// Reconstruct makes the preview of a Kubernetes object show what an earlier run has applied, whatever others have changed since.
 	Reconstruct bool
 }
+
+// Declaration says how a run declares a child.
+type Declaration int
+
+const (
+	// DeclaredInline means that the body of a resource has the child, or that this is not known yet.
+	DeclaredInline Declaration = iota
+	// DeclaredApart means that the child is a resource of the template, which may be an existing one.
+	DeclaredApart
+	// Undeclared means that the child has left the template.
+	Undeclared
+)
 
 // Ref identifies a resource for Get and Delete. It is stored as the handle of an output and contains no
 // credentials.
@@ -83,6 +102,10 @@ type Ref struct {
 	Requested time.Time `json:"requested,omitzero"`
 	// Applied holds keyed hashes of the last write. By them a target recognizes values that it does not return, or that others have set back.
 	Applied string `json:"applied,omitempty"`
+	// Fields holds a keyed hash of each declared field, with the value that the target made of it at the last write.
+	Fields string `json:"fields,omitempty"`
+	// Inline lists the children that the owner has declared in the resource's body, by the rest of their ID's key.
+	Inline []string `json:"inline,omitempty"`
 	// Version makes Delete fail with [ErrChanged] unless the resource is still as a [Finding] saw it. It is never stored.
 	Version string `json:"-"`
 	// ConfigID is the result of [Target.ConfigID] when the resource was created, or empty if unknown.
@@ -98,7 +121,14 @@ type Ref struct {
 func (r Ref) Equal(other Ref) bool {
 	return r.ID.Equal(other.ID) && r.Type == other.Type && r.APIVersion == other.APIVersion && bytes.Equal(r.Identifiers, other.Identifiers) &&
 		r.UID == other.UID && r.ConfigID == other.ConfigID && r.Unverified == other.Unverified && r.Owner.Equal(other.Owner) &&
-		r.Created.Equal(other.Created) && r.Requested.Equal(other.Requested) && r.Applied == other.Applied
+		r.Created.Equal(other.Created) && r.Requested.Equal(other.Requested) && r.Applied == other.Applied && r.Fields == other.Fields &&
+		slices.Equal(r.Inline, other.Inline)
+}
+
+// HasInline reports whether the owner has declared a child in the resource's body.
+func (r Ref) HasInline(child core.ID) bool {
+	rest, ok := strings.CutPrefix(child.Key(), r.ID.Key()+"/")
+	return ok && slices.Contains(r.Inline, rest)
 }
 
 // MayBeMade reports whether a run has created the resource or has begun to, for a target that calls [Resource].Record.
@@ -119,6 +149,8 @@ type State struct {
 	Mark string
 	// Sent holds the properties that a Kubernetes target has applied, if it has completed them.
 	Sent map[string]any
+	// Adopted reports that the owner has taken over a resource by its mark, without having a record of it.
+	Adopted bool
 	// Found reports that the resource is not the owner's to delete, because it existed before the owner first wrote it.
 	Found bool
 	// Note tells the user what the properties do not show: a warning, or why Preview predicts a write.
@@ -170,6 +202,14 @@ type Target interface {
 	// Relations says how a resource relates to the others of the target. It sends no request, and returns the zero value for a
 	// resource of another kind of target.
 	Relations(ref Ref) Relations
+	// Inline returns the children that a resource declares in its body. It sends no request.
+	Inline(r Resource) []core.ID
+	// Reread returns the reference of a resource that has been applied, after writes of its children may have changed it. Their effects
+	// then count as a part of its last write.
+	Reread(ctx context.Context, r Resource) (Ref, error)
+	// Compare returns the fields of an applied resource that have changed since, or a NotFound error. A target that returns
+	// [errors.ErrUnsupported] is compared by its preview.
+	Compare(ctx context.Context, r Resource) ([]Difference, error)
 	// Examine gathers the facts that decide whether a resource may be deleted, and changes nothing. A target that cannot read
 	// them returns [Unexamined].
 	Examine(ctx context.Context, ref Ref, q Inquiry) (Finding, error)
@@ -192,6 +232,17 @@ type Unsupported struct{}
 
 // Relations implements [Target].
 func (Unsupported) Relations(Ref) Relations { return Relations{} }
+
+// Inline implements [Target].
+func (Unsupported) Inline(Resource) []core.ID { return nil }
+
+// Reread implements [Target].
+func (Unsupported) Reread(_ context.Context, r Resource) (Ref, error) { return r.Recorded, nil }
+
+// Compare implements [Target].
+func (Unsupported) Compare(context.Context, Resource) ([]Difference, error) {
+	return nil, errors.ErrUnsupported
+}
 
 // Detach implements [Target].
 func (Unsupported) Detach(context.Context, Ref) error { return nil }
@@ -219,6 +270,9 @@ type Relations struct {
 	Lock bool
 	// Key is the resource's entry in [Inquiry].With, if that is not its UID.
 	Key string
+	// Repeatable reports that several nested deployments of one run may declare the resource. The last declaration counts, or all
+	// of them if Additive is set.
+	Repeatable, Additive bool
 }
 
 // Pending is the error of a write or a deletion that has started an operation. See [Target.AwaitOperation].

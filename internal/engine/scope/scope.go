@@ -60,6 +60,8 @@ type Resolver struct {
 	// Registered, if set before the first use, connects to a cluster that is reached through its controller. It is
 	// asked for names that are not those of a [Member], and returns nil if no such cluster is registered.
 	Registered func(ctx context.Context, name string) (*kubernetes.Cluster, error)
+	// Inventories, if set before the first use, tells the deletion of a parent in Azure about the children of other owners.
+	Inventories extension.Inventories
 
 	mu      sync.Mutex
 	members map[string]*member
@@ -101,7 +103,7 @@ func (r *Resolver) Resolve(
 	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
 ) (extension.Target, error) {
 	if extension.IsAzure(s) {
-		return azure.Resolve(ctx, cache, s)
+		return azure.Resolve(ctx, cache, s, r.Inventories)
 	}
 	if !strings.EqualFold(s.Extension, Kubernetes) {
 		return nil, core.Errorf(core.CodeTarget, "unknown extension %q: templates can import %s", s.Extension, Kubernetes)

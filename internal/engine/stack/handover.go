@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // A stack that declares a resource of another stack is its successor, and waits for it. When the resource leaves its stack, it is
@@ -104,7 +105,7 @@ func (r *run) failUpdate(ctx context.Context, failure *core.Error) (Outcome, err
 	if len(d.Awaited) == 0 { // Also if the template cannot be read that far. The failure says why.
 		return r.saveResult(ctx, failure)
 	}
-	if err := r.readSuccessors(ctx); err != nil {
+	if err := r.readSuccessors(ctx, left); err != nil {
 		return Outcome{}, err
 	}
 	if left = slices.DeleteFunc(left, func(m Managed) bool { return r.awaitedBy(m) == "" }); len(left) > 0 {
@@ -122,16 +123,25 @@ func (r *run) failUpdate(ctx context.Context, failure *core.Error) (Outcome, err
 	return r.saveResult(ctx, WithAwaited(failure, d.Awaited))
 }
 
-func (r *run) readSuccessors(ctx context.Context) (err error) {
+// readSuccessors prepares [run.awaitedBy] for the resources that leave the stack.
+func (r *run) readSuccessors(ctx context.Context, leaving []Managed) (err error) {
+	r.leaving = setOf(leaving, fromManaged)
 	r.successors, err = r.o.Handover.Successors(ctx)
 	r.awaited = setOf(r.successors, func(s Successor) deploy.Affected { return s.Resource })
 	return err
 }
 
-// awaitedBy returns the way in which a resource is kept if it has a successor.
+// awaitedBy returns the way in which a resource is kept if it has a successor, or a parent that is handed over to one.
 func (r *run) awaitedBy(m Managed) deletion.Keep {
 	if i, ok := r.awaited.find(m.Affected); ok {
 		return deletion.AwaitedBy(r.successors[i].Stack.String())
+	}
+	for _, id := range extension.AzureParents(m.ID) {
+		parent := deploy.Affected{ID: extension.PublicID(id)}
+		_, leaves := r.leaving.find(parent)
+		if i, ok := r.awaited.find(parent); ok && leaves {
+			return extension.KeptWith(parent.ID, deletion.AwaitedBy(r.successors[i].Stack.String()))
+		}
 	}
 	return ""
 }

@@ -113,7 +113,7 @@ func (r *run) previewUnmanage(
 	ctx context.Context, obsolete []Managed, found []change.Change, kept func(Managed) deletion.Keep,
 ) (out []change.Change, err error) {
 	if len(obsolete) > 0 {
-		if err := r.readSuccessors(ctx); err != nil {
+		if err := r.readSuccessors(ctx, obsolete); err != nil {
 			return nil, err
 		}
 	}

@@ -237,7 +237,7 @@ func (m *Manager) Remove(ctx context.Context, s Session, u Removal) (Outcome, er
 	if _, err := m.o.Handover.Await(ctx, nil); err != nil {
 		return Outcome{}, err
 	}
-	if err := r.readSuccessors(ctx); err != nil {
+	if err := r.readSuccessors(ctx, r.next.Resources); err != nil {
 		return Outcome{}, err
 	}
 	if u.Unmanage == Detach {

@@ -104,9 +104,9 @@ type run struct {
 	keep  deletion.Keep
 	// found holds the keys of the journal entries of resources in Azure that the stack writes without managing them.
 	found map[string]bool
-	// awaited finds the entry of successors for a resource.
-	successors []Successor
-	awaited    resourceSet
+	// awaited finds the entry of successors for a resource, and leaving finds the resources that the stack gives up.
+	successors       []Successor
+	awaited, leaving resourceSet
 }
 
 func (m *Manager) newRun(s Session, q deploy.Request, phase func(Phase)) *run {
@@ -244,7 +244,7 @@ func (r *run) finishUpdate(ctx context.Context, u Update, res *deploy.Result) (O
 		return Outcome{}, err
 	}
 	if len(obsolete) > 0 {
-		if err := r.readSuccessors(ctx); err != nil {
+		if err := r.readSuccessors(ctx, slices.Concat(obsolete, existing)); err != nil {
 			return Outcome{}, err
 		}
 	}

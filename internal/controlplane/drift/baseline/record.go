@@ -48,7 +48,7 @@ type Record struct {
 
 // Object is one applied resource. Its first fields are those of [deploy.Applied].
 type Object struct {
-	Properties       map[string]any `json:"properties,omitempty"`
+	Properties       map[string]any `json:"properties,omitzero"`
 	Assigned         map[string]any `json:"assigned,omitempty"`
 	NeedsCredentials bool           `json:"needsCredentials,omitempty"`
 	// Secrets are the texts in Properties that no report may show.

@@ -42,8 +42,12 @@ func (p Policy) Conflicts(scaled []string) extension.Conflicts {
 	return c
 }
 
-// ObjectOf returns the Kubernetes object that a [core.KubernetesID] names.
+// ObjectOf returns the object that a [core.KubernetesID] or an [extension.AzureID] names.
 func ObjectOf(id core.ID) Target {
+	if armID, ok := extension.ARMID(id); ok {
+		kind, _ := extension.AzureName(armID)
+		return Target{Kind: kind, Name: id.Name()}
+	}
 	t := Target{Group: id.APIGroup(), Kind: id.Types[0].Type, Name: id.Name()}
 	if len(id.Scopes) > 0 {
 		t.Namespace = id.Scopes[0].Name

@@ -15,16 +15,14 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// appliedUnknown is the value of [extension.Ref].Applied from the start of an update until it has succeeded.
-const appliedUnknown = "unknown."
-
 // write is the state of one call of Apply or Preview.
 type write struct {
 	*Target
 	address
 	r extension.Resource
-	// body is the request without the mark.
-	body map[string]any
+	// declared is the template's body without the mark. body is the request, which [write.merge] completes from the live resource.
+	declared, body map[string]any
+	merged
 	// state has what is known of the resource so far.
 	state extension.State
 	// hidden is what [write.readHidden] has last found out.
@@ -36,9 +34,11 @@ type write struct {
 func (t *Target) newWrite(r extension.Resource) (w *write, err error) {
 	w = &write{Target: t, r: r, body: withoutMark(withoutNulls(r.Properties).(map[string]any))}
 	delete(w.body, "id")
+	w.declared = w.body
 	w.state.Ref = extension.Ref{
 		ID: r.ID, Type: r.Type, APIVersion: r.APIVersion, Owner: r.Owner,
 		UID: cmp.Or(r.Recorded.UID, r.UID), Requested: r.Recorded.Requested, Applied: r.Recorded.Applied,
+		Fields: r.Recorded.Fields, Inline: r.Recorded.Inline,
 	}
 	switch w.address, err = addressOf(w.state.Ref); {
 	case w.facts().has(isAction):
@@ -70,6 +70,9 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 		return w.state, nil
 	}
 	if err := w.claim(ctx, live); err != nil {
+		return w.state, err
+	}
+	if err := w.merge(live); err != nil {
 		return w.state, err
 	}
 	w.readHidden(ctx, live)
@@ -138,7 +141,7 @@ func (w *write) mark(live map[string]any) string {
 		return has
 	}
 	// Deployments often have a new name each time, and so no record. The mark tells the next one that a property was removed.
-	return markNone + ":" + digest(nil, shapeOf(w.body))[:8]
+	return markNone + ":" + digest(nil, shapeOf(w.declared))[:8] + inlineMark(w.inline)
 }
 
 // tags returns the tags that the resource must have, apart from the mark. A template that declares none leaves them alone.
@@ -162,32 +165,6 @@ func (w *write) isShown(live map[string]any) bool {
 	return shows("", live, w.body) && (len(w.r.Unevaluated) > 0 || len(w.tags(live)) == len(tagsOf(withoutMark(live))))
 }
 
-// applied returns the keyed hashes of the request and of what Azure has made of it.
-func (w *write) applied(live map[string]any) (sent, result string) {
-	hidden, modified := false, ""
-	part := project(live, w.body, &hidden)
-	if hidden { // Only this shows that someone else has changed such a value.
-		modified = core.StringAt(live, "systemData", "lastModifiedAt") + w.hidden
-	}
-	return digest(w.r.HashKey, strings.ToLower(w.id), w.version, w.body),
-		digest(w.r.HashKey, part, modified, len(tagsOf(live))-len(w.tags(live)))
-}
-
-// isUpToDate reports whether a write would change nothing. With a record of the last write, that also holds for values that
-// Azure hides or rewrites.
-func (w *write) isUpToDate(live map[string]any) bool {
-	lastSent, lastResult, recorded := strings.Cut(w.state.Ref.Applied, ".")
-	switch {
-	case hasFailed(live), w.mark(live) != tagOf(live, OwnerTag), w.state.Ref.Applied == appliedUnknown, w.hidden == hiddenUnknown:
-		return false
-	case !recorded || len(w.r.HashKey) == 0 || len(w.r.Unevaluated) > 0,
-		w.hasCreatedAbove(w.address): // The record is about a resource that was deleted with its parent.
-		return w.isShown(live)
-	}
-	sent, result := w.applied(live)
-	return sent == lastSent && (result == lastResult || w.hidden == hiddenLocked || w.isShown(live))
-}
-
 // record stores the reference before the next step.
 func (w *write) record() error {
 	if w.r.Record == nil {
@@ -199,6 +176,9 @@ func (w *write) record() error {
 func (w *write) create(ctx context.Context) error {
 	ref := &w.state.Ref
 	ref.UID, ref.Applied, w.state.Found, w.state.Note = "", "", false, ""
+	if err := w.merge(nil); err != nil {
+		return err
+	}
 	earlier := ref.Requested // Some types stay invisible while an interrupted creation is in progress.
 	if !w.r.Owner.IsZero() {
 		ref.Requested = time.Now().UTC()
@@ -238,6 +218,9 @@ func (w *write) update(ctx context.Context, live map[string]any) error {
 			return err
 		}
 	}
+	if err := w.merge(live); err != nil {
+		return err
+	}
 	w.readHidden(ctx, live)
 	if w.state.Unchanged = w.isUpToDate(live); w.state.Unchanged {
 		w.finish(live)
@@ -266,7 +249,9 @@ func (w *write) put(ctx context.Context, live map[string]any) (accepted bool, _ 
 		body["tags"] = tags
 	}
 	w.addKeptTags(body)
-	first, err := w.send(ctx, request{method: http.MethodPut, path: w.id, version: w.version, body: body, ifAbsent: live == nil})
+	first, err := w.send(ctx, request{
+		method: http.MethodPut, path: w.id, version: w.version, body: body, ifAbsent: live == nil, ifMatch: w.etag,
+	})
 	if err != nil {
 		return false, w.register(ctx, w.address, err)
 	}
@@ -324,8 +309,5 @@ func (w *write) finish(live map[string]any) {
 	if s.Properties, s.Ref.UID, s.Ref.Requested = withoutMark(live), "", (time.Time{}); !s.Found && !w.r.Owner.IsZero() {
 		s.Ref.UID = uidOf(live)
 	}
-	if s.Ref.Applied = ""; len(w.r.HashKey) > 0 && !w.facts().has(isAction) {
-		sent, result := w.applied(live)
-		s.Ref.Applied = sent + "." + result
-	}
+	w.noteApplied(live)
 }

@@ -148,6 +148,8 @@ type request struct {
 	body                        map[string]any
 	// ifAbsent asks the providers that support it not to replace a resource.
 	ifAbsent bool
+	// ifMatch, if set, is the entity tag that the resource must still have.
+	ifMatch string
 }
 
 // answer is a successful response.
@@ -178,6 +180,9 @@ func (c *client) send(ctx context.Context, q request) (answer, error) {
 	}
 	if r.Raw().Header.Set("Accept", "application/json"); q.ifAbsent {
 		r.Raw().Header.Set("If-None-Match", "*")
+	}
+	if q.ifMatch != "" {
+		r.Raw().Header.Set("If-Match", q.ifMatch)
 	}
 	if q.body != nil {
 		if err := runtime.MarshalAsJSON(r, q.body); err != nil {

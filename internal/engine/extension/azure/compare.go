@@ -32,14 +32,8 @@ func field(object map[string]any, name string) (string, any) {
 
 // counterpart returns the live item that corresponds to a declared one: that of the same name, or else of the same index.
 func counterpart(declared any, i int, live []any) any {
-	nameOf := func(item any) string {
-		object, _ := item.(map[string]any)
-		name, _ := object["name"].(string)
-		return name
-	}
-	name := nameOf(declared)
-	if name != "" && (i >= len(live) || !strings.EqualFold(nameOf(live[i]), name)) {
-		if j := slices.IndexFunc(live, func(item any) bool { return strings.EqualFold(nameOf(item), name) }); j >= 0 {
+	if name := nameOf(declared); name != "" && (i >= len(live) || nameOf(live[i]) != name) {
+		if j := slices.IndexFunc(live, func(item any) bool { return nameOf(item) == name }); j >= 0 {
 			return live[j]
 		}
 	}

@@ -33,6 +33,10 @@ func contentOf(kind string) []string {
 		return []string{"queues", "topics"}
 	case "microsoft.eventhub/namespaces":
 		return []string{"eventhubs"}
+	case "microsoft.network/dnszones":
+		return []string{"A", "AAAA", "CAA", "CNAME", "MX", "NS", "PTR", "SRV", "TXT"}
+	case "microsoft.network/privatednszones":
+		return []string{"A", "AAAA", "CNAME", "MX", "PTR", "SRV", "TXT"}
 	case "microsoft.keyvault/vaults":
 		return []string{"secrets", "keys"}
 	}
@@ -91,10 +95,72 @@ func (t *Target) foreignContent(ctx context.Context, a address, live map[string]
 		id := core.StringAt(item, "id")
 		facts := address{id: id}.facts()
 		awaitsParent := facts.has(noDelete) && isOwned(tagOf(item, OwnerTag)) && tagOf(item, OwnerTag) == tagOf(live, OwnerTag)
-		if !goes(id) && !goes(core.StringAt(item, "managedBy")) && !facts.has(alwaysExists) && !awaitsParent {
+		if !goes(id) && !goes(core.StringAt(item, "managedBy")) && !facts.has(alwaysExists) && !awaitsParent && !isAutomaticRecord(item) {
 			names = append(names, extension.DescribeAzure(id))
 		}
 	}
-	slices.Sort(names)
 	return names, nil
+}
+
+// isAutomaticRecord reports whether Azure maintains a DNS record for a virtual machine or a private endpoint, and removes it with that.
+func isAutomaticRecord(item map[string]any) bool {
+	return propertiesOf(item)["isAutoRegistered"] == true ||
+		strings.HasPrefix(core.StringAt(item, "properties", "metadata", "creator"), "created by private endpoint")
+}
+
+// othersIn finds what would be deleted with a live group or parent, although the same request does not delete it. holds names what
+// prevents the deletion: data, and the children of other owners. effect names the inline children and the extension resources, which
+// mean nothing without their parent.
+func (t *Target) othersIn(
+	ctx context.Context, a address, live map[string]any, ref extension.Ref, q extension.Inquiry,
+) (holds []string, effect string, err error) {
+	if holds, err = t.foreignContent(ctx, a, live, q); err != nil {
+		return nil, "", err
+	}
+	recorded, err := t.recordedIn(ctx, a, ref, q)
+	var lost []string
+	for _, child := range recorded {
+		if a.isScopeOf(child) {
+			lost = append(lost, extension.DescribeAzure(child.id))
+		} else {
+			holds = append(holds, extension.DescribeAzure(child.id))
+		}
+	}
+	for _, list := range a.facts().inline {
+		for _, path := range list.paths(live) {
+			if !slices.Contains(ref.Inline, path) && !q.With[ref.ID.Key()+"/"+path] {
+				lost = append(lost, path)
+			}
+		}
+	}
+	if len(lost) > 0 {
+		effect = "Azure also deletes " + enumerate(slices.Sorted(slices.Values(lost)))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(holds))), effect, err
+}
+
+// recordedIn returns the live resources in a parent that other owners have made, and that the same request does not delete.
+func (t *Target) recordedIn(ctx context.Context, a address, ref extension.Ref, q extension.Inquiry) (children []address, _ error) {
+	if t.inventories == nil || a.isExtension() || a.id == a.group() { // A group has a list of its own.
+		return nil, nil
+	}
+	refs, err := t.inventories(ctx, &t.inventoryCache, ref.ID)
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range refs {
+		child, err := addressOf(other)
+		if err != nil || other.Owner.Equal(ref.Owner) || q.With[other.ID.Key()] || q.With[other.Owner.Key()] ||
+			child.facts().has(alwaysExists|isAction) {
+			continue
+		}
+		live, err := t.read(ctx, child)
+		if err != nil && refusalOf(err).status != http.StatusForbidden {
+			return nil, err
+		}
+		if live != nil || err != nil {
+			children = append(children, child)
+		}
+	}
+	return children, nil
 }

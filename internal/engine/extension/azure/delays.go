@@ -222,7 +222,7 @@ func (t *Target) retry(ctx context.Context, a address, hooks extension.WaitHooks
 		case r.has("principalnotfound"):
 			return "waiting until Azure knows the new principal", 3 * time.Minute
 		case r.status == http.StatusPreconditionFailed:
-			return "another client has created it", time.Second
+			return "another client has written it", time.Minute
 		}
 		return t.patienceAfterCreation(a, err)
 	})

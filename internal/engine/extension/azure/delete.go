@@ -51,16 +51,23 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 			return f, err
 		}
 	}
-	switch {
-	case provisioningState(live) == "deleting": // Nothing can keep it any more.
-	case strings.EqualFold(tagOf(live, policyTag), radapp.DeletionPolicyRetain), strings.EqualFold(tagOf(live, protectTag), "true"):
+	if provisioningState(live) == "deleting" { // Nothing can keep it any more.
+		return f, nil
+	}
+	switch f.Keep, f.Gone, err = t.inherit(ctx, a, live, ref, q); {
+	case err != nil, f.Keep != "", f.Gone != "":
+	case isRetained(live):
 		f.Keep = deletion.Retained
 	case a.facts().has(noDelete), q.Cause != deletion.Named && (a.facts().isIntegral() || isUnreadable(live)):
 		f.Keep = deletion.Integral
 	case q.Cause != deletion.Named: // Whoever names a group or a parent for deletion means its content too.
-		f.Holds, err = t.foreignContent(ctx, a, live, q)
+		f.Holds, f.Effect, err = t.othersIn(ctx, a, live, ref, q)
 	}
 	return f, err
+}
+
+func isRetained(live map[string]any) bool {
+	return strings.EqualFold(tagOf(live, policyTag), radapp.DeletionPolicyRetain) || strings.EqualFold(tagOf(live, protectTag), "true")
 }
 
 // factsOf returns whether the owner of a reference has made a live resource.

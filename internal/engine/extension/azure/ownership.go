@@ -219,6 +219,7 @@ func (w *write) claim(ctx context.Context, live map[string]any) error {
 		s.Ref.UID = ""
 	case o == made, mayTakeOver(mark, w.r.Owner), o == markRemoved && s.Ref.UID == uidMarked+createdAt(live) && createdAt(live) != "",
 		facts.has(isAction): // The owner's record of an action lets a drift check repeat it. Nothing deletes it.
+		s.Adopted = mark != "" && !s.Ref.MayBeMade()
 		s.Ref.UID, s.Ref.Requested = cmp.Or(s.Ref.UID, uidOf(live)), time.Time{}
 	case mark != "", !facts.has(alwaysExists|singleton) && (facts.has(hasTags) || w.takesTags() && (w.isTopLevel() || live["tags"] != nil)):
 		return core.Errorf(core.CodeConflict, "%s exists and was not created for this stack or recipe, so it is not taken over: declare it "+
@@ -239,6 +240,7 @@ func (w *write) claimUntagged(ctx context.Context, live map[string]any, o origin
 	var note string
 	switch written := w.r.Recorded.Applied != ""; {
 	case inOwn && facts.has(alwaysExists), // It is a part of the owner's resource.
+		w.r.Inherited && !facts.has(alwaysExists|singleton) && !wasTakenForSetting(w.address),
 		o == unproven && (inOwn || w.isShown(live)): // Its name was free when the owner asked for just this resource.
 		s.Ref.UID, s.Ref.Requested = uidOf(live), time.Time{}
 		return nil

@@ -28,6 +28,9 @@ type Target struct {
 
 	// registrations remembers the resource providers that the run has registered.
 	registrations extension.RunCache
+	// inventories, if set, knows the children of other owners. inventoryCache is its cache.
+	inventories    extension.Inventories
+	inventoryCache extension.RunCache
 }
 
 var _ extension.Target = (*Target)(nil)
@@ -41,14 +44,19 @@ func New(identity cloudauth.Azure) (*Target, error) {
 	return &Target{client: c, collections: map[string]*collection{}, created: map[string]bool{}, unlocked: map[string]bool{}}, nil
 }
 
-// Resolve returns the target of an [extension.AzureScope], if the run may use the identity of its environment.
-func Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope) (extension.Target, error) {
+// Resolve returns the target of an [extension.AzureScope], if the run may use the identity of its environment. inventories may be nil.
+func Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, inventories extension.Inventories) (extension.Target, error) {
 	return extension.Once(ctx, cache, s, func() (extension.Target, error) {
 		identity, err := s.AzureIdentity(ctx)
 		if err != nil {
 			return nil, err
 		}
-		return New(identity)
+		t, err := New(identity)
+		if err != nil {
+			return nil, err
+		}
+		t.inventories = inventories
+		return t, nil
 	})
 }
 
@@ -169,6 +177,7 @@ func (*Target) Relations(ref extension.Ref) (r extension.Relations) {
 	}
 	r.Containers, r.Name = extension.AzureLineage(extension.AzureParent(id)), extension.DescribeAzure(id)
 	r.Lock = address{id: id}.isLock()
+	r.Repeatable, r.Additive = true, address{id: id}.facts().has(isAction)
 	if ref.MayBeMade() {
 		r.Key = ref.ID.Key()
 	}

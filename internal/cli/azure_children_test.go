@@ -1,0 +1,68 @@
+package cli_test
+
+import (
+	"testing"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/armtest"
+)
+
+// applyStack applies a Bicep file as a stack, and checks the number of its writes.
+func (s *azureSetup) applyStack(name, source string, writes int, flags ...string) {
+	s.t.Helper()
+	s.run(0, "succeeded", writes, append([]string{"stack", "apply", name, "-f", s.write(name+".bicep", source), "-e", "prod"}, flags...)...)
+}
+
+func TestRepairInAzureKeepsChildrenAndIgnoredValues(t *testing.T) {
+	s := newAzureSetup(t)
+	s.applyStack("web", `resource group 'Microsoft.Network/networkSecurityGroups@2024-05-01' = {
+  name: 'web'
+  location: 'westeurope'
+  tags: { team: 'shop' }
+  properties: { securityRules: [{ name: 'inline', properties: { priority: 1 } }, { name: 'both', properties: { priority: 2 } }] }
+  resource both 'securityRules' = { name: 'both', properties: { priority: 3 } }
+  resource child 'securityRules' = { name: 'child', dependsOn: [both] }
+}`, 3, "--drift-ignore", "/properties/securityRules/0/properties/priority")
+	id := armtest.ResourceID("Microsoft.Network/networkSecurityGroups", "web")
+	s.arm.Put(id+"/securityRules/theirs", map[string]any{})
+	s.arm.Put(id+"/securityRules/inline", map[string]any{"properties": map[string]any{"priority": "hotfix"}})
+	s.arm.Tag(id, "note", "added")
+	s.run(0, "", 0, "drift", "check", "stack/web", "--exit-code")
+	s.arm.Tag(id, "team", "sales")
+	s.run(0, "repaired", 2, "drift", "repair", "stack/web")
+	s.run(0, "", 0, "drift", "check", "stack/web", "--exit-code")
+	priority, note := core.StringAt(s.arm.Resource(id+"/securityRules/inline"), "properties", "priority"), s.arm.Resource(id)["tags"]
+	if all := s.arm.Resources(); len(all) != 5 || priority != "hotfix" || note.(map[string]any)["note"] != "added" {
+		t.Errorf("got the resources %q, the priority %q and the tags %v", all, priority, note)
+	}
+}
+
+func TestRepairInAzureRecreatesChildrenOnlyInItsOwnParent(t *testing.T) {
+	s := newAzureSetup(t)
+	s.applyStack("files", `resource account 'Microsoft.Storage/storageAccounts@2023-05-01' = {
+  name: 'files'
+  location: 'westeurope'
+  resource blobs 'blobServices' = { name: 'default', properties: { isVersioningEnabled: true }, resource data 'containers' = { name: 'data' } }
+}`, 3)
+	id := armtest.ResourceID("Microsoft.Storage/storageAccounts", "files")
+	s.arm.Remove(id + "/blobServices/default/containers/data")
+	s.run(0, "data was deleted", 0, "drift", "check", "stack/files")
+	s.arm.Remove(id)
+	s.run(0, "repaired", 3, "drift", "repair", "stack/files", "--recreate")
+	s.run(0, "", 0, "drift", "check", "stack/files", "--exit-code")
+	s.arm.Remove(id)
+	s.arm.AddResource(id)
+	s.run(1, "its parent cannot be compared", 0, "drift", "repair", "stack/files", "--recreate")
+}
+
+func TestParentInAzureIsNotDeletedOverTheChildOfAnotherStack(t *testing.T) {
+	s := newAzureSetup(t)
+	s.applyStack("parent", "resource parent 'Microsoft.Test/things@2024-01-01' = { name: 'shared', location: 'westeurope' }", 1)
+	s.applyStack("child", "resource child 'Microsoft.Test/things/parts@2024-01-01' = { name: 'shared/one' }", 1)
+	const said = `would also delete Microsoft.Test/things/parts "shared/one"`
+	s.run(0, said, 0, "stack", "what-if", "parent", "-f", s.write("empty.bicep", "output a int = 1"), "-e", "prod")
+	s.run(0, said, 1, "stack", "delete", "parent", "--yes")
+	if all := s.arm.Resources(); len(all) != 2 {
+		t.Errorf("got the resources %q, want the parent and its child", all)
+	}
+}

@@ -1,0 +1,175 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/redact"
+)
+
+// This file relates the write of an item to those of its parents and children. A child is the same whether the template declares it
+// as a resource or inline, in the body of its parent.
+
+// relate adds to the request for an item what the run knows about its parents and children.
+func (it *item) relate(ctx context.Context, res *extension.Resource) {
+	if !it.relations.Repeatable { // Its target has no children.
+		return
+	}
+	it.noteBody(res.Properties)
+	res.Elsewhere = func(child core.ID) (extension.Declaration, error) { return it.declarationOf(ctx, child) }
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	it.supersede(it.entry.handle.Superseded)
+	res.Inherited = slices.ContainsFunc(it.relations.Containers, func(id core.ID) bool { return it.r.bequeaths(id, it.ref.ID) })
+}
+
+// noteBody notes what the run needs to know about the item's body.
+func (it *item) noteBody(body map[string]any) {
+	children, digest := it.dest.target.Inline(it.resource(body)), it.digestOf(body)
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	it.digest = digest
+	for _, id := range children {
+		it.r.inline[id.Key()] = true
+	}
+}
+
+// recall is [item.noteBody] for an item that an earlier attempt has deployed, and may have changed.
+func (it *item) recall(ctx context.Context) error {
+	if !it.relations.Repeatable {
+		return nil
+	}
+	body, err := it.producer.body(ctx)
+	it.noteBody(body)
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	it.entry.changed = true
+	return err
+}
+
+// bequeaths reports whether a child that exists becomes the owner's through a parent: the owner has declared the child inline in that,
+// or takes that over in this run. The caller must hold r.mu.
+func (r *run) bequeaths(parent, child core.ID) bool {
+	before, _ := readHandle(r.previous[parent.Key()]) // The journal need not have the parent.
+	it := r.claimed[parent.Key()]
+	return before.Ref.HasInline(child) || r.inline[child.Key()] || it != nil && it.entry.adopted && parent.IsResource()
+}
+
+// declarationOf implements [extension.Resource].Elsewhere. What it cannot tell yet is settled by [run.closeItems].
+func (it *item) declarationOf(ctx context.Context, child core.ID) (extension.Declaration, error) {
+	r := it.r
+	how, complete := r.knownDeclaration(child)
+	if how != extension.Undeclared || complete {
+		return how, nil
+	}
+	ahead, err := r.lookAhead(ctx)
+	if err != nil {
+		return how, err
+	}
+	if how, _ = ahead.run.knownDeclaration(child); how != extension.Undeclared || r.partial || !ahead.mayDeclare(child) {
+		return how, nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	it.entry.unsettled = true
+	return extension.DeclaredInline, nil
+}
+
+// knownDeclaration returns how the run has declared a child so far, and whether that is final.
+func (r *run) knownDeclaration(child core.ID) (_ extension.Declaration, complete bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	apart, complete := r.claimed[child.Key()] != nil || r.existing[child.Key()], r.closing || r.root == nil
+	if r.closing {
+		r.root.walk(func(n *node) { apart = apart || slices.ContainsFunc(n.lineage(), child.Equal) })
+	}
+	switch {
+	case apart:
+		return extension.DeclaredApart, complete
+	case r.inline[child.Key()]:
+		return extension.DeclaredInline, complete
+	}
+	return extension.Undeclared, complete
+}
+
+// outlook is a preview that has only identified the resources of a run's template.
+type outlook struct {
+	run *run
+	// failed reports that it has not reached all of them.
+	failed bool
+}
+
+// lookAhead identifies the resources of the whole template, once. The run itself learns those of a nested deployment only when it starts that.
+func (r *run) lookAhead(ctx context.Context) (outlook, error) {
+	return extension.Once(ctx, &r.targets.local, outlook{}, func() (outlook, error) {
+		q := r.req
+		q.Applied, q.Draft, q.Estimate, q.IdentifyOnly = nil, nil, false, true
+		ahead, err := r.e.startPreview(ctx, q)
+		if err != nil {
+			return outlook{}, err
+		}
+		_, err = ahead.execute(ctx)
+		ahead.closing = true
+		return outlook{run: ahead, failed: err != nil}, context.Cause(ctx)
+	})
+}
+
+// mayDeclare reports whether a part of the template that is only known during deployment may declare a resource.
+func (o outlook) mayDeclare(id core.ID) bool {
+	return o.failed || slices.ContainsFunc(o.run.changes(), func(c change.Change) bool { return c.MayBe(Affected{Type: id.Type()}) })
+}
+
+// closeItems follows the items of a run that has succeeded so far. It writes those whose writes had to wait until the whole template was
+// known, and then records what the writes of children have made of their parents.
+func (r *run) closeItems(ctx context.Context) error {
+	r.mu.Lock()
+	r.closing = true
+	r.mu.Unlock()
+	items := slices.DeleteFunc(r.items(), func(it *item) bool { return !it.relations.Repeatable || !it.representsEntry() })
+	pending := slices.DeleteFunc(slices.Clone(items), func(it *item) bool {
+		return len(it.entry.turns) == 0 || len(it.entry.applied) > 0 && !it.entry.unsettled
+	})
+	if err := r.forEach(ctx, len(pending), func(i int) error {
+		if pending[i].err = pending[i].apply(ctx); pending[i].err != nil {
+			return errChildFailed
+		}
+		return nil
+	}); err != nil || r.previewState != nil || len(r.req.Azure.HashKey) == 0 {
+		return err
+	}
+	affected := map[string]bool{}
+	for _, it := range items {
+		for _, id := range it.relations.Containers {
+			affected[id.Key()] = affected[id.Key()] || it.entry.changed
+		}
+	}
+	parents := slices.DeleteFunc(items, func(it *item) bool { return !affected[it.ref.ID.Key()] })
+	return r.forEach(ctx, len(parents), func(i int) error {
+		if err := parents[i].reread(ctx); err != nil && ctx.Err() == nil {
+			parents[i].warn("what its children have changed in it may be reported as drift: " + redact.Text(ctx, err.Error()))
+		}
+		return nil
+	})
+}
+
+// reread records the item's resource as it is after the writes of its children.
+func (it *item) reread(ctx context.Context) error {
+	body, err := it.producer.body(ctx)
+	if err != nil {
+		return err
+	}
+	res := it.resource(body)
+	res.Recorded = it.reference()
+	ref, err := it.dest.target.Reread(ctx, res)
+	if err != nil || ref.Equal(res.Recorded) {
+		return err
+	}
+	it.r.mu.Lock()
+	it.entry.handle.Ref = ref
+	it.r.mu.Unlock()
+	it.record()
+	return nil
+}

@@ -1,0 +1,256 @@
+package deploy
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/extension"
+)
+
+// This file lets several nested deployments declare one resource, as ARM does. The declarations share a journal entry, and are written
+// one after the other. The entry remembers those that a later one has written over, so that the next run need not undo and redo that.
+
+// sharing is the state of the items that share a journal entry. It is guarded by run.mu.
+type sharing struct {
+	// queue has a channel for the item that is being applied, and for each that waits for its turn.
+	queue []chan struct{}
+	// turns holds the items that have begun, in that order, and applied those of them that were not skipped as superseded.
+	turns, applied []*item
+	// resumedAt names the item whose progress an earlier attempt has recorded.
+	resumedAt string
+	// adopted reports that this attempt has taken the resource over, and changed that the run may have written it.
+	adopted, changed bool
+	// unsettled reports that a write has kept an inline child because it was not known yet whether the template still declares that.
+	unsettled bool
+	// tracked is the last value of [Applied].Properties. Only the item that has the turn uses it.
+	tracked map[string]any
+}
+
+// awaitTurn takes the turn of the item's entry, and waits for that without a slot.
+func (it *item) awaitTurn(ctx context.Context) error {
+	r, e, next := it.r, it.entry, make(chan struct{})
+	r.mu.Lock()
+	e.queue = append(e.queue, next)
+	waits := len(e.queue) > 1
+	if r.mu.Unlock(); !waits {
+		return nil
+	}
+	r.countBusy(-1)
+	return it.waitHooks(ctx).Idle(func() error {
+		return core.Wait(ctx, func(context.Context) error {
+			<-next
+			return nil
+		})
+	})
+}
+
+// endTurn passes the turn to the next item that waits for it.
+func (it *item) endTurn() {
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	if it.entry.queue = it.entry.queue[1:]; len(it.entry.queue) > 0 {
+		it.r.busy++
+		close(it.entry.queue[0])
+	}
+}
+
+// beginTurn makes the entry that of the item, unless it reports that the item is superseded and need not be written.
+func (it *item) beginTurn(ctx context.Context) (superseded bool, _ error) {
+	r, e := it.r, it.entry
+	r.mu.Lock()
+	closing := r.closing
+	if !closing {
+		e.turns = append(e.turns, it)
+	}
+	mayBeSuperseded := len(e.handle.Superseded) > 0 && !closing && !it.isCompleted() && !slices.ContainsFunc(e.applied, it.follows)
+	r.mu.Unlock()
+	if mayBeSuperseded {
+		if superseded, err := it.skipSuperseded(ctx); superseded || err != nil {
+			return superseded, err
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if e.out.LocalID != it.name() || closing {
+		e.out.LocalID, e.handle.Done, e.handle.Error, e.unsettled = it.name(), false, nil, e.unsettled && !closing
+	}
+	e.applied = append(e.applied, it)
+	return false, nil
+}
+
+// skipSuperseded reports whether the last run has written another declaration over this one, and the resource still exists.
+func (it *item) skipSuperseded(ctx context.Context) (bool, error) {
+	body, err := it.producer.body(ctx)
+	if err != nil || len(it.predicted.unknown) > 0 || it.r.req.IdentifyOnly {
+		return false, nil // The write reports an error.
+	}
+	if it.noteBody(body); !slices.Contains(it.entry.handle.Superseded, it.digest) {
+		return false, nil
+	}
+	res := it.resource(body)
+	res.Recorded = it.reference()
+	s, err := it.dest.target.Preview(ctx, res) // Unlike a read, this refuses the resource of another owner.
+	if err != nil || s.Before == nil {
+		return false, err
+	}
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	if it.created = true; it.r.previewState != nil {
+		it.predicted.stated, it.predicted.before = body, s.Before
+		it.predicted.change = &change.Change{ID: it.ref.ID, Address: it.name(), Affected: it.describePlanned(), Action: change.None}
+	}
+	return true, nil
+}
+
+// digestOf returns the value of [item].digest.
+func (it *item) digestOf(body map[string]any) string {
+	key := it.r.req.Azure.HashKey
+	if len(key) == 0 || it.relations.Additive {
+		return ""
+	}
+	h := hmac.New(sha256.New, key)
+	_ = json.NewEncoder(h).Encode([]any{it.ref.ID.Key(), it.ref.APIVersion, body}) // The body comes from JSON.
+	return hex.EncodeToString(h.Sum(nil)[:12])
+}
+
+// supersede notes in the entry that the item is written over those before it, and over the declarations with the given digests. The
+// caller must hold run.mu.
+func (it *item) supersede(digests []string) {
+	digests = slices.Clone(digests)
+	for _, other := range it.entry.turns {
+		digests = append(digests, other.digest)
+	}
+	slices.Sort(digests)
+	it.entry.handle.Superseded = slices.DeleteFunc(slices.Compact(digests), func(d string) bool { return d == "" || d == it.digest })
+}
+
+// noteOutcome notes what a write, or its dry run, has done to the resource.
+func (it *item) noteOutcome(s extension.State) {
+	if !it.relations.Repeatable {
+		return
+	}
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	if it.entry.adopted = it.entry.adopted || s.Adopted; !s.Unchanged {
+		it.entry.changed = true
+		it.supersede(nil) // The declarations that have yet to come must be written again.
+	}
+}
+
+// last returns the item that has had the last word on the entry, or nil if none has begun.
+func (s *sharing) last() *item {
+	if len(s.applied) > 0 {
+		return s.applied[len(s.applied)-1]
+	}
+	if len(s.turns) > 0 {
+		return s.turns[len(s.turns)-1]
+	}
+	return nil
+}
+
+// representsEntry reports whether results list the item's resource under this item. The run must have finished.
+func (it *item) representsEntry() bool {
+	switch {
+	case it.entry == nil:
+		return false
+	case !it.relations.Repeatable:
+		return true
+	case it.entry.last() != nil:
+		return it.entry.last() == it
+	}
+	return it.r.claimed[it.entry.out.ID.Key()] == it
+}
+
+// dependencies returns those of all declarations that have begun, except for what itself depends on the first one.
+func (s *sharing) dependencies() (list []*item) {
+	for _, it := range s.turns {
+		for _, other := range it.producer.declaredDependencies() {
+			if other.entry != it.entry && !other.follows(s.turns[0]) && !slices.Contains(list, other) {
+				list = append(list, other)
+			}
+		}
+	}
+	return list
+}
+
+// follows reports whether the item starts only after another one has been deployed.
+func (it *item) follows(other *item) bool {
+	from, _ := it.producer.(*node)
+	to, _ := other.producer.(*node)
+	for n := from; n != nil; n = n.f.parent {
+		for m := to; m != nil; m = m.f.parent {
+			if n.f == m.f {
+				return n != m && n.f.hasPath(n, m)
+			}
+		}
+	}
+	return false
+}
+
+// track returns what the declarations so far have applied together, given the properties of the last one.
+func (s *sharing) track(properties map[string]any, additive bool) map[string]any {
+	if additive && s.tracked != nil && properties != nil {
+		s.tracked = union(s.tracked, properties).(map[string]any)
+	} else if properties != nil {
+		s.tracked = properties
+	}
+	return s.tracked
+}
+
+// union merges two values, and joins their lists.
+func union(a, b any) any {
+	if list, ok := a.([]any); ok {
+		more, _ := b.([]any)
+		return slices.Concat(list, more)
+	}
+	if fieldsOf(a) == nil || fieldsOf(b) == nil {
+		return b
+	}
+	merged := omitPaths(fieldsOf(a))
+	for name, v := range fieldsOf(b) {
+		merged[name] = union(merged[name], v)
+	}
+	return merged
+}
+
+// combinedChange returns the item's change, together with what the earlier declarations of its resource change and it does not set again.
+func (it *item) combinedChange() change.Change {
+	c := *it.predicted.change
+	if it.entry == nil {
+		return c
+	}
+	var writers []string
+	for _, other := range it.entry.applied {
+		earlier := other.predicted.change
+		if other == it || earlier == nil || earlier.Action != change.Update && earlier.Action != change.Create {
+			continue
+		}
+		if writers = append(writers, other.name()); c.Action == change.None || c.Action == change.Ignore {
+			c.Action, c.Certainty, c.Reason = earlier.Action, earlier.Certainty, earlier.Reason
+		}
+		c.Paths = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Paths, earlier.Paths))))
+		for _, d := range earlier.Delta {
+			repeats := slices.ContainsFunc(c.Delta, func(e PropertyChange) bool { return e.Path == d.Path })
+			if it.relations.Additive || !repeats && !hasPath(it.predicted.stated, d.Path) {
+				c.Delta = append(slices.Clip(c.Delta), d)
+			}
+		}
+	}
+	if len(writers) > 0 {
+		c.Detail = strings.TrimSuffix("it is written by "+strings.Join(writers, ", ")+", and then by "+it.name()+"; "+c.Detail, "; ")
+	}
+	return c
+}
+
+// hasPath reports whether an object has a value at the path of a [PropertyChange].
+func hasPath(object map[string]any, path string) bool {
+	name, rest, deeper := strings.Cut(path, ".")
+	return object[path] != nil || deeper && hasPath(fieldsOf(object[name]), rest)
+}

@@ -1,0 +1,107 @@
+package deploy
+
+import (
+	"context"
+	"slices"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/template"
+)
+
+// Some templates use a resource that another nested deployment creates, and lack the dependency. In ARM they usually succeed, because a
+// nested deployment is slow to start. Here, what misses a resource waits as long as the rest of the run may still create it.
+
+// activity tells whether a run can still create anything. It is guarded by run.mu.
+type activity struct {
+	// busy counts the goroutines of the run that wait for no other one.
+	busy int
+	// deployed holds the keys of the resources that have been deployed.
+	deployed map[string]bool
+	waiters  []waiter
+}
+
+// waiter is a goroutine that waits for one of some resources. Its channel receives whether one has been deployed.
+type waiter struct {
+	ids    []core.ID
+	result chan bool
+}
+
+// wake ends the wait of the selected waiters, which are busy from then on.
+func (a *activity) wake(selected func(waiter) bool, result bool) {
+	a.waiters = slices.DeleteFunc(a.waiters, func(w waiter) bool {
+		if !selected(w) {
+			return false
+		}
+		a.busy++
+		w.result <- result
+		return true
+	})
+}
+
+// noteDeployed notes that a resource has been deployed.
+func (a *activity) noteDeployed(id core.ID) {
+	a.deployed[id.Key()] = true
+	a.wake(func(w waiter) bool { return slices.ContainsFunc(w.ids, id.Equal) }, true)
+}
+
+// countBusy changes the number of busy goroutines. Once there is none, as in a run that has been canceled, all waiters give up.
+func (r *run) countBusy(delta int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.busy += delta; r.busy <= 0 {
+		r.wake(func(waiter) bool { return true }, false)
+	}
+}
+
+// awaitSibling waits until the run has deployed more of the given resources than seen says, and updates that. It reports false once
+// nothing is left that could. The caller must hold a slot.
+func (r *run) awaitSibling(ctx context.Context, ids []core.ID, seen *int) (deployed bool) {
+	w, count := waiter{ids, make(chan bool, 1)}, 0
+	r.mu.Lock()
+	for _, id := range ids {
+		if r.deployed[id.Key()] {
+			count++
+		}
+	}
+	if deployed = count > *seen; deployed || len(ids) == 0 || r.previewState != nil || r.closing {
+		r.mu.Unlock()
+		*seen = count
+		return deployed
+	}
+	r.waiters = append(r.waiters, w)
+	r.mu.Unlock()
+	r.releaseSlot()
+	r.countBusy(-1)
+	_ = core.Wait(ctx, func(context.Context) error { // Wait only returns the callback's error.
+		deployed = <-w.result
+		return nil
+	})
+	*seen++
+	return r.acquireSlot(context.WithoutCancel(ctx)) == nil && deployed // The caller releases the slot even if ctx is done.
+}
+
+// evaluatePatiently is [evaluate], which it repeats if the run deploys a resource that the evaluation has not found. The caller must hold
+// a slot, and no lock that other items need.
+func evaluatePatiently[T any](ctx context.Context, f *frame, do func(template.Runtime) (T, error)) (T, error) {
+	seen := map[string]int{}
+	for {
+		var last *runtime
+		v, err := evaluate(ctx, f, func(rt template.Runtime) (T, error) {
+			last, _ = rt.(*runtime)
+			return do(rt)
+		})
+		if err == nil || last == nil {
+			return v, err
+		}
+		count := seen[last.missing]
+		if !f.r.awaitSibling(ctx, extension.AzureLineage(last.missing), &count) {
+			return v, err
+		}
+		if seen[last.missing] = count; last.reader != nil {
+			f.r.mu.Lock()
+			last.reader.notFound = nil
+			f.r.mu.Unlock()
+		}
+	}
+}

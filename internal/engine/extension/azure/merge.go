@@ -1,0 +1,89 @@
+package azure
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// This file completes a request with what a PUT would otherwise take away from a live resource.
+
+// merged says how a request differs from its declaration.
+type merged struct {
+	// inline holds the paths of the owner's inline children after the write, and undeclared those that stay in a list that lacks them.
+	inline, undeclared []string
+	// drops reports that the write deletes an inline child.
+	drops bool
+	// ignored holds the pointers of the fields that keep the value of another client.
+	ignored []string
+	// etag is set if the request has the children of a live resource, and would delete one that was added since.
+	etag string
+}
+
+// merge builds the request from the declaration and the live resource, which is nil before its creation.
+func (w *write) merge(live map[string]any) error {
+	w.body, w.merged = w.declared, merged{}
+	if live != nil {
+		w.keepValues(live)
+	}
+	for _, list := range w.facts().inline {
+		if err := w.keepChildren(list, live); err != nil {
+			return err
+		}
+		w.etag = core.StringAt(live, "etag")
+	}
+	// A write that fails may have created some of the children, and deleted none.
+	w.state.Ref.Inline = slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.r.Recorded.Inline, w.inline))))
+	switch {
+	case w.isSameDeclaration():
+	case len(w.ignored) > 0:
+		w.state.Note = "it keeps the ignored values that another client has set: " + enumerate(w.ignored)
+	case len(w.undeclared) > 0 && w.r.Recorded.Applied != "" && w.r.Recorded.Fields == "":
+		w.state.Note = "it keeps its " + enumerate(w.undeclared) + ", because an earlier release did not record who made them: " +
+			"delete in Azure those that have left the template"
+	}
+	return nil
+}
+
+// keepValues puts the values of others into the request that the policy for drift leaves to them.
+func (w *write) keepValues(live map[string]any) {
+	c := w.r.Conflicts
+	if c.Ignored == nil && !c.KeepAdded {
+		return
+	}
+	ignores := func(p pair) bool { return c.Ignored != nil && c.Ignored(w.r.ID, p.pointer) }
+	f, same := w.fingerprints(), w.isSameDeclaration()
+	var visit func(p pair) any
+	visit = func(p pair) any {
+		switch {
+		case p.declared != nil || p.isItem:
+			// A field that is new in the template gets its value, and an item that has left it goes.
+			if ignores(p) && f.hasChanged(p) && (same || p.declared != nil && f.knows(p)) {
+				w.ignored = append(w.ignored, p.pointer)
+				return p.live
+			}
+			return p.declared
+		case strings.HasPrefix(p.pointer, "/tags/") && c.KeepAdded, ignores(p) && strings.Count(p.pointer, "/") > 1:
+			return p.live
+		case p.pointer == "/tags": // A request without tags keeps them all.
+			return nil
+		}
+		p.declared = map[string]any{} // An ignored value may be deeper in an object that is not declared.
+		if _, isObject := p.live.(map[string]any); isObject && p.pointer != "/systemData" {
+			if found := p.walk(visit).(map[string]any); len(found) > 0 {
+				return found
+			}
+		}
+		return nil
+	}
+	w.body = w.fields(live).walk(visit).(map[string]any)
+}
+
+// withTags returns a copy of a resource with other tags.
+func withTags(resource, tags map[string]any) map[string]any {
+	resource = maps.Clone(resource)
+	resource["tags"] = tags
+	return resource
+}
