@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
@@ -19,16 +20,22 @@ func TestRepairInAzureKeepsChildrenAndIgnoredValues(t *testing.T) {
   name: 'web'
   location: 'westeurope'
   tags: { team: 'shop' }
-  properties: { securityRules: [{ name: 'inline', properties: { priority: 1 } }, { name: 'both', properties: { priority: 2 } }] }
+  properties: { securityRules: [
+    { name: 'inline', properties: { priority: 1, access: 'Deny' } }
+    { name: 'both', properties: { priority: 2 } }
+  ] }
   resource both 'securityRules' = { name: 'both', properties: { priority: 3 } }
   resource child 'securityRules' = { name: 'child', dependsOn: [both] }
 }`, 3, "--drift-ignore", "/properties/securityRules/0/properties/priority")
 	id := armtest.ResourceID("Microsoft.Network/networkSecurityGroups", "web")
 	s.arm.Put(id+"/securityRules/theirs", map[string]any{})
-	s.arm.Put(id+"/securityRules/inline", map[string]any{"properties": map[string]any{"priority": "hotfix"}})
+	hotfix := func(access string) {
+		s.arm.Put(id+"/securityRules/inline", map[string]any{"properties": map[string]any{"priority": "hotfix", "access": access}})
+	}
+	hotfix("Deny")
 	s.arm.Tag(id, "note", "added")
 	s.run(0, "", 0, "drift", "check", "stack/web", "--exit-code")
-	s.arm.Tag(id, "team", "sales")
+	hotfix("Allow")
 	s.run(0, "repaired", 2, "drift", "repair", "stack/web")
 	s.run(0, "", 0, "drift", "check", "stack/web", "--exit-code")
 	priority, note := core.StringAt(s.arm.Resource(id+"/securityRules/inline"), "properties", "priority"), s.arm.Resource(id)["tags"]
@@ -37,12 +44,25 @@ func TestRepairInAzureKeepsChildrenAndIgnoredValues(t *testing.T) {
 	}
 }
 
+func TestRepairOfATagInAzureNeedsNoSecret(t *testing.T) {
+	s := newAzureSetup(t)
+	tagged := strings.Replace(azureTemplate, "location:", "tags: { team: 'shop' }\n  location:", 1)
+	s.applyStack("db", tagged, 1, "-p", "password="+azurePassword)
+	s.arm.Tag(armtest.ResourceID("Microsoft.Sql/servers", "shop"), "team", "sales")
+	s.run(0, "repaired", 1, "drift", "repair", "stack/db")
+	s.run(0, "", 0, "drift", "check", "stack/db", "--exit-code")
+}
+
 func TestRepairInAzureRecreatesChildrenOnlyInItsOwnParent(t *testing.T) {
 	s := newAzureSetup(t)
 	s.applyStack("files", `resource account 'Microsoft.Storage/storageAccounts@2023-05-01' = {
   name: 'files'
   location: 'westeurope'
-  resource blobs 'blobServices' = { name: 'default', properties: { isVersioningEnabled: true }, resource data 'containers' = { name: 'data' } }
+  resource blobs 'blobServices' = {
+    name: 'default'
+    properties: { isVersioningEnabled: true }
+    resource data 'containers' = { name: 'data' }
+  }
 }`, 3)
 	id := armtest.ResourceID("Microsoft.Storage/storageAccounts", "files")
 	s.arm.Remove(id + "/blobServices/default/containers/data")

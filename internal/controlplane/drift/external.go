@@ -3,9 +3,11 @@ package drift
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
@@ -72,6 +74,8 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 		return nil, nil
 	case applied.Properties == nil:
 		f.Unrepairable = deployAgain
+	case !gone && extension.IsAzure(it.handle.Scope) && tagsIn(drifted) != nil:
+		f.repair = in.tagRepair(it, q, tagsIn(drifted))
 	case !q.complete:
 		f.Unrepairable = secretUnknown
 	case ignores && !extension.IsAzure(it.handle.Scope): // Only that target keeps ignored values.
@@ -101,6 +105,32 @@ func blockChildren(items []item, found []*finding, failed []bool) {
 				f.HoldsData = f.HoldsData || found[i].HoldsData
 			}
 		}
+	}
+}
+
+// tagsIn returns the expected values of differences that are all about tags, or else nil.
+func tagsIn(differences []extension.Difference) map[string]any {
+	tags := map[string]any{}
+	for _, d := range differences {
+		name, ok := strings.CutPrefix(d.Path, "/tags/")
+		if !ok {
+			return nil
+		}
+		tags[core.UnescapePointer(name)] = d.Expected
+	}
+	return tags
+}
+
+// tagRepair sets only tags. If the type refuses that, it writes the whole resource, provided that its secrets are known.
+func (in *inspection) tagRepair(it item, q request, tags map[string]any) repairFunc {
+	return func(ctx context.Context, inventory *worker.Inventory) error {
+		patch := q.Resource
+		patch.Patch, patch.Properties = true, map[string]any{"tags": tags}
+		_, err := q.target.Apply(ctx, patch)
+		if err == nil || !q.complete || errors.Is(err, extension.ErrChanged) {
+			return err
+		}
+		return in.externalRepair(it, q, false)(ctx, inventory)
 	}
 }
 

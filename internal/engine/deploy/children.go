@@ -102,7 +102,7 @@ type outlook struct {
 	failed bool
 }
 
-// lookAhead identifies the resources of the whole template, once. The run itself learns those of a nested deployment only when it starts that.
+// lookAhead identifies the resources of the whole template, once. The run itself learns those of a nested deployment only at its start.
 func (r *run) lookAhead(ctx context.Context) (outlook, error) {
 	return extension.Once(ctx, &r.targets.local, outlook{}, func() (outlook, error) {
 		q := r.req

@@ -25,7 +25,7 @@ type Resource struct {
 	APIVersion string
 	// Properties is the resource's body. For Kubernetes, it is the whole object without apiVersion and kind.
 	Properties map[string]any
-	// Patch merges Properties into the live resource. Only the control plane supports it.
+	// Patch merges Properties into the live resource. The control plane supports it, and Azure for tags alone.
 	Patch bool
 	// Unevaluated lists the JSON pointers of properties that are not known yet and are absent from Properties.
 	// It is set only for Preview, which then identifies the resource without validating it.

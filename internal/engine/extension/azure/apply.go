@@ -107,6 +107,9 @@ func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.Sta
 	if err != nil {
 		return extension.State{}, err
 	}
+	if r.Patch {
+		return extension.State{Ref: r.Recorded}, w.patchTags(ctx)
+	}
 	action, read := "create", t.readExpected
 	err = t.retry(ctx, w.address, r.Hooks, func() error {
 		live, err := w.readBy(ctx, read)

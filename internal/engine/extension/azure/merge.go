@@ -1,11 +1,16 @@
 package azure
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // This file completes a request with what a PUT would otherwise take away from a live resource.
@@ -86,4 +91,38 @@ func withTags(resource, tags map[string]any) map[string]any {
 	resource = maps.Clone(resource)
 	resource["tags"] = tags
 	return resource
+}
+
+// patchTags sets the declared tags of a resource. Unlike a PUT, that changes nothing else, and needs none of its secrets.
+func (w *write) patchTags(ctx context.Context) error {
+	var live map[string]any
+	err := w.retry(ctx, w.address, w.r.Hooks, func() (err error) {
+		if live, err = w.read(ctx, w.address); err != nil || live == nil {
+			return cmp.Or(err, extension.ErrChanged)
+		}
+		if err := w.claim(ctx, live); err != nil {
+			return err
+		}
+		tags := map[string]any{}
+		maps.Copy(tags, tagsOf(live))
+		for name, v := range tagsOf(w.declared) {
+			name, _ = field(tags, name)
+			tags[name] = v
+		}
+		first, err := w.send(ctx, request{method: http.MethodPatch, path: w.id, version: w.version, body: map[string]any{"tags": tags}})
+		if err == nil {
+			_, err = w.await(ctx, first, w.r.Hooks)
+		}
+		if err == nil {
+			live, _, err = w.awaitResult(ctx, first.object(), live, first.isAsync())
+		}
+		return err
+	})
+	switch {
+	case errors.Is(err, extension.ErrChanged):
+		return err
+	case err == nil && !shows("tags", live["tags"], w.declared["tags"]):
+		return core.Errorf(core.CodeConflict, "Azure has not kept the tags of %s: deploy it again", w.address).WithTarget(w.id)
+	}
+	return w.explain(ctx, "set the tags of", w.address, err)
 }

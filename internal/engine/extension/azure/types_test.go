@@ -165,6 +165,8 @@ func TestStackTakesOverANamespaceWithAQueueFromADeployment(t *testing.T) {
 	}
 	w.apply(fmt.Sprintf(source, 6))
 	w.want("writes", w.writes(), "PUT bus; PUT bus/orders")
+	w.delete()
+	w.want("left", w.Resources(), "[]")
 }
 
 func TestHiddenSettingsAreWrittenAgainWhenTheyAreLost(t *testing.T) {
