@@ -80,7 +80,7 @@ func TestParentInAzureIsNotDeletedOverTheChildOfAnotherStack(t *testing.T) {
 	s.applyStack("parent", "resource parent 'Microsoft.Test/things@2024-01-01' = { name: 'shared', location: 'westeurope' }", 1)
 	s.applyStack("child", "resource child 'Microsoft.Test/things/parts@2024-01-01' = { name: 'shared/one' }", 1)
 	const said = `would also delete Microsoft.Test/things/parts "shared/one"`
-	s.run(0, said, 0, "stack", "what-if", "parent", "-f", s.write("empty.bicep", "output a int = 1"), "-e", "prod")
+	s.run(0, said, 0, "stack", "what-if", "parent", "-f", s.write("empty.bicep", "output a int = 1"))
 	s.run(0, said, 1, "stack", "delete", "parent", "--yes")
 	if all := s.arm.Resources(); len(all) != 2 {
 		t.Errorf("got the resources %q, want the parent and its child", all)

@@ -73,8 +73,8 @@ func (n *node) checkImportedFields(body map[string]any, unknown []string) error 
 	return nil
 }
 
-// claimDeploymentName rejects a nested deployment that has the same ID as another deployment of the run,
-// including the root.
+// claimDeploymentName rejects a nested deployment that has the same ID as the root, or as another deployment of the run that may run
+// at the same time. As in ARM, one that follows the other replaces it.
 func (n *node) claimDeploymentName() error {
 	r, id := n.f.r, n.res.ID
 	if !n.res.Deployment || n.res.Existing || id.IsZero() {
@@ -82,10 +82,16 @@ func (n *node) claimDeploymentName() error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if other := r.names[id.Key()]; other != "" && other != n.name() {
-		return n.res.Errorf("%s and %s are both the deployment %s: rename one of them", other, n.name(), id)
+	const conflict = "%s and %s are both the deployment %s: rename one of them"
+	if id.Equal(r.req.ID) {
+		return n.res.Errorf(conflict, "the root deployment", n.name(), id)
 	}
-	r.names[id.Key()] = n.name()
+	for _, other := range r.names[id.Key()] {
+		if other.name() != n.name() && (other.path == n.path || !n.follows(other) && !other.follows(&n.item)) {
+			return n.res.Errorf(conflict, other.name(), n.name(), id)
+		}
+	}
+	r.names[id.Key()] = append(r.names[id.Key()], &n.item)
 	return nil
 }
 

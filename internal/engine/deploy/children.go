@@ -129,6 +129,7 @@ func (r *run) closeItems(ctx context.Context) error {
 	r.closing = true
 	r.mu.Unlock()
 	items := slices.DeleteFunc(r.items(), func(it *item) bool { return !it.relations.Repeatable || !it.representsEntry() })
+	r.unsettleParents()
 	pending := slices.DeleteFunc(slices.Clone(items), func(it *item) bool {
 		return len(it.entry.turns) == 0 || len(it.entry.applied) > 0 && !it.entry.unsettled
 	})
@@ -153,6 +154,21 @@ func (r *run) closeItems(ctx context.Context) error {
 		}
 		return nil
 	})
+}
+
+// unsettleParents has a parent compared with its declaration again if one of its inline children was also a resource, and no longer is.
+// The record of the parent has the values that this resource has set.
+func (r *run) unsettleParents() {
+	for _, o := range r.req.Previous {
+		if !r.inline[o.ID.Key()] || r.claimed[o.ID.Key()] != nil {
+			continue
+		}
+		for _, it := range r.claimed {
+			if e := it.entry; !e.changed && e.handle.Ref.HasInline(o.ID) {
+				e.unsettled, e.handle.Ref.Applied, e.handle.Ref.Fields = true, "", ""
+			}
+		}
+	}
 }
 
 // reread records the item's resource as it is after the writes of its children.

@@ -153,6 +153,9 @@ func (r *run) planEntry(id core.ID, localID string, h Handle) *journalEntry {
 	if sameRun {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
 		w.handle.Warning, w.resumedAt = old.Warning, before.LocalID
+		if extension.IsAzure(h.Scope) { // Another declaration of the resource may have been the last.
+			w.handle.Ref.APIVersion = old.Ref.APIVersion
+		}
 		if old.Ref.ConfigID != "" {
 			w.handle.Ref, w.handle.Scope = old.Ref, old.Scope
 		}

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -48,6 +49,9 @@ func (n *node) deployNested(ctx context.Context) error {
 		}
 	}
 	r.mu.Lock()
+	if len(r.names[done.ID.Key()]) > 1 {
+		r.nested = slices.DeleteFunc(r.nested, func(earlier Nested) bool { return earlier.ID.Equal(done.ID) })
+	}
 	r.nested = append(r.nested, done)
 	r.mu.Unlock()
 	return err

@@ -27,7 +27,7 @@ type sharing struct {
 	resumedAt string
 	// adopted reports that this attempt has taken the resource over, and changed that the run may have written it.
 	adopted, changed bool
-	// unsettled reports that a write has kept an inline child because it was not known yet whether the template still declares that.
+	// unsettled reports that the resource is applied again once the whole template is known, which its inline children depend on.
 	unsettled bool
 	// tracked is the last value of [Applied].Properties. Only the item that has the turn uses it.
 	tracked map[string]any

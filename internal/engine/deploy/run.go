@@ -47,8 +47,8 @@ type run struct {
 	// closing reports that all items have had their turn, so that claimed and inline are complete.
 	closing bool
 	activity
-	// names maps the key of each deployment ID to the name of its node.
-	names         map[string]string
+	// names maps the key of each deployment ID to the nested deployments that have it.
+	names         map[string][]*item
 	count         int
 	stateBytes    int // size of the cached live states
 	warnings      []string
@@ -104,7 +104,7 @@ func (e *Engine) newRun(q Request) *run {
 	parallel := cmp.Or(q.Parallel, e.opts.Parallel)
 	r := &run{e: e, req: q, api: cmp.Or(q.Resources, e.opts.Resources), targets: newTargets(e.opts.Resolver, q.Cache),
 		previous: map[string]core.Output{}, existing: nameSet{}, detached: nameSet{}, azureGroups: map[string]map[string]any{},
-		slots: make(chan struct{}, parallel), claimed: map[string]*item{}, names: map[string]string{}, byID: map[string]*item{},
+		slots: make(chan struct{}, parallel), claimed: map[string]*item{}, names: map[string][]*item{}, byID: map[string]*item{},
 		inline: map[string]bool{}, activity: activity{busy: 1, deployed: map[string]bool{}}}
 	for _, o := range q.Previous {
 		r.previous[o.ID.Key()] = o
@@ -112,9 +112,6 @@ func (e *Engine) newRun(q Request) *run {
 			h, err := readHandle(o)
 			r.resumed = err == nil && h.Run == q.Run
 		}
-	}
-	if !q.ID.IsZero() {
-		r.names[q.ID.Key()] = "the root deployment"
 	}
 	return r
 }

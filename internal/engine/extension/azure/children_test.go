@@ -265,6 +265,23 @@ func TestRunThatDeclaresAResourceTwiceResumesAtAnyStep(t *testing.T) {
 	}
 }
 
+func TestModuleThatIsDeployedTwiceInSeriesMayNameItsOwnModulesAlike(t *testing.T) {
+	w := newWorld(t)
+	w.modules = map[string]string{"account.bicep": account, "outer.bicep": "module inner 'account.bicep' = { name: 'inner' }"}
+	const source = "module first 'outer.bicep' = { name: 'first' }\nmodule again 'outer.bicep' = { name: 'again', dependsOn: [first] }"
+	w.want("preview", w.preview(source), "create shop")
+	w.apply(source)
+	w.want("writes", w.writes(), "PUT shop")
+}
+
+func TestInlineChildGetsItsValuesBackWhenItIsNoLongerAResourceToo(t *testing.T) {
+	w := newWorld(t)
+	w.apply(firewall("a", "one") + strings.Replace(rule("one"), "Deny", "Allow", 1))
+	w.want("preview", w.preview(firewall("a", "one")), "modify web properties.securityRules")
+	w.apply(firewall("a", "one"))
+	w.want("access", core.StringAt(w.Resource(firewallID+"/securityRules/one"), "properties", "access"), "Deny")
+}
+
 func TestModulesWithoutOrderDeclareOneResourceAlike(t *testing.T) {
 	w := newWorld(t)
 	w.modules = map[string]string{"account.bicep": account}
