@@ -27,16 +27,13 @@ func runCountedGraph(
 	errs = make([]error, n)
 	waits := make([]int, n)      // number of unfinished dependencies
 	neededBy := make([][]int, n) // reverse edges
+	var ready []int
 	for i, list := range needs {
-		waits[i] = len(list)
+		if waits[i] = len(list); waits[i] == 0 {
+			ready = append(ready, i)
+		}
 		for _, j := range list {
 			neededBy[j] = append(neededBy[j], i)
-		}
-	}
-	var ready []int
-	for i := range n {
-		if waits[i] == 0 {
-			ready = append(ready, i)
 		}
 	}
 	called := make([]bool, n)

@@ -44,7 +44,8 @@ func New(identity cloudauth.Azure) (*Target, error) {
 	return &Target{client: c, collections: map[string]*collection{}, created: map[string]bool{}, unlocked: map[string]bool{}}, nil
 }
 
-// Resolve returns the target of an [extension.AzureScope], if the run may use the identity of its environment. inventories may be nil.
+// Resolve returns the target of an [extension.AzureScope], if the run may use the identity of its environment.
+// inventories may be nil.
 func Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, inventories extension.Inventories) (extension.Target, error) {
 	return extension.Once(ctx, cache, s, func() (extension.Target, error) {
 		identity, err := s.AzureIdentity(ctx)
