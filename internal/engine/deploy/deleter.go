@@ -196,6 +196,24 @@ func (d *deleter) withSurvivors(m *removal, names []string) []string {
 	return names
 }
 
+// deletedWithParent returns the indexes of the removals that could not be deleted on their own, and that go with a removal that
+// contains them. It changes their verdicts, so that they are not reported as left. deleted says whether a removal is deleted.
+func (d *deleter) deletedWithParent(deleted func(i int) bool) (indexes []int) {
+	gone := map[string]bool{}
+	for i, m := range d.list {
+		if deleted(i) {
+			gone[m.ref.ID.Key()] = true
+		}
+	}
+	for i, m := range d.list {
+		if m.verdict.Keep == deletion.Integral && slices.ContainsFunc(m.relations.Containers, func(id core.ID) bool { return gone[id.Key()] }) {
+			m.verdict = deletion.Verdict{Action: deletion.Delete, Cause: d.inquiry.Cause, Reason: string(deletion.Integral)}
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
 // predict returns the verdict that [deleter.settle] would reach.
 func (d *deleter) predict(ctx context.Context, m *removal) (deletion.Verdict, error) {
 	v, f, err := d.judge(ctx, m)

@@ -171,7 +171,7 @@ func (e *Engine) PreviewDelete(ctx context.Context, q DeleteRequest) ([]change.C
 	changes := slices.Repeat([]change.Change{change.OfVerdict(neededByPostponed(q.Cause))}, len(q.Outputs))
 	d.each(ctx, func(ctx context.Context, i int) error {
 		v, err := d.predict(ctx, d.list[i])
-		if changes[i] = change.OfVerdict(v); err != nil {
+		if changes[i], d.list[i].verdict = change.OfVerdict(v), v; err != nil {
 			changes[i] = change.Unpredictable(change.Refused, redact.From(ctx).Error(err).Error())
 		} else if v.Action == deletion.Postpone {
 			return errPostponed
@@ -180,6 +180,9 @@ func (e *Engine) PreviewDelete(ctx context.Context, q DeleteRequest) ([]change.C
 		}
 		return nil
 	})
+	for _, i := range d.deletedWithParent(func(i int) bool { return changes[i].Action == change.Delete }) {
+		changes[i] = change.OfVerdict(d.list[i].verdict)
+	}
 	for i, o := range q.Outputs {
 		changes[i].ID, changes[i].Address = o.ID, o.LocalID
 	}

@@ -53,6 +53,10 @@ func (r *run) predictRemovals(ctx context.Context, cause deletion.Cause, list []
 			changes[i] = list[i].refusal("a resource that depends on it would not be deleted")
 		}
 	}
+	for _, i := range d.deletedWithParent(func(i int) bool { return changes[i].Action == change.Delete }) {
+		changes[i] = change.OfVerdict(list[i].verdict)
+		changes[i].ID, changes[i].Affected, changes[i].Removal = list[i].ref.ID, list[i].out, true
+	}
 	r.previewState.removals = changes
 	return context.Cause(ctx)
 }
@@ -60,6 +64,7 @@ func (r *run) predictRemovals(ctx context.Context, cause deletion.Cause, list []
 // predictRemoval returns the change for one removal, with [errStays] if its deletion would fail.
 func (r *run) predictRemoval(ctx context.Context, d *deleter, m *reportedRemoval) (change.Change, error) {
 	v, err := d.predict(ctx, &m.removal)
+	m.verdict = v
 	c := change.OfVerdict(v)
 	switch c.Affected = m.out; {
 	case template.NeedsRuntime(err):

@@ -217,6 +217,10 @@ func (r *run) remove(ctx context.Context) error {
 	if d.each(ctx, func(ctx context.Context, i int) error { return list[i].run(ctx, d) }); ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	deleted := func(i int) bool { return list[i].err == nil && list[i].verdict.Action == deletion.Delete }
+	for _, i := range d.deletedWithParent(deleted) {
+		list[i].out.Left = false
+	}
 	return r.reportRemovals(list)
 }
 

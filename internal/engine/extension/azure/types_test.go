@@ -100,6 +100,15 @@ func TestVaultIsDeletedWithItsSecretsAndPolicies(t *testing.T) {
 	}
 }
 
+func TestSecretThatGoesWithItsVaultIsReportedAsDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.apply(ownVault + vaultSecret)
+	w.want("preview without the secret", w.preview(ownVault), "noChange keys; detach keys/url")
+	w.want("preview without both", w.preview(""), "delete keys; delete keys/url")
+	w.apply("")
+	w.want("deleted and detached", []any{len(w.record.Deleted), len(w.record.Detached)}, "[2 0]")
+}
+
 func TestOnlyItsOwnerReturnsToASecretThatCouldNotBeDeleted(t *testing.T) {
 	w := newWorld(t)
 	w.AddResource(vaultID)
