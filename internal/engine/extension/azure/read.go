@@ -14,7 +14,7 @@ import (
 // This file reads resources, also those that have no GET or that hide their values.
 
 // fieldUnreadable marks the object that stands in for a resource that cannot be read. It is not known whether that exists.
-const fieldUnreadable = "radapp.io/unreadable"
+const fieldUnreadable = "@unreadable"
 
 func isUnreadable(live map[string]any) bool { return live[fieldUnreadable] != nil }
 

@@ -46,7 +46,9 @@ func New(identity cloudauth.Azure) (*Target, error) {
 
 // Resolve returns the target of an [extension.AzureScope], if the run may use the identity of its environment.
 // inventories may be nil.
-func Resolve(ctx context.Context, cache *extension.RunCache, s extension.Scope, inventories extension.Inventories) (extension.Target, error) {
+func Resolve(
+	ctx context.Context, cache *extension.RunCache, s extension.Scope, inventories extension.Inventories,
+) (extension.Target, error) {
 	return extension.Once(ctx, cache, s, func() (extension.Target, error) {
 		identity, err := s.AzureIdentity(ctx)
 		if err != nil {
