@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/test/promises/oracle"
 )
 
@@ -57,10 +56,6 @@ func (r *run) erase(s *site, kind, name string) {
 	delete(s.seen.Objects, "Azure/"+name+blobContainer) // It is not Radial that has lost it.
 }
 
-func (s *site) accountID(name string) string {
-	return armtest.GroupID(s.name) + "/providers/Microsoft.Storage/storageAccounts/" + name
-}
-
 // target returns the object of an item to which the handwork applies.
 func (h handwork) target(o *owner, it item) (kind, name string, ok bool) {
 	facts := o.site.facts(o.design, it.name)
@@ -82,10 +77,10 @@ func (r *run) setVersion(s *site, kind, name, version string) {
 	case "ConfigMap":
 		r.kubectl(s, "patch", kind, name, "-p", `{"data":{"version":"`+version+`"}}`)
 	case "Azure":
-		r.record("az resource tag --is-incremental --ids %s --tags version=%s", s.accountID(name), version)
-		body := r.azure.Resource(s.accountID(name))
-		body["tags"].(object)["version"] = version
-		r.azure.Put(s.accountID(name), body)
+		for _, id := range []string{s.accountID(name), s.securityGroupID(name)} {
+			r.record("az resource tag --is-incremental --ids %s --tags version=%s", id, version)
+			r.azure.Tag(id, "version", version)
+		}
 	}
 }
 

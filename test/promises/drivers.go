@@ -25,12 +25,12 @@ type driver struct {
 	covers []string
 	// options are the switches of its items:
 	//
-	//	extra      adds a Secret with a generated password    stateless  leaves out the volume or the blob container
+	//	extra      adds a Secret with a generated password    stateless  leaves out the volume, or the container and the role
 	//	keep       asks to keep the volume or the account     retain     sets the deletion policy Retain
 	//	broken     adds an object that the cluster refuses    manual     turns provisioning off
 	//	hook       makes a chart's Secret a hook              migration  adds a hook Job
 	//	tier       overrides one key of a nested parameter    small      scales a StatefulSet down
-	//	bare       declares a child with only its name
+	//	bare       declares a container with only its name, and every rule in the list of its group
 	options []string
 	// recipe is the path of its recipe in the folder recipes. Parameters are the flags with which that is registered.
 	recipe     string
@@ -92,7 +92,7 @@ var drivers = []*driver{
 	},
 	{
 		name: "azure", covers: []string{"internal/engine/extension/azure"}, options: []string{"stateless", "keep", "bare"},
-		declare: storageAccount, facts: storageFacts,
+		declare: azureResources, facts: azureFacts,
 	},
 }
 
@@ -248,16 +248,7 @@ resource NAMEWeb 'apps/Deployment@v1' = {
   }
 }
 `
-	bicepBroken  = "resource NAMEBroken 'core/ConfigMap@v1' = { metadata: { name: 'NAME_Broken' } }\n"
-	bicepAccount = `resource NAME 'Microsoft.Storage/storageAccounts@2023-05-01' = {
-  name: '%s'
-  location: resourceGroup().location
-  kind: 'StorageV2'
-  sku: { name: 'Standard_LRS' }
-  tags: { version: 'VERSION'%s }
-%s}
-`
-	bicepBlobs = "  resource blobs 'blobServices' = { name: 'default', resource data 'containers' = { name: 'data'%s } }\n"
+	bicepBroken = "resource NAMEBroken 'core/ConfigMap@v1' = { metadata: { name: 'NAME_Broken' } }\n"
 )
 
 // when returns a text if a condition holds.
@@ -296,26 +287,6 @@ func objectFacts(u use) oracle.Facts {
 	}
 	if u.has("broken") {
 		f["ConfigMap/"+u.name+"_Broken"] = nil
-	}
-	return f
-}
-
-// blobContainer is the path of a storage account's container.
-const blobContainer = "/blobServices/default/containers/data"
-
-// account returns the name of the item's storage account, which must be unique in all of Azure.
-func (u use) account() string { return u.site.name + u.name }
-
-func storageAccount(u use) string {
-	blobs := fmt.Sprintf(bicepBlobs, when(!u.has("bare"), ", properties: { publicAccess: 'None' }"))
-	retain := when(u.has("keep"), ", 'radapp.io-deletion-policy': 'Retain'")
-	return u.fill(fmt.Sprintf(bicepAccount, u.account(), retain, when(!u.has("stateless"), blobs)))
-}
-
-func storageFacts(u use) oracle.Facts {
-	f := oracle.Facts{"Azure/" + u.account(): {"version": u.versionText()}}
-	if !u.has("stateless") {
-		f["Azure/"+u.account()+blobContainer] = nil
 	}
 	return f
 }

@@ -64,7 +64,7 @@ type Suite struct {
 	Transports map[string]http.RoundTripper
 
 	reader                    oracle.Reader
-	azure                     *cloud
+	azure                     *armtest.Server
 	registry                  string
 	artifacts, artifactURL    string
 	radialProgram, devcluster string
@@ -80,42 +80,16 @@ type Suite struct {
 	counts map[string]int
 }
 
-// cloud is the stand-in for Azure.
-type cloud struct {
-	*armtest.Server
-	mu      sync.Mutex
-	deleted []string
-}
-
-// Deletions implements [oracle.Cloud].
-func (c *cloud) Deletions(id string) (n int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, deleted := range c.deleted {
-		if strings.HasPrefix(strings.ToLower(id)+"/", deleted+"/") {
-			n++
-		}
-	}
-	return n
-}
-
-func (c *cloud) recordDeletion(call armtest.Call) {
-	if call.Method == http.MethodDelete && call.Status < http.StatusMultipleChoices {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.deleted = append(c.deleted, strings.ToLower(call.Path))
-	}
-}
-
 // Start runs an installation until the test ends, and then checks its logs and its store for secrets.
 func Start(t *testing.T, o Options) *Suite {
 	t.Helper()
 	o.Patience = cmp.Or(o.Patience, wait.Timeout)
 	s := &Suite{
 		t: t, options: o, Transports: map[string]http.RoundTripper{}, counts: map[string]int{},
-		azure: &cloud{Server: armtest.Start(t)}, registry: ocitest.Registry(t, ""), artifacts: t.TempDir(),
+		azure: armtest.Start(t), registry: ocitest.Registry(t, ""), artifacts: t.TempDir(),
 	}
-	s.azure.After(s.azure.recordDeletion)
+	s.azure.SetDelays(armtest.Late)
+	s.azure.Unregister("Microsoft.Network")
 	flags := append([]string{"--lease", Lease.String(), "--allow-private-addresses", s.registry, "--azure-endpoint", s.azure.URL}, o.Flags...)
 	if o.Terraform {
 		flags = append(flags, tofutest.ServerFlags(t)...)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -89,6 +90,17 @@ func (s *Server) Resource(id string) map[string]any {
 		return s.view(r)
 	}
 	return nil
+}
+
+// UID returns a text that differs from that of every other resource, also of an earlier one with the same ID. It is empty if
+// the resource is not stored.
+func (s *Server) UID(id string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.resources[strings.ToLower(id)]; r != nil {
+		return strconv.Itoa(r.number)
+	}
+	return ""
 }
 
 // Written returns a copy of the body that last wrote the resource, with its write-only properties, or nil.

@@ -205,9 +205,9 @@ func (c Change) forbids(key string) string {
 		return "under Retain"
 	case c.Unapproved:
 		return "without approval"
-	case c.Preview == nil && declared:
+	case declared && (c.Preview == nil || strings.HasPrefix(key, "Azure/")): // No edit in a history replaces a cloud resource.
 		return "although it is still declared"
-	case c.Preview != nil && !c.Preview.destroys(key):
+	case c.Preview != nil && !c.Preview.destroys(key) && !c.Preview.changesList(c.Before.Objects[key].ListedIn, Deleted):
 		return "although the preview did not list that"
 	}
 	return ""

@@ -159,3 +159,18 @@ func TestPreviewIsComparedWithItsOutcome(t *testing.T) {
 		"Repetition: "+claim+" would be deleted by the same request, says its preview",
 		"Repetition: Resource/db would be changed by the same request, says its preview")
 }
+
+func TestALostChildBreaksThePromiseOfData(t *testing.T) {
+	const group, rule = "Azure/net", "Azure/net/securityRules/ssh"
+	before := snapshot(map[string]Object{group: {UID: "1"}, rule: {UID: "2", ListedIn: group}})
+	without := snapshot(map[string]Object{group: {UID: "1"}})
+	again := snapshot(map[string]Object{group: {UID: "1"}, rule: {UID: "3", ListedIn: group}})
+	listed, modified := &Preview{Actions: map[string]Action{rule: Deleted}}, &Preview{Actions: map[string]Action{group: Modified}}
+	want(t, Change{Before: before, After: without, Preview: listed, Declared: Facts{rule: nil}}.CheckData(),
+		"Data: "+rule+" was deleted although it is still declared")
+	want(t, Change{Before: before, After: again, Preview: modified, Declared: Facts{rule: nil}}.CheckData(),
+		"Data: "+rule+" was replaced although it is still declared")
+	want(t, Change{Before: before, After: without, Preview: modified}.CheckData(),
+		"Data: "+rule+" was deleted although the preview did not list that")
+	want(t, Change{Before: before, Preview: &Preview{Actions: map[string]Action{group: Deleted}}}.CheckData())
+}

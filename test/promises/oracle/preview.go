@@ -119,6 +119,7 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 		case got == "" && want == Modified: // Snapshots leave out labels and annotations.
 		case got == "" && want == Deleted && !existed:
 		case got == Created && want == "" && after.Objects[key].Derived:
+		case want == "" && p.changesList(cmp.Or(before.Objects[key].ListedIn, after.Objects[key].ListedIn), got):
 		default:
 			found = append(found, Violation{Truth, key, fmt.Sprintf("was %s, but the preview said %s", describe(got), describe(want))})
 		}
@@ -126,10 +127,16 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 	return found
 }
 
+// changesList reports whether the preview of a parent covers what has happened to a child that the parent lists.
+func (p *Preview) changesList(parent string, child Action) bool {
+	action := p.Actions[parent]
+	return parent != "" && (action == child || action == Modified && child != Deleted && child != Replaced || p.Unknown.Of(parent) != "")
+}
+
 // observed reports whether snapshots have objects of a key's kind.
 func observed(key string) bool {
 	kind, _, _ := strings.Cut(key, "/")
-	return kind == "Azure" && !strings.HasSuffix(key, "/default") ||
+	return kind == "Azure" && !isSetting(key) ||
 		slices.ContainsFunc(collections, func(c struct{ kind, path string }) bool { return c.kind == kind })
 }
 

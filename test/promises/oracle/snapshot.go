@@ -28,6 +28,8 @@ type Object struct {
 	Kept bool
 	// Derived is set for a claim that Kubernetes creates for a StatefulSet.
 	Derived bool
+	// ListedIn is the key of the cloud resource that has this one in a list of its properties.
+	ListedIn string
 	// Volume is the name of a claim's volume.
 	Volume string
 	// Busy is set while Kubernetes deletes the object or rolls it out.
@@ -56,8 +58,8 @@ type Cloud interface {
 	Resources(types ...string) []string
 	// Resource returns a resource, or nil.
 	Resource(id string) map[string]any
-	// Deletions counts how often a resource or one of its parents was deleted.
-	Deletions(id string) int
+	// UID is as in [Object].
+	UID(id string) string
 }
 
 // Reader takes snapshots.
@@ -228,27 +230,45 @@ func (s Snapshot) describeWorkload(o *Object, m manifest) {
 	}
 }
 
-// readCloud adds the resources of a group. Parents sort before their children.
+// ruleList is the property in which a security group lists its rules, which are also its children.
+const ruleList = "securityRules"
+
+// isSetting reports whether a cloud resource exists whenever its parent does.
+func isSetting(key string) bool {
+	return strings.HasSuffix(key, "/default") || strings.HasSuffix(key, "/current")
+}
+
+// readCloud adds the resources of a group. Parents sort before their children. The properties of a setting are fields of its parent.
 func (r Reader) readCloud(s Snapshot, group string) {
 	for _, id := range r.Cloud.Resources() {
-		if !strings.Contains(id, "/resourceGroups/"+group+"/") || strings.HasSuffix(id, "/default") {
-			continue // A resource named default is a setting of its parent.
-		}
-		body := r.Cloud.Resource(id)
-		if body == nil {
+		if !strings.Contains(id, "/resourceGroups/"+group+"/") {
 			continue
 		}
+		key, uid, body := CloudKey(id), r.Cloud.UID(id), r.Cloud.Resource(id)
+		name, _, _ := strings.Cut(strings.TrimPrefix(key, "Azure/"), "/")
+		top := "Azure/" + name
+		if _, found := s.Objects[top]; body == nil || uid == "" || key != top && !found {
+			continue // It has just been deleted.
+		}
 		tags, _ := body["tags"].(map[string]any)
-		key := CloudKey(id)
-		top, _, _ := strings.Cut(strings.TrimPrefix(key, "Azure/"), "/")
-		o := Object{
-			UID: fmt.Sprint(r.Cloud.Deletions(id)), Fields: map[string]string{}, Content: fmt.Sprint(tags["version"], body["properties"]),
-			Kept: tags["radapp.io-deletion-policy"] == "Retain" || s.Objects["Azure/"+top].Kept,
+		properties, _ := body["properties"].(map[string]any)
+		delete(properties, ruleList)
+		o := s.Objects[top]
+		if !isSetting(key) {
+			o = Object{
+				UID: uid, Fields: map[string]string{}, Content: fmt.Sprint(tags["version"], properties),
+				Kept: tags["radapp.io-deletion-policy"] == "Retain" || o.Kept,
+			}
+			if strings.HasPrefix(key, top+"/"+ruleList+"/") {
+				o.ListedIn = top
+			}
+			s.Objects[key] = o
 		}
-		for name, value := range tags {
-			o.Fields[name] = fmt.Sprint(value)
+		for _, values := range []map[string]any{properties, tags} {
+			for name, value := range values {
+				o.Fields[name] = fmt.Sprint(value)
+			}
 		}
-		s.Objects[key] = o
 	}
 }
 
