@@ -42,7 +42,14 @@ func TestAnswersAgreeWithAzure(t *testing.T) {
 		published: map[string]bool{}, added: map[string]bool{},
 	}
 	c.s.SetTiming(Timing{})
-	known := func(p path) bool { return c.s.typeOf(p).name != "" && !p.is(typeSubscription) }
+	partial := webTypes() // The fake imitates single quirks of these types, and not their operations.
+	maps.Copy(partial, settingTypes())
+	maps.Copy(partial, serviceTypes())
+	known := func(p path) bool {
+		name := c.s.typeOf(p).name
+		_, isPartial := partial[name]
+		return name != "" && !isPartial && !p.is(typeSubscription)
+	}
 	operator, sdk, examples := operatorRecordings(t), sdkRecordings(t), examples(t, known)
 	for _, session := range operator {
 		c.replaySession(session, known)

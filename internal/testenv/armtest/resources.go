@@ -17,8 +17,6 @@ type resource struct {
 	// body is what a GET returns, and written is the body of the last write.
 	body, written    object
 	created, changed time.Time
-	// secret is the key that list actions return.
-	secret string
 	// operation is the long operation that is running, or nil.
 	operation *operation
 	// number orders the resources by their creation.
@@ -352,20 +350,21 @@ func (s *Server) act(q request) reply {
 		slices.Contains([]string{"listclusteradmincredential", "listclusterusercredential", "listcredentials"}, action) {
 		return s.credentials(r, action)
 	}
-	if r != nil && action == "list" && len(s.typeOf(q.path).ListedOnly) > 0 {
-		listed := s.view(r)
-		listed["properties"] = s.listedProperties(r)
+	if below, ok := s.typeOf(q.path).Lists[action]; ok && r != nil {
+		setting := s.find(r.id + below)
+		listed := s.view(setting)
+		listed["properties"] = s.listedProperties(setting)
 		return reply{status: http.StatusOK, body: listed}
 	}
 	for name, result := range s.typeOf(q.path).Actions {
 		if r == nil || !strings.EqualFold(name, action) {
 			continue
 		}
-		if r.secret == "" {
-			r.secret = "key-" + newGUID()
-			s.secrets = append(s.secrets, r.secret)
+		key := "key-" + guidOf(s.URL+r.key()+strconv.Itoa(r.number))
+		if !slices.Contains(s.secrets, key) {
+			s.secrets = append(s.secrets, key)
 		}
-		return reply{status: http.StatusOK, body: expand(result, r.path, r.secret)}
+		return reply{status: http.StatusOK, body: expand(result, r.path, key)}
 	}
 	return failure(http.StatusNotFound, "InvalidResourceType", "The action '%s' is not known for the type '%s'.", q.rest, q.resourceType)
 }

@@ -30,6 +30,7 @@ func settingTypes() map[string]Type {
 	for _, site := range []string{typeSite, typeSite + "/slots"} {
 		// A site's settings show its location and tags, and hide their secret values (Azure/arm-template-whatif issue 149).
 		config := setting("")
+		config.Lists = map[string]string{"list": ""}
 		config.FromParent, config.ListedOnly = []string{"location", "tags"}, []string{"appsettings", "connectionstrings"}
 		publishing := setting(`"allow":true`)
 		publishing.FromParent = config.FromParent
@@ -67,10 +68,11 @@ func webTypes() map[string]Type {
 		typeSite: site, typeSite + "/slots": site,
 		"Microsoft.Web/staticSites": bare(Type{
 			Created: http.StatusOK, DisplayLocation: true, WriteOnly: []string{"properties.repositoryToken"},
+			Lists:    map[string]string{"listappsettings": "/config/appsettings", "listfunctionappsettings": "/config/functionappsettings"},
 			Defaults: `{"properties":{"defaultHostname":"{name}.azurestaticapps.invalid"}}`,
 		}),
 		// It answers GET and DELETE with 405 (Azure/terraform-provider-azapi issues 241 and 256).
-		"Microsoft.Web/staticSites/config": bare(Type{Created: http.StatusOK, Unreadable: true, Undeletable: true}),
+		"Microsoft.Web/staticSites/config": bare(Type{Created: http.StatusOK, Implicit: true, Unreadable: true, Undeletable: true}),
 		// The specification marks the value of a secret x-ms-secret. The transport comes back as Auto or Http
 		// (Azure/azure-cli issue 28864).
 		"Microsoft.App/containerApps": {

@@ -38,8 +38,10 @@ type Type struct {
 	// WriteOnly lists the dotted paths that a response never has, such as properties.administratorLoginPassword.
 	// Capitalized lists those whose text is returned with a capital letter. In both, * stands for the items of a list.
 	WriteOnly, Capitalized []string
-	// ListedOnly has the names of the resources whose properties a response never has. The action list returns them.
+	// ListedOnly has the names of the resources whose properties a response never has.
 	ListedOnly []string
+	// Lists maps the lowercase names of actions to the path, below the resource, of the setting whose written properties they return.
+	Lists map[string]string
 	// FromParent lists the members, such as location, in which a resource shows the values of its parent.
 	FromParent []string
 	// Children has the collections of child resources that are also lists in the properties. A PUT writes the children that it
