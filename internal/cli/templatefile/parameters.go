@@ -311,7 +311,7 @@ func (g *Inputs) AddParametersFile(f *cmdutil.Factory, file string, raw []byte) 
 	if err := g.evaluateFiles(f); err != nil || !template.HasSecretReferences(g.Parameters, nil) {
 		return err
 	}
-	return fmt.Errorf("%s: a parameter of a recipe cannot refer to a key vault: call getSecret() in the recipe, for a module's parameter", file)
+	return fmt.Errorf("%s: a recipe's parameter cannot refer to a key vault: call getSecret() in the recipe instead", file)
 }
 
 // addFile adds a parameters file without evaluating it, because a value that is overridden later needs no input.

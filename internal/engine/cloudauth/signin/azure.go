@@ -33,8 +33,8 @@ func (c *Client) AzureEnvironment() string {
 func (s *Session) Azure(scope cloudauth.Placement) cloudauth.Azure {
 	return cloudauth.Azure{
 		Environment: s.subject.Environment, Credential: s, Cloud: s.client.o.Azure, Transport: s.client.resourceManager,
-		VaultTransport: s.client.named,
-		TenantID:       s.credential.TenantID, ClientID: s.credential.ClientID, Subscription: scope.Subscription, ResourceGroup: scope.ResourceGroup,
+		VaultTransport: s.client.named, TenantID: s.credential.TenantID, ClientID: s.credential.ClientID,
+		Subscription: scope.Subscription, ResourceGroup: scope.ResourceGroup,
 	}
 }
 
