@@ -30,14 +30,13 @@ func (c *options) sandbox() sandbox.Sandbox {
 	return sandbox.Sandbox{BestEffort: bestEffort, Private: private, Lock: c.storeLock, Getenv: os.Getenv}
 }
 
-// checkSandbox logs a missing sandbox if recipes may run programs. It is no reason to stop, because other recipes still work.
-// It reports whether the programs will be refused.
+// checkSandbox logs a missing sandbox, which every installation needs for Helm recipes. It is no reason to stop, because other
+// recipes still work. It reports whether the programs will be refused.
 func (c *options) checkSandbox(log *slog.Logger, problem error) (refused bool) {
-	runsPrograms := c.terraform.enabled || c.developerMode || c.images.address() != ""
 	switch {
-	case problem == nil || !runsPrograms:
+	case problem == nil:
 	case c.sandbox().BestEffort:
-		log.Warn("there is no sandbox, so Terraform recipes and build scripts can read the server's files")
+		log.Warn("there is no sandbox, so Terraform recipes, Helm recipes and build scripts can read the server's files")
 	default:
 		log.Error("there is no sandbox, so Terraform recipes, Helm recipes and image builds will fail", "error", problem)
 		return true

@@ -7,19 +7,16 @@ import (
 	"testing"
 )
 
-func TestMissingSandboxIsLoggedIfRecipesRunPrograms(t *testing.T) {
-	t.Setenv("BUILDKIT_HOST", "")
-	missing, terraform := errors.New("no Landlock"), terraformOptions{enabled: true}
+func TestMissingSandboxIsLoggedAlsoWithoutTerraformAndBuilds(t *testing.T) {
+	missing := errors.New("no Landlock")
 	for name, c := range map[string]struct {
 		options options
 		problem error
 		want    string
 	}{
-		"no programs":  {options: options{requireSandbox: true}, problem: missing},
-		"a sandbox":    {options: options{requireSandbox: true, terraform: terraform}},
-		"Terraform":    {options: options{requireSandbox: true, terraform: terraform}, problem: missing, want: "no Landlock"},
-		"builds":       {options: options{requireSandbox: true, images: imageOptions{host: "unix:///s"}}, problem: missing, want: "will fail"},
-		"not required": {options: options{terraform: terraform}, problem: missing, want: "can read the server's files"},
+		"a sandbox":    {options: options{requireSandbox: true}},
+		"required":     {options: options{requireSandbox: true}, problem: missing, want: "no Landlock"},
+		"not required": {problem: missing, want: "can read the server's files"},
 	} {
 		var log strings.Builder
 		refused := c.options.checkSandbox(slog.New(slog.NewTextHandler(&log, nil)), c.problem)
