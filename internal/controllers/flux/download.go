@@ -98,11 +98,12 @@ func (d *Downloader) download(ctx context.Context, s *Source) (*Files, error) {
 	}
 	resp, err := d.client.Do(r)
 	if err != nil {
-		return nil, fmt.Errorf("%w; check that a network policy lets radial-controller reach source-controller", httpclient.Explain(err))
+		return nil, fmt.Errorf("%w; check that a network policy lets radial-controller reach source-controller%s",
+			httpclient.Explain(err), proxyAdvice(r.URL))
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("its server responds with %s", httpclient.Status(resp.StatusCode))
+		return nil, fmt.Errorf("its server responds with %s%s", httpclient.Status(resp.StatusCode), proxyAdvice(r.URL))
 	}
 	verifier := want.Verifier()
 	body := io.TeeReader(http.MaxBytesReader(nil, resp.Body, d.limits.download), verifier)
@@ -121,6 +122,14 @@ func (d *Downloader) download(ctx context.Context, s *Source) (*Files, error) {
 		return nil, errors.New("its content does not have the digest that the source states")
 	}
 	return files, nil
+}
+
+// proxyAdvice returns the sentence to add to a failed request that went to a proxy, which rarely reaches into the cluster.
+func proxyAdvice(u *url.URL) string {
+	if !httpclient.IsProxied(u) {
+		return ""
+	}
+	return fmt.Sprintf(". The request went to a proxy: add %.253q to NO_PROXY (the chart's proxy.noProxy)", u.Hostname())
 }
 
 // storedKinds are the folders in which source-controller stores the artifacts of all namespaces, without authentication.

@@ -134,6 +134,19 @@ func TestBadArtifactsAreRefused(t *testing.T) {
 	}
 }
 
+func TestFailureBehindAProxyNamesTheProxy(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	defer proxy.Close()
+	t.Setenv("HTTP_PROXY", proxy.URL)
+	t.Setenv("NO_PROXY", ".cluster.local")
+	source, _ := serve(t, nil)
+	source.Artifact.URL = "http://source-controller.flux-system.svc.cluster.test./gitrepository/shop/app/1.tar.gz"
+	const want = `The request went to a proxy: add "source-controller.flux-system.svc.cluster.test." to NO_PROXY`
+	if _, err := newDownloader().Files(t.Context(), source); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
+	}
+}
+
 func TestTheCacheGivesNoSourceTheFilesOfAnother(t *testing.T) {
 	d := newDownloader()
 	theirs, _ := serve(t, compress(tarOf(member{name: "a", content: "theirs"})))

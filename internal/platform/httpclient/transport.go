@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -23,8 +24,28 @@ const (
 	maxProxiedHosts = 32
 )
 
-func newTransport(p *Policy, config *tls.Config) http.RoundTripper {
+// proxyFromEnvironment returns the function that selects the proxy of a URL. An entry of NO_PROXY also matches the absolute form of
+// a name, which ends in a dot.
+func proxyFromEnvironment() func(*url.URL) (*url.URL, error) {
 	proxy := httpproxy.FromEnvironment().ProxyFunc()
+	return func(u *url.URL) (*url.URL, error) {
+		if name, absolute := strings.CutSuffix(u.Hostname(), "."); absolute {
+			if through, err := proxy(&url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(name, port(u))}); through == nil {
+				return nil, err
+			}
+		}
+		return proxy(u)
+	}
+}
+
+// IsProxied reports whether the requests for a URL go to a proxy.
+func IsProxied(u *url.URL) bool {
+	proxy, _ := proxyFromEnvironment()(u) // The request itself reports an error.
+	return proxy != nil
+}
+
+func newTransport(p *Policy, config *tls.Config) http.RoundTripper {
+	proxy := proxyFromEnvironment()
 	t := baseTransport(config)
 	if p == nil {
 		t.Proxy = func(r *http.Request) (*url.URL, error) { return proxy(r.URL) }
