@@ -130,7 +130,8 @@ workers:
     # Give each run of them its own user. The server then runs as root with few capabilities, which the baseline Pod
     # Security Standard allows and the restricted one does not.
     separateUser: true
-    # Refuse to run those programs on nodes without Landlock (Linux 5.19). If false, they can read the server's files there.
+    # Refuse to run those programs, and to render Helm charts, on nodes without Landlock (Linux 5.19). If false, they can read the
+    # server's files there.
     required: true
   replicas: 2
   resources:
@@ -152,7 +153,8 @@ terraform:
   program: tofu
   # Maximum number of concurrent runs per pod. They use the memory of the server's container.
   concurrency: 2
-  # Size limit of the volume for downloaded providers and working directories. Providers are cached in half of it.
+  # Size limit of the volume for downloaded providers and working directories. Providers are cached in half of it. The pods
+  # request this much ephemeral-storage, unless their resources name an amount.
   cacheSize: 10Gi
   mirror:
     # Existing PersistentVolumeClaim with a filesystem mirror of providers, as `tofu providers mirror` writes it.

@@ -4,12 +4,16 @@ package chart
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
 
+	"golang.org/x/net/http/httpproxy"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/testenv/safeguardtest"
 )
 
 // everyProgram holds the values with which the chart runs each of its programs.
@@ -63,6 +67,49 @@ controller: {env: [{name: HTTP_PROXY, value: "http://other.example"}]}`)
 	}
 	if data := fmt.Sprint(find(t, objects, "ConfigMap", "radial-network").Object["data"]); !strings.Contains(data, "HTTPS_PROXY:http") {
 		t.Errorf("providers get %s, want the proxy", data)
+	}
+}
+
+func TestArtifactsOfFluxAreNotRequestedFromTheProxy(t *testing.T) {
+	t.Parallel()
+	objects := render(t, "radial", `proxy: {url: "http://proxy.example:3128"}`)
+	v := variablesOf(t, renderedPod(t, objects, "radial-controller").Spec.Containers[0])
+	proxyOf := (&httpproxy.Config{HTTPProxy: v["HTTP_PROXY"], NoProxy: v["NO_PROXY"]}).ProxyFunc()
+	for host, want := range map[string]bool{
+		"source-controller.flux-system.svc.cluster.local.": false, "source-controller.flux-system.svc.": false, "example.test": true,
+	} {
+		if proxy, err := proxyOf(&url.URL{Scheme: "http", Host: host}); err != nil || (proxy != nil) != want {
+			t.Errorf("%s has the proxy %v (%v), want one: %t", host, proxy, err, want)
+		}
+	}
+}
+
+func TestChartMeetsTheDeploymentSafeguardsOfAKS(t *testing.T) {
+	t.Parallel()
+	// BuildKit and the host's network need more than the baseline Pod Security Standard, as their values say.
+	values := writeValues(t, everyProgram+"monitoring: {serviceMonitor: {enabled: true}}")
+	out, message, err := helm(t.Context(), t, "template", "radial", chartDir, "--values", values, "--set", "dynamicrp.buildkit.enabled=false",
+		"--kube-version", "1.34.0") // This version needs the webhook's Service.
+	if err != nil {
+		t.Fatal(err, message)
+	}
+	safeguardtest.Check(t, parse(t, out))
+	safeguardtest.Check(t, render(t, "radial", ""))
+}
+
+func TestDiskOfTerraformIsRequestedUnlessAnAmountIsSet(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]string{
+		``:                             "0",
+		`{terraform: {enabled: true}}`: "10Gi", // GKE Autopilot allows no more.
+		`{terraform: {enabled: true, cacheSize: 6Gi}, server: {resources: {requests: null}}}`:     "6Gi",
+		`{terraform: {enabled: true}, server: {resources: {requests: {ephemeral-storage: 1Gi}}}}`: "1Gi",
+		`{terraform: {enabled: true}, server: {resources: {limits: {ephemeral-storage: 5Gi}}}}`:   "0",
+	} {
+		requests := renderedPod(t, render(t, "radial", values), "radial-server").Spec.Containers[0].Resources.Requests
+		if got := requests.StorageEphemeral().String(); got != want {
+			t.Errorf("%s: the request is %s, want %s", values, got, want)
+		}
 	}
 }
 

@@ -107,7 +107,7 @@ func TestTerraformPodsMeetThePodSecurityStandards(t *testing.T) {
 func TestSandboxIsRequiredUnlessAValueSaysOtherwise(t *testing.T) {
 	t.Parallel()
 	for value, optional := range map[string]bool{"true": false, "null": false, "false": true} {
-		objects := render(t, "radial", "terraform: {enabled: true}\nworkers: {sandbox: {required: "+value+"}}")
+		objects := render(t, "radial", "workers: {sandbox: {required: "+value+"}}") // Helm recipes need it in every installation.
 		args := renderedPod(t, objects, "radial-server").Spec.Containers[0].Args
 		if slices.Contains(args, "--require-sandbox=false") != optional {
 			t.Errorf("%s: the server has the arguments %v", value, args)

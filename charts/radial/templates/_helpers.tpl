@@ -94,6 +94,22 @@ priorityClassName: {{ . }}
 {{- end }}
 {{- end -}}
 
+{{- /*
+radial.replicaPlacement is radial.placement for a Deployment, from its name, replicas and scheduling values. It prefers different nodes
+for several replicas, unless the values say how to spread them.
+*/ -}}
+{{- define "radial.replicaPlacement" -}}
+{{- include "radial.placement" .place }}
+{{- if and (gt (int .replicas) 1) (not .place.topologySpreadConstraints) (not (.place.affinity).podAntiAffinity) }}
+topologySpreadConstraints:
+  - maxSkew: 1
+    topologyKey: kubernetes.io/hostname
+    whenUnsatisfiable: ScheduleAnyway
+    labelSelector:
+      matchLabels: {{- include "radial.selector" . | nindent 8 }}
+{{- end }}
+{{- end -}}
+
 {{- define "radial.pullSecrets" -}}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:

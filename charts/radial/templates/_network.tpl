@@ -5,7 +5,9 @@ upgrade with --reuse-values from a chart that did not have them.
 {{- define "radial.networkVariables" -}}
 {{- $variables := dict -}}
 {{- with (.Values.proxy).url -}}
-{{- $direct := list "localhost" "127.0.0.1" "::1" ".svc" ".cluster.local" "169.254.169.254" "metadata.google.internal" -}}
+{{- /* Programs compare suffixes literally, and the host of a Flux artifact ends in a dot. */ -}}
+{{- $direct := list "localhost" "127.0.0.1" "::1" ".svc" ".svc." ".cluster.local" ".cluster.local."
+    "169.254.169.254" "metadata.google.internal" -}}
 {{- $variables = dict "HTTPS_PROXY" . "HTTP_PROXY" . "NO_PROXY" (concat $direct ($.Values.proxy.noProxy | default list) | join ",") -}}
 {{- end -}}
 {{- if .Values.privateCA }}{{ $_ := set $variables "SSL_CERT_DIR" "/etc/ssl/certs" }}{{ end -}}

@@ -67,11 +67,19 @@
 {{- if (.Values.terraform).enabled }}{{ add 1024 (mul 1024 (int .Values.terraform.concurrency)) }}{{ else }}1024{{ end -}}
 {{- end -}}
 
-{{- /* radial.serverResources renders the resources of a server container, with the memory limit "auto" replaced. */ -}}
+{{- /*
+radial.serverResources renders the resources of a server container, with the memory limit "auto" replaced. It requests the disk of
+Terraform's volume unless the values name an amount, because GKE Autopilot evicts a pod that uses more than it has requested.
+*/ -}}
 {{- define "radial.serverResources" -}}
 {{- $resources := deepCopy (.resources | default dict) -}}
 {{- if eq (toString ($resources.limits).memory) "auto" -}}
 {{- $_ := set $resources.limits "memory" (print (include "radial.neededMemory" .root) "Mi") -}}
+{{- end -}}
+{{- $requests := $resources.requests | default dict -}}
+{{- if and (.root.Values.terraform).enabled (not (hasKey ($resources.limits | default dict) "ephemeral-storage")) -}}
+{{- if not (hasKey $requests "ephemeral-storage") }}{{ $_ := set $requests "ephemeral-storage" .root.Values.terraform.cacheSize }}{{ end -}}
+{{- $_ := set $resources "requests" $requests -}}
 {{- end -}}
 {{- toYaml $resources -}}
 {{- end -}}
@@ -141,13 +149,13 @@ spec:
         supplementalGroups: [1000] # This group owns BuildKit's socket.
         {{- end }}
       {{- include "radial.pullSecrets" $root | nindent 6 }}
-      {{- include "radial.placement" .place | nindent 6 }}
+      {{- include "radial.replicaPlacement" . | nindent 6 }}
       containers:
         - name: server
           image: {{ and $worker $root.Values.workers.image | default $image }}
           imagePullPolicy: {{ $root.Values.image.pullPolicy }}
           {{- $args := concat .args (include "radial.workerArgs" $worker | fromYamlArray) }}
-          {{- if and $worker (eq (toString ($root.Values.workers.sandbox).required) "false") }}
+          {{- if eq (toString ($root.Values.workers.sandbox).required) "false" }}
           {{- $args = append $args "--require-sandbox=false" }}
           {{- end }}
           args: [--config, /etc/radial/config/config.yaml{{ range $args }}, {{ . | quote }}{{ end }}]

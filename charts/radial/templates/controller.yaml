@@ -40,7 +40,8 @@ spec:
       {{- end }}
       securityContext: {{- include "radial.podSecurity" . | nindent 8 }}
       {{- include "radial.pullSecrets" . | nindent 6 }}
-      {{- include "radial.placement" .Values.controller | nindent 6 }}
+      {{- $placed := dict "root" . "name" $meta.name "replicas" .Values.controller.replicas "place" .Values.controller }}
+      {{- include "radial.replicaPlacement" $placed | nindent 6 }}
       containers:
         - name: controller
           image: {{ include "radial.image" (dict "root" . "name" "radial-controller") }}

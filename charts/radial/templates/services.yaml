@@ -61,7 +61,7 @@ spec:
       enableServiceLinks: false
       securityContext: {{- include "radial.podSecurity" . | nindent 8 }}
       {{- include "radial.pullSecrets" . | nindent 6 }}
-      {{- include "radial.placement" $operator | nindent 6 }}
+      {{- include "radial.replicaPlacement" (dict "root" . "name" $meta.name "replicas" $operator.replicas "place" $operator) | nindent 6 }}
       containers:
         - name: operator
           image: {{ include "radial.image" (dict "root" . "name" "radial-operator") }}
