@@ -127,7 +127,7 @@ func (r *reconciler) run(ctx context.Context, mgr manager.Manager, kinds *kindWa
 	}
 	for _, kind := range flux.Kinds {
 		running.Go(func() {
-			kinds.follow(ctx, flux.Resource(kind), func(namespace, name string) {
+			follow(ctx, kinds.sourceLoop(kind), func(namespace, name string) {
 				changed := &metav1.PartialObjectMetadata{}
 				changed.Kind, changed.Namespace, changed.Name = kind, namespace, name
 				if send(ctx, toTemplates, changed); kind == flux.GitRepository && name != "" {

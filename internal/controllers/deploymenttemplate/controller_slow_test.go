@@ -61,6 +61,7 @@ func TestController(t *testing.T) {
 			"withdraws its plans": testWithdrawal, "gets a plan for a hidden environment": testHiddenEnvironment,
 			"shows a broken rule": testRule, "reports drift": testDrift, "takes a deletion back": testRestoredEntry,
 			"hands over in one commit": testMoveInOneCommit, "hands over to a new name": testRename,
+			"follows a source of an older Flux": testOlderSource,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -68,6 +69,17 @@ func TestController(t *testing.T) {
 			})
 		}
 	})
+}
+
+// testOlderSource has the OCIRepository of source-controller 1.5, which has no version v1.
+func testOlderSource(n *tenant) {
+	n.template("app", "sourceRef: {kind: OCIRepository, name: app}")
+	n.await("app", radapp.ReasonSourceNotFound, "")
+	crdtest.Schemaless(n.t, n.Config, "source.toolkit.fluxcd.io", "v1beta2", "OCIRepository")
+	for _, name := range []string{"a", "b"} {
+		_, revision := n.publishAs("v1beta2", "OCIRepository", files{"main.bicep": configMaps(name)})
+		n.await("app", radapp.ReasonReady, revision)
+	}
 }
 
 // awaitResources waits until the namespace has a number of DeploymentResources, and returns them.

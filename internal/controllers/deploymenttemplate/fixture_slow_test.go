@@ -240,12 +240,17 @@ const fromApp = "sourceRef: {kind: GitRepository, name: app}"
 // publish takes the place of source-controller, and returns the GitRepository "app". Its revision is the digest.
 func (n *tenant) publish(all files) (repository *unstructured.Unstructured, revision string) {
 	n.t.Helper()
+	return n.publishAs("v1", "GitRepository", all)
+}
+
+func (n *tenant) publishAs(version, kind string, all files) (source *unstructured.Unstructured, revision string) {
+	n.t.Helper()
 	archive, err := gitopstest.Archive(all)
 	must(n.t, err)
 	sum := digest.FromBytes(archive)
 	must(n.t, os.WriteFile(filepath.Join(n.artifacts, sum.Encoded()), archive, 0o600))
-	return n.apply(`{apiVersion: source.toolkit.fluxcd.io/v1, kind: GitRepository, metadata: {name: app},
-		status: {artifact: {url: %q, revision: %q, digest: %[2]q}}}`, n.artifactURL+"/"+sum.Encoded(), sum), sum.String()
+	return n.apply(`{apiVersion: source.toolkit.fluxcd.io/%s, kind: %s, metadata: {name: app},
+		status: {artifact: {url: %q, revision: %q, digest: %[4]q}}}`, version, kind, n.artifactURL+"/"+sum.Encoded(), sum), sum.String()
 }
 
 func (n *tenant) annotate(o kube.Object, key, value string) {

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/metadata"
 
@@ -53,7 +54,7 @@ func newKindWatcher(client metadata.Interface, d discovery.DiscoveryInterface, l
 
 // watchDefinitions signals the changes of CRDs until ctx is done.
 func (w *kindWatcher) watchDefinitions(ctx context.Context) {
-	w.follow(ctx, definitions, func(_, name string) {
+	follow(ctx, w.loopOf(definitions), func(_, name string) {
 		select {
 		case w.changed[name] <- struct{}{}:
 		default:
@@ -93,19 +94,32 @@ func (w *kindWatcher) checkOwnKind(ctx context.Context, resource schema.GroupVer
 
 func isAbsent(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
 
+type kindLoop = listwatch.Loop[*metav1.PartialObjectMetadata]
+
 // loopOf returns a loop that waits for a change of the CRD while a kind is absent.
-func (w *kindWatcher) loopOf(resource schema.GroupVersionResource) listwatch.Loop[*metav1.PartialObjectMetadata] {
-	return listwatch.Loop[*metav1.PartialObjectMetadata]{
+func (w *kindWatcher) loopOf(resource schema.GroupVersionResource) kindLoop {
+	return kindLoop{
 		Watch:   w.client.Resource(resource).Watch,
 		Backoff: map[listwatch.Reason]core.Backoff{listwatch.NotServed: kindBackoff, listwatch.Forbidden: kindBackoff},
 		Wake:    w.changed[resource.GroupResource().String()],
 	}
 }
 
+// sourceLoop returns the loop for a kind of Flux's sources, in whichever version the cluster serves.
+func (w *kindWatcher) sourceLoop(kind string) kindLoop {
+	loop := w.loopOf(flux.Resource(kind))
+	loop.Watch = func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+		return flux.InAnyVersion(kind, func(resource schema.GroupVersionResource) (watch.Interface, error) {
+			return w.client.Resource(resource).Watch(ctx, options)
+		})
+	}
+	return loop
+}
+
 // follow reports each object of a kind, and then each change, until ctx is done. It does not list, which the controller may not.
 // Between two watches it reports an empty name, because it may miss deletions then.
-func (w *kindWatcher) follow(ctx context.Context, resource schema.GroupVersionResource, report func(namespace, name string)) {
-	loop, watched := w.loopOf(resource), false
+func follow(ctx context.Context, loop kindLoop, report func(namespace, name string)) {
+	watched := false
 	loop.List = func(context.Context) (string, error) {
 		if watched {
 			report("", "")

@@ -11,6 +11,7 @@ import (
 	"context"
 	"fmt"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -25,10 +26,24 @@ const GitRepository = "GitRepository"
 // Kinds are the kinds of sources that have an artifact with files.
 var Kinds = []string{GitRepository, "OCIRepository", "Bucket"}
 
-// Resource returns the API resource of a kind of source.
+// versions are the API versions of sources, the newest first. Their statuses are alike. source-controller serves v1 of a Bucket only
+// since 1.4, and of an OCIRepository since 1.6.
+var versions = []string{"v1", "v1beta2"}
+
+// Resource returns the API resource of a kind of source, in the newest version.
 func Resource(kind string) schema.GroupVersionResource {
-	plural, _ := meta.UnsafeGuessKindToResource(schema.GroupVersionKind{Group: "source.toolkit.fluxcd.io", Version: "v1", Kind: kind})
+	plural, _ := meta.UnsafeGuessKindToResource(schema.GroupVersionKind{Group: "source.toolkit.fluxcd.io", Version: versions[0], Kind: kind})
 	return plural
+}
+
+// InAnyVersion sends a request for each API version of a kind of source, until the answer is not NotFound.
+func InAnyVersion[T any](kind string, request func(schema.GroupVersionResource) (T, error)) (answer T, err error) {
+	for _, version := range versions {
+		if answer, err = request(Resource(kind).GroupResource().WithVersion(version)); !apierrors.IsNotFound(err) {
+			break
+		}
+	}
+	return answer, err
 }
 
 // Ref names a source.
@@ -57,7 +72,9 @@ type Artifact struct {
 
 // Read reads a source from the API server. The error is NotFound also if Flux is not installed.
 func Read(ctx context.Context, cluster dynamic.Interface, ref Ref) (*Source, error) {
-	o, err := cluster.Resource(Resource(ref.Kind)).Namespace(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+	o, err := InAnyVersion(ref.Kind, func(resource schema.GroupVersionResource) (*unstructured.Unstructured, error) {
+		return cluster.Resource(resource).Namespace(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+	})
 	if err != nil {
 		return nil, err
 	}
