@@ -238,7 +238,7 @@ func TestVolumesOfTheReleasedRecipesOpenWithTheCurrentOnes(t *testing.T) {
 			r := newRunning(t, dir)
 			current := r.Template
 			var err error
-			if r.Template, err = os.ReadFile(filepath.Join(releasedRecipe(t, dir), recipes.TemplateFile)); err != nil {
+			if r.Template, err = os.ReadFile(filepath.Join(releasedRecipe(t, secondRelease, dir), recipes.TemplateFile)); err != nil {
 				t.Fatal(err)
 			}
 			replicas := serverCases[dir].replicas

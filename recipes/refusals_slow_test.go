@@ -15,10 +15,13 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// releasedRecipe writes the folder of a recipe as the last release had it, and returns its path.
-func releasedRecipe(t *testing.T, dir string) string {
+// These are the commits of the last two releases.
+const secondRelease, thirdRelease = "f0b430e3", "6c02c775"
+
+// releasedRecipe writes the folder of a recipe as a release had it, and returns its path.
+func releasedRecipe(t *testing.T, commit, dir string) string {
 	t.Helper()
-	archive, err := exec.Command("git", "-C", "..", "archive", "f0b430e3:recipes/"+dir).Output()
+	archive, err := exec.Command("git", "-C", "..", "archive", commit+":recipes/"+dir).Output()
 	if err != nil {
 		t.Skipf("the released commit is not in the git history: %v", err)
 	}
@@ -43,7 +46,7 @@ func TestAServerOfTheReleasedRecipeIsUpgradedInPlaceAndKeepsItsVersion(t *testin
 			return input{Properties: map[string]any{"version": version, "password": password}, Parameters: map[string]any{"replicas": replicas}}
 		}
 		current := f.path
-		if f.path = releasedRecipe(f.T, "mysql"); f.language == arm {
+		if f.path = releasedRecipe(f.T, secondRelease, "mysql"); f.language == arm {
 			f.path = filepath.Join(f.path, filepath.Base(current))
 		}
 		before := f.deployServer("mysql", at("8.0", "first", 1))

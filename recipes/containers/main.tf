@@ -372,8 +372,19 @@ resource "kubernetes_deployment_v1" "deployment" {
   }
 }
 
+locals {
+  service_ports = { for key, c in local.properties.containers : key => c.ports if length(try(c.ports, {})) > 0 }
+  # The selectors differ and select the same pods, because AKS Automatic refuses two Services with equal selectors.
+  service_selectors = [
+    local.selector,
+    merge(local.selector, { "radapp.io/environment" = var.context.environment.name }),
+    merge(local.selector, { "radapp.io/application" = var.context.application.name }),
+    local.labels,
+  ]
+}
+
 resource "kubernetes_service_v1" "services" {
-  for_each = { for key, c in local.properties.containers : key => c.ports if length(try(c.ports, {})) > 0 }
+  for_each = local.service_ports
 
   metadata {
     name      = "${local.name}-${lower(each.key)}"
@@ -381,7 +392,7 @@ resource "kubernetes_service_v1" "services" {
     labels    = local.labels
   }
   spec {
-    selector = local.selector
+    selector = local.service_selectors[min(index(keys(local.service_ports), each.key), 3)]
     dynamic "port" {
       for_each = each.value
       content {

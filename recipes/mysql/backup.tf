@@ -30,6 +30,12 @@ variable "backupStorage" {
   default     = "16Gi"
 }
 
+variable "backupDisk" {
+  description = "Disk of the node that a backup without a volume requests, and a restore besides the backup's size."
+  type        = string
+  default     = "4Gi"
+}
+
 variable "backupBucket" {
   description = "URL of an S3 bucket for the backups, as https://HOST/BUCKET/PREFIX. If empty, they stay on the volume."
   type        = string
@@ -54,6 +60,8 @@ locals {
   # With a bucket, the claim holds a backup during its upload. Setting a bucket thus deletes no earlier backups.
   has_own_claim = var.backupSchedule != "" && var.backupClaim == "" && var.backupStorage != ""
   backup_claim  = local.has_own_claim ? "${local.name}-backup" : var.backupClaim
+
+  backup_requests = merge({ cpu = "50m", memory = "64Mi" }, local.backup_claim == "" ? { ephemeral-storage = var.backupDisk } : {})
 
   backup_problems = compact([
     local.has_bucket && !can(regex("^https?://[^/@?]+/[^/@?][^@?]*$", var.backupBucket)) ?
@@ -106,6 +114,7 @@ resource "kubernetes_config_map_v1" "backup" {
     "restore.sh" = file("${path.module}/restore.sh")
     keep         = var.backupKeep
     claim        = local.backup_claim
+    disk         = var.backupDisk
     bucket       = var.backupBucket
     bucketSecret = var.backupSecret
     bucketImage  = var.backupImage
@@ -179,7 +188,7 @@ resource "kubernetes_cron_job_v1" "backup" {
                 run_as_non_root            = true
                 capabilities { drop = ["ALL"] }
               }
-              resources { requests = { cpu = "50m", memory = "64Mi" } }
+              resources { requests = local.backup_requests }
               volume_mount {
                 name       = "backup"
                 mount_path = "/backup"
@@ -217,7 +226,7 @@ resource "kubernetes_cron_job_v1" "backup" {
                 run_as_non_root            = true
                 capabilities { drop = ["ALL"] }
               }
-              resources { requests = { cpu = "50m", memory = "64Mi" } }
+              resources { requests = local.backup_requests }
               volume_mount {
                 name       = "backup"
                 mount_path = "/backup"

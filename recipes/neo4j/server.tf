@@ -160,7 +160,12 @@ resource "kubernetes_service_v1" "service" {
     cluster_ip                  = each.key == "pods" ? "None" : null
     publish_not_ready_addresses = each.key == "pods"
 
-    selector = merge(local.selector, each.key == "main" && local.fixed_primary ? { "apps.kubernetes.io/pod-index" = "0" } : {})
+    selector = merge(
+      local.selector,
+      each.key == "main" && local.fixed_primary ? { "apps.kubernetes.io/pod-index" = "0" } : {},
+      # This label selects the same pods. AKS Automatic refuses two Services with equal selectors.
+      each.key == "pods" ? { "app.kubernetes.io/name" = local.server.product } : {},
+    )
     port {
       name        = local.server.product
       port        = local.server.port

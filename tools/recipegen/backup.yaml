@@ -14,6 +14,10 @@ parameters:
     type: string
     defaultValue: 16Gi
     metadata: {description: "Size of the backup volume that the recipe creates. With backupBucket, it may be empty."}
+  backupDisk:
+    type: string
+    defaultValue: 4Gi
+    metadata: {description: "Disk of the node that a backup without a volume requests, and a restore besides the backup's size."}
   backupBucket:
     type: string
     defaultValue: ""
@@ -50,7 +54,11 @@ variables:
   emptyVolume: {name: backup, emptyDir: {}}
   # The subPath hides all other data in the claim.
   backupMounts: [{name: backup, mountPath: /backup, subPath: "[variables('name')]"}]
-  backupResources: {requests: {cpu: 50m, memory: 64Mi}}
+  backupRequests: {cpu: 50m, memory: 64Mi}
+  backupResources:
+    requests: >-
+      [union(variables('backupRequests'),
+      if(empty(variables('backupVolumeClaim')), createObject('ephemeral-storage', parameters('backupDisk')), createObject()))]
   dumpEnv:
     - {name: BACKUP_IMAGE, value: "[parameters('image')]"}
     - {name: BACKUP_RESOURCE, value: "[replace(parameters('context').resource.id, '$', '$$')]"}
@@ -86,6 +94,7 @@ resources:
         restore.sh: "[variables('scripts').restore]"
         keep: "[string(parameters('backupKeep'))]"
         claim: "[variables('backupVolumeClaim')]"
+        disk: "[parameters('backupDisk')]"
         bucket: "[parameters('backupBucket')]"
         bucketSecret: "[parameters('backupSecret')]"
         bucketImage: "[parameters('backupImage')]"

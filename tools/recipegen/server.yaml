@@ -151,7 +151,12 @@ resources:
     dependsOn: [peers]
     properties:
       metadata: {name: "[concat(variables('name'), '-pods')]", labels: "[variables('labels')]"}
-      spec: {clusterIP: None, publishNotReadyAddresses: true, selector: "[variables('selector')]", ports: "[variables('ports')]"}
+      spec:
+        clusterIP: None
+        publishNotReadyAddresses: true
+        # The second label selects the same pods. AKS Automatic refuses two Services with equal selectors.
+        selector: {app.kubernetes.io/instance: "[variables('name')]", app.kubernetes.io/name: "[variables('product')]"}
+        ports: "[variables('ports')]"
   server:
     import: kubernetes
     type: apps/StatefulSet@v1

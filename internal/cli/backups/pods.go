@@ -18,6 +18,13 @@ import (
 // DefaultImage is the image with rclone that the bundled recipes use too.
 const DefaultImage = "docker.io/rclone/rclone:1.73"
 
+const (
+	// defaultDisk is the default of the recipes' parameter backupDisk, which their earlier releases lack.
+	defaultDisk = 4 << 30
+	// autopilotDisk is the most disk that a pod may request in GKE Autopilot, which evicts a pod that uses more than its request.
+	autopilotDisk = 10 << 30
+)
+
 // Location is where backups are: in a bucket if it has one, and otherwise in its claim.
 type Location struct {
 	// Claim is the name of a PersistentVolumeClaim. With a bucket, it holds a new backup during its upload.
@@ -105,6 +112,9 @@ func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 	store.Env = append([]corev1.EnvVar{variable("BACKUP_CLAIM", to.Claim), variable("BACKUP_KEEP", keep)}, to.bucketEnv()...)
 	dump.VolumeMounts = []corev1.VolumeMount{{Name: "backup", MountPath: "/backup", SubPath: s.Name()}}
 	store.VolumeMounts = dump.VolumeMounts
+	if to.Claim == "" {
+		requestDisk(s.disk(), &dump, &store)
+	}
 	return s.pod(dump, store, volume("backup", to.Claim))
 }
 
@@ -117,8 +127,32 @@ func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 	restore := step("restore", data["image"])
 	restore.Command, restore.Args, restore.WorkingDir = []string{data["shell"], "-c", data["restore.sh"]}, nil, "/work/backup"
 	// Some scripts load the backup into a server of their own.
-	restore.Env, restore.Resources, restore.VolumeMounts = server.Env, server.Resources, []corev1.VolumeMount{work}
+	restore.Env, restore.Resources, restore.VolumeMounts = server.Env, *server.Resources.DeepCopy(), []corev1.VolumeMount{work}
+	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
 	return s.pod(fetch, restore, source, volume(work.Name, ""))
+}
+
+// disk returns the recipe's parameter backupDisk in bytes.
+func (s Server) disk() int64 {
+	size, err := resource.ParseQuantity(s.settings.Data["disk"])
+	if err != nil {
+		return defaultDisk
+	}
+	return size.Value()
+}
+
+// requestDisk lets containers request the node's disk. It raises a smaller limit, which they may have from their server.
+func requestDisk(bytes int64, containers ...*corev1.Container) {
+	size := *resource.NewQuantity(bytes, resource.BinarySI)
+	for _, c := range containers {
+		if c.Resources.Requests == nil {
+			c.Resources.Requests = corev1.ResourceList{}
+		}
+		c.Resources.Requests[corev1.ResourceEphemeralStorage] = size
+		if limit, ok := c.Resources.Limits[corev1.ResourceEphemeralStorage]; ok && limit.Cmp(size) < 0 {
+			c.Resources.Limits[corev1.ResourceEphemeralStorage] = size
+		}
+	}
 }
 
 // ListPod returns the pod that prints the manifests of a server's backups, or of all backups if server is empty.

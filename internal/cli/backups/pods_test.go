@@ -5,6 +5,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -32,6 +33,34 @@ func TestRestoreTakesNoSecretImageOrHostFromAnotherNamespace(t *testing.T) {
 		got, err := NewServer(core.GroupID("g").Resource("A.B/c", "db"), settings, &appsv1.StatefulSet{}).ForeignLocation(c.from, c.chosen)
 		if got != c.want || (err == nil) != c.want.IsSet() {
 			t.Errorf("%s: got %+v and %v, want %+v", name, got, err, c.want)
+		}
+	}
+}
+
+func TestJobsRequestTheDiskThatTheyUse(t *testing.T) {
+	server := func(disk string) Server {
+		set := &appsv1.StatefulSet{}
+		limits := corev1.ResourceList{corev1.ResourceEphemeralStorage: resource.MustParse("1Gi")}
+		set.Spec.Template.Spec.Containers = []corev1.Container{{Resources: corev1.ResourceRequirements{Limits: limits}}}
+		return NewServer(core.GroupID("g").Resource("A.B/c", "db"), &corev1.ConfigMap{Data: map[string]string{"disk": disk}}, set)
+	}
+	claim, bucket := Location{Claim: "backups"}, Location{Bucket: "https://s3.example.test/b"}
+	for name, c := range map[string]struct {
+		pod  corev1.PodTemplateSpec
+		want string
+	}{
+		"a backup to a claim":               {server("2Gi").BackupPod(claim), "0"},
+		"a backup to a bucket":              {server("2Gi").BackupPod(bucket), "2Gi"},
+		"a backup of a released recipe":     {server("").BackupPod(bucket), "4Gi"},
+		"a restore":                         {server("2Gi").RestorePod(claim, Backup{Bytes: 3 << 30}), "5Gi"},
+		"a restore that just fits into GKE": {server("2Gi").RestorePod(bucket, Backup{Bytes: 9 << 30}), "10Gi"},
+		"a larger restore":                  {server("2Gi").RestorePod(bucket, Backup{Bytes: 40 << 30}), "40Gi"},
+	} {
+		for _, container := range append(c.pod.Spec.InitContainers, c.pod.Spec.Containers...) {
+			request, limit := container.Resources.Requests.StorageEphemeral(), container.Resources.Limits.StorageEphemeral()
+			if request.String() != c.want || !limit.IsZero() && limit.Cmp(*request) < 0 {
+				t.Errorf("%s: %s requests %s with the limit %s, want %s within the limit", name, container.Name, request, limit, c.want)
+			}
 		}
 	}
 }
