@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/engine/scope/azure"
 )
 
 // terraformOptions configures the driver for Terraform recipes.
@@ -58,6 +59,8 @@ func newTerraformDriver(c options, fetcher *oci.Fetcher, resolver extension.Reso
 	}
 	o.Sandbox, o.Resolver, o.Images = c.sandbox(), resolver, images
 	o.AllowFiles, o.Addresses, o.OCI = c.developerMode, templateAddresses(c), fetcher
-	o.State = tfstate.New(tfstate.Options{Resolver: resolver, Addresses: &c.addresses.policy})
+	o.State = tfstate.New(tfstate.Options{
+		Resolver: resolver, Addresses: &c.addresses.policy, AzureAuthority: azure.Endpoint(c.azureEndpoint, "").ActiveDirectoryAuthorityHost,
+	})
 	return terraform.New(o)
 }

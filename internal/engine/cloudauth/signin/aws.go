@@ -26,7 +26,7 @@ const renewBefore = 5 * time.Minute
 var (
 	// awsRegion is strict, because a region becomes part of a host name.
 	awsRegion = lazyregexp.New(`^[a-z]{2,4}(-[a-z]+)+-\d+$`)
-	ecrHost   = lazyregexp.New(`^\d{12}\.dkr[.-]ecr(?:-fips)?\.([a-z0-9-]+)\.(?:amazonaws\.com(?:\.cn)?|on\.aws)$`)
+	ecrHost   = lazyregexp.New(`^\d{12}\.dkr[.-]ecr(?:-fips)?\.([a-z0-9-]+)\.([a-z0-9.-]+)$`)
 )
 
 // temporaryKey is the answer of STS.
@@ -35,14 +35,6 @@ type temporaryKey struct {
 	SecretAccessKey string
 	SessionToken    string
 	Expiration      time.Time
-}
-
-// awsEndpoint returns the regional endpoint of a service.
-func awsEndpoint(service, region string) string {
-	if strings.HasPrefix(region, "cn-") {
-		return "https://" + service + "." + region + ".amazonaws.com.cn"
-	}
-	return "https://" + service + "." + region + ".amazonaws.com"
 }
 
 // AWSKey implements [cloudauth.Tokens].
@@ -78,7 +70,7 @@ func (s *Session) assumeRole(ctx context.Context, region string) error {
 		"Action": {"AssumeRoleWithWebIdentity"}, "Version": {"2011-06-15"}, "RoleArn": {s.credential.RoleARN},
 		"RoleSessionName": {cloudauth.SessionName(s.subject.Name)}, "WebIdentityToken": {token},
 	}
-	r, err := newPost(ctx, cmp.Or(s.client.o.STS, awsEndpoint("sts", region)), formType, form.Encode())
+	r, err := newPost(ctx, cmp.Or(s.client.o.STS, cloudauth.AWSEndpoint("sts", region)), formType, form.Encode())
 	if err != nil {
 		return err
 	}
@@ -99,7 +91,7 @@ func (s *Session) assumeRole(ctx context.Context, region string) error {
 // ecrLogin calls GetAuthorizationToken in the region of a registry.
 func (s *Session) ecrLogin(ctx context.Context, host string) (username, password string, err error) {
 	match := ecrHost().FindStringSubmatch(host)
-	if match == nil || !awsRegion().MatchString(match[1]) {
+	if match == nil || !awsRegion().MatchString(match[1]) || match[2] != cloudauth.AWSDomain(match[1]) && match[2] != "on.aws" {
 		return "", "", core.Errorf(core.CodeBadRequest, "%s is not a registry of AWS, such as 123456789012.dkr.ecr.eu-west-1.amazonaws.com: "+
 			"give it a login with a password", host)
 	}
@@ -110,7 +102,7 @@ func (s *Session) ecrLogin(ctx context.Context, host string) (username, password
 	}
 	err = s.signIn(ctx, func() error {
 		const request = "{}"
-		r, err := newPost(ctx, cmp.Or(s.client.o.ECR, awsEndpoint("api.ecr", region)), "application/x-amz-json-1.1", request)
+		r, err := newPost(ctx, cmp.Or(s.client.o.ECR, cloudauth.AWSEndpoint("api.ecr", region)), "application/x-amz-json-1.1", request)
 		if err != nil {
 			return err
 		}

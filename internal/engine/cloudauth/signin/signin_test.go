@@ -124,6 +124,22 @@ func TestEveryKindOfCredentialSignsInToItsRegistryOrSaysWhyNot(t *testing.T) {
 	}
 }
 
+func TestRegistryOfAWSMustBeInTheDomainOfItsRegion(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(services))
+	defer server.Close()
+	role := cloudauth.Credential{Cloud: cloudauth.InAWS, Kind: arm.CredentialIRSA, RoleARN: roleARN + "r"}
+	for host, accepted := range map[string]bool{
+		"eusc-de-east-1.amazonaws.eu": true, "cn-north-1.amazonaws.com.cn": true, "eu-west-1.on.aws": true,
+		"eu-west-1.amazonaws.eu": false, "eu-west-1.amazonaws.com.example.test": false,
+	} {
+		session := New(Options{STS: server.URL, ECR: server.URL}).Session(role, subject)
+		_, _, err := session.RegistryLogin(t.Context(), "123456789012.dkr.ecr."+host, cloudauth.Principal{})
+		if refused := err != nil && strings.Contains(err.Error(), "is not a registry of AWS"); refused == accepted {
+			t.Errorf("%s: got %v, want it accepted: %t", host, err, accepted)
+		}
+	}
+}
+
 func TestRegionCannotChangeTheHostOfSTS(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(services))
 	defer server.Close()

@@ -62,7 +62,7 @@ func (m *Manager) openBlob(ctx context.Context, b recipeconfig.BackendAccess, wo
 	ctx = context.WithValue(context.WithoutCancel(ctx), oauth2.HTTPClient, m.client)
 	switch b.Type {
 	case "s3":
-		o.url = locate("https://s3."+b.Region+".amazonaws.com", b.Bucket)
+		o.url = locate(cloudauth.AWSEndpoint("s3", b.Region), b.Bucket)
 		o.lockURL = o.url + ".tflock"
 		o.authorize, err = s3Authorizer(b.Credentials, b.Identity, b.Region)
 	case "gcs":
@@ -70,8 +70,9 @@ func (m *Manager) openBlob(ctx context.Context, b recipeconfig.BackendAccess, wo
 		o.lockURL = strings.TrimSuffix(o.url, ".tfstate") + ".tflock"
 		o.authorize, err = googleAuthorizer(ctx, b.Credentials, b.Identity)
 	default:
-		o.url = locate("https://"+b.StorageAccount+".blob.core.windows.net", b.Container)
-		o.authorize, err = azureAuthorizer(ctx, b.Credentials, b.Identity)
+		authority := cmp.Or(credentials(b.Credentials).get("authorityHost"), m.azureAuthority)
+		o.url = locate("https://"+b.StorageAccount+".blob."+cloudauth.AzureStorageDomain(authority), b.Container)
+		o.authorize, err = azureAuthorizer(ctx, b.Credentials, b.Identity, authority)
 	}
 	return o, err
 }
@@ -114,7 +115,7 @@ func googleAuthorizer(ctx context.Context, c credentials, identity cloudauth.Tok
 	return bearer(config.TokenSource(ctx)), nil
 }
 
-func azureAuthorizer(ctx context.Context, c credentials, identity cloudauth.Tokens) (authorizer, error) {
+func azureAuthorizer(ctx context.Context, c credentials, identity cloudauth.Tokens, authority string) (authorizer, error) {
 	const scope = "https://storage.azure.com/.default"
 	if identity != nil {
 		return identityBearer(identity, scope), nil
@@ -128,10 +129,9 @@ func azureAuthorizer(ctx context.Context, c credentials, identity cloudauth.Toke
 	if c.get("tenantId") == "" || c.get("clientId") == "" || c.get("clientSecret") == "" {
 		return nil, errors.New("its secret needs the key sasToken, or the keys tenantId, clientId and clientSecret")
 	}
-	authority := strings.TrimRight(cmp.Or(c.get("authorityHost"), "https://login.microsoftonline.com"), "/")
 	config := clientcredentials.Config{
 		ClientID: c.get("clientId"), ClientSecret: c.get("clientSecret"), AuthStyle: oauth2.AuthStyleInParams,
-		TokenURL: authority + "/" + url.PathEscape(c.get("tenantId")) + "/oauth2/v2.0/token",
+		TokenURL: strings.TrimRight(authority, "/") + "/" + url.PathEscape(c.get("tenantId")) + "/oauth2/v2.0/token",
 		Scopes:   []string{scope},
 	}
 	return bearer(config.TokenSource(ctx)), nil

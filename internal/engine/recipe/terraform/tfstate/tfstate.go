@@ -41,6 +41,9 @@ type Options struct {
 	Resolver extension.Resolver
 	// Addresses restricts the endpoints of backends; nil allows all.
 	Addresses *httpclient.Policy
+	// AzureAuthority is the host for signing in to the server's cloud, which also selects the domain of storage accounts. The default
+	// is that of the public Azure.
+	AzureAuthority string
 }
 
 // Manager opens and deletes workspaces. It is safe for concurrent use.
@@ -48,12 +51,14 @@ type Manager struct {
 	// resolver has no guard, and inventory is for the objects that the server itself examines and deletes.
 	resolver, inventory extension.Resolver
 	client              *http.Client
+	azureAuthority      string
 }
 
 // New returns a Manager.
 func New(o Options) *Manager {
 	client := httpclient.New(httpclient.Options{Addresses: o.Addresses, MaxBytes: maxState})
-	return &Manager{o.Resolver, extension.WithGuard(o.Resolver, recipe.InventoryGuard), client}
+	authority := cmp.Or(o.AzureAuthority, "https://login.microsoftonline.com")
+	return &Manager{o.Resolver, extension.WithGuard(o.Resolver, recipe.InventoryGuard), client, authority}
 }
 
 // workspaceName includes the environment, so that the modules and backends of one environment never get the secrets in
