@@ -56,6 +56,12 @@ func TestAzureProviderSignsInAsItsEnvironment(t *testing.T) {
 	azure.Federate(armtest.Application, issuer, subject+"-of-another-environment")
 	root.expectFailure("AADSTS700213", "PUT", thing, body)
 	azure.Federate(armtest.Application, issuer, subject)
+	// The identity has the role that the guide recommends, in a subscription that lacks a resource provider which the module does not use.
+	azure.Unassign(armtest.Application)
+	azure.Assign(armtest.Application, "Contributor", armtest.GroupID(armtest.Group))
+	azure.Fail(armtest.Fault{Method: "GET", ID: "/subscriptions/" + armtest.Subscription + "/providers", Body: `{"value":[
+		{"namespace":"Microsoft.ManagedIdentity","registrationState":"Registered"},
+		{"namespace":"Microsoft.Compute","registrationState":"NotRegistered"}]}`})
 	azure.ForgetCalls()
 	root.expect(201, "", "PUT", thing, body)
 	made := armtest.ResourceID("Microsoft.ManagedIdentity/userAssignedIdentities", "made-by-the-recipe")

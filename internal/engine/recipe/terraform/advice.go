@@ -41,6 +41,11 @@ var deadEnds = []deadEnd{
 		advice:  "Radial carries out the import blocks in the .tf and .tofu files of the recipe's own directory: move the block there",
 	},
 	{
+		problem: lazyregexp.New(`(MissingSubscriptionRegistration)`),
+		advice: "Have an Owner of the subscription run `az provider register --namespace NAMESPACE`. If the environment's identity may do " +
+			"that itself, set the environment's variable " + registrationsVariable + "=legacy (" + skipVariable + "=false for azurerm 3)",
+	},
+	{
 		problem: lazyregexp.New(`(Unsupported state file format)`),
 		advice: "A newer program wrote the state, which is unchanged. Install that version where recipes run, " +
 			"or set --terraform-program",

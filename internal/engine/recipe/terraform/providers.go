@@ -160,6 +160,7 @@ func (w *workspace) configureProviders(ctx context.Context, root *rootModule) er
 			return core.Errorf(core.CodeRecipeInvalid, "%s: %w", w.Recipe, err)
 		}
 	}
+	w.signIns.env = append(w.signIns.env, w.withoutRegistrations(installed)...)
 	return w.signIn(ctx, root, sources)
 }
 

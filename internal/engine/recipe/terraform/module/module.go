@@ -44,6 +44,8 @@ type Module struct {
 	Warnings []string
 	// calls holds the sources of the modules that it calls. A source that is computed is empty.
 	calls []string
+	// providerArguments names the arguments in the module's own provider blocks.
+	providerArguments []string
 	// computesSources is true if the source or the version of a module or of a provider is not a constant.
 	computesSources bool
 	// ephemeral names the ephemeral outputs.
@@ -81,6 +83,9 @@ var fileSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "resource", LabelNames: []string{"type", "name"}}, {Type: "data", LabelNames: []string{"type", "name"}},
 	{Type: "ephemeral", LabelNames: []string{"type", "name"}}, {Type: "module", LabelNames: []string{"name"}},
 }}
+
+// providerSchema is read apart from fileSchema, because the program reports an invalid provider block itself.
+var providerSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "provider", LabelNames: []string{"name"}}}}
 
 // inspect reads the declarations of the module in dir.
 func (p Program) inspect(t *tree, dir string) (_ *Module, err error) {
@@ -165,6 +170,11 @@ func (m *Module) readFile(name string, data []byte) error {
 				m.Providers[provider] = Provider{}
 			}
 		}
+	}
+	providers, _, _ := f.Body.PartialContent(providerSchema)
+	for _, block := range providers.Blocks {
+		arguments, _ := block.Body.JustAttributes() // It reports the nested blocks, and still returns the arguments.
+		m.providerArguments = slices.AppendSeq(m.providerArguments, maps.Keys(arguments))
 	}
 	return nil
 }

@@ -87,6 +87,14 @@ func (p Program) LocalNames(dir fs.FS) map[string][]string {
 	return names
 }
 
+// SetsProviderArgument reports whether a module in an initialized working directory has a provider block with the named argument.
+func (p Program) SetsProviderArgument(dir fs.FS, name string) bool {
+	return slices.ContainsFunc(installedModules(dir), func(installed string) bool {
+		m, _ := p.readInstalled(dir, installed)
+		return slices.Contains(m.providerArguments, name)
+	})
+}
+
 // HasConstantSources reports whether the modules in an initialized working directory are known to name their modules and
 // providers with constants. Otherwise the inputs of a run can decide what init installs.
 func (p Program) HasConstantSources(dir fs.FS) bool {
