@@ -252,7 +252,7 @@ func (r *Runner) recordPut(desired Desired, hash string, a *client.WriteResult, 
 	}
 	rec.APIVersion, rec.LiveHash = desired.APIVersion, ""
 	if a.Token != "" {
-		rec.Operation = &Operation{ResumeToken: a.Token, OperationKind: PUT, Hash: hash, Started: r.now()}
+		rec.Operation = &Operation{ResumeToken: a.Token, OperationKind: PUT, Hash: hash, Started: r.now(), RetryOn: desired.RetryOn}
 		return Outcome{State: InProgress, Resource: live, Diverged: desired.rerun}
 	}
 	rec.AppliedHash, rec.Failure = hash, nil
@@ -295,7 +295,7 @@ func (r *Runner) poll(ctx context.Context, rec *Record, retryOn string) (running
 	switch {
 	case err != nil:
 		// The resource is now Failed. The caller decides when to retry.
-		r.fail(rec, op.Hash, retryOn, err)
+		r.fail(rec, op.Hash, cmp.Or(op.RetryOn, retryOn), err)
 	case op.OperationKind == DELETE:
 		rec.Previous = without(rec.Previous, op.Target)
 		if strings.EqualFold(rec.Resource, op.Target) {

@@ -126,6 +126,9 @@ type Operation struct {
 	// Started is the time of the request. A controller can save writes by storing the token only for
 	// long-running operations.
 	Started time.Time `json:"started"`
+	// RetryOn is that of the desired state at the time of the request, if this process has sent it. What has changed since then may
+	// already have removed the cause of a failure.
+	RetryOn string `json:"-"`
 }
 
 // Failure describes why the last attempt failed and when the next one is due.

@@ -348,6 +348,22 @@ func TestApplyBacksOffUntilEnvironmentChanges(t *testing.T) {
 	}
 }
 
+func TestFailureUnderAnEarlierEnvironmentIsRetriedAtOnce(t *testing.T) {
+	f := setup(t)
+	f.plane.Recipes.OnExecute(func(context.Context, recipe.Request) (recipe.Result, error) {
+		return recipe.Result{}, core.Errorf(core.CodeRecipeDeployment, "the role is not allowed")
+	})
+	f.desired.RetryOn = "the first environment"
+	if f.apply(); f.client.Wait(t.Context(), f.record.Operation.ResumeToken) == nil {
+		t.Fatal("the first run has succeeded")
+	}
+	f.plane.Recipes.OnExecute(nil)
+	f.desired.RetryOn = "the environment changed before the failure was seen"
+	if out := f.applyAndWait(); out.State != pairing.Done {
+		t.Errorf("Apply = %+v, want Done without a delay", out)
+	}
+}
+
 func TestApplyRetriesFailedUpdate(t *testing.T) {
 	f := setup(t)
 	f.applyAndWait()
