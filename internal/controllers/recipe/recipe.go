@@ -61,6 +61,7 @@ type Server interface {
 	pairing.ActionAPI
 	Type(ctx context.Context, resourceType string) (client.Type, error)
 	Supersede(ctx context.Context, operation string) error
+	Messages(ctx context.Context, operation string, after int64, wait bool) ([]arm.OperationMessage, error)
 }
 
 // Options configures the controller.
@@ -240,12 +241,15 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 
 // run runs the steps of a pass and writes the status.
 func (r *reconciler) run(ctx context.Context, object pairing.Object, p *pass) (_ reconcile.Result, err error) {
-	recipe := p.recipe
+	recipe, started := p.recipe, p.record.Operation
 	for _, s := range stepsFor(recipe) {
 		if err = s.do(p, ctx); err != nil {
 			p.log.Debug("step stopped the reconcile", "step", s.name, "error", err)
 			break
 		}
+	}
+	if started != nil && started.OperationKind == pairing.DELETE && p.record.Operation != started {
+		p.reportLeftovers(ctx, client.OperationName(started.ResumeToken))
 	}
 	if p.finalized {
 		r.forget(object, recipe.UID)

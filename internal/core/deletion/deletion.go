@@ -4,6 +4,7 @@ package deletion
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -154,6 +155,8 @@ func enumerate(names []string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
+const leaving = "leaving "
+
 // Describe returns the line for a log that says what happens to the named object, and why.
 func (v Verdict) Describe(object string) string {
 	switch v.Action {
@@ -164,5 +167,14 @@ func (v Verdict) Describe(object string) string {
 	case Postpone:
 		return fmt.Sprintf("not deleting %s yet because %s", object, v.Reason)
 	}
-	return fmt.Sprintf("leaving %s because %s", object, v.Reason)
+	return fmt.Sprintf("%s%s because %s", leaving, object, v.Reason)
+}
+
+// expectedKeeps are the ways to be kept that leave nothing which its owner had made, or that Kubernetes or a cloud deletes afterwards.
+var expectedKeeps = []Keep{Existing, Listed, Declared, Foreign, Collected, Integral}
+
+// DescribesLeftover reports whether a line of a log is from [Verdict.Describe], and names something of an owner that stays behind.
+func DescribesLeftover(line string) bool {
+	return strings.HasPrefix(line, leaving) &&
+		!slices.ContainsFunc(expectedKeeps, func(k Keep) bool { return strings.HasSuffix(line, " because "+string(k)) })
 }
