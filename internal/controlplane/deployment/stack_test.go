@@ -224,6 +224,10 @@ func TestStackManagesControlPlaneResources(t *testing.T) {
 		at(got.body, "properties", "resources", 0, "denyStatus") != "denyDelete" {
 		t.Errorf("stack = %s, want m with denyDelete, and one and two with notSupported", got.raw)
 	}
+	log := p.write("PUT", stacks+"/shop"+version, stackBody(of("one", "two"), `"denySettings":{"mode":"denyDelete"}`))
+	if want := "warning: the deny settings protect 1 of the stack's 3 resources"; !strings.Contains(log, want) {
+		t.Errorf("got the log %s, want %q", log, want)
+	}
 	got = p.apply("shop", stackBody(of("two"), ""), "succeeded")
 	if resourceNames(got, "deletedResources") != "one" {
 		t.Errorf("stack = %s, want resource one deleted", got.raw)

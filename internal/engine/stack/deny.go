@@ -14,7 +14,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -27,6 +29,9 @@ const (
 	DenyDelete         Mode = "denyDelete"
 	DenyWriteAndDelete Mode = "denyWriteAndDelete"
 )
+
+// denyNotSupported is the deny status of a resource outside Kubernetes.
+const denyNotSupported = "notSupported"
 
 // These constants limit the exclusions in deny settings.
 const (
@@ -344,6 +349,7 @@ func (r *run) reconcilePolicies(ctx context.Context, d DenySettings) (*core.Erro
 		return nil, err
 	}
 	r.setDenyStatus(failure)
+	r.warnOfUnprotected()
 	if len(obsolete) == 0 || failure != nil {
 		return failure, nil
 	}
@@ -440,10 +446,28 @@ func (r *run) setDenyStatus(failure *core.Error) {
 		case !r.next.Deny.denies():
 			status = string(DenyNone)
 		case m.Scope == nil || !strings.EqualFold(m.Extension, kubernetes):
-			status = "notSupported"
+			status = denyNotSupported
 		case failure != nil:
 			status = string(DenyNone)
 		}
 		r.next.Resources[i].DenyStatus = status
+	}
+}
+
+// warnOfUnprotected says how many resources the deny settings cannot protect.
+func (r *run) warnOfUnprotected() {
+	unprotected, advice := 0, ""
+	for _, m := range r.next.Resources {
+		if m.DenyStatus == denyNotSupported {
+			unprotected++
+		}
+		if extension.IsARMID(m.ID) {
+			advice = ": in Azure, declare a Microsoft.Authorization/locks"
+		}
+	}
+	if all := len(r.next.Resources); unprotected > 0 {
+		r.phase(Phase{State: StateDeny, Reason: step.Warning, Text: fmt.Sprintf(
+			"warning: the deny settings protect %d of the stack's %d resources, because they apply only to Kubernetes objects%s",
+			all-unprotected, all, advice)})
 	}
 }

@@ -204,7 +204,7 @@ func fromChange(c change.Change) deploy.Affected { return c.Affected }
 
 func denyStatusOf(a deploy.Affected, mode string) string {
 	if mode != string(DenyNone) && (a.Scope == nil || !strings.EqualFold(a.Extension, kubernetes)) {
-		return "notSupported"
+		return denyNotSupported
 	}
 	return mode
 }
