@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -67,12 +68,14 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	f := modified(ctx, it.describe(arm.DriftModified), drifted)
 	if gone {
 		f = &finding{DriftedObject: it.describe(arm.DriftDeleted)}
-		f.HoldsData = true
+		f.HoldsData = dataloss.OfCloudResource(it.handle.Ref.Type).MayHoldData()
 	}
 	switch {
 	case f == nil:
 		return nil, nil
 	case applied.Properties == nil:
+		f.Unrepairable = deployAgain
+	case gone && !f.HoldsData && in.owner.failed: // It may be a role that the failed run was to withdraw.
 		f.Unrepairable = deployAgain
 	case !gone && extension.IsAzure(it.handle.Scope) && tagsIn(drifted) != nil:
 		f.repair = in.tagRepair(it, q, tagsIn(drifted))

@@ -107,7 +107,7 @@ type moduleResource struct {
 // compareResource judges what a plan says about a resource of a module.
 func (in *inspection) compareResource(ctx context.Context, d recipe.Drifted) (m moduleResource, err error) {
 	object := arm.DriftedObject{ID: d.Address, Kind: d.Type, Name: strings.TrimPrefix(d.Address, d.Type+"."), Change: arm.DriftModified}
-	target, holdsData := policy.Target{Kind: object.Kind, Name: object.Name}, true
+	target, holdsData := policy.Target{Kind: object.Kind, Name: object.Name}, dataloss.OfCloudResource(d.Type).MayHoldData()
 	var live kubernetes.Live
 	it := formerItem(d.ID)
 	i := in.owner.indexOfObject(d.ID)

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -46,7 +47,12 @@ func (r *replacements) addObject(it item, before, after map[string]any) {
 	delete(r.lost, "")
 }
 
-func (r *replacements) addUnknown(it item) { r.mayExist, r.unknown = true, title(it.describe("")) }
+// addUnknown adds an object whose assigned values are not known. A resource that only gives rights has none that others could use.
+func (r *replacements) addUnknown(it item) {
+	if dataloss.OfCloudResource(it.handle.Ref.Type) != dataloss.Declared {
+		r.mayExist, r.unknown = true, title(it.describe(""))
+	}
+}
 
 // usedIn names an object whose lost value is part of a JSON value, or returns "".
 func (r *replacements) usedIn(v any) string {

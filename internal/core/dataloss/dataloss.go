@@ -1,5 +1,5 @@
-// Package dataloss is the one rule for which Kubernetes objects hold data, and for what Kubernetes deletes because another object
-// is updated. Previews, approvals, rollouts, drift and the hooks of charts all ask it.
+// Package dataloss is the one rule for which objects hold data, and for what Kubernetes deletes because another object is updated.
+// Previews, approvals, rollouts, drift and the hooks of charts all ask it.
 package dataloss
 
 import (
