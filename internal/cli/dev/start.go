@@ -162,19 +162,26 @@ func (s *supervisor) start(ctx, backgroundCtx context.Context) error {
 func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, timeout time.Duration) error {
 	spec.Name, spec.Inherit = filepath.Base(spec.Path), s.lock
 	spec.Args = append(spec.Args, "--ready-file", spec.ReadyFile)
-	// The programs are configured by flags, except for Terraform and Bicep.
-	// The other variables in the user's shell are meant for clients.
-	spec.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		if spec.Path == s.programs.server && (strings.HasPrefix(v, "RADIAL_TERRAFORM_") || strings.HasPrefix(v, "RADIAL_BICEP_")) {
-			return false
-		}
-		return strings.HasPrefix(v, "RADIAL_") || strings.HasPrefix(v, "KUBECONFIG=")
-	})
+	spec.Env = inherited(os.Environ(), spec.Path == s.programs.server)
 	program, err := s.children.Start(spec)
 	if err != nil {
 		return err
 	}
 	return program.WaitReady(ctx, timeout)
+}
+
+// serverSettings begin the variables that reach the server. Otherwise the programs are configured by flags, because the variables in the
+// user's shell are meant for clients.
+var serverSettings = []string{"RADIAL_TERRAFORM_", "RADIAL_BICEP_", "RADIAL_AZURE_", "RADIAL_AWS_"}
+
+// inherited returns those of the user's variables that a program gets.
+func inherited(variables []string, isServer bool) []string {
+	return slices.DeleteFunc(variables, func(v string) bool {
+		if isServer && slices.ContainsFunc(serverSettings, func(prefix string) bool { return strings.HasPrefix(v, prefix) }) {
+			return false
+		}
+		return strings.HasPrefix(v, "RADIAL_") || strings.HasPrefix(v, "KUBECONFIG=")
+	})
 }
 
 // startCluster starts the development cluster and copies its kubeconfig to the top of the state directory.
