@@ -94,6 +94,9 @@ type CredentialGrant struct {
 type CloudIdentity struct {
 	// Subject is the subject of the environment's tokens.
 	Subject string `json:"subject"`
+	// Issuer is that of the ServiceAccount tokens of Cluster, in which the server runs. It is empty if the server cannot read it.
+	Cluster string `json:"cluster,omitempty"`
+	Issuer  string `json:"issuer,omitempty"`
 	// Credentials are granted to the environment. They list no other grant.
 	Credentials []Credential `json:"credentials"`
 }

@@ -37,7 +37,8 @@ func (p *components) newCredentials(resources store.Store) *credential.Service {
 	c := p.c
 	o := credential.Options{
 		Store: resources, Sealer: p.sealer, Namespace: cmp.Or(os.Getenv("POD_NAMESPACE"), installation.Namespace), Now: p.now, Log: p.log,
-		SignIn: signin.Options{Azure: azure.Endpoint(c.azureEndpoint, ""), STS: c.clouds.sts, Addresses: templateAddresses(c)},
+		Cluster: c.cluster,
+		SignIn:  signin.Options{Azure: azure.Endpoint(c.azureEndpoint, ""), STS: c.clouds.sts, Addresses: templateAddresses(c)},
 	}
 	entra := &o.SignIn.Azure.ActiveDirectoryAuthorityHost
 	*entra = cmp.Or(*entra, os.Getenv("AZURE_AUTHORITY_HOST"))

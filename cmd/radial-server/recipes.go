@@ -8,13 +8,13 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/container"
+	"github.com/radial-project/radial/internal/controlplane/credential"
 	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
-	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -31,7 +31,7 @@ import (
 // the drivers for Terraform modules and Helm charts, and the container renderer.
 func newRecipeEngine(
 	c options, resources store.Reader, types *manifest.Registry, fetcher *oci.Fetcher, resolver extension.Resolver,
-	policy *confine.Policy, clouds cloudauth.Broker, sealer *seal.Sealer, m *telemetry.Metrics,
+	policy *confine.Policy, clouds *credential.Service, sealer *seal.Sealer, m *telemetry.Metrics,
 ) *recipe.Engine {
 	images := newImageBuilder(c, resolver)
 	driver := arm.New(arm.Options{
@@ -44,8 +44,10 @@ func newRecipeEngine(
 	o := recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
 		BuiltIn: container.Drivers(observe.Driver(recipe.KindBuiltIn,
-			container.NewRenderer(container.RendererOptions{Resolver: resolver, Cluster: c.cluster, Provider: c.cloudProvider}), m)),
-		Grants:    grant.NewDriver(grant.Granter{Resolver: resolver, Cluster: c.cluster}),
+			container.NewRenderer(container.RendererOptions{
+				Resolver: resolver, Cluster: c.cluster, Issuer: clouds.Issuer, Provider: c.cloudProvider,
+			}), m)),
+		Grants:    grant.NewDriver(grant.Granter{Resolver: resolver, Cluster: c.cluster, Issuer: clouds.Issuer}),
 		Canonical: types.Canonical,
 		Resolver:  resolver,
 		Cluster:   c.cluster,

@@ -75,8 +75,10 @@ func (s *azureStory) prepare(t *testing.T, registry string) {
 	s.radial(t, 0, "group create default")
 	s.radial(t, 0, "env create prod --allow-namespace shop")
 	s.radial(t, 1, applyFiles, "radial env update prod --azure-subscription-id")
-	s.radial(t, 0, "env update prod --azure-subscription-id "+armtest.Subscription+" --azure-resource-group "+armtest.Group+
-		" --oidc-issuer local="+granttest.Issuer)
+	s.radial(t, 0, "env update prod --azure-subscription-id "+armtest.Subscription+" --azure-resource-group "+armtest.Group)
+	s.radial(t, 0, "env update prod --oidc-issuer local="+granttest.Issuer, "Warning: the environment names the OIDC issuer")
+	s.radial(t, 0, "env show prod", "Warning: the environment names the OIDC issuer")
+	s.radial(t, 0, "env update prod --oidc-issuer local=") // Workloads get the cluster's own.
 	s.radial(t, 0, "recipe register default -e prod --resource-type Applications.Core/extenders --template-path recipe.bicep "+
 		"--plain-http --publish "+registry+"/storage:1")
 	s.radial(t, 0, "credential register azure wi --tenant-id "+armtest.Tenant+" --client-id "+armtest.Application)
@@ -117,6 +119,11 @@ func (s *azureStory) changeStack(t *testing.T) {
 	s.radial(t, 0, strings.Replace(applyFiles, "apply", "what-if --exit-code", 1), "4 noChange")
 	if s.radial(t, 0, applyFiles); len(s.azure.Writes()) > 0 {
 		t.Errorf("an unchanged stack wrote %+v", s.azure.Writes())
+	}
+	role := s.azure.Resources(granttest.Assignments)[0]
+	s.azure.Remove(role)
+	if got := s.run(t, "drift", "repair", "stack/files"); s.azure.Resource(role) == nil || strings.Contains(got.out, "Repair incomplete") {
+		t.Errorf("a repair without --recreate has not restored a role, which holds no data: %s%s", got.out, got.err)
 	}
 	s.radial(t, 0, "stack apply files -f files.bicep -e prod", "1 deleted")
 	s.azure.TakeName("Microsoft.Storage/storageAccounts", "taken")

@@ -21,6 +21,8 @@ type RendererOptions struct {
 	Parallel int
 	// Cluster is that of the environments that name none, and of the installation. Empty means the local cluster.
 	Cluster string
+	// Issuer, if set, returns the issuer of Cluster's ServiceAccount tokens, for the environments that name none.
+	Issuer func(context.Context) (string, error)
 	// Provider is the name of the installation's cloud provider. It is empty if there is none.
 	Provider string
 }

@@ -16,12 +16,12 @@ import (
 )
 
 func (d *Renderer) granter() grant.Granter {
-	return grant.Granter{Resolver: d.opts.Resolver, Provider: d.opts.Provider, Cluster: d.opts.Cluster}
+	return grant.Granter{Resolver: d.opts.Resolver, Provider: d.opts.Provider, Cluster: d.opts.Cluster, Issuer: d.opts.Issuer}
 }
 
 // plan returns the grants of a run. It fails if a rendered container cannot have them, before anything is created in a cloud.
 func (d *Renderer) plan(ctx context.Context, run recipe.Run) (grant.Desired, error) {
-	desired, err := grant.NewDesired(run, d.opts.Cluster)
+	desired, err := d.granter().NewDesired(ctx, run)
 	if err == nil && desired.Kind != "" && !isManual(run.Request.Properties) {
 		_, _, err = deploymentOf(ctx, run, &arm.WorkloadIdentity{Kind: desired.Kind}, false)
 	}

@@ -42,6 +42,8 @@ type Options struct {
 	Sealer *seal.Sealer
 	// Issuer creates the tokens of environments. If it is nil, only credentials with keys can sign in.
 	Issuer Issuer
+	// Cluster is the name of the issuer's cluster. The default is the local cluster.
+	Cluster string
 	// Namespace holds the ServiceAccounts of environments. The default is that of Radial's manifests.
 	Namespace string
 	SignIn    signin.Options
@@ -67,6 +69,7 @@ func New(o Options) *Service {
 		o.Issuer = noIssuer{}
 	}
 	o.Namespace, o.Log = cmp.Or(o.Namespace, installation.Namespace), cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	o.Cluster = cmp.Or(o.Cluster, core.LocalCluster)
 	return &Service{o, signin.New(o.SignIn)}
 }
 

@@ -1,6 +1,7 @@
 package credential
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"sync"
@@ -58,7 +59,13 @@ type clusterIssuer struct {
 
 	mu     sync.Mutex
 	client *corev1client.CoreV1Client
+	// url is the issuer as it was last read, which is not read again before nextRead.
+	url      string
+	nextRead time.Time
 }
+
+// issuerLifetime is how long the issuer is cached. It changes only when the cluster's API server is configured anew.
+const issuerLifetime = time.Minute
 
 func (i *clusterIssuer) connect() (*corev1client.CoreV1Client, error) {
 	i.mu.Lock()
@@ -106,8 +113,29 @@ func (i *clusterIssuer) Token(ctx context.Context, account string, environment c
 	return issued.Status.Token, nil
 }
 
-// URL implements [Issuer]. Every ServiceAccount may read the discovery document.
+// URL implements [Issuer]. While the cluster does not answer, it returns the issuer that it has last read.
 func (i *clusterIssuer) URL(ctx context.Context) (string, error) {
+	i.mu.Lock()
+	last, isDue := i.url, !time.Now().Before(i.nextRead)
+	if isDue {
+		i.nextRead = time.Now().Add(issuerLifetime)
+	}
+	i.mu.Unlock()
+	if last != "" && !isDue {
+		return last, nil
+	}
+	current, err := i.discover(ctx)
+	if err != nil && last == "" {
+		return "", err
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.url = cmp.Or(current, i.url)
+	return i.url, nil
+}
+
+// discover reads the issuer from the discovery document, which every ServiceAccount may read.
+func (i *clusterIssuer) discover(ctx context.Context) (string, error) {
 	client, err := i.connect()
 	if err != nil {
 		return "", err

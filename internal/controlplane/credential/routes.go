@@ -239,7 +239,9 @@ func (s *Service) EnvironmentIdentity(w http.ResponseWriter, r *armhttp.Request)
 	if err != nil {
 		return err
 	}
-	identity := arm.CloudIdentity{Subject: s.subject(accountOf(environment)), Credentials: []arm.Credential{}}
+	identity := arm.CloudIdentity{
+		Subject: s.subject(accountOf(environment)), Cluster: s.o.Cluster, Issuer: s.issuerIfKnown(r.Context()), Credentials: []arm.Credential{},
+	}
 	for _, cloud := range arm.Clouds() {
 		stored, g, ok, err := s.granted(r.Context(), cloudauth.Cloud(cloud), environment)
 		if err != nil {

@@ -45,6 +45,9 @@ func (d draftAPI) Explain(ctx context.Context, c change.Change) change.Change {
 	if c.Action == change.None && c.Detail == "" {
 		c.Detail = d.DriftLeft(c.ID)
 	}
+	if text := d.Contradictions(ctx, c.ID); text != "" {
+		c.Detail = strings.TrimPrefix(c.Detail+"; warning: "+text, "; ")
+	}
 	return c
 }
 

@@ -7,6 +7,8 @@
 package grant
 
 import (
+	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -40,8 +42,9 @@ type role struct {
 // planner holds the inputs of one desired state.
 type planner struct {
 	request
-	run    recipe.Run
-	policy Policy
+	granter Granter
+	run     recipe.Run
+	policy  Policy
 }
 
 // Asked reports whether the run of a container may need an identity from this package.
@@ -49,13 +52,13 @@ func Asked(r recipe.Request) bool {
 	return len(r.GrantSources) > 0 || core.StringAt(r.Properties, "identity", "kind") == identity.KindAzure
 }
 
-// NewDesired returns the desired state of a container's run. cluster is that of the environments that name none. The error of a
-// refusal says how the environment's owner can allow the grant.
-func NewDesired(run recipe.Run, cluster string) (desired Desired, err error) {
+// NewDesired returns the desired state of a container's run. The error of a refusal says how the environment's owner can allow the
+// grant.
+func (g Granter) NewDesired(ctx context.Context, run recipe.Run) (desired Desired, err error) {
 	if !Asked(*run.Request) {
 		return desired, nil
 	}
-	p := planner{run: run, policy: PolicyOf(run.Request.Environment)}
+	p := planner{granter: g, run: run, policy: PolicyOf(run.Request.Environment)}
 	if p.request, err = readRequest(run.Request.Properties); err != nil {
 		return desired, err
 	}
@@ -76,7 +79,7 @@ func NewDesired(run recipe.Run, cluster string) (desired Desired, err error) {
 	if first != nil {
 		return Desired{refused: desired.refused}, first
 	}
-	return p.addIdentity(desired, cluster)
+	return p.addIdentity(ctx, desired)
 }
 
 // keepFirst returns the earlier error if there is one, and otherwise err as the refusal of a connection.
@@ -160,7 +163,7 @@ func (p planner) overlap(r role) (inside, around bool, _ error) {
 }
 
 // addIdentity completes a desired state whose roles are allowed.
-func (p planner) addIdentity(desired Desired, cluster string) (Desired, error) {
+func (p planner) addIdentity(ctx context.Context, desired Desired) (_ Desired, err error) {
 	if p.Identity.Kind == identity.KindAzure {
 		desired.Kind = arm.GrantAzure
 	}
@@ -186,16 +189,28 @@ func (p planner) addIdentity(desired Desired, cluster string) (Desired, error) {
 		return desired, nil
 	}
 	in := p.run.Scope.Cluster
-	switch desired.issuer = p.policy.issuerOf(in, cluster); {
+	switch desired.issuer, err = p.issuerOf(ctx, in); {
+	case err != nil:
+		return Desired{}, core.Errorf(arm.CodeGrantFailed, "cannot give ServiceAccount %s its cloud identity: %w", desired.account, err)
 	case !strings.HasPrefix(desired.issuer, "https://"):
 		return Desired{}, refused("environment %s names no OIDC issuer with an https URL for cluster %s. Its Owner can set the one that "+
 			"`kubectl get --raw /.well-known/openid-configuration` shows with `%s`", p.policy.Environment.Name(), in,
 			p.policy.update("--oidc-issuer", strings.ToLower(in)+"=URL"))
 	case p.Identity.OIDCIssuer != "" && p.Identity.OIDCIssuer != desired.issuer: // Its tokens would work outside the cluster.
-		return Desired{}, refused("properties.identity.oidcIssuer is not the issuer that environment %s names for cluster %s: remove it",
+		return Desired{}, refused("properties.identity.oidcIssuer is not the issuer that environment %s has for cluster %s: remove it",
 			p.policy.Environment.Name(), in).WithTarget("properties.identity.oidcIssuer")
 	}
 	return desired, nil
+}
+
+// issuerOf returns the issuer that the environment names for a cluster, or else the one that the server knows. The server does not ask
+// a member cluster, whose administrator could then choose who signs in.
+func (p planner) issuerOf(ctx context.Context, cluster string) (string, error) {
+	named := p.policy.IssuerOf(cluster, p.granter.Cluster)
+	if named != "" || p.granter.Issuer == nil || !strings.EqualFold(cluster, cmp.Or(p.granter.Cluster, core.LocalCluster)) {
+		return named, nil
+	}
+	return p.granter.Issuer(ctx)
 }
 
 // newIdentity returns the status of the desired state's identity, without what only the cloud knows.

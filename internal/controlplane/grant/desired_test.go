@@ -1,6 +1,7 @@
 package grant
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -127,7 +128,7 @@ func TestPlanAllowsOnlyWhatTheOwnerHasAllowed(t *testing.T) {
 		"the provider's role by default":  {issuer, plain, secrets, "--allow-role 'secret-access'"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			desired, err := NewDesired(runOf(t, c.environment, "", c.connection, c.source), "")
+			desired, err := Granter{}.NewDesired(t.Context(), runOf(t, c.environment, "", c.connection, c.source))
 			if got := outcome(t, desired, err); !strings.Contains(got, c.want) {
 				t.Errorf("got %s\nwant %s", got, c.want)
 			}
@@ -155,11 +156,41 @@ func TestPlanTakesTheIssuerOfTheWorkloadsCluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run := runOf(t, c.environment, c.identity, "", recipe.GrantSource{})
 			run.Scope.Cluster = c.cluster
-			desired, err := NewDesired(run, "")
+			desired, err := Granter{}.NewDesired(t.Context(), run)
 			if got := outcome(t, desired, err); !strings.Contains(got, c.want) {
 				t.Errorf("got %s\nwant %s", got, c.want)
 			}
 		})
+	}
+}
+
+func TestIssuerDefaultsToThatOfTheServersCluster(t *testing.T) {
+	for name, c := range map[string]struct{ environment, cluster, known, want string }{
+		"none is named":         {"", "hub", "https://known", "granted azure https://known."},
+		"one is named":          {`"oidcIssuers":{"hub":"https://named"}`, "hub", "https://known", "granted azure https://named."},
+		"a member cluster":      {"", "east", "https://known", "--oidc-issuer 'east=URL'"},
+		"an issuer without URL": {"", "hub", "kubernetes/serviceaccount", "--oidc-issuer 'hub=URL'"},
+	} {
+		run := runOf(t, c.environment, `"kind":"azure.com.workload"`, "", recipe.GrantSource{})
+		run.Scope.Cluster = c.cluster
+		g := Granter{Cluster: "hub", Issuer: func(context.Context) (string, error) { return c.known, nil }}
+		if desired, err := g.NewDesired(t.Context(), run); !strings.Contains(outcome(t, desired, err), c.want) {
+			t.Errorf("%s: got %s, want %s", name, outcome(t, desired, err), c.want)
+		}
+	}
+	// A refusal would hold the rollout of a workload that has all its roles.
+	unreachable := Granter{Issuer: func(context.Context) (string, error) { return "", context.DeadlineExceeded }}
+	_, err := unreachable.NewDesired(t.Context(), runOf(t, "", `"kind":"azure.com.workload"`, "", recipe.GrantSource{}))
+	if !core.IsCode(err, arm.CodeGrantFailed) {
+		t.Errorf("got %v from a cluster that does not answer, want %s", err, arm.CodeGrantFailed)
+	}
+}
+
+// The inputs of stored containers have a hash of this text, so another text would refresh all of them after an upgrade.
+func TestPolicyIsEncodedAsInTheReleases(t *testing.T) {
+	const want = `"Roles":null,"Issuers":{"local":"https://issuer.example.com/"},"OwnIssuer":"","Cluster":""}`
+	if got, err := json.Marshal(PolicyOf(core.Resource{Properties: []byte("{" + issuer + "}")})); !strings.HasSuffix(string(got), want) {
+		t.Errorf("got %s and %v, want the end %s", got, err, want)
 	}
 }
 

@@ -24,7 +24,7 @@ func NewDriver(g Granter) *Driver { return &Driver{granter: g} }
 // Execute implements [recipe.Driver].
 func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	run, ungranted := withoutProvider(run)
-	desired, err := NewDesired(run, d.granter.Cluster)
+	desired, err := d.granter.NewDesired(ctx, run)
 	if err != nil {
 		return recipe.Result{}, d.granter.Refuse(ctx, run, desired, err)
 	}
@@ -35,7 +35,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 // Preview implements [recipe.Driver].
 func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
 	run, _ = withoutProvider(run)
-	desired, err := NewDesired(run, d.granter.Cluster)
+	desired, err := d.granter.NewDesired(ctx, run)
 	if err != nil {
 		return recipe.Preview{}, err
 	}

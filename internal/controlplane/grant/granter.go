@@ -17,8 +17,11 @@ import (
 // Granter creates the identity and the roles of a desired state. It is safe for concurrent use.
 type Granter struct {
 	Resolver extension.Resolver
-	// Provider is the name of the installation's cloud provider, which serves Cluster. It is empty if there is none.
+	// Provider is the name of the installation's cloud provider, which serves Cluster. It is empty if there is none. Cluster is the one
+	// in which the server runs, and that of the environments that name none.
 	Provider, Cluster string
+	// Issuer, if set, returns the issuer of Cluster's ServiceAccount tokens, for the environments that name none.
+	Issuer func(context.Context) (string, error)
 }
 
 // Outcome is the result of a desired state.

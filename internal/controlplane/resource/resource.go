@@ -138,6 +138,8 @@ type Options struct {
 	AuthorizeRecipe func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
 	// JudgeDrift compares the outputs of a resource whose write would not run its recipe. If it is nil, they count as intact.
 	JudgeDrift func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error)
+	// EnvironmentWarning, if set, says which values of an environment contradict what the server knows, or returns "".
+	EnvironmentWarning func(ctx context.Context, environment core.Resource) string
 	// ForDraft returns a provider like this one that uses no other store than its argument. Package draft requires it.
 	ForDraft func(Store) *Provider
 	Now      func() time.Time

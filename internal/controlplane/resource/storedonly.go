@@ -2,6 +2,8 @@ package resource
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
@@ -44,12 +46,17 @@ func storedWarning(_ core.Resource, _ *manifest.TypeVersion, _ map[string]any, s
 // warningsIn returns the [warningFunc] of a response with one resource.
 func (p *Provider) warningsIn(ctx context.Context) warningFunc {
 	return func(r core.Resource, tv *manifest.TypeVersion, props map[string]any, status Status) string {
-		own, broken := p.warningOf(r, tv, props, status), p.rules.Warning(ctx, r, tv)
-		if own != "" && broken != "" {
-			return own + "; " + broken
-		}
-		return own + broken
+		all := []string{p.warningOf(r, tv, props, status), p.rules.Warning(ctx, r, tv), p.Contradictions(ctx, r)}
+		return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
 	}
+}
+
+// Contradictions says which values of a resource contradict what the server knows, or returns "".
+func (p *Provider) Contradictions(ctx context.Context, r core.Resource) string {
+	if p.EnvironmentWarning == nil || !core.IsEnvironment(r.ID.Type()) {
+		return ""
+	}
+	return p.EnvironmentWarning(ctx, r)
 }
 
 // warningOf says what is not created for a resource.

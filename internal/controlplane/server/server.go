@@ -268,7 +268,8 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *res
 		JudgeDrift: func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error) {
 			return s.drift.Judge(ctx, r, outputs)
 		},
-		ForDraft: func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
+		EnvironmentWarning: s.credentials().Warning,
+		ForDraft:           func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
 	})
 }
 

@@ -79,6 +79,15 @@ func (p *Prediction) DriftLeft(id core.ID) string {
 	return status.Drift.Warning
 }
 
+// Contradictions says which values that the template writes to a resource contradict what the server knows, or returns "".
+func (p *Prediction) Contradictions(ctx context.Context, id core.ID) string {
+	row, _ := p.draft.Row(id)
+	if row.Unknown {
+		return ""
+	}
+	return p.Provider().Contradictions(ctx, row.Resource)
+}
+
 // Complete predicts the operation that the last write or deletion of a resource has started.
 func (p *Prediction) Complete(ctx context.Context, id core.ID) error {
 	row, drafted := p.draft.Row(id)

@@ -2,6 +2,7 @@ package credential
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -9,6 +10,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/cloudauth"
 )
 
 // grantFlags select the environment of a grant.
@@ -35,6 +39,15 @@ func (o *grantFlags) request(environment resolve.Resource) arm.CredentialGrant {
 	return arm.CredentialGrant{Environment: environment.ParsedID.String(), AllowTemplates: o.allowTemplates}
 }
 
+// warnOfAccount warns if an environment names another AWS account than that of the role which it has just got.
+func warnOfAccount(f *cmdutil.Factory, credential arm.Credential, environment resolve.Resource) {
+	properties, _ := json.Marshal(environment.Properties) // They were decoded from JSON.
+	known := cloudauth.KnownFrom(arm.CloudIdentity{Credentials: []arm.Credential{credential}})
+	for _, warning := range known.Contradictions(core.Resource{Properties: properties}) {
+		f.Term.PrintLine(ui.Printable("Warning: " + warning + "."))
+	}
+}
+
 func grantCommand(f *cmdutil.Factory) *cobra.Command {
 	var name string
 	var o grantFlags
@@ -52,6 +65,7 @@ the identity, and so does everybody who may change them. The grant ends when the
 			if err != nil {
 				return err
 			}
+			warnOfAccount(f, credential, environment)
 			return show(f, credential, fmt.Sprintf("Credential %q for %s is granted to environment %q.", name, args[0], environment.Name))
 		}),
 	}

@@ -137,6 +137,7 @@ func (r *registration) run(ctx context.Context, cp *cmdutil.ControlPlane, _ []st
 		if credential, err = cp.API.GrantCredential(ctx, r.cloud, r.name, request); err != nil {
 			return fmt.Errorf("the credential is registered, but not granted: %w", err)
 		}
+		warnOfAccount(r.f, credential, environment)
 		done += fmt.Sprintf(" and granted to environment %q", environment.Name)
 	}
 	return show(r.f, credential, done+".")

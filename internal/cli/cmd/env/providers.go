@@ -26,11 +26,12 @@ func (o *providerFlags) addTo(c *cobra.Command) {
 	c.Flags().StringVar(&o.subscription, "azure-subscription-id", "", "subscription of the environment's resources in Azure")
 	c.Flags().StringVar(&o.resourceGroup, "azure-resource-group", "", "resource group of the environment's resources in Azure")
 	c.Flags().BoolVar(&o.clearAzure, "clear-azure", false, "remove the subscription and the resource group in Azure")
-	c.Flags().StringVar(&o.account, "aws-account-id", "", "account of the environment's resources in AWS")
+	c.Flags().StringVar(&o.account, "aws-account-id", "", "account of the environment's resources in AWS (default: that of its role)")
 	c.Flags().StringVar(&o.region, "aws-region", "", "region of the environment's resources in AWS")
 	c.Flags().BoolVar(&o.clearAWS, "clear-aws", false, "remove the account and the region in AWS")
 	c.MarkFlagsMutuallyExclusive("azure-subscription-id", "clear-azure")
 	c.MarkFlagsMutuallyExclusive("aws-account-id", "clear-aws")
+	c.MarkFlagsMutuallyExclusive("aws-region", "clear-aws")
 }
 
 // given reports whether a flag is set.
@@ -41,8 +42,8 @@ func (o *providerFlags) check() error {
 	switch {
 	case (o.subscription == "") != (o.resourceGroup == ""):
 		return exit.Usagef("specify --azure-subscription-id and --azure-resource-group together")
-	case (o.account == "") != (o.region == ""):
-		return exit.Usagef("specify --aws-account-id and --aws-region together")
+	case o.account != "" && o.region == "":
+		return exit.Usagef("--aws-account-id needs --aws-region")
 	case strings.ContainsAny(o.subscription+o.resourceGroup+o.account+o.region, "/ "):
 		return exit.Usagef("a subscription, a resource group, an account and a region have no slash or space: give the name, not an ID")
 	}

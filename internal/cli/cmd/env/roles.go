@@ -22,7 +22,7 @@ func (o *roleFlags) addTo(c *cobra.Command) {
 	c.Flags().StringArrayVar(&o.disallow, "disallow-role", nil,
 		"entry to remove from the allowed roles, as it was allowed; workloads lose the role at once (may be repeated)")
 	c.Flags().StringArrayVar(&o.issuers, "oidc-issuer", nil,
-		"issuer of a cluster's ServiceAccount tokens, as CLUSTER=URL; CLUSTER= removes it (may be repeated)")
+		"issuer of a member cluster's ServiceAccount tokens, as CLUSTER=URL; CLUSTER= removes it (may be repeated)")
 }
 
 // count returns the number of flags that were given.

@@ -25,7 +25,10 @@ logins and keys for registries, the cloud roles that connections may get, or wit
 other property.
 
 A SECRET is [NAMESPACE/]NAME of a Kubernetes Secret, or the ID of a secret store. The flags for
-registries may be repeated. Each replaces the entry of its HOST, and HOST= removes it.`
+registries may be repeated. Each replaces the entry of its HOST, and HOST= removes it.
+
+An OIDC issuer or an AWS account that contradicts what the server knows gets a warning before it
+is written, and in a terminal needs a confirmation.`
 
 // updateOptions are the flags of radial env update.
 type updateOptions struct {
@@ -38,6 +41,7 @@ type updateOptions struct {
 	providers             providerFlags
 	roles                 roleFlags
 	recovery              recoveryFlags
+	yes                   bool
 }
 
 func environmentUpdate(f *cmdutil.Factory, group *string) *cobra.Command {
@@ -67,6 +71,7 @@ func environmentUpdate(f *cmdutil.Factory, group *string) *cobra.Command {
 	o.providers.addTo(c)
 	o.roles.addTo(c)
 	o.recovery.addTo(c)
+	cmdutil.ConfirmFlag(c, &o.yes)
 	return c
 }
 
@@ -94,11 +99,17 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 		return exit.Usagef("environment %q has type %s: set logins and keys in its bicepSettings or terraformSettings", r.Name,
 			r.ParsedID.Type())
 	}
+	known, err := o.readKnown(ctx, cp, r)
+	if err != nil {
+		return err
+	}
 	var after *arm.Resource
 	var invalid error
 	err = setup.UpdateEnvironment(ctx, cp.API, r.ParsedID, r.APIVersion, func(env *arm.Resource) bool {
 		before, _ := json.Marshal(env.Properties) // They were decoded from JSON.
-		after, invalid = env, o.apply(ctx, cp.Names, env)
+		if after, invalid = env, o.apply(ctx, cp.Names, env); invalid == nil {
+			invalid = known.confirm(f.Term, o.yes, before, env.Properties)
+		}
 		settings.apply(env.Properties)
 		return invalid == nil && (len(settings) > 0 || !sameValue(json.RawMessage(before), env.Properties))
 	})
