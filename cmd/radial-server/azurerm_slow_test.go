@@ -57,9 +57,10 @@ func TestAzureProviderSignsInAsItsEnvironment(t *testing.T) {
 	root.expectFailure("AADSTS700213", "PUT", thing, body)
 	azure.Federate(armtest.Application, issuer, subject)
 	// The identity has the role that the guide recommends, in a subscription that lacks a resource provider which the module does not use.
+	// The provider reads nothing of the subscription itself but the list of its resource providers.
 	azure.Unassign(armtest.Application)
 	azure.Assign(armtest.Application, "Contributor", armtest.GroupID(armtest.Group))
-	azure.Fail(armtest.Fault{Method: "GET", ID: "/subscriptions/" + armtest.Subscription + "/providers", Body: `{"value":[
+	azure.Fail(armtest.Fault{Method: "GET", ID: "/subscriptions/" + armtest.Subscription, Body: `{"value":[
 		{"namespace":"Microsoft.ManagedIdentity","registrationState":"Registered"},
 		{"namespace":"Microsoft.Compute","registrationState":"NotRegistered"}]}`})
 	azure.ForgetCalls()
