@@ -86,7 +86,11 @@ func (o *providerFlags) describe() string {
 
 // showWithIdentity prints an environment and, unless the output is data, its identities in clouds.
 func showWithIdentity(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) error {
-	view, err := cp.Term.ResourceView(r.Resource)
+	env, _, err := cp.API.Get(ctx, r.ParsedID, r.APIVersion) // The entry of a list lacks the warnings.
+	if err != nil {
+		return err
+	}
+	view, err := cp.Term.ResourceView(env)
 	if err != nil {
 		return err
 	}
