@@ -48,10 +48,21 @@ type TopologyNode struct {
 	Reason string `json:"reason,omitempty"`
 	// Detail is a short fact, such as "2/3 pods", a recipe's path or a credential's generation.
 	Detail string `json:"detail,omitempty"`
+	// Images are those of the containers of a workload, or of the workloads that Radial created for a resource.
+	Images []ContainerImage `json:"images,omitempty"`
 	// Edges lead to the nodes that this one uses or has created. A target may be absent from the topology.
 	Edges []TopologyEdge `json:"edges,omitempty"`
 	// Revision changes whenever the node's resource, object or events do, so that clients can read its details again.
 	Revision string `json:"revision,omitempty"`
+}
+
+// ContainerImage says which image a container of a [TopologyNode] runs in its cluster.
+type ContainerImage struct {
+	Container string `json:"container"`
+	// Image is the one in the pod template.
+	Image string `json:"image"`
+	// Earlier lists the other images that pods still have, while a rollout is under way, held or stuck.
+	Earlier []string `json:"earlier,omitempty"`
 }
 
 // HealthReady is the health of a [TopologyNode] that is provisioned and, if it has a state in a cluster, ready there.

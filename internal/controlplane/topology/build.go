@@ -65,6 +65,9 @@ func (b builder) resource(r *record) *node {
 		state = b.ownerState(r)
 		n.Edges = b.addConnections(n.Edges, state.object)
 	}
+	if n.Images = state.images; len(n.Images) == 0 {
+		n.Images = b.createdImages(r)
+	}
 	if r.recipe != nil {
 		n.Edges = append(n.Edges, arm.TopologyEdge{To: n.ID + recipeSuffix, Kind: arm.EdgeRecipe})
 	} else {
@@ -255,6 +258,7 @@ func (b builder) unregistered(id core.ID) *node {
 		n.Layer = arm.LayerResource
 	}
 	state := b.live(s, b.node.key, true)
+	n.Images = state.images
 	setRevision(&n, state.version)
 	return b.node.finish(n, unregisteredHealth(state.health), state.warning)
 }

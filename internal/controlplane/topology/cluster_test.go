@@ -68,6 +68,32 @@ func TestObjectsShowTheirLiveStateAndSecretsAreNotRead(t *testing.T) {
 	}
 }
 
+func TestResourceShowsTheImagesThatItsWorkloadRuns(t *testing.T) {
+	f, c := startWithCluster(t)
+	const web, lister = shop + extenders + "web", shop + extenders + "lister"
+	deployment := c.id("local", "apps", "Deployment", "web")
+	c.deploy("web", "", nil)
+	f.provision(web, created(deployment))
+	listed := created(deployment)
+	listed.Outputs[0].Managed = false
+	f.provision(lister, listed)
+	v := f.watch("?application=" + shopApp + "&summary=true")
+	awaitImages := func(want string) {
+		v.await("the images "+want, func() bool { return fmt.Sprint(v.node(web).Images) == want })
+	}
+	c.kubectl("", "rollout", "status", "deployment/web")
+	awaitImages("[{main registry.invalid/web []}]")
+
+	c.kubectl("", "rollout", "pause", "deployment/web")
+	c.kubectl("", "set", "image", "deployment/web", "main=registry.invalid/web:2")
+	awaitImages("[{main registry.invalid/web:2 [registry.invalid/web]}]")
+	c.kubectl("", "rollout", "resume", "deployment/web")
+	awaitImages("[{main registry.invalid/web:2 []}]")
+	if n := v.node(lister); n.ID == "" || n.Images != nil {
+		t.Errorf("got %+v, want no images for a resource that only lists the workload", n)
+	}
+}
+
 func TestEventChangesRevision(t *testing.T) {
 	f, c := startWithCluster(t)
 	settings := c.id("local", "", "ConfigMap", "settings")

@@ -1,6 +1,10 @@
 package topology
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/radial-project/radial/api/arm"
+)
 
 // liveState is what the watches know about one object.
 type liveState struct {
@@ -8,6 +12,7 @@ type liveState struct {
 	known  bool
 	object *object
 	health health
+	images []arm.ContainerImage
 	// version changes with the object and its events.
 	version string
 	warning string
@@ -67,6 +72,9 @@ func (b builder) live(s watchKey, key string, trusted bool) liveState {
 		return state
 	}
 	state.health, state.version = state.object.health, state.object.version+"/"+b.m.events[key]
+	if !s.isPods() {
+		state.images = imagesOf(key, state.object, pods)
+	}
 	if pods == nil {
 		return state
 	}

@@ -31,6 +31,10 @@ type object struct {
 	createdFor string
 	// workload is the key of a pod's workload, and failure says why the pod does not run.
 	workload, failure string
+	// containers are those of a workload's pod template, or of a pod that has not ended. rollingOut is true for a workload whose pods
+	// may have an earlier template.
+	containers []container
+	rollingOut bool
 	// registration is set for a Recipe and for an annotated workload.
 	registration *registration
 }
@@ -120,6 +124,9 @@ func (o *object) summarizePod(s watchKey, u *unstructured.Unstructured) {
 		o.failure = v1alpha1.Clean(fmt.Sprintf("In pod %s, %s.", u.GetName(), p))
 		o.health = failed(o.failure)
 	}
+	if phase := text(u, "status", "phase"); phase != "Succeeded" && phase != "Failed" {
+		o.containers = containersAt(u)
+	}
 	if controller := metav1.GetControllerOfNoCopy(u); controller != nil {
 		o.workload = workloadKey(s, controller.APIVersion, controller.Kind, controller.Name)
 	}
@@ -158,6 +165,7 @@ func (o *object) summarizeRecipe(id core.ID, u *unstructured.Unstructured) {
 
 // summarizeWorkload shows only the message of the assessment, because a viewer may not be allowed to see the Recipes.
 func (o *object) summarizeWorkload(id core.ID, w *workload.Workload) {
+	o.containers, o.rollingOut = containersAt(w.Unstructured, w.Kind.Template...), !w.Rollout.AllUpdated || w.Held()
 	a := w.Assess()
 	reason := sentence(a.Message)
 	if a.Stage == workload.InAdoption && w.Held() {

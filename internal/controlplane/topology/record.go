@@ -76,6 +76,8 @@ type link struct {
 	relation relation
 	// output is true if the object is in the resource's inventory.
 	output bool
+	// workload is true if that object is of a kind that has containers.
+	workload bool
 	// requests are the ids of the cloud requests that the object depends on.
 	requests []string
 	// part is set if the object is the resource's cloud identity or one of its grants.
@@ -153,6 +155,9 @@ func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
 	linked := map[string]bool{r.ownerKey: true}
 	for i, o := range outputs {
 		l := link{id: r.outputs[i], key: o.ID.Key(), relation: listed, output: true}
+		if s, ok := scopeOf(o.ID); ok {
+			l.workload = workload.KindOf(s.group, s.kind) != nil
+		}
 		if o.Managed && o.State == core.OutputCreated {
 			l.relation = verified
 		} else if o.Managed {

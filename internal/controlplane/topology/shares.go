@@ -12,8 +12,8 @@ import (
 const (
 	// maxObjectBytes limits the summaries of all watched objects, and separately those of each list in progress.
 	maxObjectBytes = 96 << 20
-	// objectOverhead estimates the bytes of a summary without its strings, and connectionOverhead those of a connection.
-	objectOverhead, connectionOverhead = 320, 256
+	// objectOverhead estimates the bytes of a summary without its strings, and the others those of its parts.
+	objectOverhead, connectionOverhead, containerOverhead = 320, 256, 32
 	// viewsPerNode is how many topology streams of one caller may each show a topology of the largest size.
 	viewsPerNode = 8
 )
@@ -37,6 +37,9 @@ func newObjectUsage() *share.Usage { return share.NewUsage("bytes of watched obj
 func (o *object) size(key string) int {
 	n := objectOverhead + len(key) + len(o.tenant) + len(o.uid) + len(o.version) + len(o.health.reason) + len(o.createdFor) +
 		len(o.workload) + len(o.failure)
+	for _, c := range o.containers {
+		n += containerOverhead + len(c.name) + len(c.image)
+	}
 	if r := o.registration; r != nil {
 		n += objectOverhead + len(key) + len(r.application) + len(r.environment) + len(r.group) + len(r.resourceType)
 		n += len(r.declared.group) + len(r.declared.name)

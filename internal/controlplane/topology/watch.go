@@ -37,9 +37,9 @@ const (
 type watch struct {
 	watchKey watchKey
 	state    watchState
-	// objects are indexed by key, and failing indexes the keys of failing pods by their workload.
-	objects map[string]*object
-	failing index
+	// objects are indexed by key. pods indexes the keys of pods by their workload, and failing those of the failing ones.
+	objects       map[string]*object
+	pods, failing index
 	// users are the keys of the nodes that were built from the watch. It ends with the last, unless it is permanent.
 	users     keySet
 	permanent bool
@@ -105,7 +105,7 @@ func (w *watch) warning() string {
 func (m *model) watchOf(s watchKey, trusted bool) *watch {
 	w := m.watches[s]
 	if w == nil {
-		w = &watch{watchKey: s, objects: map[string]*object{}, failing: index{}, users: keySet{}, incomplete: tenants{}}
+		w = &watch{watchKey: s, objects: map[string]*object{}, pods: index{}, failing: index{}, users: keySet{}, incomplete: tenants{}}
 		if s.across {
 			w.newParts = make(chan struct{}, 1)
 		}
@@ -198,9 +198,12 @@ func (m *model) setObject(w *watch, key string, o *object) {
 		if o == nil {
 			return
 		}
-		if o.failure != "" && o.workload != "" {
-			w.failing.set(o.workload, key, present)
-			m.touch(o.workload)
+		if o.workload != "" {
+			w.pods.set(o.workload, key, present)
+			w.failing.set(o.workload, key, present && o.failure != "")
+			if m.shows(o.workload) {
+				m.touch(o.workload)
+			}
 		}
 		if o.registration != nil || m.shows(key) {
 			m.touch(key)
