@@ -49,6 +49,9 @@ type Plan struct {
 	// AppliedAt is when the request was accepted. Operation is the name of the [Operation] that it started, if any.
 	AppliedAt *time.Time `json:"appliedAt,omitempty"`
 	Operation string     `json:"operation,omitempty"`
+	// Affected is set in a list with the query parameter affected=true, for a plan that waits for approval. It has the ids of the
+	// applications and the resources that the plan changes, as far as the caller may read them.
+	Affected []string `json:"affected,omitempty"`
 
 	// The remaining fields are not set in lists.
 

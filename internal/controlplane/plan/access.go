@@ -89,6 +89,17 @@ func whyNotApprove(ctx context.Context, r *record) (string, error) {
 	return "", nil
 }
 
+// affected returns the ids of what a plan changes, as far as the caller may read that.
+func (r *record) affected(ctx context.Context) (ids []string) {
+	visible := r.viewer(ctx)
+	for _, id := range r.Changed {
+		if visible(id) {
+			ids = append(ids, id.String())
+		}
+	}
+	return ids
+}
+
 // show returns a plan with the changes that the caller may see.
 func (s *Service) show(ctx context.Context, r *record) (out arm.Plan, err error) {
 	if err := s.open(r); err != nil {

@@ -164,7 +164,9 @@ func (s *Service) draft(ctx context.Context, p Proposal) (*record, error) {
 	if !p.Owner.IsZero() {
 		r.Owner = (*arm.Owner)(&p.Owner)
 	}
-	r.assess(policies)
+	if r.assess(policies); len(r.Environments) > 0 {
+		r.Changed = c.changed()
+	}
 	return r, nil
 }
 

@@ -93,6 +93,30 @@ func (c *content) changesAnything() bool {
 	return slices.ContainsFunc(c.Changes, func(c entry) bool { return c.action() != change.None && c.action() != change.Ignore })
 }
 
+// maxChanged limits the ids that the summary of a plan lists as changed.
+const maxChanged = 200
+
+// changed returns the first of the applications, and then of the resources, that applying the plan may change.
+func (c *content) changed() []core.ID {
+	listed := map[string]bool{}
+	for _, e := range c.Changes {
+		listed[e.Resource.Key()] = e.action() != change.None && e.action() != change.Ignore
+	}
+	var applications, resources []core.ID
+	for _, key := range slices.Sorted(maps.Keys(c.Rows)) {
+		r := c.Rows[key]
+		if r.Foreign || !listed[key] && !r.changes() && !changesObjects(c.Forecasts[key]) {
+			continue
+		}
+		resources = append(resources, r.ID)
+		if !r.application.IsZero() && len(applications) < maxChanged && !slices.ContainsFunc(applications, r.application.Equal) {
+			applications = append(applications, r.application)
+		}
+	}
+	all := append(applications, resources...)
+	return all[:min(len(all), maxChanged)]
+}
+
 // deletesAnything reports whether the plan lists a deletion, even one that destroys nothing.
 func (c *content) deletesAnything() bool {
 	for key, f := range c.Forecasts {

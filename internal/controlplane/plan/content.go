@@ -98,6 +98,9 @@ type row struct {
 	Foreign bool `json:"foreign,omitempty"`
 	// Stateless is what its driver has declared. The name in JSON is that of saved plans.
 	Stateless bool `json:"rendered,omitempty"`
+
+	// application is not stored, because the summary of a plan has what follows from it.
+	application core.ID
 }
 
 func (c *content) sum(purpose string, data []byte) []byte {
@@ -310,6 +313,9 @@ func followers(rows []draft.Row, changes []entry) map[string]bool {
 func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, drafted draft.Row) row {
 	next := drafted.Resource
 	r := row{ID: next.ID, Deleted: drafted.Deleted, Stateless: s.o.Provider.DriverOf(next.ID).Stateless}
+	if r.application = next.Application; !stored.Application.IsZero() {
+		r.application = stored.Application
+	}
 	if !stored.ID.IsZero() {
 		r.Before = c.hash(s.o.Provider.Fields(ctx, stored))
 	}

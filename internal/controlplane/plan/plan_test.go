@@ -379,6 +379,22 @@ func TestListWaitsForAnotherRevision(t *testing.T) {
 	}
 }
 
+func TestListNamesWhatAWaitingPlanAffects(t *testing.T) {
+	p := start(t, "")
+	inShop := func(names ...string) string {
+		return strings.ReplaceAll(template(prod, "small", names...), `"size"`, `"application":"`+shop+`","size"`)
+	}
+	p.succeed("PUT", stacks+"k", inShop("kept", "removed"))
+	p.succeed("PUT", prod, environment(arm.ApprovalAll))
+	p.wait("PUT", stacks+"k", inShop("kept", "added"))
+	var list arm.PlanList
+	_ = json.Unmarshal([]byte(p.succeed("GET", arm.PlansPath+"?affected=true", "").raw), &list)
+	want := fmt.Sprint([]string{shop, extenders + "added", extenders + "removed"})
+	if len(list.Value) != 1 || !strings.EqualFold(fmt.Sprint(list.Value[0].Affected), want) {
+		t.Errorf("got %+v, want one plan that affects %s", list.Value, want)
+	}
+}
+
 // The objects of a stack belong to no environment themselves, so a stack outside it could delete them without approval.
 func TestStackLeavesItsEnvironmentOnlyWithApproval(t *testing.T) {
 	p := start(t, arm.ApprovalDestructive)

@@ -34,6 +34,8 @@ type summary struct {
 	Saved bool `json:"saved,omitempty"`
 	// Deleted hides the plan. Its row remains to tell a controller or the server, which wait for its target, to ask again.
 	Deleted bool `json:"deleted,omitempty"`
+	// Changed lists the applications and the resources that the plan changes. It is empty in the plans of released versions.
+	Changed []core.ID `json:"changed,omitempty"`
 }
 
 // record is a plan at one version of its row.

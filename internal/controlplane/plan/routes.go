@@ -68,7 +68,7 @@ func (s API) list(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	state, target := r.Query("state"), r.Query("target")
+	state, target, affected := r.Query("state"), r.Query("target"), strings.EqualFold(r.Query("affected"), "true")
 	var out arm.PlanList
 	err = s.poll(r, func() (bool, error) {
 		out = arm.PlanList{Value: []arm.Plan{}}
@@ -77,6 +77,9 @@ func (s API) list(w http.ResponseWriter, r *armhttp.Request) error {
 		next, err := store.VisitPage(r.Context(), s.o.Store, q, func(row core.Resource, _ []core.Output) error {
 			p, err := s.recordOf(row)
 			if err == nil && (state == "" || strings.EqualFold(state, p.State)) && (target == "" || keyOf(target) == keyOf(p.Target)) && visible(p) {
+				if affected && p.State == arm.PlanWaiting {
+					p.Affected = p.affected(r.Context())
+				}
 				out.Value = append(out.Value, p.Plan)
 				fmt.Fprintln(revision, p.Name, p.State)
 			}
