@@ -57,6 +57,9 @@ type Owner struct {
 // HeaderOwnerUID makes a DELETE conditional on the UID of the stored owner.
 const HeaderOwnerUID = "Radial-Owner-Uid"
 
+// HeaderOwnerManager names the field manager that last changed the owner of a written resource, for [Operation].Manager.
+const HeaderOwnerManager = "Radial-Owner-Manager"
+
 // HeaderOwnerNamespace names the namespace on whose behalf a controller sends a request, as
 // "<cluster>/<namespace>". The server limits the request to the permissions of that namespace.
 const HeaderOwnerNamespace = "Radial-Owner-Namespace"
@@ -103,6 +106,39 @@ type Operation struct {
 	// operation.
 	CancelRequested *time.Time `json:"cancelRequested,omitempty"`
 	Deadline        *time.Time `json:"deadline,omitempty"`
+
+	// The remaining fields say who changed what. An operation that an earlier release accepted lacks them.
+
+	// Kind is Write, Delete or Undelete for a client's request. The server starts the kinds Refresh, Retry, Repair, Revoke and RevokeOnly.
+	Kind string `json:"kind,omitempty"`
+	// Author is the name of the sender, as in the systemData of a resource. For a refresh, it names who wrote its cause. It is empty
+	// without authentication.
+	Author string `json:"author,omitempty"`
+	// Owner is the Kubernetes object that the resource represents, as in "Deployment shop/web". Manager is the field manager that
+	// last changed that object, such as helm. Kubernetes does not record the user.
+	Owner   string `json:"owner,omitempty"`
+	Manager string `json:"manager,omitempty"`
+	// Plan is the name of the [Plan] that the operation carries out.
+	Plan string `json:"plan,omitempty"`
+	// Causes are the ids of the resources whose changes a refresh follows, as far as the caller may read them.
+	Causes []string `json:"causes,omitempty"`
+	// ChangeType is set for the write of a resource. It is Create, Modify, NoChange, or Deploy for an unchanged resource that is
+	// provisioned again.
+	ChangeType string `json:"changeType,omitempty"`
+	// Changes are the first fields that a write modifies, and Omitted is the number of further ones.
+	Changes []FieldChange `json:"changes,omitempty"`
+	Omitted int           `json:"omitted,omitempty"`
+}
+
+// FieldChange is a field of a resource that an [Operation] modifies. It never contains a secret.
+type FieldChange struct {
+	// Path joins the names of the field and of its parents with dots, as in "properties.container.image".
+	Path string `json:"path"`
+	// Before and After are JSON texts. Each is empty if the field is absent, and both are if Hidden is set.
+	Before string `json:"before,omitempty"`
+	After  string `json:"after,omitempty"`
+	// Hidden means that a value may be a secret, or is too long to record.
+	Hidden bool `json:"hidden,omitempty"`
 }
 
 // OperationMessage is one line of an operation's log, at

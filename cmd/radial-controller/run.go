@@ -66,7 +66,9 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	}
 	deployments := &adoption.Reconciler{
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, WorkerProbe: deploymentProbe,
-		Runner: &pairing.Runner{API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster), Log: log},
+		Runner: &pairing.Runner{
+			API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster), OwnerManager: recipe.OwnerManager(mgr.GetAPIReader()), Log: log,
+		},
 		Events: mgr.GetEventRecorder(adoption.FieldManager), Log: log, Cluster: c.cluster, Namespace: c.namespace,
 	}
 	if err := recipe.Setup(mgr, recipe.Options{

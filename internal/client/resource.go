@@ -37,6 +37,8 @@ type Precondition struct {
 	ForceConflicts bool
 	// Plan names the saved plan whose changes the write must make.
 	Plan string
+	// Manager is the field manager that last changed the owner of the resource, for its history.
+	Manager string
 }
 
 // writeQuery returns the query of a write.
@@ -83,6 +85,9 @@ func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body an
 		}
 		if p.IfNoneMatch != "" {
 			h.Set("If-None-Match", p.IfNoneMatch)
+		}
+		if p.Manager != "" {
+			h.Set(arm.HeaderOwnerManager, p.Manager)
 		}
 	}
 	a, err := c.call(ctx, http.MethodPut, id.String(), writeQuery(apiVersion, p), h, body)

@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"encoding/json"
+	"time"
+)
 
 // Verb is the HTTP method that started an operation.
 type Verb string
@@ -86,6 +89,8 @@ type Operation struct {
 	// Causes lists the resources whose changes a refresh follows. The environment stands for the settings of the recipe.
 	// In an undeletion, it has the recovery record.
 	Causes []ID `json:",omitempty"`
+	// Request is zero if a release that stored none accepted the operation.
+	Request Request `json:",omitzero"`
 	// Error is the reason for a Failed or Canceled state. It never contains a secret.
 	Error *Error
 	// Owner is the namespace whose object owned the resource when the operation was accepted. The store sets it. It is zero
@@ -121,6 +126,41 @@ type Operation struct {
 	Started  time.Time
 	Ended    time.Time
 	Deadline time.Time
+}
+
+// Request records who asked for an operation and what that changed, for the history. It never contains a secret, and no decision
+// reads it.
+type Request struct {
+	// Author is a name as in [SystemData]. Source is the resource that the author wrote, if the operation only follows from that.
+	Author string `json:"author,omitempty"`
+	Source ID     `json:"source,omitzero"`
+	// Owner is the Kubernetes object of the resource, as in "Deployment shop/web", and Manager the field manager that last changed it.
+	Owner   string `json:"owner,omitempty"`
+	Manager string `json:"manager,omitempty"`
+	// Application is that of the resource, which the operation may outlive.
+	Application ID `json:"application,omitzero"`
+	// ChangeType is set for the write of a resource. Changes are the first fields that it modifies, and Omitted counts the others.
+	ChangeType ChangeType    `json:"changeType,omitempty"`
+	Changes    []FieldChange `json:"changes,omitempty"`
+	Omitted    int           `json:"omitted,omitempty"`
+}
+
+// ChangeType says what a write does to its resource, in the terms of a what-if.
+type ChangeType string
+
+// These are the types of changes. ChangeDeploy provisions an unchanged resource again.
+const (
+	ChangeCreate ChangeType = "Create"
+	ChangeModify ChangeType = "Modify"
+	ChangeDeploy ChangeType = "Deploy"
+	ChangeNone   ChangeType = "NoChange"
+)
+
+// FieldChange is a field that a write modifies. Before or After is nil if the field is absent, and both are if the values are hidden.
+type FieldChange struct {
+	Path   []string        `json:"path"`
+	Before json.RawMessage `json:"before,omitempty"`
+	After  json.RawMessage `json:"after,omitempty"`
 }
 
 // Precedes reports whether the operation had finished before a resource or a group was created. It then concerns an earlier one

@@ -221,7 +221,7 @@ type Write struct {
 	// appears to contain sealed values, the oldest enabled version is assumed. If the version has been
 	// disabled, the write fails with [CodeChanged], and the caller should seal again and retry.
 	Resource core.Resource
-	// Operation is the job to queue. The caller sets ID, ResourceID, Verb, Kind, Plan, Causes, APIVersion, State, Group,
+	// Operation is the job to queue. The caller sets ID, ResourceID, Verb, Kind, Plan, Causes, Request, APIVersion, State, Group,
 	// Tenant, Parent, Trace, Created and Deadline.
 	Operation *core.Operation
 	// Lease, if not nil, leases Operation in the same transaction.

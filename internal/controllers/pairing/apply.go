@@ -208,7 +208,11 @@ func (rec *Record) complete(desired Desired, hash string, live *arm.Resource, et
 
 // put sends the desired state. If the resource belongs to an object that no longer exists, put takes it over.
 func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *arm.Resource, rec *Record) (Outcome, error) {
-	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.request(), client.Precondition{Rerun: desired.rerun})
+	options := client.Precondition{Rerun: desired.rerun}
+	if r.OwnerManager != nil && desired.Body.Owner != nil {
+		options.Manager = r.OwnerManager(ctx, *desired.Body.Owner)
+	}
+	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.request(), options)
 	switch core.CodeOf(err) {
 	case "":
 		// Only the repetition of a failed operation continues a failure. A refusal has ended, and so has the failure of other input.

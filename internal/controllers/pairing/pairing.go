@@ -192,6 +192,8 @@ type Runner struct {
 	// OwnerGone reports whether an owner is confirmed to be deleted. If it is nil or returns an error, the
 	// owner's resource is not taken over.
 	OwnerGone func(ctx context.Context, o arm.Owner) (bool, error)
+	// OwnerManager, if set, names the field manager that last changed an owner, for the history of its resource. It may return "".
+	OwnerManager func(ctx context.Context, o arm.Owner) string
 	// Supersede, if set, is [client.Client.Supersede]. Apply then does not wait for the readiness of a state that is no longer desired.
 	Supersede func(ctx context.Context, operation string) error
 	// Log, if set, receives the reason for each deletion.

@@ -101,7 +101,10 @@ func Setup(mgr manager.Manager, o Options) error {
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
 	r.sources.Interval = sourceInterval
-	r.runner = pairing.Runner{API: o.Server, Supersede: o.Server.Supersede, OwnerGone: OwnerGone(r.live, o.Cluster), Log: o.Log, Now: o.Now}
+	r.runner = pairing.Runner{
+		API: o.Server, Supersede: o.Server.Supersede, OwnerGone: OwnerGone(r.live, o.Cluster), OwnerManager: OwnerManager(r.live),
+		Log: o.Log, Now: o.Now,
+	}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("recipe").
 		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.needsReconcile})).

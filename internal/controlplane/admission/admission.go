@@ -62,6 +62,8 @@ const (
 	Policy
 	// Operation creates the operation, unless the type has none.
 	Operation
+	// History records in the operation what the write changes.
+	History
 	// Approval binds the operation to a plan, or holds the write back until one is approved. It follows all checks, so that nobody
 	// approves a request in vain.
 	Approval
@@ -161,7 +163,7 @@ func (m *Admitter) setSystemData(_ context.Context, a *Attempt) error {
 
 func (m *Admitter) addOperation(ctx context.Context, a *Attempt) error {
 	if !a.Synchronous {
-		op := m.NewOperation(ctx, a.Write.Resource, a.Verb, core.KindWrite, a.APIVersion)
+		op := m.NewOperation(ctx, a.Write.Resource, a.Verb, core.KindWrite, a.APIVersion, a.By.LastModifiedBy)
 		op.Parent, a.Write.Operation, a.Write.Resource.State = a.Parent, op, core.StateAccepted
 		if record := a.Undeletion.Record; !record.IsZero() {
 			op.Causes = []core.ID{record}

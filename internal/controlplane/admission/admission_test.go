@@ -53,7 +53,7 @@ func newAdmitter(t *testing.T, kind core.OperationKind) *Admitter {
 		ID: thing, Owner: core.Owner{UID: "owner"}, SystemData: core.SystemData{CreatedBy: "ann", CreatedAt: today.Add(-time.Hour)},
 	}}
 	if kind != "" {
-		w.Operation = m.NewOperation(ctx, w.Resource, core.VerbPut, kind, "")
+		w.Operation = m.NewOperation(ctx, w.Resource, core.VerbPut, kind, "", "")
 	}
 	_, err = db.Accept(ctx, w)
 	must(t, err)

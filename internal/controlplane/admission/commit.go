@@ -106,21 +106,24 @@ type Admitter struct {
 	Now      func() time.Time
 }
 
-// NewOperation returns an operation on r, which the tenant of the request in ctx pays for.
+// NewOperation returns an operation on r, which the tenant of the request in ctx pays for. The history names its author.
 func (m *Admitter) NewOperation(
-	ctx context.Context, r core.Resource, verb core.Verb, kind core.OperationKind, apiVersion string,
+	ctx context.Context, r core.Resource, verb core.Verb, kind core.OperationKind, apiVersion, author string,
 ) *core.Operation {
-	now := m.Now()
+	now, request := m.Now(), core.Request{Author: core.Truncate(author, core.MaxIDBytes), Application: r.Application}
+	if o := r.Owner; !o.IsZero() {
+		request.Owner = o.Kind + " " + o.Namespace + "/" + o.Name
+	}
 	return &core.Operation{
 		ID:         uuid.Must(uuid.NewV7()).String(), // Ids in time order are neighbors in the store's index, so a commit writes fewer pages.
 		ResourceID: r.ID, Verb: verb, Kind: kind, APIVersion: apiVersion, State: core.StateAccepted, Group: r.ID.Scope().Key(),
-		Tenant: tenant.Of(ctx, r.Owner.ClusterNamespace()), Created: now, Deadline: now.Add(m.Deadline),
+		Tenant: tenant.Of(ctx, r.Owner.ClusterNamespace()), Created: now, Deadline: now.Add(m.Deadline), Request: request,
 	}
 }
 
 // OwnOperation returns an operation that the server starts by itself. The tenant of the stored resource pays for it.
 func (m *Admitter) OwnOperation(ctx context.Context, r core.Resource, kind core.OperationKind) *core.Operation {
-	op := m.NewOperation(ctx, r, core.VerbPut, kind, r.APIVersion)
+	op := m.NewOperation(ctx, r, core.VerbPut, kind, r.APIVersion, "")
 	op.Tenant = cmp.Or(r.Tenant, op.Tenant)
 	return op
 }

@@ -201,6 +201,18 @@ func TestLaterRefreshNeedsItsOwnApprovalBySomebodyWhoHasNotCausedIt(t *testing.T
 	wait.For(t, "the refresh runs", func() error { return wait.Unless(r.driver.host.Load() == "b", "it has the old host") })
 }
 
+func TestOnlyTheReadersOfARefreshsCauseLearnItAndItsAuthor(t *testing.T) {
+	r := startRefreshing(t)
+	r.setSource("b")
+	r.bob.want(200, "POST", r.awaitPlan()+"/approve", "")
+	wait.For(t, "the refresh runs", func() error { return wait.Unless(r.driver.host.Load() == "b", "it has the old host") })
+	latest := statuses + version + "&top=1&resource=" + shop + extenders + "db"
+	r.ann.want(200, "GET", latest, "", `"kind":"Refresh"`, `"author":"u-ann"`, `extenders/source"]`)
+	if seen := r.bob.want(200, "GET", latest, "", `"kind":"Refresh"`).raw; strings.Contains(seen, "u-ann") || strings.Contains(seen, "bank") {
+		t.Errorf("an approver who may not read the cause sees %s", seen)
+	}
+}
+
 func TestRefreshAsksAgainAfterItsPlanIsDeletedAndWithdrawsItWhenNoLongerDue(t *testing.T) {
 	r := startRefreshing(t)
 	r.setSource("b")
@@ -210,6 +222,25 @@ func TestRefreshAsksAgainAfterItsPlanIsDeletedAndWithdrawsItWhenNoLongerDue(t *t
 	r.awaitPlan()
 	r.setSource("a")
 	wait.For(t, "the plan is withdrawn", func() error { return wait.Unless(len(r.waiting()) == 0, "it still waits") })
+}
+
+func TestPlanAffectsOnlyWhatItsReaderMayRead(t *testing.T) {
+	t.Parallel()
+	f, as := startWithIssuer(t)
+	root := as("root")
+	root.want(200, "PUT", shop, `{}`)
+	root.want(200, "PUT", bank, `{}`)
+	root.assignRole(shop, "bob", "user:u-bob", "Reader")
+	root.want(200, "PUT", shop+env+"e", strings.Replace(envBody, `"compute"`, `"approval":"Destructive","compute"`, 1))
+	for _, id := range []string{shop + extenders + "own", bank + extenders + "foreign"} {
+		root.finish("PUT", id, `{"properties":{"environment":"`+shop+env+`e",`+manual+`}}`)
+	}
+	root.waitingPlan("DELETE", shop+env+"e"+version+"&cascade=true", "")
+	const list = arm.PlansPath + version + "&affected=true"
+	root.want(200, "GET", list, "", "extenders/own", "extenders/foreign")
+	if seen := f.as("bob").want(200, "GET", list, "", "extenders/own").raw; strings.Contains(seen, "foreign") {
+		t.Errorf("a reader of one group sees a resource of the other: %s", seen)
+	}
 }
 
 func TestNextTenantOfAGroupsNameSeesNoPlanOfTheEarlierOne(t *testing.T) {

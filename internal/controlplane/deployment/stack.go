@@ -330,7 +330,7 @@ func (s *Service) startStackDeletion(
 	if err != nil {
 		return err
 	}
-	op := s.o.Provider.Admitter.NewOperation(ctx, stored, core.VerbDelete, core.KindDelete, r.APIVersion)
+	op := s.o.Provider.Admitter.NewOperation(ctx, stored, core.VerbDelete, core.KindDelete, r.APIVersion, r.SystemData().LastModifiedBy)
 	if admission.Bind(op); f.Removal.Withheld {
 		f.Removal.CacheKey = op.ID
 		s.cacheInputs(op.ID, inputs{Credentials: credentials})

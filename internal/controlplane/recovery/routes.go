@@ -414,7 +414,7 @@ func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.
 		write.Resource, write.Parents = row, []core.Resource{row}
 		write.Resource.ID, write.Resource.Owner, write.Parents[0].ID = id, from.Owner, id.Scope()
 	}
-	op := admitter.NewOperation(ctx, write.Resource, core.VerbPatch, core.KindUndelete, r.APIVersion)
+	op := admitter.NewOperation(ctx, write.Resource, core.VerbPatch, core.KindUndelete, r.APIVersion, r.SystemData().LastModifiedBy)
 	op.Causes, write.Operation, write.Resource.State = []core.ID{u.Record}, op, core.StateAccepted
 	admitted.Bind(op)
 	_, err = admitter.Commit(ctx, admission.Pending{Kind: op.Kind, Stored: stored, Write: &write}, admitted)

@@ -8,6 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -280,7 +281,35 @@ func (s *Service) queueRefresh(ctx context.Context, r *resource.Opened, kind cor
 	}
 	op := s.provider.Admitter.OwnOperation(ctx, r.Resource, kind)
 	op.Causes = causes
+	op.Request.Source, op.Request.Author = s.lastWriteAmong(ctx, r.Resource, causes)
 	return s.queue(ctx, r, op, refresh)
+}
+
+// lastWriteAmong returns the cause of a refresh that a client has written last, and its author, for the history. The environment
+// stands for its packs and settings too. Both are zero if none was written since r last ran, as when the cause was itself refreshed.
+func (s *Service) lastWriteAmong(ctx context.Context, r core.Resource, causes []core.ID) (source core.ID, author string) {
+	newest := r.SystemData.LastModifiedAt
+	if last := lastRefresh(r); last != nil {
+		newest = last.Started
+	}
+	for ids := slices.Clone(causes); len(ids) > 0; ids = ids[1:] {
+		cause, _, err := s.provider.Store.Get(ctx, ids[0])
+		if err != nil {
+			continue
+		}
+		if cause.SystemData.LastModifiedAt.After(newest) {
+			source, author, newest = cause.ID, cause.SystemData.LastModifiedBy, cause.SystemData.LastModifiedAt
+		}
+		if cause.ID.Equal(r.Environment) {
+			edges, _ := s.provider.Outline(cause)
+			for _, e := range edges {
+				if !e.To.Equal(r.Environment) {
+					ids = append(ids, e.To)
+				}
+			}
+		}
+	}
+	return source, author
 }
 
 // queue stores an operation and its record. A replica of 6c02c775 takes an operation without that record for a client's write.

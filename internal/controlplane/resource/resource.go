@@ -202,6 +202,8 @@ type Request struct {
 	APIVersion    string
 	Preconditions armhttp.Preconditions
 	SystemData    core.SystemData
+	// Manager is the field manager that last changed the owner of a written resource, according to its controller.
+	Manager string
 	// Parent is the ID of the operation that waits for this request's operation, if any.
 	Parent string
 	// Authorship, if not nil, overrides [Options].Authorship.

@@ -200,6 +200,28 @@ var stepCases = map[string]stepCase{
 			w.body.Tags = map[string]string{radapp.TagDeletionPolicy: "Retain", "team": "a"}
 		},
 	},
+	"History limits the recorded fields": {
+		step: admission.History,
+		arrange: func(w *write) {
+			for i := range maxChanges + 2 {
+				w.body.Properties[strings.Repeat("a", i+1)] = true
+			}
+		},
+		holds: func(w *write) bool {
+			r := w.Write.Operation.Request
+			return r.ChangeType == core.ChangeModify && len(r.Changes) == maxChanges && r.Omitted == 2
+		},
+	},
+	"History tells a repetition after a failure from no change": {
+		step: admission.History, arrange: func(w *write) { w.Stored.State = core.StateFailed },
+		holds: func(w *write) bool { return w.Write.Operation.Request.ChangeType == core.ChangeDeploy },
+	},
+	"History names the manager of an owner": {
+		step: admission.History, arrange: func(w *write) { withOwner(w); w.req.Manager, w.body.Properties["a"] = "helm", true },
+		holds: func(w *write) bool {
+			return w.Write.Operation.Request.Owner == "Recipe shop/db" && w.Write.Operation.Request.Manager == "helm"
+		},
+	},
 	"Approval asks the gate about the operation": {step: admission.Approval, refusal: "refused by the hook", arrange: func(w *write) {
 		w.p.Gate = func(_ context.Context, c admission.Pending) (admission.Clearance, error) {
 			if c.Kind != core.KindWrite || c.Operation() == nil {

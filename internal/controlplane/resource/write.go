@@ -256,7 +256,7 @@ func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string)
 		ID: id, State: core.StateDeleting, Expect: r.ETag, RequireUnused: p.KindOf(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.Now(),
 	}
 	if !tv.Synchronous() && !retain {
-		d.Operation = p.Admitter.NewOperation(ctx, r, core.VerbDelete, core.KindDelete, req.APIVersion)
+		d.Operation = p.Admitter.NewOperation(ctx, r, core.VerbDelete, core.KindDelete, req.APIVersion, p.deleterOf(ctx, req))
 		d.Operation.Parent = req.Parent
 	}
 	if c := (admission.Pending{Kind: core.KindDelete, Stored: r, Live: live, Delete: &d, Nested: req.Parent != ""}); retain {

@@ -90,7 +90,8 @@ func (s *cascader) start(w http.ResponseWriter, r *armhttp.Request, t deleteTarg
 	}
 	sum := sha256.Sum256([]byte(strings.ToLower(t.String())))
 	id := localPlane.Resource(typeCascade, hex.EncodeToString(sum[:8]))
-	op := s.provider.Admitter.NewOperation(r.Context(), core.Resource{ID: id}, core.VerbDelete, core.KindDelete, systemAPIVersion)
+	author := r.SystemData().LastModifiedBy
+	op := s.provider.Admitter.NewOperation(r.Context(), core.Resource{ID: id}, core.VerbDelete, core.KindDelete, systemAPIVersion, author)
 	admission.Bind(op)
 	row := core.Resource{
 		ID: id, APIVersion: systemAPIVersion, Location: "global", Properties: raw, State: core.StateAccepted,

@@ -145,7 +145,7 @@ func (p explainedPlane) Operations(ctx context.Context, id core.ID, limit int) (
 	visible := auth.OperationViewer(ctx)
 	for _, op := range page.Operations {
 		if visible(op) {
-			all = append(all, toWireOperation(op))
+			all = append(all, toWireOperation(ctx, p.provider, op))
 		}
 	}
 	return all, err

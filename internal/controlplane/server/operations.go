@@ -3,7 +3,9 @@ package server
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	wire "github.com/radial-project/radial/api/arm"
@@ -34,7 +36,7 @@ func (s *operationAPI) operationStatus(w http.ResponseWriter, r *armhttp.Request
 		w.Header().Set("Retry-After", "1")
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, toWireOperation(op))
+	return armhttp.WriteJSON(w, http.StatusOK, toWireOperation(r.Context(), s.provider, op))
 }
 
 // operationResult returns 202 while the operation runs and 204 once it has succeeded. A failure is 400 and a
@@ -90,14 +92,28 @@ func (s *operationAPI) await(r *armhttp.Request) (core.Operation, error) {
 	return s.store.Operation(withoutCancel(r), id)
 }
 
-// toWireOperation converts an operation to its API representation.
-func toWireOperation(op core.Operation) wire.Operation {
+// toWireOperation converts an operation to its API representation, without what the caller may not read about other resources.
+func toWireOperation(ctx context.Context, provider *resource.Provider, op core.Operation) wire.Operation {
 	out := wire.Operation{
 		OperationStatus: armhttp.OperationStatus(op),
 		ResourceID:      op.ResourceID.String(), Verb: string(op.Verb), APIVersion: op.APIVersion,
 		Parent: op.Parent, Parked: op.Parked && !op.State.Terminal(), Children: op.Children, Attempts: op.Attempts,
 		CancelRequested: optionalTime(op.CancelRequested), Deadline: optionalTime(op.Deadline),
+		Kind: string(op.Kind), Owner: op.Request.Owner, Manager: op.Request.Manager, Plan: op.Plan,
+		ChangeType: string(op.Request.ChangeType), Changes: provider.ShownChanges(op), Omitted: op.Request.Omitted,
 	}
+	visible := func(id core.ID) bool {
+		return auth.RecordViewer(ctx)(store.RecordOwner{Resource: id, Time: op.Created})
+	}
+	if op.Request.Source.IsZero() || visible(op.Request.Source) {
+		out.Author = op.Request.Author
+	}
+	for _, id := range op.Causes {
+		if op.Kind == core.KindRefresh && visible(id) && !slices.Contains(out.Causes, id.String()) {
+			out.Causes = append(out.Causes, id.String())
+		}
+	}
+	slices.Sort(out.Causes)
 	if !out.Parked {
 		out.Children = 0
 	}
@@ -112,8 +128,8 @@ func optionalTime(t time.Time) *time.Time {
 	return &t
 }
 
-// listOperations returns operations, most recently accepted first. The filters are `resource`, `group` (a name)
-// and `live=true`.
+// listOperations returns operations, most recently accepted first. The filters are `resource`, `group` (a name),
+// `live=true`, and `application`, which only thins out each page.
 func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request) error {
 	page, err := r.Page()
 	if err != nil {
@@ -138,6 +154,7 @@ func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request)
 			return core.Errorf(core.CodeBadRequest, "invalid value %q for live: must be true or false", v)
 		}
 	}
+	application := r.Query("application")
 	found, err := s.store.Operations(r.Context(), q)
 	if err != nil {
 		return err
@@ -145,8 +162,8 @@ func (s *operationAPI) listOperations(w http.ResponseWriter, r *armhttp.Request)
 	list := wire.Page[wire.Operation]{Value: []wire.Operation{}, NextLink: r.NextLink(found.Next)}
 	visible := auth.OperationViewer(r.Context())
 	for _, op := range found.Operations {
-		if visible(op) {
-			list.Value = append(list.Value, toWireOperation(op))
+		if (application == "" || strings.EqualFold(application, op.Request.Application.String())) && visible(op) {
+			list.Value = append(list.Value, toWireOperation(r.Context(), s.provider, op))
 		}
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, list)
@@ -228,7 +245,7 @@ func (s *operationAPI) cancelOperation(w http.ResponseWriter, r *armhttp.Request
 		return err
 	}
 	armhttp.SetAsync(w, r, op.ResourceID, op.ID)
-	return armhttp.WriteJSON(w, http.StatusAccepted, toWireOperation(op))
+	return armhttp.WriteJSON(w, http.StatusAccepted, toWireOperation(r.Context(), s.provider, op))
 }
 
 // supersedeOperation cancels a write that only waits for readiness, so that a newer one can follow at once. It returns 204 when the
@@ -287,7 +304,7 @@ func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request)
 	}
 	req := resource.Request{
 		ID: stored.ID, APIVersion: stored.APIVersion, Preconditions: armhttp.Preconditions{IfMatch: stored.ETag},
-		Retry: true, Visible: visibleTo(r),
+		SystemData: r.SystemData(), Retry: true, Visible: visibleTo(r),
 	}
 	var a resource.Response
 	if op.Verb == core.VerbDelete {
@@ -303,5 +320,5 @@ func (s *operationAPI) retryOperation(w http.ResponseWriter, r *armhttp.Request)
 		return err
 	}
 	armhttp.SetAsync(w, r, retried.ResourceID, retried.ID)
-	return armhttp.WriteJSON(w, http.StatusAccepted, toWireOperation(retried))
+	return armhttp.WriteJSON(w, http.StatusAccepted, toWireOperation(r.Context(), s.provider, retried))
 }

@@ -42,7 +42,7 @@ func resourceRequest(r *armhttp.Request) (resource.Request, error) {
 	}
 	return resource.Request{
 		ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Move: r.Move(), Visible: visibleTo(r),
-		Drift: policy.Write{Force: r.ForceConflicts()},
+		Drift: policy.Write{Force: r.ForceConflicts()}, Manager: r.Header.Get(wire.HeaderOwnerManager),
 	}, nil
 }
 

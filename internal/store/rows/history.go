@@ -59,7 +59,7 @@ func addOperation(page *store.OperationPage, limit int) func(Scan) error {
 		if err := sc(append([]any{&last}, row.Columns()...)...); err != nil {
 			return err
 		}
-		size += len(row.failure.String)
+		size += len(row.failure.String) + len(row.request.String)
 		o, err := row.Operation()
 		page.Operations = append(page.Operations, o)
 		return err

@@ -140,7 +140,7 @@ func (d *Dialect) Import(t Tx, name string, next func() (store.Record, error)) e
 
 const importOperation = `INSERT INTO operations (` + OperationFields + `, error, parked, children, ended, cancel_requested, crashes, blame)
 	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24, $25,
-		$26, $27, $28)`
+		$26, $27, $28, $29)`
 
 func (d *Dialect) importRecord(t Tx, r store.Record) error {
 	switch r.Kind() {

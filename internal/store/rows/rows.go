@@ -23,7 +23,7 @@ const (
 		r.implicit, r.system_data, r.keyset`
 	OperationColumns = `o.id, o.resource_id, o.verb, o.api_version, o.state, o.error, o.grp, o.parent, o.parked, o.children,
 		o.worker, o.fence, o.lease_until, o.attempts, o.created, o.started, o.ended, o.deadline, o.cancel_requested, o.trace,
-		o.tenant, o.crashes, o.blame, o.owner, o.kind, o.plan, o.causes`
+		o.tenant, o.crashes, o.blame, o.owner, o.kind, o.plan, o.causes, o.request`
 )
 
 // ReturningOperation lists [OperationColumns] as a RETURNING clause, in which SQLite allows no alias.
@@ -136,14 +136,14 @@ type Operation struct {
 	parked                                                              sql.NullBool
 	children, fence, until, attempts, created, started, ended, deadline sql.NullInt64
 	cancel, crashes, blame                                              sql.NullInt64
-	trace, tenant, owner, kind, plan, causes                            sql.NullString
+	trace, tenant, owner, kind, plan, causes, request                   sql.NullString
 }
 
 // Columns returns the pointers to pass to a [Scan].
 func (w *Operation) Columns() []any {
 	return []any{&w.id, &w.resource, &w.verb, &w.version, &w.state, &w.failure, &w.group, &w.parent, &w.parked, &w.children,
 		&w.worker, &w.fence, &w.until, &w.attempts, &w.created, &w.started, &w.ended, &w.deadline, &w.cancel, &w.trace,
-		&w.tenant, &w.crashes, &w.blame, &w.owner, &w.kind, &w.plan, &w.causes}
+		&w.tenant, &w.crashes, &w.blame, &w.owner, &w.kind, &w.plan, &w.causes, &w.request}
 }
 
 // Operation decodes the scanned row.
@@ -158,7 +158,10 @@ func (w *Operation) Operation() (core.Operation, error) {
 		Tenant: w.tenant.String, Crashes: int(w.crashes.Int64), Blame: int(w.blame.Int64), Owner: DecodeOwner(w.owner.String),
 		Kind: core.OperationKind(w.kind.String), Plan: w.plan.String,
 	}
-	if err := cmp.Or(ParseID(w.resource.String, &o.ResourceID), FromJSON(w.failure, &o.Error), FromJSON(w.causes, &o.Causes)); err != nil {
+	err := cmp.Or(
+		ParseID(w.resource.String, &o.ResourceID), FromJSON(w.failure, &o.Error), FromJSON(w.causes, &o.Causes), FromJSON(w.request, &o.Request),
+	)
+	if err != nil {
 		return core.Operation{}, fmt.Errorf("decode operation %s: %w", o.ID, err)
 	}
 	store.AddReleasedPlan(&o)

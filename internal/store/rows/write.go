@@ -19,7 +19,7 @@ const (
 		application, application_key, environment, environment_key,
 		owner_cluster, owner_namespace, owner_kind, owner_name, owner_uid, implicit, system_data, keyset`
 	OperationFields = `id, resource_key, resource_id, verb, api_version, state, grp, parent, created, deadline, trace, tenant,
-		worker, fence, lease_until, attempts, started, owner, kind, plan, causes`
+		worker, fence, lease_until, attempts, started, owner, kind, plan, causes, request`
 	// ReplaceResource is the conflict clause that replaces all columns of an existing resource except its key,
 	// id and type.
 	ReplaceResource = ` ON CONFLICT (key) DO UPDATE SET api_version = excluded.api_version, location = excluded.location,
@@ -54,7 +54,7 @@ func (s *Shared) NewOperation(r core.Resource, o *core.Operation, lease *store.F
 	row := core.Operation{
 		ID: o.ID, ResourceID: r.ID, Verb: o.Verb, APIVersion: o.APIVersion, State: o.State, Group: o.Group, Parent: o.Parent,
 		Created: DecodeTime(s.Nanos(o.Created)), Deadline: o.Deadline.UTC(), Trace: o.Trace, Tenant: o.Tenant,
-		Owner: r.Owner.ClusterNamespace(), Kind: o.Kind, Plan: o.Plan, Causes: o.Causes,
+		Owner: r.Owner.ClusterNamespace(), Kind: o.Kind, Plan: o.Plan, Causes: o.Causes, Request: o.Request,
 	}
 	if lease != nil {
 		row.Worker, row.Fence, row.Attempts = lease.Worker, 1, 1
@@ -66,10 +66,11 @@ func (s *Shared) NewOperation(r core.Resource, o *core.Operation, lease *store.F
 // OperationValues returns the values for [OperationFields].
 func OperationValues(o core.Operation) []any {
 	causes, _ := ToJSON(o.Causes, len(o.Causes) == 0) // Ids always encode.
+	request, _ := ToJSON(o.Request, false)            // Its values were encoded as JSON.
 	return []any{o.ID, o.ResourceID.Key(), o.ResourceID.String(), string(o.Verb), o.APIVersion, string(o.State), o.Group,
 		nullIfEmpty(o.Parent), EncodeTime(o.Created), EncodeTime(o.Deadline), o.Trace, o.Tenant,
 		o.Worker, o.Fence, EncodeTime(o.LeaseUntil), int64(o.Attempts), EncodeTime(o.Started), EncodeOwner(o.Owner),
-		string(o.Kind), o.Plan, causes}
+		string(o.Kind), o.Plan, causes, request}
 }
 
 // AsRead returns a resource that was just written as a read would return it. The copy shares no memory with r
