@@ -144,6 +144,9 @@ test('a Reader sees the pods of a workload, and is told which role reads their l
   await server.signIn(page, 'reader', `?page=applications&id=${application}&tab=logs`);
   await expect(page.getByLabel('Pod', { exact: true })).toContainText('web-');
   await expect(page.locator('.notice', { hasText: 'You may not read this log' })).toContainText('Contributor');
+  await expect(page.getByRole('list', { name: 'Versions' })).toHaveText('web latest');
+  await page.getByRole('link', { name: 'History' }).click();
+  await expect(page.getByRole('button', { name: 'Create web' })).toContainText('by system:serviceaccount:access:root');
   await page.getByRole('link', { name: 'YAML' }).click();
   await expect(page.locator('.notice', { hasText: 'You may not read this object' })).toContainText('Contributor');
   await expectAccessible(page);

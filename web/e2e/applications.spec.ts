@@ -37,13 +37,22 @@ test('the first page counts, filters and sorts 300 applications, and loads no mo
   page.on('request', (request) => requests.push(request.url()));
   await page.goto(`${host.url}/dashboard/`);
   const tiles = page.getByRole('group', { name: 'Filter by health' }).getByRole('button');
-  await expect(tiles).toHaveText(['All 300', 'Failed 1', 'Degraded 0', 'Progressing 1', 'Unknown 0', 'Ready 298']);
+  await expect(tiles).toHaveText([
+    'All 300',
+    'Failed 1',
+    'Degraded 0',
+    'Progressing 1',
+    'Unknown 0',
+    'Drifted 0',
+    'Ready 298',
+  ]);
   await expect(page.getByRole('heading', { level: 2 })).toHaveText(['staging', 'test', 'production']);
   await expect(rowsOf(page).first()).toHaveText('app-177');
   const problem = page.getByRole('list', { name: 'Problems' }).first();
   await expect(problem).toContainText('<b>much</b>');
   expect((await problem.boundingBox())!.height).toBeLessThan(30);
   expect(requests.filter((url) => /Graph|elk|topology(?!\?summary=true)/.test(url))).toEqual([]);
+  expect(requests.filter((url) => /\/planes\/(?!.*\/(permissions|drift|plans)\?)/.test(url))).toEqual([]);
   await expectAccessible(page);
 
   await tiles.filter({ hasText: 'Progressing' }).click();
@@ -95,7 +104,9 @@ test('a log stays text, and goes on with the next pod when its pod is deleted', 
   await installWalkthrough(stack, namespace);
   await kubectl('rollout', 'status', 'deployment/demo');
   await page.goto(`?page=applications&id=${await applicationOf(stack, namespace)}&tab=logs`);
-  await expect(page.getByLabel('Pod', { exact: true })).toHaveValue(/Pod\/demo-/);
+  const pods = page.getByLabel('Pod', { exact: true });
+  await expect(pods).toContainText('demo-');
+  await pods.selectOption({ label: (await pods.getByRole('option', { name: 'demo-' }).innerText()).trim() });
   await kubectl('annotate', 'pods', '-l', 'app=demo', `fakenode/log=\u001b[31m${markup}\u001b]0;title\u0007`);
   const log = page.getByRole('log', { name: 'Pod log' });
   await expect(log).toContainText(markup);

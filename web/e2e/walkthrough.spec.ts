@@ -27,7 +27,7 @@ test('one open page follows the walkthrough from the first annotation to the uni
   await test.step('the annotation adds the application and its workload', async () => {
     await chart('2-enabled');
     await expect(application).toContainText('Ready');
-    await expect(application.locator('[data-label=Workloads]')).toHaveText('1');
+    await expect(application.getByRole('list', { name: 'Versions' }).getByRole('listitem')).toHaveText([/^demo \S/]);
     await expectAccessible(page);
     await application.getByRole('link', { name: namespace, exact: true }).click();
     await expect(page.getByRole('heading', { level: 1 })).toHaveText(namespace);
@@ -82,7 +82,7 @@ test('one open page follows the walkthrough from the first annotation to the uni
     await expect(page.getByRole('row', { name: /^demo/ })).toContainText('port-forward deployment/demo 3000');
     await expectAccessible(page);
     await open('History', 'Views of the application');
-    await page.getByRole('button', { name: 'Write db' }).last().click();
+    await page.getByRole('button', { name: /Create db.*by helm, through Recipe/ }).click();
     await expect(page.getByRole('log')).toContainText('StatefulSet');
     await expectAccessible(page);
     await open('YAML', 'Views of the application');

@@ -1,4 +1,5 @@
 import { ApiError, keyOf, type Client } from './client.ts';
+import { withMarks, type Marks } from './marks.ts';
 import type { TopologyEvent, TopologyNode } from './types.gen.ts';
 import { whileVisible } from './visible.ts';
 
@@ -6,8 +7,11 @@ const MAX_RETRY_MS = 3_000;
 
 /** The nodes that the user may see. It follows the server's topology stream and reconnects by itself. */
 export class Topology {
-  /** The nodes by keyOf(id). Each change replaces the map, and leaves the unchanged nodes identical. */
-  nodes: ReadonlyMap<string, TopologyNode> = $state.raw(new Map());
+  private received: ReadonlyMap<string, TopologyNode> = $state.raw(new Map());
+  /** The drift and the plans that the nodes show. They are not part of the stream. */
+  marks: Marks = $state.raw({ drift: [], plans: [] });
+  /** The nodes by keyOf(id). Each change replaces the map, and leaves the unchanged nodes without marks identical. */
+  readonly nodes = $derived(withMarks(this.received, this.marks));
   warnings: string[] = $state.raw([]);
   status: 'connecting' | 'live' | 'lost' | 'refused' = $state('connecting');
   /** The reason for the status `refused`. */
@@ -27,7 +31,7 @@ export class Topology {
       if (stopped.aborted) return;
       if (this.snapshots > before) failures = 0;
       if (error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429) {
-        [this.status, this.refusal, this.nodes] = ['refused', error.message, new Map()];
+        [this.status, this.refusal, this.received] = ['refused', error.message, new Map()];
       } else if (failures > 0 || error) {
         // The server ends a healthy stream now and then, to have the user authenticated again.
         this.status = 'lost';
@@ -44,9 +48,9 @@ export class Topology {
       if (event.reset) [snapshot, this.warnings] = [new Map(), []];
       if (event.warnings) this.warnings = event.warnings;
       if (snapshot) apply(snapshot, event);
-      else if (event.nodes || event.removed) this.nodes = apply(new Map(this.nodes), event);
+      else if (event.nodes || event.removed) this.received = apply(new Map(this.received), event);
       if (snapshot && event.synced) {
-        [this.nodes, this.status, snapshot] = [snapshot, 'live', undefined];
+        [this.received, this.status, snapshot] = [snapshot, 'live', undefined];
         this.snapshots++;
       }
     }

@@ -98,6 +98,12 @@ export interface ClusterObject {
   pod?: Pod;
 }
 
+export interface ContainerImage {
+  container: string;
+  image: string;
+  earlier?: string[];
+}
+
 export interface ContentLink {
   uri?: string;
   id?: string;
@@ -233,6 +239,13 @@ export interface Explanation {
   skipped?: string[];
 }
 
+export interface FieldChange {
+  path: string;
+  before?: string;
+  after?: string;
+  hidden?: boolean;
+}
+
 export interface LogLine {
   time?: string;
   text: string;
@@ -278,6 +291,15 @@ export interface Operation {
   attempts?: number;
   cancelRequested?: string;
   deadline?: string;
+  kind?: string;
+  author?: string;
+  owner?: string;
+  manager?: string;
+  plan?: string;
+  causes?: string[];
+  changeType?: string;
+  changes?: FieldChange[];
+  omitted?: number;
 }
 
 export interface OperationMessage {
@@ -317,6 +339,7 @@ export interface Plan {
   decision?: PlanDecision;
   appliedAt?: string;
   operation?: string;
+  affected?: string[];
   changes?: WhatIfChange[];
   unknown?: string[];
   cannotApprove?: string;
@@ -644,6 +667,7 @@ export interface TopologyNode {
   health: string;
   reason?: string;
   detail?: string;
+  images?: ContainerImage[];
   edges?: TopologyEdge[];
   revision?: string;
 }

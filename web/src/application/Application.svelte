@@ -12,11 +12,13 @@
   import { filterNodes } from '../overview/filter.ts';
   import { graph } from '../overview/graph.svelte.ts';
   import { applicationPage, environmentPage } from '../overview/links.ts';
+  import Marks from '../overview/Marks.svelte';
   import NodeList from '../overview/NodeList.svelte';
   import Picture from '../overview/Picture.svelte';
   import Problems from '../overview/Problems.svelte';
   import { compare } from '../overview/rows.ts';
   import Screen from '../overview/Screen.svelte';
+  import Versions from '../overview/Versions.svelte';
   import { address, href } from '../shell/address.svelte.ts';
   import Endpoints from './Endpoints.svelte';
   import History from './History.svelte';
@@ -68,6 +70,8 @@
       <div class="row title">
         <h1 tabindex="-1" bind:this={heading}><Name text={clip(node?.name ?? nameOf(id))} /></h1>
         {#if node}<span class="pill" role="status"><Health value={node.health} /></span>{/if}
+        <Marks {node} />
+        {#if application}<Versions {application} limit={4} />{/if}
         {#if elsewhere.length}
           <span class="row elsewhere muted">
             Also in
@@ -94,14 +98,14 @@
   {/snippet}
   {#if !node && !filtered.matches.size}
     <p class="page">This application does not exist, or your roles do not allow you to read it.</p>
-  {:else if node && !application?.members.length}
+  {:else if node && !application?.members.length && tab !== 'history'}
     <p class="page muted">This application has no workloads or resources that you may see.</p>
   {:else if tab === '' || !node}
     <Picture nodes={filtered.picture} />
   {:else if tab === 'list'}
     <NodeList nodes={filtered.matches} />
   {:else if tab === 'history'}
-    <div class="page"><History {members} /></div>
+    <div class="page"><History application={node} {members} /></div>
   {:else}
     <div class={['page', { fill: tab === 'logs' || tab === 'yaml' }]}>
       <Loaded query={objects}>
@@ -112,7 +116,7 @@
           {:else if tab === 'variables'}
             <Variables {members} objects={list?.objects ?? []} />
           {:else if tab === 'logs'}
-            <Logs objects={list?.objects ?? []} onchange={objects.reload} />
+            <Logs objects={list?.objects ?? []} merged onchange={objects.reload} />
           {:else}
             <Yaml objects={list?.objects ?? []} />
           {/if}
@@ -181,6 +185,9 @@
     }
     .elsewhere {
       margin-left: 0;
+    }
+    .problems {
+      max-height: none;
     }
   }
 </style>

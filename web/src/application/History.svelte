@@ -1,4 +1,4 @@
-<!-- @component Lists the latest operations on an application's members, and the deployments that they were part of. -->
+<!-- @component Lists the latest operations on an application's members: what each changed, and who started it. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import { keyOf } from '../api/client.ts';
@@ -7,25 +7,30 @@
   import type { Operation, TopologyNode } from '../api/types.gen.ts';
   import Loaded from '../components/Loaded.svelte';
   import { graph } from '../overview/graph.svelte.ts';
+  import { withoutNoise } from '../panel/history.ts';
   import Operations from '../panel/Operations.svelte';
+  import { address } from '../shell/address.svelte.ts';
   import { api } from '../shell/session.svelte.ts';
   import { MAX_MEMBERS, readEach, registered } from './members.ts';
 
   const LIMIT = 50;
 
-  let { members }: { members: TopologyNode[] } = $props();
+  let { application, members }: { application: TopologyNode; members: TopologyNode[] } = $props();
 
+  const all = $derived(address.get('all') === 'true');
   const resources = $derived(registered(members).map(({ id }) => id));
   const history = query(
     async (signal) => {
-      const lists = await readEach(
-        untrack(() => resources),
-        (resource) => api.json<{ value: Operation[] }>(OPERATIONS, { query: { resource, top: String(LIMIT) }, signal }),
-      );
-      const operations = lists
-        .flatMap(({ value }) => value)
-        .sort((a, b) => Date.parse(b.startTime) - Date.parse(a.startTime))
-        .slice(0, LIMIT);
+      const complete = all;
+      const queries = untrack(() => [
+        ...resources.map((resource) => ({ resource, top: String(LIMIT) })),
+        // The members that have been deleted are found among the operations of the group.
+        { group: application.group, application: application.id },
+      ]);
+      const lists = await readEach(queries, (query) => api.json<{ value: Operation[] }>(OPERATIONS, { query, signal }));
+      const found = [...new Map(lists.flatMap(({ value }) => value).map((o) => [o.name, o])).values()];
+      found.sort((a, b) => Date.parse(b.startTime) - Date.parse(a.startTime));
+      const operations = (complete ? found : withoutNoise(found)).slice(0, LIMIT);
       const names = [...new Set(operations.flatMap(({ parent }) => parent ?? []))];
       const parents = await readEach(names, (name) => api.json<Operation>(`${OPERATIONS}/${name}`, { signal }));
       return { operations, parents };
@@ -34,25 +39,32 @@
   );
 </script>
 
+<div class="row">
+  <span class="muted">
+    The latest changes of the application's {members.length > MAX_MEMBERS ? `first ${MAX_MEMBERS} ` : ''}workloads and
+    resources, newest first.
+  </span>
+  <label>
+    <input type="checkbox" checked={all} onchange={() => address.update({ all: all ? undefined : 'true' })} />
+    Also show what changed nothing
+  </label>
+</div>
 <Loaded query={history}>
   {#snippet children({ operations, parents })}
-    <p class="muted">
-      The latest changes of the application's {members.length > MAX_MEMBERS ? `first ${MAX_MEMBERS} ` : ''}workloads and
-      resources, newest first.
-    </p>
     <section class="card" aria-label="History" tabindex="-1">
       {#if operations.length}
         <Operations {operations} {parents} onchange={history.reload} />
       {:else}
-        <span class="muted">The server has no operations for this application.</span>
+        <span class="muted">The server has no record of a change to this application.</span>
       {/if}
     </section>
   {/snippet}
 </Loaded>
 
 <style>
-  p {
-    margin-top: 0;
+  .row {
+    justify-content: space-between;
+    margin-bottom: 12px;
   }
   section {
     padding-block: 6px;

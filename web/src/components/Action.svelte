@@ -13,6 +13,8 @@
     /** The id for which the user needs the verb. Without them, only `unavailable` disables the button. */
     id?: string;
     verb?: 'write' | 'delete' | 'govern';
+    /** Emphasizes the button among others. */
+    primary?: boolean;
     /** If set, the button is disabled, and this text says why. */
     unavailable?: string;
     /** Decides whether to ask, for example by validating a form. */
@@ -21,7 +23,7 @@
     /** The consequences, which are shown below the question. */
     children?: Snippet;
   }
-  let { label, question, id, verb, unavailable, ready, run, children }: Props = $props();
+  let { label, question, id, verb, primary, unavailable, ready, run, children }: Props = $props();
 
   const uid = $props.id();
   const target = $derived(id);
@@ -66,7 +68,7 @@
 <span class="action">
   <button
     type="button"
-    class={{ danger: verb === 'delete' }}
+    class={{ danger: verb === 'delete', primary }}
     disabled={!permissions.value || Boolean(reason)}
     aria-describedby={reason ? `${uid}-reason` : undefined}
     onclick={ask}

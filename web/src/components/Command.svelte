@@ -1,13 +1,16 @@
 <!-- @component Shows a command or a snippet of several lines, with a button that copies it. -->
 <script lang="ts">
   import Copy from './Copy.svelte';
+  import Highlighted from './Highlighted.svelte';
 
   /** `what` tells the buttons of a page apart for a screen reader, as in "Copy the Recipe". */
-  let { text, what }: { text: string; what?: string } = $props();
+  let { text, what, yaml }: { text: string; what?: string; yaml?: boolean } = $props();
 </script>
 
 <div class="snippet">
-  <code class="value">{text}</code>
+  <code class="value">
+    {#if yaml}<Highlighted yaml={text} />{:else}{text}{/if}
+  </code>
   <Copy {text} {what} />
 </div>
 

@@ -3,6 +3,8 @@
   const states = {
     good: ['ready', 'succeeded', 'connected'],
     busy: ['progressing', 'accepted', 'updating', 'deleting', 'deploying', 'updateinprogress', 'pending', 'waiting'],
+    drift: ['drifted'],
+    plan: ['waitingforapproval'],
     warn: ['degraded', 'partiallyready'],
     bad: ['failed', 'canceled', 'unavailable', 'disconnected', 'expired'],
   };
@@ -17,8 +19,9 @@
 <script lang="ts">
   import Icon from './Icon.svelte';
 
-  let { value, label = value }: { value: string; label?: string } = $props();
+  /** `plain` omits the colour of a success that does not mean that all is well. */
+  let { value, label = value, plain }: { value: string; label?: string; plain?: boolean } = $props();
   const tone = $derived(toneOf(value));
 </script>
 
-<span class="health {tone}"><Icon name={tone} /> {label}</span>
+<span class="health {plain && tone === 'good' ? 'muted' : tone}"><Icon name={tone} /> {label}</span>

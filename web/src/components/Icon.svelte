@@ -9,6 +9,8 @@
     warn: 'M8 1.8l6.7 12H1.3zM8 6.5v3M8 11.7v.1',
     bad: `${RING}M5.7 5.7l4.6 4.6M10.3 5.7l-4.6 4.6`,
     muted: `${RING}M6.2 6.4a1.8 1.8 0 1 1 1.8 1.8v.8M8 11.4v.1`,
+    drift: 'M2.5 5.5h11M2.5 10.5h11M11 2L5 14',
+    plan: 'M4 1.5h8M4 14.5h8M5 1.5v2.5l6 8v2.5M11 1.5v2.5l-6 8v2.5',
     environment: 'M8 2l6.5 3.5L8 9L1.5 5.5zM1.5 10.5L8 14l6.5-3.5',
     application: 'M2 2h5v5H2zM9 2h5v5H9zM2 9h5v5H2zM9 9h5v5H9z',
     workload: 'M8 1.5l6 3.2v6.6l-6 3.2l-6-3.2V4.7zM2 4.7L8 8l6-3.3M8 8v6.5',

@@ -7,11 +7,24 @@
   import type { PlacedBox } from './layout.ts';
   import { captionOf, getScene } from './scene.ts';
 
+  const MARKS = { drift: 'has drifted', plan: 'a plan waits' };
+
   let { data }: NodeProps<Node<{ box: PlacedBox }>> = $props();
   const scene = getScene();
   const box = $derived(data.box);
-  const { name, kind, health, detail, place, reason } = $derived(captionOf(box, scene.nodes, scene.places));
-  const label = $derived([name, kind, health, detail, place].filter(Boolean).join(', '));
+  const {
+    name,
+    kind,
+    health,
+    detail,
+    place,
+    reason,
+    version,
+    marks = [],
+  } = $derived(captionOf(box, scene.nodes, scene.places));
+  const label = $derived(
+    [name, kind, health, detail, place, version, ...marks.map((mark) => MARKS[mark])].filter(Boolean).join(', '),
+  );
 </script>
 
 <div
@@ -32,9 +45,15 @@
     onfocus={() => scene.focused(box)}
   >
     <!-- This is the order in which a screen reader says them. The styles put the kind and the place first. -->
-    <strong><Name text={name} /></strong>
+    <span class="graph-title">
+      <strong><Name text={name} /></strong>
+      {#if version}<span class="graph-version">{version}</span>{/if}
+    </span>
     <span class="graph-kind"><Icon name={box.layer} /> {kind}</span>
     {#if health}<Health value={health} />{/if}
+    {#each marks as mark (mark)}
+      <span class="graph-mark {mark}"><Icon name={mark} /><span class="visually-hidden">{MARKS[mark]}</span></span>
+    {/each}
     <span class="graph-detail">{detail}</span>
     <span class="graph-place">{place}</span>
   </button>

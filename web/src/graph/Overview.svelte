@@ -7,8 +7,13 @@
 
   let { area, boxes, links }: { area: Rect & { zoom: number }; boxes: PlacedBox[]; links: PlacedLink[] } = $props();
   const scene = getScene();
-  const tones = ['surface', 'border', 'control', 'text', 'accent', 'busy', 'warn', 'bad'];
-  const signs: Record<string, string[]> = { Failed: ['bad', '✕'], Degraded: ['warn', '!'], Progressing: ['busy', '◔'] };
+  const tones = ['surface', 'border', 'control', 'text', 'accent', 'drift', 'busy', 'warn', 'bad'];
+  const signs: Record<string, string[]> = {
+    Failed: ['bad', '✕'],
+    Degraded: ['warn', '!'],
+    Progressing: ['busy', '◔'],
+    Drifted: ['drift', '≠'],
+  };
   let canvas: HTMLCanvasElement;
   let palette: HTMLElement;
   let themes = $state(0);

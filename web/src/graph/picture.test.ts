@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ALL, pictureOf, sameStructure, type Picture } from './picture.ts';
 import { byKey, installation, sample, seeded } from './samples.ts';
-import { captionOf } from './scene.ts';
+import { captionOf, placesOf } from './scene.ts';
 
 const large = byKey(installation(10_000));
 const membersOf = ({ boxes }: Picture) => boxes.flatMap((box) => box.fold?.members ?? [box.key]).sort();
@@ -33,6 +33,20 @@ test('the Kubernetes objects of a resource share a card', () => {
   expect(pictureOf(nodes, [], [`/${names[3]}`]).boxes).toHaveLength(21);
 });
 
+test('a recipe joins the card of its objects, and is named after its template', () => {
+  const names = Array.from({ length: 20 }, (_, i) => `planes/kubernetes/local/o${i}`);
+  const recipe = { name: 'default', layer: 'recipe', resource: '/db', detail: 'file:///recipes/redis/template.json' };
+  const objects = names.map((name) => sample(name, [], { layer: 'object', resource: '/db' }));
+  const nodes = byKey([sample('db', ['run']), sample('run', names, recipe), ...objects]);
+  const captions = (...unfolded: string[]) =>
+    pictureOf(nodes, unfolded).boxes.map((box) => captionOf(box, nodes, placesOf(nodes)));
+  expect(captions()).toMatchObject([
+    { name: 'db' },
+    { name: 'Objects of db', kind: '20 objects', detail: 'from redis' },
+  ]);
+  expect(captions('object /db')[1]).toMatchObject({ name: 'redis', kind: 'Recipe', detail: 'for db' });
+});
+
 test('an environment counts its applications that are not ready, and is not called failed', () => {
   const fields = { health: 'Failed', environment: '/prod' };
   const nodes = byKey([
@@ -40,7 +54,7 @@ test('an environment counts its applications that are not ready, and is not call
     sample('a', [], { ...fields, layer: 'application' }),
   ]);
   const caption = captionOf(pictureOf(nodes).frames[0]!, nodes, { cluster: false, namespace: false });
-  expect(caption).toMatchObject({ health: '', detail: '1 application is not ready' });
+  expect(caption).toMatchObject({ health: '', detail: '1 needs attention' });
 });
 
 test('a grant says what it is and in which cloud, and is never folded with the objects', () => {

@@ -1,12 +1,13 @@
 import { keyOf, nameOf } from '../api/client.ts';
+import type { MarkedNode } from '../api/marks.ts';
 import type { TopologyNode } from '../api/types.gen.ts';
 import { isContainer, layerOf, rankOf } from './layers.ts';
 
-export type Nodes = ReadonlyMap<string, TopologyNode>;
+export type Nodes = ReadonlyMap<string, MarkedNode>;
 
 /** A topology with more nodes than this is folded by layer, unless a card for each application is enough. */
 export const FOLD_ABOVE = 300;
-/** In a topology with more than SEVERAL nodes, the objects of a resource share a fold if there are at least three. */
+/** In a topology with more than SEVERAL nodes, a recipe and its objects share a fold if they are at least three. */
 const SEVERAL = 16;
 /** In one with more than MANY nodes, each application is a fold if there are from MIN_ to MAX_APPLICATIONS of them. */
 const MANY = 60;
@@ -160,11 +161,17 @@ function foldApplications(picture: Omit<Picture, 'links'>, nodes: Nodes, open: S
   return { boxes: [...folds.values(), ...boxes], frames: [...frames.values()] };
 }
 
-/** Replaces the Kubernetes objects of each resource by one card. They are most nodes, and rarely the ones that matter. */
+/**
+ * Replaces the Kubernetes objects of each resource by one card, with its recipe if that has created nothing else. They
+ * are most nodes, and rarely the ones that matter.
+ */
 function foldObjects(boxes: Box[], nodes: Nodes, open: Set<string>, revealed: Set<string>): Box[] {
+  const resourceOf = (key: string) =>
+    nodes.get(key)?.layer === 'object' && key.startsWith('/planes/kubernetes/') ? keyOf(nodes.get(key)!.resource) : '';
   const foldOf = ({ key, layer }: Box) => {
-    const resource = layer === 'object' && key.startsWith('/planes/kubernetes/') && nodes.get(key)!.resource;
-    return resource ? `${layer} ${keyOf(resource)}` : '';
+    const { resource, edges = [] } = nodes.get(key) ?? {};
+    const joins = layer === 'recipe' && edges.every(({ to }) => resourceOf(keyOf(to)) === keyOf(resource));
+    return resource && (joins || resourceOf(key)) ? `object ${keyOf(resource)}` : '';
   };
   const members = new Map<string, string[]>();
   for (const box of boxes) if (!members.get(foldOf(box))?.push(box.key)) members.set(foldOf(box), [box.key]);
@@ -175,7 +182,7 @@ function foldObjects(boxes: Box[], nodes: Nodes, open: Set<string>, revealed: Se
     const [key, all] = [foldOf(box), closed.get(foldOf(box))];
     if (!all) return box;
     const title = `Objects of ${nameOf(nodes.get(box.key)!.resource)}`;
-    return all[0] === box.key ? { ...box, key, fold: { title, members: all } } : [];
+    return all[0] === box.key ? { ...box, key, layer: 'object', fold: { title, members: all } } : [];
   });
 }
 

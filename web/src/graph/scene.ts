@@ -1,9 +1,11 @@
 import { createContext } from 'svelte';
 import { keyOf, nameOf } from '../api/client.ts';
+import { DRIFTED, type MarkedNode } from '../api/marks.ts';
 import { clipMiddle } from '../forms/text.ts';
 import { healths, severityOf } from './health.ts';
 import { isContainer, layerOf } from './layers.ts';
 import type { Box, Nodes } from './picture.ts';
+import { mainVersionOf, sourceOf } from './versions.ts';
 
 /** The state of a graph that its boxes show. Svelte Flow creates those, so they read it from the context. */
 export interface Scene {
@@ -51,16 +53,39 @@ export interface Caption {
   detail: string;
   place: string;
   reason?: string;
+  version?: string;
+  /** Drift is a mark only where the health does not say it. */
+  marks?: ('drift' | 'plan')[];
+}
+
+function marksOf({ health, drift, plans }: MarkedNode): Caption['marks'] {
+  return [...(drift && health !== DRIFTED ? ['drift' as const] : []), ...(plans ? ['plan' as const] : [])];
+}
+
+/** Returns the caption of an application that is folded. It has a version if all its workloads have the same. */
+function captionOfApplication(application: MarkedNode, members: MarkedNode[]): Caption {
+  const { name, health, reason = '' } = application;
+  const versions = new Set(members.filter(({ layer }) => layer === 'workload').map(mainVersionOf));
+  return {
+    name: clipMiddle(name),
+    kind: layerOf('application').singular,
+    health,
+    detail: members.length === 1 ? '1 node' : `${members.length} nodes`,
+    place: '',
+    reason: clipMiddle(reason),
+    version: versions.size === 1 ? clipMiddle([...versions][0]!) : '',
+    marks: marksOf(application),
+  };
 }
 
 export function captionOf(box: Box, nodes: Nodes, places: Places): Caption {
   const layer = layerOf(box.layer);
   const application = nodes.get(box.fold?.application ?? '');
   if (application) {
-    const { name, health, reason = '' } = application;
-    const size = box.fold!.members.length - 1;
-    const detail = size === 1 ? '1 node' : `${size} nodes`;
-    return { name: clipMiddle(name), kind: layer.singular, health, detail, place: '', reason: clipMiddle(reason) };
+    return captionOfApplication(
+      application,
+      box.fold!.members.slice(1).flatMap((key) => nodes.get(key) ?? []),
+    );
   }
   if (box.fold) {
     const { title, members } = box.fold;
@@ -68,8 +93,12 @@ export function captionOf(box: Box, nodes: Nodes, places: Places): Caption {
     for (const key of members) counts[severityOf(nodes.get(key)?.health ?? 'Ready')]!++;
     const worst = counts.findLastIndex(Boolean);
     const count = (n: number) => n.toLocaleString('en');
-    const kind = `${count(members.length)} ${(members.length > 1 ? layer.title : layer.singular).toLowerCase()}`;
-    const detail = worst ? `${count(counts[worst]!)} of ${count(members.length)}` : '';
+    // The fold of a resource's objects may begin with its recipe.
+    const recipe = box.layer === 'object' && nodes.get(members[0]!)?.layer === 'recipe' && nodes.get(members[0]!);
+    const size = members.length - Number(Boolean(recipe));
+    const kind = `${count(size)} ${(size > 1 ? layer.title : layer.singular).toLowerCase()}`;
+    const origin = recipe ? `from ${clipMiddle(recipeNameOf(recipe))}` : '';
+    const detail = worst && !recipe ? `${count(counts[worst]!)} of ${count(size)}` : origin;
     if (box.layer === 'environment') return { name: title, kind, health: '', detail: '', place: '' };
     return { name: clipMiddle(title), kind, health: healths[worst]!, detail, place: '' };
   }
@@ -80,7 +109,7 @@ export function captionOf(box: Box, nodes: Nodes, places: Places): Caption {
     const count = [...nodes.values()].filter(
       (n) => n.layer === 'application' && n.health !== 'Ready' && keyOf(n.environment) === box.key,
     ).length;
-    const detail = `${count} ${count > 1 ? 'applications are' : 'application is'} not ready`;
+    const detail = `${count} ${count > 1 ? 'need' : 'needs'} attention`;
     if (count) return { name: clipMiddle(node.name), kind: layer.singular, health: '', detail, place: '' };
   }
   // The kind of a workload is that of its Kubernetes object, as in "Deployment/web".
@@ -89,13 +118,20 @@ export function captionOf(box: Box, nodes: Nodes, places: Places): Caption {
   const place =
     cloudOf(node.id) ??
     [places.cluster && node.cluster, places.namespace && node.namespace].filter(Boolean).join(' / ');
+  const isRecipe = node.layer === 'recipe';
   return {
-    name: clipMiddle(node.name),
+    name: clipMiddle(isRecipe ? recipeNameOf(node) : node.name),
     kind: (!generic && (owner || clipMiddle(nameOf(node.type)))) || layer.singular,
     health: node.health,
-    // Only the end of a recipe's path distinguishes it.
-    detail: clipMiddle(node.layer === 'recipe' ? nameOf(node.detail) : (node.detail ?? '')),
+    detail: clipMiddle(isRecipe ? `for ${nameOf(node.resource)}` : (node.detail ?? '')),
     place: node.layer === 'application' && node.environment ? `in ${nameOf(node.environment)}` : place,
     reason: clipMiddle(node.reason ?? ''),
+    version: clipMiddle(isRecipe ? sourceOf(node.detail).version : mainVersionOf(node)),
+    marks: marksOf(node),
   };
+}
+
+/** Most recipes are registered as "default", so such a recipe is named after its template. */
+function recipeNameOf({ name, detail }: MarkedNode): string {
+  return (name === 'default' && sourceOf(detail).name) || name;
 }

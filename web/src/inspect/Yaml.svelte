@@ -4,6 +4,7 @@
   import { query } from '../api/query.svelte.ts';
   import type { ClusterObject, ObjectYAML } from '../api/types.gen.ts';
   import Copy from '../components/Copy.svelte';
+  import Highlighted from '../components/Highlighted.svelte';
   import Loaded from '../components/Loaded.svelte';
   import { graph } from '../overview/graph.svelte.ts';
   import { api } from '../shell/session.svelte.ts';
@@ -53,7 +54,7 @@
         {#if value && value.id === id}
           <!-- svelte-ignore a11y_no_noninteractive_tabindex (The keyboard scrolls only an element that has the focus.) -->
           <div class="output" role="group" aria-label="YAML of {object.kind} {object.name}" tabindex="0">
-            <code class="value">{value.yaml}</code>
+            <code class="value"><Highlighted yaml={value.yaml} /></code>
           </div>
         {:else}
           <p class="muted" role="status">Loading…</p>

@@ -1,30 +1,22 @@
-<!-- @component Lists the applications of one environment, each with its health, its problems and its size. -->
+<!-- @component Lists the applications of one environment, each with its health, its versions and its problems. -->
 <script lang="ts">
   import Health from '../components/Health.svelte';
   import Name from '../components/Name.svelte';
   import { clip } from '../forms/text.ts';
-  import { href } from '../shell/address.svelte.ts';
-  import type { Application } from './applications.ts';
-  import { applicationPage } from './links.ts';
+  import { marksOf, type Application } from './applications.ts';
+  import { linkTo } from './links.ts';
+  import Marks from './Marks.svelte';
   import Problems from './Problems.svelte';
+  import Versions from './Versions.svelte';
 
   let { label, applications }: { label: string; applications: Application[] } = $props();
 
   // Names are unique only within a resource group.
   const namesakes = $derived(Map.groupBy(applications, ({ name }) => name));
 
-  function membersOf({ members }: Application): string {
-    const names = (layer: string) =>
-      members
-        .flatMap((n) => (n.layer === layer ? n.name : []))
-        .sort()
-        .join(', ');
-    return clip([names('workload'), names('resource')].filter(Boolean).join(' · '));
-  }
-
-  function linkTo({ node, environment }: Application, selected?: string): string {
-    if (node) return applicationPage(node.id, { node: selected });
-    return href({ page: 'graph', environment, node: selected });
+  function resourcesOf({ members }: Application): string {
+    const names = members.flatMap(({ layer, name }) => (layer === 'resource' ? name : []));
+    return clip(names.sort().join(', '));
   }
 </script>
 
@@ -33,29 +25,24 @@
     <tr>
       <th scope="col" class="title">Application</th>
       <th scope="col" class="state">Health</th>
-      <th scope="col">Problems, or members</th>
-      <th scope="col" class="count">Workloads</th>
-      <th scope="col" class="count">Resources</th>
+      <th scope="col">Versions and problems</th>
+      <th scope="col" class="resources">Resources</th>
     </tr>
   </thead>
   <tbody>
     {#each applications as application (application.key)}
-      {const { node, name, health, problems, workloads, resources } = $derived(application)}
+      {const { node, name, health, problems } = $derived(application)}
       <tr>
         <th scope="row">
           <a href={linkTo(application)} class={{ outside: !node }} title={clip(name)}><Name text={clip(name)} /></a>
           {#if namesakes.get(name)!.length > 1}<small class="muted">in group {node?.group}</small>{/if}
         </th>
         <td><Health value={health} /></td>
-        <td class="problems">
-          {#if problems.length}<Problems {problems} link={(id) => linkTo(application, id)} />{:else}<div
-              class="members muted"
-            >
-              {membersOf(application)}
-            </div>{/if}
+        <td class="content">
+          <div class="row"><Versions {application} /><Marks node={marksOf(application)} /></div>
+          <Problems {problems} link={(id) => linkTo(application, id)} />
         </td>
-        <td class="count" data-label="Workloads">{workloads}</td>
-        <td class="count" data-label="Resources">{resources}</td>
+        <td class="resources muted">{resourcesOf(application)}</td>
       </tr>
     {/each}
   </tbody>
@@ -77,23 +64,23 @@
   small {
     font-weight: 400;
   }
-  .members {
+  .row {
+    gap: 2px 16px;
+  }
+  td.resources {
     overflow: hidden;
     font-size: 13px;
     text-overflow: ellipsis;
     white-space: nowrap;
   }
   .title {
-    width: 21%;
+    width: 18%;
   }
   .state {
     width: 136px;
   }
-  .count {
-    width: 100px;
-    text-align: right;
-    color: var(--muted);
-    font-variant-numeric: tabular-nums;
+  .resources {
+    width: 15%;
   }
   @media (width < 800px) {
     table,
@@ -101,8 +88,7 @@
       display: block;
     }
     thead,
-    .members,
-    .count {
+    .resources {
       display: none;
     }
     tbody tr {
@@ -117,7 +103,7 @@
       padding-block: 0;
       border: 0;
     }
-    .problems {
+    .content {
       grid-column: 1 / -1;
     }
   }

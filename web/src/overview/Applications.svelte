@@ -6,15 +6,16 @@
   import Paged from '../components/Paged.svelte';
   import { healths, severityOf } from '../graph/health.ts';
   import { address, type Params } from '../shell/address.svelte.ts';
-  import { applicationsOf, countsOf, filterApplications, orders, sortApplications } from './applications.ts';
+  import { applicationsOf, countsOf, filterApplications, orders, sortApplications, urgencyOf } from './applications.ts';
   import ApplicationTable from './ApplicationTable.svelte';
   import Attention from './Attention.svelte';
+  import Comparison from './Comparison.svelte';
   import FirstSteps from './FirstSteps.svelte';
   import { environmentPage } from './links.ts';
   import { compare } from './rows.ts';
   import Tally from './Tally.svelte';
 
-  /** A page with more than FEW rows shows from MIN_ to MAX_ROWS of each environment: as many as are not ready. */
+  /** A page with more than FEW rows shows from MIN_ to MAX_ROWS of each environment: as many as need attention. */
   const FEW = 20;
   const MIN_ROWS = 5;
   const MAX_ROWS = 12;
@@ -24,6 +25,7 @@
   const [environment, health, text, order] = $derived(
     ['environment', 'health', 'text', 'sort'].map((name) => address.get(name)) as [string, string, string, string],
   );
+  const compared = $derived(address.get('view') === 'compare');
   const all = $derived([...applicationsOf(topology.nodes).values()]);
   const environments = $derived.by(() => {
     const groups = [...Map.groupBy(all, (a) => keyOf(a.environment))].map(([key, applications]) => {
@@ -52,8 +54,10 @@
 </script>
 
 <div class="page">
-  <h1>Applications</h1>
-  {#if topology.snapshots}<Attention />{/if}
+  <div class="row heading">
+    <h1>Applications</h1>
+    <Attention marks={topology.marks} />
+  </div>
   {#if topology.status === 'refused'}
     <p class="muted">There is nothing that you may see.</p>
   {:else if !topology.snapshots}
@@ -68,10 +72,11 @@
       {#each healths.toReversed() as value (value)}
         <button
           type="button"
+          class={{ none: !counts.has(value) }}
           aria-pressed={health === value}
           onclick={() => set({ health: health === value ? undefined : value })}
         >
-          <Health {value} /> <strong class={{ none: !counts.has(value) }}>{counts.get(value) ?? 0}</strong>
+          <Health {value} /> <strong>{counts.get(value) ?? 0}</strong>
         </button>
       {/each}
     </div>
@@ -79,7 +84,7 @@
       <input
         type="search"
         aria-label="Filter applications"
-        placeholder="Filter by name, member or problem"
+        placeholder="Filter by name, member, version or problem"
         value={text}
         oninput={({ currentTarget: { value } }) => set({ text: value }, Boolean(text && value))}
       />
@@ -94,11 +99,28 @@
       <select aria-label="Sort" value={order} onchange={(event) => set({ sort: event.currentTarget.value })}>
         {#each Object.entries(orders) as [value, title] (value)}<option {value}>{title}</option>{/each}
       </select>
+      {#if environments.length > 1}
+        <label>
+          <input type="checkbox" checked={compared} onchange={() => set({ view: compared ? undefined : 'compare' })} />
+          Compare environments
+        </label>
+      {/if}
       <span class="visually-hidden" role="status">{text || health || environment ? `Matches: ${matches}` : ''}</span>
     </div>
-    {#each sections as { key, id, name, applications, rows } (key)}
+    {#if compared && matches}
+      <Comparison
+        matches={sortApplications(
+          sections.flatMap(({ rows }) => rows),
+          order,
+        )}
+        {environments}
+      />
+    {:else if !matches}
+      <p class="card">No application matches the filters. <a href="?">Show all applications</a></p>
+    {/if}
+    {#each compared ? [] : sections as { key, id, name, applications, rows } (key)}
       {const label = $derived(key ? `Applications in ${name}` : 'Applications without an environment')}
-      {const troubled = $derived(rows.filter((row) => row.health !== 'Ready').length)}
+      {const troubled = $derived(rows.filter(urgencyOf).length)}
       {const shown = $derived(
         key && matches > FEW ? rows.slice(0, Math.min(Math.max(troubled, MIN_ROWS), MAX_ROWS)) : rows,
       )}
@@ -120,16 +142,24 @@
           {/if}
         {/if}
       </section>
-    {:else}
-      <p class="card">No application matches the filters. <a href="?">Show all applications</a></p>
     {/each}
   {/if}
 </div>
 
 <style>
+  .heading {
+    margin-bottom: 12px;
+  }
+  h1 {
+    margin: 0 auto 0 0;
+  }
+  label {
+    margin-left: auto;
+    line-height: 24px;
+  }
   .tiles {
     display: grid;
-    grid-template-columns: repeat(6, minmax(0, 1fr));
+    grid-template-columns: repeat(7, minmax(0, 1fr));
     gap: 10px;
   }
   .tiles button {
@@ -152,7 +182,7 @@
     font-weight: 600;
     line-height: 32px;
   }
-  .tiles .none {
+  .tiles .none strong {
     font-weight: 400;
     color: var(--muted);
   }
@@ -160,8 +190,8 @@
     position: relative;
     margin-top: 14px;
   }
-  input {
-    flex: 0 1 340px;
+  [type='search'] {
+    flex: 0 1 360px;
     min-width: 0;
   }
   header {
@@ -185,13 +215,27 @@
   }
   @media (width < 800px) {
     .tiles {
-      grid-template-columns: repeat(3, minmax(0, 1fr));
+      display: flex;
+      flex-wrap: wrap;
       gap: 6px;
     }
     .tiles button {
+      flex: 1 1 auto;
       padding: 6px 6px 2px 8px;
     }
-    input {
+    .tiles strong {
+      font-size: 18px;
+      line-height: 26px;
+    }
+    .tiles .none:not([aria-pressed='true']) {
+      display: none;
+    }
+    label {
+      margin-left: 0;
+    }
+    h1,
+    label,
+    [type='search'] {
       flex-basis: 100%;
     }
     select {

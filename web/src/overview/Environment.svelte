@@ -1,8 +1,8 @@
-<!-- @component The details of an environment: its applications, where it runs them, who may use it, and its recipes. -->
+<!-- @component The details of an environment: its settings, its applications and its recipes. -->
 <script lang="ts">
   import { nameOf } from '../api/client.ts';
+  import type { MarkedNode } from '../api/marks.ts';
   import { query } from '../api/query.svelte.ts';
-  import type { TopologyNode } from '../api/types.gen.ts';
   import Loaded from '../components/Loaded.svelte';
   import Paged from '../components/Paged.svelte';
   import { href } from '../shell/address.svelte.ts';
@@ -10,6 +10,7 @@
   import { sortApplications } from './applications.ts';
   import ApplicationTable from './ApplicationTable.svelte';
   import { graph } from './graph.svelte.ts';
+  import Marks from './Marks.svelte';
   import Tally from './Tally.svelte';
 
   interface Target {
@@ -22,12 +23,26 @@
     compute?: Target;
     providers?: { kubernetes?: Target };
     allowedNamespaces?: string[];
+    approval?: string;
+    drift?: { mode?: string };
+    recovery?: { window?: string };
     deletionPolicy?: string;
     recipePacks?: string[];
     recipes?: Record<string, Record<string, { templateKind: string; templatePath: string }>>;
   }
 
-  let { node }: { node: TopologyNode } = $props();
+  const APPROVALS = new Map([
+    ['None', 'None'],
+    ['Destructive', 'Destructive changes'],
+    ['All', 'All changes'],
+  ]);
+  const DRIFT_MODES = new Map([
+    ['off', 'Not checked'],
+    ['report', 'Reported'],
+    ['repair', 'Repaired automatically'],
+  ]);
+
+  let { node }: { node: MarkedNode } = $props();
   const id = $derived(node.id);
   const applications = $derived(graph.applicationsIn(id));
   const apiVersion = $derived(node.apiVersion);
@@ -39,19 +54,22 @@
 
 <div class="row">
   <Tally {applications} />
+  <Marks {node} />
   <a href={href({ environment: id })}>Show in the graph</a>
 </div>
-{#if applications.length}
-  <h2>Applications</h2>
-  <Paged items={sortApplications(applications, '')}>
-    {#snippet children(page)}<ApplicationTable label="Applications" applications={page} />{/snippet}
-  </Paged>
-{:else if node.reason}
-  <p class="notice">{node.reason}</p>
-{/if}
 <h2>Settings</h2>
 <Loaded query={environment}>
-  {#snippet children({ compute, providers, allowedNamespaces, deletionPolicy, recipePacks, recipes })}
+  {#snippet children({
+    compute,
+    providers,
+    allowedNamespaces,
+    approval,
+    drift,
+    recovery,
+    deletionPolicy,
+    recipePacks,
+    recipes,
+  })}
     {const target = $derived({ ...compute, ...providers?.kubernetes })}
     <dl class="card">
       <dt>Resource group</dt>
@@ -62,6 +80,12 @@
       <dd>{target.namespace ?? 'None'}</dd>
       <dt>Allowed namespaces</dt>
       <dd>{allowedNamespaces?.includes('*') ? 'All' : allowedNamespaces?.join(', ') || 'None'}</dd>
+      <dt>Approval</dt>
+      <dd>{APPROVALS.get(approval ?? 'None') ?? approval}</dd>
+      <dt>Drift</dt>
+      <dd>{DRIFT_MODES.get(drift?.mode ?? 'report') ?? drift?.mode}</dd>
+      <dt>Recovery window</dt>
+      <dd>{recovery?.window ?? 'That of the installation'}</dd>
       <dt>Deletion policy</dt>
       <dd>{deletionPolicy ?? 'Delete'}</dd>
       <dt>Recipe packs</dt>
@@ -73,35 +97,52 @@
         {/each}
       </dd>
     </dl>
-    <h2>Recipes</h2>
-    {#if Object.keys(recipes ?? {}).length}
-      <table class="stacked" aria-label="Recipes">
-        <thead>
-          <tr>
-            {#each ['Type', 'Recipe', 'Kind', 'Template'] as title (title)}<th scope="col">{title}</th>{/each}
-          </tr>
-        </thead>
-        <tbody>
-          {#each Object.entries(recipes ?? {}) as [type, named] (type)}
-            {#each Object.entries(named) as [name, { templateKind, templatePath }] (name)}
-              <tr>
-                <th scope="row"><a href={href({ page: 'types', id: type })}>{type}</a></th>
-                <td data-label="Recipe">
-                  <a href={href({ page: 'recipes', id: `${id}/recipes/${type}/${name}` })}>{name}</a>
-                </td>
-                <td data-label="Kind">{templateKind}</td>
-                <td><code>{templatePath}</code></td>
-              </tr>
-            {/each}
-          {/each}
-        </tbody>
-      </table>
-    {:else}
-      <p class="muted">
-        {recipePacks?.length
-          ? 'Its recipes come from its packs.'
-          : 'It has no recipes, so it cannot provision anything.'}
-      </p>
-    {/if}
   {/snippet}
 </Loaded>
+{#if applications.length}
+  <h2>Applications</h2>
+  <Paged items={sortApplications(applications, '')}>
+    {#snippet children(page)}<ApplicationTable label="Applications" applications={page} />{/snippet}
+  </Paged>
+{:else if node.reason}
+  <p class="notice">{node.reason}</p>
+{/if}
+{#if environment.value}
+  {const { recipePacks, recipes } = $derived(environment.value)}
+  <h2>Recipes</h2>
+  {#if Object.keys(recipes ?? {}).length}
+    <table class="stacked" aria-label="Recipes">
+      <thead>
+        <tr>
+          {#each ['Type', 'Recipe', 'Kind', 'Template'] as title (title)}<th scope="col">{title}</th>{/each}
+        </tr>
+      </thead>
+      <tbody>
+        {#each Object.entries(recipes ?? {}) as [type, named] (type)}
+          {#each Object.entries(named) as [name, { templateKind, templatePath }] (name)}
+            <tr>
+              <th scope="row"><a href={href({ page: 'types', id: type })}>{type}</a></th>
+              <td data-label="Recipe">
+                <a href={href({ page: 'recipes', id: `${id}/recipes/${type}/${name}` })}>{name}</a>
+              </td>
+              <td data-label="Kind">{templateKind}</td>
+              <td><code>{templatePath}</code></td>
+            </tr>
+          {/each}
+        {/each}
+      </tbody>
+    </table>
+  {:else}
+    <p class="muted">
+      {recipePacks?.length ? 'Its recipes come from its packs.' : 'It has no recipes, so it cannot provision anything.'}
+    </p>
+  {/if}
+{/if}
+
+<style>
+  @media (width >= 1100px) {
+    dl {
+      grid-template-columns: repeat(3, max-content minmax(0, 1fr));
+    }
+  }
+</style>

@@ -8,6 +8,7 @@
   import { NOT_READY } from './filter.ts';
   import { graph } from './graph.svelte.ts';
   import { environmentPage } from './links.ts';
+  import Marks from './Marks.svelte';
   import { compare } from './rows.ts';
   import Tally from './Tally.svelte';
 
@@ -48,6 +49,7 @@
         {:else}
           <span class="muted">None</span>
         {/if}
+        {#if node.plans}<Marks node={{ ...node, drift: undefined }} />{/if}
       </td>
       <td>{applications.reduce((sum, a) => sum + a.workloads, 0)}</td>
       <td>{applications.reduce((sum, a) => sum + a.resources, 0)}</td>

@@ -3,9 +3,12 @@
   import { nameOf } from '../api/client.ts';
   import Health from '../components/Health.svelte';
   import Paged from '../components/Paged.svelte';
+  import { clip } from '../forms/text.ts';
+  import { mainVersionOf } from '../graph/versions.ts';
   import { address } from '../shell/address.svelte.ts';
   import { usesOf, type Nodes } from './filter.ts';
   import { graph } from './graph.svelte.ts';
+  import Marks from './Marks.svelte';
   import NodeLink from './NodeLink.svelte';
   import { groupedRows, kindOf } from './rows.ts';
   import { selection } from './selection.ts';
@@ -57,12 +60,14 @@
               <tr class={{ selected: key === selected }}>
                 <th scope="row">
                   <a href={address.with({ node: node.id, operation: undefined })} data-node-id={key}>{node.name}</a>
+                  {#if node.images}<code>{clip(mainVersionOf(node))}</code>{/if}
                   <small class="muted">{kindOf(node)}</small>
                 </th>
                 <td>
                   {#if node.layer === 'environment'}<Tally applications={graph.applicationsIn(key)} />{:else}<Health
                       value={node.health}
                     /> <small>{node.reason ?? node.detail}</small>{/if}
+                  <Marks {node} />
                 </td>
                 <td>
                   {nameOf(node.application)}
@@ -91,6 +96,10 @@
   }
   thead th:nth-child(-n + 2) {
     width: 26%;
+  }
+  code {
+    margin-left: 4px;
+    font-weight: 400;
   }
   .link {
     min-height: 24px;

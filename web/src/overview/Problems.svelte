@@ -17,14 +17,15 @@
 
 {#if problems.length}
   <ul aria-label="Problems">
-    {#each problems.slice(0, limit) as { id, name, health, reason } (id)}
+    {#each problems.slice(0, limit) as { id, name, part, health, reason } (id + health)}
       <li>
         <a href={link(id)} title="{clip(name)}: {clip(reason, 600)}">
           <span class={toneOf(health)}>
             <Icon name={toneOf(health)} /><span class="visually-hidden">{health}</span>
           </span>
           <strong><Name text={clip(name)} /></strong>
-          <span class="reason">{brief(reason)}</span>
+          <span class="muted separator" aria-hidden="true">{part ? '›' : '–'}</span>
+          <span class="reason">{brief(part ? `${part}: ${reason}` : reason)}</span>
         </a>
       </li>
     {/each}
@@ -65,7 +66,7 @@
     color: var(--muted);
     text-overflow: ellipsis;
   }
-  /* A narrow line would end before its point, so the reason gets two lines of its own. */
+  /* A narrow line would end before its point, so the reason gets lines of its own. */
   @media (width < 700px) {
     a {
       flex-wrap: wrap;
@@ -74,9 +75,13 @@
     strong {
       max-width: 85%;
     }
+    .separator {
+      display: none;
+    }
     .reason {
       width: 100%;
-      max-height: 3em;
+      line-height: 20px;
+      overflow-wrap: anywhere;
       white-space: normal;
     }
   }

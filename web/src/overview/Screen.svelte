@@ -73,4 +73,14 @@
     overflow: auto;
     outline: none;
   }
+  /* A long bar must not squeeze the content of a narrow screen, so the page scrolls instead. */
+  @media (width < 700px) {
+    .screen:not(:has(> :global(aside))) {
+      flex: 1 0 auto;
+    }
+    .content {
+      flex: 1 0 420px;
+      contain: size;
+    }
+  }
 </style>

@@ -20,7 +20,7 @@ test.each([
       part('run', 'recipe', 'Degraded', ['set']),
       part('set', 'object', 'Failed'),
     ],
-    want: ['db Failed About set.'],
+    want: ['db things set Failed About set.'],
   },
   {
     name: 'a failed resource says more than its recipe',
@@ -49,7 +49,9 @@ test.each([
   { name: 'an unknown object is no problem', health: 'Ready', members: [part('x', 'object', 'Unknown')], want: [] },
 ])('$name', ({ health, members, want }) => {
   const { problems } = applicationsOf(byKey([application('shop', health), ...members])).get('/shop')!;
-  expect(problems.map(({ name, health, reason }) => `${name} ${health} ${reason}`)).toEqual(want);
+  expect(
+    problems.map(({ name, part, health, reason }) => [name, part, health, reason].filter(Boolean).join(' ')),
+  ).toEqual(want);
 });
 
 const all = [

@@ -1,7 +1,9 @@
 import { keyOf, nameOf } from '../api/client.ts';
+import { DRIFTED, type MarkedNode } from '../api/marks.ts';
 import type { TopologyNode } from '../api/types.gen.ts';
 import { severityOf } from '../graph/health.ts';
 import { isContainer } from '../graph/layers.ts';
+import { imagesOf } from '../graph/versions.ts';
 import { NOT_READY, usesOf, type Nodes } from './filter.ts';
 import { compare } from './rows.ts';
 
@@ -10,6 +12,8 @@ export interface Problem {
   /** The id and the name of the workload or the resource that has the problem. */
   id: string;
   name: string;
+  /** The object that the reason is about, as in "Service db", if it is about one. */
+  part?: string;
   health: string;
   reason: string;
 }
@@ -17,12 +21,12 @@ export interface Problem {
 /** An application or, without `node`, everything in an environment that belongs to no application. */
 export interface Application {
   key: string;
-  node?: TopologyNode;
+  node?: MarkedNode;
   name: string;
   health: string;
   /** The id of the environment, or empty. */
   environment: string;
-  members: TopologyNode[];
+  members: MarkedNode[];
   workloads: number;
   resources: number;
   problems: Problem[];
@@ -58,7 +62,9 @@ export function applicationsOf(nodes: Nodes): Map<string, Application> {
 function problemsOf({ node, members }: Application, nodes: Nodes): Problem[] {
   if (node?.health === 'Ready') return [];
   // The state of an object may never be known, which says nothing against its resource.
-  const troubled = members.filter((n) => n.health !== 'Ready' && (n.health !== 'Unknown' || isMain(n)));
+  const troubled = members.filter(
+    (n) => n.health !== 'Ready' && n.health !== DRIFTED && (n.health !== 'Unknown' || isMain(n)),
+  );
   const subjectOf = new Map(troubled.map((n) => [keyOf(n.id), keyOf(n.resource ?? n.id)]));
   const problems: Problem[] = [];
   for (const parts of groupBySubject(troubled, subjectOf)) {
@@ -67,7 +73,18 @@ function problemsOf({ node, members }: Application, nodes: Nodes): Problem[] {
     const worst = parts.reduce((a, b) => (weightOf(b) > weightOf(a) ? b : a));
     if (waits && worst.health !== 'Failed') continue;
     const { id, name } = nodes.get(subject) ?? worst;
-    problems.push({ id, name, health: worst.health, reason: worst.reason ?? '' });
+    const part = isMain(worst)
+      ? undefined
+      : worst.layer === 'recipe'
+        ? 'recipe'
+        : `${nameOf(worst.type)} ${worst.name}`;
+    problems.push({ id, name, part, health: worst.health, reason: worst.reason ?? '' });
+  }
+  // Drift is never the consequence of another problem.
+  for (const { id, name, drift } of members.filter(isMain)) {
+    if (drift && !problems.some((p) => p.id === id && p.health === 'Failed')) {
+      problems.push({ id, name, health: DRIFTED, reason: drift });
+    }
   }
   if (node && !problems.some(({ health }) => severityOf(health) >= severityOf(node.health))) {
     problems.push({ id: node.id, name: node.name, health: node.health, reason: node.reason ?? '' });
@@ -101,13 +118,13 @@ export function countsOf(applications: Iterable<Application>): Map<string, numbe
   return counts;
 }
 
-/** Keeps the applications with a health, and with all words of a text in their names, members or problems. */
+/** Keeps the applications with a health, and with all words of a text in their names, members, images or problems. */
 export function filterApplications(applications: Application[], health: string, text: string): Application[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   return applications.filter((a) => {
     if (health && (health === NOT_READY ? a.health === 'Ready' : a.health !== health)) return false;
     if (!words.length) return true;
-    const members = a.members.filter(isMain).flatMap(({ name, type, namespace }) => [name, nameOf(type), namespace]);
+    const members = a.members.filter(isMain).flatMap((n) => [n.name, nameOf(n.type), n.namespace, ...imagesOf(n)]);
     const all = [a.name, nameOf(a.environment), a.node?.group, ...members, ...a.problems.map(({ reason }) => reason)];
     const joined = all.join(' ').toLowerCase();
     return words.every((word) => joined.includes(word));
@@ -117,11 +134,28 @@ export function filterApplications(applications: Application[], health: string, 
 /** The titles of the orders, by the value of the parameter `sort`. */
 export const orders = { '': 'Worst first', name: 'By name', size: 'Largest first' };
 
+/** Returns a number that is higher for worse health. It is 0 only if the application is ready and no plan waits for it. */
+export function urgencyOf(application: Application): number {
+  return 2 * severityOf(application.health) + Number(Boolean(marksOf(application).plans?.length));
+}
+
 export function sortApplications(applications: Application[], order: string): Application[] {
-  const rank = (a: Application) =>
-    order === 'name' ? 0 : order === 'size' ? a.workloads + a.resources : severityOf(a.health);
+  const rank = (a: Application) => (order === 'name' ? 0 : order === 'size' ? a.workloads + a.resources : urgencyOf(a));
   return applications.toSorted(
     (a, b) =>
       rank(b) - rank(a) || Number(!a.node) - Number(!b.node) || compare(a.name, b.name) || compare(a.key, b.key),
   );
+}
+
+/** Returns the members whose versions stand for an application: its workloads, or else the resources that run something. */
+export function runnersOf({ members }: Application): MarkedNode[] {
+  const workloads = members.filter(({ layer }) => layer === 'workload');
+  return (workloads.length ? workloads : members.filter((n) => isMain(n) && n.images)).sort(
+    (a, b) => compare(a.name, b.name) || compare(a.id, b.id),
+  );
+}
+
+/** Returns the marks of an application, or those of the members that belong to none. */
+export function marksOf({ node, members, health, environment }: Application) {
+  return node ?? { id: environment, health, plans: [...new Set(members.flatMap(({ plans = [] }) => plans))] };
 }

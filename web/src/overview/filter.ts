@@ -1,8 +1,10 @@
 import { keyOf } from '../api/client.ts';
+import type { MarkedNode } from '../api/marks.ts';
 import type { TopologyNode } from '../api/types.gen.ts';
 import { usersOf } from '../graph/path.ts';
+import { imagesOf } from '../graph/versions.ts';
 
-export type Nodes = ReadonlyMap<string, TopologyNode>;
+export type Nodes = ReadonlyMap<string, MarkedNode>;
 
 /** The titles of the filters, by their parameter in the address. */
 export const filterTitles = {
@@ -61,7 +63,8 @@ export function filterNodes(nodes: Nodes, filters: Filters): Filtered {
 function predicate({ cluster, health, layer, type, text = '' }: Filters): (node: TopologyNode) => boolean {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const hasWords = (node: TopologyNode) => {
-    const all = [node.name, node.type, node.namespace, node.owner, node.detail, node.reason].join(' ').toLowerCase();
+    const texts = [node.name, node.type, node.namespace, node.owner, node.detail, node.reason, ...imagesOf(node)];
+    const all = texts.join(' ').toLowerCase();
     return words.every((word) => all.includes(word));
   };
   return (node) =>

@@ -1,4 +1,5 @@
 import { keyOf, nameOf } from '../api/client.ts';
+import type { MarkedNode } from '../api/marks.ts';
 import type { TopologyNode } from '../api/types.gen.ts';
 import { layerOf, rankOf } from '../graph/layers.ts';
 import type { Nodes } from './filter.ts';
@@ -11,7 +12,7 @@ export interface Group {
 
 export interface Row {
   key: string;
-  node: TopologyNode;
+  node: MarkedNode;
   group: Group;
 }
 

@@ -1,6 +1,7 @@
 <!-- @component Everything that is known about one node. It reads again whenever a node changes that matters to it. -->
 <script lang="ts">
   import { keyOf, SYSTEM } from '../api/client.ts';
+  import { DRIFTED } from '../api/marks.ts';
   import { OPERATIONS } from '../api/operations.ts';
   import { query, type Query } from '../api/query.svelte.ts';
   import type { Explanation, Operation, Resource, TopologyNode } from '../api/types.gen.ts';
@@ -16,12 +17,14 @@
   import Deletion from './Deletion.svelte';
   import Drift from './Drift.svelte';
   import Facts from './Facts.svelte';
+  import Images from './Images.svelte';
   import Inspection from './Inspection.svelte';
   import Neighbours from './Neighbours.svelte';
   import Operations from './Operations.svelte';
   import Properties from './Properties.svelte';
 
-  let { node }: { node: TopologyNode } = $props();
+  /** `onexplained` reports whether the explanation, which looks at more than health does, has found nothing wrong. */
+  let { node, onexplained }: { node: TopologyNode; onexplained: (ready: boolean) => void } = $props();
 
   // The queries read these values and not the node, which every change replaces.
   const id = $derived(node.id);
@@ -58,6 +61,10 @@
     () => graph.revisionOf([keyOf(provisioned)]),
   );
 
+  const faultless = $derived(explanation.value?.ready !== false);
+  const healthy = $derived(node.health === 'Ready' || node.health === DRIFTED);
+  $effect(() => onexplained(faultless));
+
   // The operation that matters most may belong to another resource of the chain.
   const operations = $derived.by(() => {
     const [related, own] = [explanation.value?.operation, history.value ?? []];
@@ -68,7 +75,10 @@
       ? keysWhere(
           graph.nodes,
           (n, other) =>
-            n.health !== 'Ready' && other !== key && [n.application, n.environment].map(keyOf).includes(key),
+            n.health !== 'Ready' &&
+            n.health !== DRIFTED &&
+            other !== key &&
+            [n.application, n.environment].map(keyOf).includes(key),
         )
       : [],
   );
@@ -83,16 +93,17 @@
 
 {#if explained}
   <section aria-label="Cause">
-    <h3>{explanation.value?.ready === false ? 'Why it is not ready' : 'State'}</h3>
-    {#if node.reason && explanation.value?.ready !== false}<p>{node.reason}</p>{/if}
+    <h3>{faultless ? 'State' : healthy ? 'Warning' : 'Why it is not ready'}</h3>
+    {#if node.reason && faultless && !healthy}<p>{node.reason}</p>{/if}
     <Loaded query={explanation}>
       {#snippet children(value)}{#if value}<Causes explanation={value} />{/if}{/snippet}
     </Loaded>
   </section>
-{:else if node.reason}
+{:else if node.reason && !healthy}
   <p class="notice">{node.reason}</p>
 {/if}
 {#if drifting}<Drift id={drifting} />{/if}
+{#if node.images}<Images images={node.images} />{/if}
 {#if provisioned && !cloudOf(id)}<Inspection {node} />{/if}
 <Neighbours title="Not ready" entries={entriesOf(troubled)} />
 {#if operations.length || history.error}

@@ -1,22 +1,20 @@
-<!-- @component Shows the drift of a resource, or links to that of the members of an application or an environment. -->
+<!-- @component Shows the drift of a resource or a stack, and links to that of its members. -->
 <script lang="ts">
-  import { nameOf } from '../api/client.ts';
-  import { longPoll } from '../api/longpoll.svelte.ts';
-  import type { DriftList } from '../api/types.gen.ts';
+  import { keyOf, nameOf } from '../api/client.ts';
+  import { driftOf } from '../api/marks.ts';
   import { clip } from '../forms/text.ts';
   import { sameId } from '../pages/catalog/ids.ts';
-  import { readDrift } from '../pages/drift/drift.ts';
   import Report from '../pages/drift/Report.svelte';
   import { href } from '../shell/address.svelte.ts';
-  import { api } from '../shell/session.svelte.ts';
+  import { topology } from '../shell/session.svelte.ts';
 
-  let { id }: { id: string } = $props();
+  /** `members` are the ids of a stack's resources. Those of an application or an environment name it themselves. */
+  let { id, members = [] }: { id: string; members?: string[] } = $props();
 
-  const drift = longPoll<DriftList>(
-    (known, options) => readDrift(api, id, known, options),
-    () => id,
+  const keys = $derived(new Set([id, ...members].map(keyOf)));
+  const reports = $derived(
+    topology.marks.drift.filter((r) => keys.has(keyOf(r.id)) || sameId(r.application, id) || sameId(r.environment, id)),
   );
-  const reports = $derived(drift.value?.value.filter(({ summary }) => summary) ?? []);
 </script>
 
 {#if reports.length}
@@ -26,7 +24,7 @@
       {#if sameId(report.id, id)}
         <Report {report} />
       {:else}
-        <p><a href={href({ page: 'drift', id: report.id })}>{nameOf(report.id)}</a>: {clip(report.summary, 300)}</p>
+        <p><a href={href({ page: 'drift', id: report.id })}>{nameOf(report.id)}</a>: {clip(driftOf(report), 300)}</p>
       {/if}
     {/each}
     {#if reports.length > 20}<a href={href({ page: 'drift', id })}>Show all {reports.length}</a>{/if}

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { keyOf } from '../api/client.ts';
+  import { DRIFTED } from '../api/marks.ts';
   import type { TopologyNode } from '../api/types.gen.ts';
   import Failure from '../components/Failure.svelte';
   import Logs from '../inspect/Logs.svelte';
@@ -22,7 +23,7 @@
   const objects = $derived(
     list.value?.objects.filter(({ id, pod }) => whole || keyOf(id) === key || keyOf(pod?.workload) === key) ?? [],
   );
-  const open = $state({ log: untrack(() => node.health !== 'Ready'), yaml: false });
+  const open = $state({ log: untrack(() => !['Ready', DRIFTED].includes(node.health)), yaml: false });
 </script>
 
 {#if list.error}<Failure error={list.error} retry={list.reload} />{/if}

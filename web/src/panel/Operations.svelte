@@ -7,8 +7,10 @@
   import Health from '../components/Health.svelte';
   import OperationLog from '../components/OperationLog.svelte';
   import Time from '../components/Time.svelte';
-  import { address } from '../shell/address.svelte.ts';
+  import { address, href } from '../shell/address.svelte.ts';
   import { api } from '../shell/session.svelte.ts';
+  import Changes from './Changes.svelte';
+  import { originOf, titleOf, typeOf } from './history.ts';
 
   interface Props {
     operations: Operation[];
@@ -21,15 +23,6 @@
   const chosen = $derived(address.get(parameter));
   const first = $derived(parents || chosen === 'none' ? undefined : operations[0]);
   const open = $derived(operations.find((o) => o.name === chosen) ?? first);
-
-  /** Describes the type of an operation's resource, and the deployment or the stack that it was part of. */
-  function contextOf({ resourceId, parent }: Operation): string {
-    const typeOf = (id: string) => id.split('/').at(-2);
-    const origin = parents?.find(({ name }) => name === parent)?.resourceId;
-    if (!origin) return `${typeOf(resourceId)}`;
-    const kind = { deployments: 'deployment ', deploymentStacks: 'stack ' }[typeOf(origin)!] ?? '';
-    return `${typeOf(resourceId)}, through ${kind}${nameOf(origin)}`;
-  }
 
   /** The server retries only the latest operation of a resource. */
   function canRetry(operation: Operation): boolean {
@@ -54,7 +47,7 @@
   {/each}
 {/snippet}
 
-<ul class="entries">
+<ul class="entries operations">
   {#each operations as operation (operation.name)}
     {const { id, name, verb, status, resourceId } = $derived(operation)}
     <li>
@@ -65,15 +58,25 @@
         onclick={() => address.update({ [parameter]: operation === open ? 'none' : name }, true)}
       >
         <span class="what">
-          {verb === 'DELETE' ? 'Delete' : 'Write'}
-          {nameOf(resourceId)}
-          {#if parents}<small class="muted">{contextOf(operation)}</small>{/if}
+          <strong>{titleOf(operation)}</strong>
+          {#if parents}<small class="muted type">{typeOf(resourceId)}</small>{/if}
+          <small class="origin">
+            {originOf(
+              operation,
+              parents?.find((parent) => parent.name === operation.parent),
+            )}
+            {operation.changeType === 'NoChange' ? '(no change)' : ''}
+          </small>
         </span>
         <Health value={status} />
         {#if parents}<small class="muted duration">{durationOf(operation)}</small>{/if}
         <small><Time value={operation.startTime} /></small>
       </button>
+      <Changes {operation} limit={operation === open ? undefined : 3} />
       {#if operation === open}
+        {#if operation.plan}
+          <p><a href={href({ page: 'plans', id: operation.plan })}>Show its plan</a></p>
+        {/if}
         {#if canRetry(operation)}
           <Action
             label="Retry"
@@ -122,16 +125,53 @@
     content: '▾' / '';
   }
   .what {
+    display: flex;
     flex: 1;
+    flex-wrap: wrap;
+    column-gap: 8px;
+    align-items: baseline;
+    min-width: 0;
+    overflow-wrap: anywhere;
   }
-  small {
+  strong {
+    font-weight: 600;
+  }
+  .head > small {
     flex: none;
+  }
+  .origin {
+    font-size: 13px;
+  }
+  p {
+    margin: 4px 0 4px 20px;
+    font-size: 13px;
   }
   .duration {
     min-width: 70px;
     text-align: right;
   }
-  @media (width < 700px) {
+  .operations {
+    container-type: inline-size;
+  }
+  /* In the panel and on a phone, the origin gets a line of its own. */
+  @container (width < 620px) {
+    .head {
+      flex-wrap: wrap;
+      row-gap: 0;
+    }
+    .what {
+      display: contents;
+    }
+    strong {
+      flex: 1;
+      min-width: 0;
+    }
+    .origin {
+      flex-basis: 100%;
+      order: 1;
+      padding-left: 16px;
+    }
+    .type,
     .duration {
       display: none;
     }

@@ -4,6 +4,7 @@
   import type { TopologyNode } from '../api/types.gen.ts';
   import Health from '../components/Health.svelte';
   import { graph } from '../overview/graph.svelte.ts';
+  import Marks from '../overview/Marks.svelte';
   import { kindOf } from '../overview/rows.ts';
   import Tally from '../overview/Tally.svelte';
   import { address } from '../shell/address.svelte.ts';
@@ -14,6 +15,7 @@
   const node = $derived(graph.nodes.get(key));
   let last: TopologyNode | undefined = $state.raw();
   const shown = $derived(node ?? last);
+  let warned = $state(false);
 
   $effect(() => {
     // A workload or a Recipe gets another id when the control plane registers it. Its old id then names an object.
@@ -36,8 +38,13 @@
         {#if node?.layer === 'environment'}
           <Tally applications={graph.applicationsIn(key)} />
         {:else if node}
-          <Health value={node.health} />
+          {#if warned && node.health === 'Ready'}
+            <Health value="Degraded" label="Ready, with a warning" />
+          {:else}
+            <Health value={node.health} />
+          {/if}
           <small class="muted">{node.detail}</small>
+          <Marks {node} />
         {:else if last}
           <p class="notice">{last.name} has been deleted.</p>
         {:else}
@@ -47,7 +54,7 @@
     </div>
     <button type="button" aria-label="Close the details" onclick={onclose}>✕</button>
   </header>
-  {#if node && shown}<Details node={shown} />{/if}
+  {#if node && shown}<Details node={shown} onexplained={(ready) => (warned = !ready)} />{/if}
 </aside>
 
 <style>

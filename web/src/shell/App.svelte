@@ -1,12 +1,13 @@
 <!-- @component The frame of every page: navigation, the state of the connection, and the keyboard shortcuts. -->
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { SYSTEM } from '../api/client.ts';
+  import { isTemporary, SYSTEM } from '../api/client.ts';
   import { query } from '../api/query.svelte.ts';
   import type { Permissions } from '../api/types.gen.ts';
   import { pages } from '../pages/pages.ts';
   import Search from '../search/Search.svelte';
   import { address, href } from './address.svelte.ts';
+  import { followMarks } from './marks.svelte.ts';
   import { api, session, setToken, shownTopology, summary, topology } from './session.svelte.ts';
   import Shortcuts from './Shortcuts.svelte';
   import SignIn from './SignIn.svelte';
@@ -14,6 +15,7 @@
 
   const page = $derived(pages.find(({ name }) => name === address.get('page')));
   const caller = query((signal) => api.json<Permissions>(`${SYSTEM}/permissions`, { signal }));
+  const { drift } = followMarks();
   let main: HTMLElement;
 
   const shown = $derived(shownTopology());
@@ -24,6 +26,12 @@
   $effect(() =>
     session.rejection || shown !== summary ? undefined : untrack(() => summary.follow(api, { summary: 'true' })),
   );
+
+  /** Scrolls the link of the current page to the middle of a narrow navigation. */
+  function revealCurrent(nav: HTMLElement) {
+    const link = nav.children[pages.findIndex(({ name }) => name === page?.name)];
+    if (link instanceof HTMLElement) nav.scrollLeft = link.offsetLeft - (nav.clientWidth - link.offsetWidth) / 2;
+  }
 
   /** Follows a link to another view without loading the page again. */
   function followLink(event: MouseEvent) {
@@ -44,7 +52,7 @@
   <header>
     <button type="button" class="skip" onclick={() => main.focus()}>Skip to the content</button>
     <a class="brand" href={href({})}><img src="./icon.svg" alt="" width="22" height="22" /> Radial</a>
-    <nav class="tab-links" aria-label="Pages">
+    <nav class="tab-links" aria-label="Pages" {@attach revealCurrent}>
       {#each pages as { name, title } (name)}
         <a href={href({ page: name })} aria-current={name === page?.name ? 'page' : undefined}>{title}</a>
       {/each}
@@ -59,7 +67,7 @@
       {#if session.hasToken}<button type="button" onclick={() => setToken(undefined)}>Sign out</button>{/if}
     </div>
   </header>
-  <main bind:this={main} tabindex="-1">
+  <main bind:this={main} tabindex="-1" class={{ outdated: shown.status === 'lost' }}>
     {#if session.rejection}
       <SignIn />
     {:else}
@@ -70,6 +78,8 @@
           </p>
         {:else if shown.status === 'refused'}
           <p class="notice"><strong>You do not have permission.</strong> {shown.refusal}</p>
+        {:else if drift.error && isTemporary(drift.error)}
+          <p class="notice">Drift cannot be read, so it is not marked. {drift.error.message}</p>
         {/if}
         {#each shown.warnings as warning, i (i)}<p class="notice">{warning}</p>{/each}
       </div>
@@ -139,6 +149,10 @@
     overflow: auto;
     outline: none;
   }
+  /* What was well when the connection was lost may no longer be. */
+  .outdated {
+    --good: var(--muted);
+  }
   .notices {
     padding: 0 24px;
   }
@@ -161,8 +175,14 @@
     .notices {
       padding-inline: 12px;
     }
+    /* One row that scrolls leaves the screen to the page. */
     nav {
-      margin-inline: -6px;
+      flex-wrap: nowrap;
+      min-width: 0;
+      margin-inline: -12px;
+      padding-inline: 6px;
+      overflow-x: auto;
+      scrollbar-width: none;
     }
   }
 </style>

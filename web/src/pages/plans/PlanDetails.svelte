@@ -37,6 +37,8 @@
       </dd>
       <dt>Request</dt>
       <dd>{titleOf(plan)}{groupOf(plan.target) ? `, in the group ${groupOf(plan.target)}` : ''}</dd>
+      <dt>Summary</dt>
+      <dd>{plan.summary}</dd>
       <dt>Author</dt>
       <dd>
         {plan.author}{plan.owner ? `, for ${plan.owner.kind} ${plan.owner.namespace}/${plan.owner.name}` : ''},
@@ -57,28 +59,18 @@
       <dd><Time value={plan.appliedAt ?? plan.expiresAt} /></dd>
     </dl>
 
-    <h2>Changes</h2>
     {#snippet warning()}
       {#if plan.destructive}
         <p class="notice error">This plan deletes or replaces something, may do so, or removes a protection.</p>
       {/if}
     {/snippet}
     {@render warning()}
-    <Difference changes={(plan.changes ?? []).map(asStackChange)} />
-    {#if plan.unknown?.length}
-      <h2>Known only during the run</h2>
-      <p class="muted">The plan does not bind these values.</p>
-      <ul aria-label="Known only during the run">
-        {#each plan.unknown as text, i (i)}<li>{clip(text, 1000)}</li>{/each}
-      </ul>
-    {/if}
-
     {#if plan.state === WAITING}
-      <h2>Decide</h2>
-      <div class="row">
+      <div class="row decision">
         {#each [['Approve', 'approve'], ['Reject', 'reject']] as const as [label, action] (action)}
           <Action
             {label}
+            primary={action === 'approve' && !plan.destructive}
             question="{label} the plan {plan.name}?"
             unavailable={plan.cannotApprove}
             run={() => act(action, { comment })}
@@ -90,7 +82,6 @@
         {/each}
       </div>
     {:else if ['Ready', 'Approved'].includes(plan.state) && !plan.owner && plan.kind !== 'Refresh'}
-      <h2>Apply the plan</h2>
       <Action
         label="Apply"
         question="Apply the plan {plan.name}?"
@@ -102,6 +93,17 @@
         {@render warning()}
       </Action>
     {/if}
+
+    <h2>Changes</h2>
+    <Difference changes={(plan.changes ?? []).map(asStackChange)} />
+    {#if plan.unknown?.length}
+      <h2>Known only during the run</h2>
+      <p class="muted">The plan does not bind these values.</p>
+      <ul aria-label="Known only during the run">
+        {#each plan.unknown as text, i (i)}<li>{clip(text, 1000)}</li>{/each}
+      </ul>
+    {/if}
+
     {#if plan.operation}
       <h2>Log of its operation</h2>
       <OperationLog operation="{OPERATIONS}/{plan.operation}" />
@@ -110,6 +112,9 @@
 </Loaded>
 
 <style>
+  .decision {
+    margin-top: 12px;
+  }
   .comment {
     display: grid;
     gap: 4px;

@@ -5,7 +5,7 @@
   let { state }: { state: string } = $props();
 
   const healths = new Map([
-    [WAITING, 'Degraded'],
+    [WAITING, WAITING],
     ['Ready', 'Pending'],
     ['Approved', 'Pending'],
     ['Applied', 'Succeeded'],
@@ -13,4 +13,5 @@
   ]);
 </script>
 
-<Health value={healths.get(state) ?? 'Unknown'} label={state === WAITING ? 'Waiting for approval' : state} />
+<!-- An applied plan was only accepted, and its operation may have failed. -->
+<Health plain value={healths.get(state) ?? 'Unknown'} label={state === WAITING ? 'Waiting for approval' : state} />

@@ -4,6 +4,7 @@
   import { OPERATIONS } from '../../api/operations.ts';
   import Action from '../../components/Action.svelte';
   import Failure from '../../components/Failure.svelte';
+  import Health from '../../components/Health.svelte';
   import Loaded from '../../components/Loaded.svelte';
   import OperationLog from '../../components/OperationLog.svelte';
   import Value from '../../components/Value.svelte';
@@ -67,12 +68,12 @@
           )}
         />{/if}
 
-      <Drift {id} />
+      <Drift {id} members={p.resources.map((resource) => describeResource(resource).node)} />
 
       <h2>Resources</h2>
       <Table
         label="Resources"
-        columns={['Name', 'Scope', 'Status', 'Deny status']}
+        columns={['Name', 'Health', 'Scope', 'Status', 'Deny status']}
         rows={p.resources}
         empty="The stack manages no resources."
         text={(r) => [r.id, ...Object.values(describeResource(r)), r.status]}
@@ -83,6 +84,9 @@
           <td>
             {#if node}<a href={nodePage(node)}>{clip(name)}</a>{:else}{clip(name)}{/if}
             <small>{type}</small>
+          </td>
+          <td>
+            {#if node}<Health value={node.health} />{/if}
           </td>
           <td>{scope || (id === resource.id && resource.extension?.name) || 'Control plane'}</td>
           <td>{resource.status}<small>{clip(resource.error?.message ?? resource.note, 1000)}</small></td>

@@ -47,11 +47,11 @@
         <div class="steps">
           <div>
             <strong>1. Add a Recipe to your chart</strong>
-            <Command text={example.manifest} what="the Recipe" />
+            <Command text={example.manifest} what="the Recipe" yaml />
           </div>
           <div>
             <strong>2. Annotate your workload</strong>
-            <Command text={example.annotations} what="the annotation" />
+            <Command text={example.annotations} what="the annotation" yaml />
           </div>
           <div>
             <strong>3. Read these variables</strong>

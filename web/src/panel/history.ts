@@ -1,0 +1,74 @@
+import { keyOf, nameOf } from '../api/client.ts';
+import type { FieldChange, Operation } from '../api/types.gen.ts';
+
+const actions = new Map([
+  ['Create', 'Create'],
+  ['Modify', 'Update'],
+  ['Deploy', 'Redeploy'],
+  ['Refresh', 'Refresh'],
+  ['Retry', 'Retry the refresh of'],
+  ['Repair', 'Repair the drift of'],
+  ['Revoke', 'Revoke cloud roles of'],
+  ['RevokeOnly', 'Revoke cloud roles of'],
+  ['Undelete', 'Bring back'],
+]);
+const origins = new Map([
+  ['deployments', 'deployment'],
+  ['deploymentstacks', 'stack'],
+  ['environments', 'environment'],
+]);
+
+export function typeOf(id: string): string {
+  return id.split('/').at(-2) ?? '';
+}
+
+/** Says what an operation does, as in "Update web". Of an earlier release's operation, only the verb is known. */
+export function titleOf({ verb, kind = '', changeType = '', resourceId }: Operation): string {
+  const action = verb === 'DELETE' ? 'Delete' : (actions.get(changeType) ?? actions.get(kind) ?? 'Write');
+  return `${action} ${nameOf(resourceId)}`;
+}
+
+function describe(id: string): string {
+  return [origins.get(typeOf(id).toLowerCase()), nameOf(id)].filter(Boolean).join(' ');
+}
+
+/** Says who started an operation and in which way, as far as that was recorded. `parent` is the one that it was part of. */
+export function originOf({ kind, author = '', owner, manager, causes = [] }: Operation, parent?: Operation): string {
+  // A recipe writes under the id of its resource.
+  const name = author.startsWith('/') ? `the recipe of ${nameOf(author)}` : author;
+  if (kind && !['Write', 'Delete', 'Undelete'].includes(kind)) {
+    const changed = causes.map(describe).join(' and ');
+    const cause = changed && `, because ${changed} ${name ? `was changed by ${name}` : 'changed'}`;
+    return `by Radial${cause}`;
+  }
+  const cascade = parent?.verb === 'DELETE' && !origins.has(typeOf(parent.resourceId).toLowerCase());
+  const way = parent ? (cascade ? 'a deletion' : !author.startsWith('/') && describe(parent.resourceId)) : owner;
+  const by = manager || name || (kind && !owner ? 'anonymous' : '');
+  return [by && `by ${by}`, way && `through ${way}`].filter(Boolean).join(', ');
+}
+
+/**
+ * Leaves out the writes that changed nothing, as most of a deployment do, and the refreshes that a later operation has
+ * replaced. The operations are ordered newest first.
+ */
+export function withoutNoise(operations: Operation[]): Operation[] {
+  const latest = new Map(operations.toReversed().map((operation) => [keyOf(operation.resourceId), operation]));
+  return operations.filter((operation) => {
+    const { kind, changeType, status, resourceId } = operation;
+    const replaced = kind === 'Refresh' && status === 'Canceled' && latest.get(keyOf(resourceId)) !== operation;
+    return !replaced && !(changeType === 'NoChange' && status === 'Succeeded');
+  });
+}
+
+/** Returns the texts of a change. Both values lose the folders that they share, such as the registry of an image. */
+export function textsOf({ path, before = '', after = '' }: FieldChange) {
+  const plain = (json: string) => (/^".+"$/.test(json) ? (JSON.parse(json) as string) : json);
+  // The type and the name of a resource that is added or removed say enough.
+  const brief = (text: string) => (before && after ? text : text.replace(/^\/planes\/.*\/([^/]+\/[^/]+)$/, '$1'));
+  const [from, to] = [brief(plain(before)), brief(plain(after))];
+  const folders = from.slice(0, from.lastIndexOf('/') + 1);
+  const shared = before.startsWith('"') && after.startsWith('"') && to.startsWith(folders) ? folders.length : 0;
+  // The quotes remain if they are the only difference.
+  const [old, next] = from === to ? [before, after] : [from.slice(shared), to.slice(shared)];
+  return { field: path.replace(/^properties\./, ''), before: old, after: next };
+}

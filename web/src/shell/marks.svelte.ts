@@ -1,0 +1,29 @@
+import { untrack } from 'svelte';
+import { longPoll } from '../api/longpoll.svelte.ts';
+import type { Query } from '../api/query.svelte.ts';
+import type { DriftList, PlanList } from '../api/types.gen.ts';
+import { readDrift } from '../pages/drift/drift.ts';
+import { readPlans, WAITING } from '../pages/plans/plans.ts';
+import { api, shownTopology, summary, topology } from './session.svelte.ts';
+
+/**
+ * Follows the drift and the waiting plans of the whole installation, with one request each, and marks the topologies
+ * with them. Call it while a component initializes.
+ */
+export function followMarks(): { drift: Query<DriftList> } {
+  // A refused request is sent again when the user gets a role.
+  const refused = () => shownTopology().status === 'refused';
+  const drift = longPoll<DriftList>((known, o) => readDrift(api, '', known, o), refused);
+  const query = { state: WAITING, affected: 'true' };
+  const plans = longPoll<PlanList>((known, o) => readPlans(api, known, { ...o, query }), refused);
+  // Most responses change nothing, and new marks would make every page compute its nodes again.
+  const revision = $derived(`${drift.value?.revision} ${plans.value?.value.map(({ name }) => name)}`);
+  $effect.pre(() => {
+    void revision;
+    topology.marks = summary.marks = untrack(() => ({
+      drift: drift.value?.value.filter((report) => report.summary) ?? [],
+      plans: plans.value?.value ?? [],
+    }));
+  });
+  return { drift };
+}
