@@ -59,17 +59,7 @@
 </div>
 <h2>Settings</h2>
 <Loaded query={environment}>
-  {#snippet children({
-    compute,
-    providers,
-    allowedNamespaces,
-    approval,
-    drift,
-    recovery,
-    deletionPolicy,
-    recipePacks,
-    recipes,
-  })}
+  {#snippet children({ compute, providers, allowedNamespaces, approval, drift, recovery, deletionPolicy, recipePacks })}
     {const target = $derived({ ...compute, ...providers?.kubernetes })}
     <dl class="card">
       <dt>Resource group</dt>

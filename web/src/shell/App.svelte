@@ -27,12 +27,6 @@
     session.rejection || shown !== summary ? undefined : untrack(() => summary.follow(api, { summary: 'true' })),
   );
 
-  /** Scrolls the link of the current page to the middle of a narrow navigation. */
-  function revealCurrent(nav: HTMLElement) {
-    const link = nav.children[pages.findIndex(({ name }) => name === page?.name)];
-    if (link instanceof HTMLElement) nav.scrollLeft = link.offsetLeft - (nav.clientWidth - link.offsetWidth) / 2;
-  }
-
   /** Follows a link to another view without loading the page again. */
   function followLink(event: MouseEvent) {
     const link = (event.target as Element).closest('a')?.getAttribute('href');
@@ -52,7 +46,7 @@
   <header>
     <button type="button" class="skip" onclick={() => main.focus()}>Skip to the content</button>
     <a class="brand" href={href({})}><img src="./icon.svg" alt="" width="22" height="22" /> Radial</a>
-    <nav class="tab-links" aria-label="Pages" {@attach revealCurrent}>
+    <nav class="tab-links" aria-label="Pages">
       {#each pages as { name, title } (name)}
         <a href={href({ page: name })} aria-current={name === page?.name ? 'page' : undefined}>{title}</a>
       {/each}
@@ -175,14 +169,12 @@
     .notices {
       padding-inline: 12px;
     }
-    /* One row that scrolls leaves the screen to the page. */
     nav {
-      flex-wrap: nowrap;
-      min-width: 0;
-      margin-inline: -12px;
-      padding-inline: 6px;
-      overflow-x: auto;
-      scrollbar-width: none;
+      margin-inline: -4px;
+    }
+    /* The links of a phone then fit into two rows. */
+    header nav.tab-links a {
+      padding-inline: 4px;
     }
   }
 </style>
