@@ -35,3 +35,27 @@ test('an application whose worker crashes', async ({ page, stack }) => {
   await page.mouse.move(0, 0);
   await page.screenshot({ path: join(ROOT, 'docs/images/dashboard.png'), animations: 'disabled' });
 });
+
+test('two environments with drift and a plan that waits', async ({ page, stack }) => {
+  const file = 'examples/staging-and-production/shop.bicep';
+  const apply = (environment: string, tag: string, ...flags: string[]) =>
+    stack.radial('stack', 'apply', 'shop', '-f', file, '-e', environment, `-p=tag=${tag}`, ...flags);
+  await stack.radial('env', 'create', 'staging', 'production', '--from', 'default');
+  await Promise.all([apply('staging', '1.6'), apply('production', '1.5')]);
+  await stack.radial('env', 'update', 'production', '--approval', 'All');
+  await expect(apply('production', '1.6', '--timeout=5s')).rejects.toThrow('approval');
+  await stack.kubectl(
+    '-n',
+    'staging',
+    'set',
+    'image',
+    'deployment/api',
+    'api=registry.example.com/shop/api:1.6-hotfix',
+  );
+  await page.setViewportSize({ width: 1240, height: 700 });
+  await page.goto('');
+  await expect(page.getByRole('link', { name: 'Plan waits', exact: true })).toBeVisible();
+  await expect(page.getByRole('row', { name: 'Drifted' })).toContainText('1.6-hotfix');
+  await expect(page.getByText('→')).toBeHidden();
+  await page.screenshot({ path: join(ROOT, 'docs/images/applications.png'), animations: 'disabled' });
+});
