@@ -154,6 +154,79 @@
       critical: true
       text: >-
         While old replicas run, they may still let a chart delete an object as a hook, and ask for approval to delete a finished Job.
+    - topic: containers
+      text: >-
+        With the new bundled recipe for `Radius.Compute/containers`, a container whose connection states an Azure role gets that role
+        instead of a warning. Its next run fails with `GrantRefused` unless the environment allows the role (`radial env update
+        --allow-role`) or the connection declines it (`iam: {kind: 'none'}`). With the earlier recipe it keeps the warning. No other pod
+        template changes.
+    - topic: workloads
+      text: >-
+        `radial wait recipe/NAME` and `deployment/NAME` now fail once a refusal (namespace, missing environment, type or recipe, invalid
+        parameter) has lasted for `--settle` (5s). A pipeline that creates the environment while it waits needs a longer `--settle`.
+    - topic: azure
+      critical: true
+      text: >-
+        The first run after the upgrade writes declared Key Vault secrets and a site's app settings and connection strings once more. From
+        then on a run overwrites those that were changed by hand, as ARM does, and removes app settings that the template lacks. Without
+        the right to list a site's settings (`Microsoft.Web/sites/config/list/action`) they are written in each run.
+    - topic: azure
+      critical: true
+      text: >-
+        Settings of a stack's or recipe's own Azure resource, such as `blobServices/default`, now appear among its resources and in drift
+        checks. The earlier release could report a role assignment as deleted or detached while it stayed in force: check `az role
+        assignment list` for roles that you have withdrawn.
+    - topic: terraform
+      critical: true
+      text: >-
+        With `terraform.enabled`, the server and worker pods now request `terraform.cacheSize` (10Gi) of `ephemeral-storage`. On nodes
+        with small disks, or under a quota, set a smaller `cacheSize` or `resources.requests.ephemeral-storage` first.
+    - topic: all
+      text: >-
+        On nodes without Landlock, the server logs an error and `radial doctor` reports `SandboxMissing` also without Terraform, because
+        Helm recipes need the sandbox.
+    - topic: terraform
+      text: >-
+        The provider `azurerm` no longer registers resource providers. For a new subscription whose identity may do that, set the
+        environment's variable `ARM_RESOURCE_PROVIDER_REGISTRATIONS=legacy`.
+    - topic: azure
+      text: >-
+        An environment with an Azure credential and no OIDC issuer now uses that of the server's cluster. Workloads that were refused only
+        for the missing issuer get their identities. Roles must still be allowed.
+    - topic: terraform
+      text: >-
+        With a sovereign `--azure-endpoint`, an `azurerm` state backend is looked for in that cloud. For one in the public Azure, set
+        `backend.endpoint` and the secret's `authorityHost`.
+    - topic: azure
+      text: >-
+        In the drift mode `repair`, a role assignment or a lock that somebody has deleted is created again.
+    - topic: azure
+      critical: true
+      text: >-
+        `getSecret()` and references to a key vault now work. If an environment's identity may read the secrets of a vault with
+        `enabledForTemplateDeployment`, so may every template that can use that identity.
+    - topic: all
+      text: >-
+        A flag that a command used to ignore now narrows it, or is refused: `-e`, `-a`, `-g` or `-n` that contradicts an id; `-n` beside
+        the name of something that runs elsewhere; `-g` beside `deployment/NAME` without `-n`; and `drift -e` with a `-g` of another
+        environment.
+    - topic: data
+      text: >-
+        `radial backup restore NAME -e ENV` asks before it copies the data of another environment. Scripts pass `--yes` or the source's
+        id.
+    - topic: all
+      text: >-
+        After `radial env switch`, `adopt`, `recovery undelete` and `recovery purge NAME` use that environment too, and `-g` with another
+        environment's default group creates in that environment. Deletions print `... deleted from environment NAME`.
+    - topic: azure
+      critical: true
+      text: >-
+        A write of a parent now keeps the inline children (security rules, subnets, routes, access policies) that it does not declare.
+        Apply each stack or recipe with such lists once unchanged before you remove an item from one: otherwise the item stays in Azure,
+        with a warning. That run also records the fields for drift.
+    - topic: data
+      text: >-
+        A backup without a claim requests 4Gi (recipe parameter `backupDisk`), and a restore that plus the backup's size.
 
 - commit: "f0b430e3"
   name: the second release
