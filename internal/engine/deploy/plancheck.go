@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// checkPlanned asks the operation's binding about the write of a Kubernetes object that a deployment or a stack declares. The
+// checkPlanned asks the plan check of the operation about the write of a Kubernetes object that a deployment or a stack declares. The
 // objects of recipes are checked before their recipe runs.
 func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error {
 	b := it.r.e.execution.PlanCheck()
