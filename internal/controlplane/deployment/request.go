@@ -540,7 +540,7 @@ func (s *Service) plan(ctx context.Context, a *request) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	a.spec.Providers, a.spec.Dependencies, a.spec.Extensions = summarizePlan(expansion)
+	a.spec.Providers, a.spec.Dependencies, a.spec.Extensions = summarizeExpansion(expansion)
 	a.writesResources = mayWriteResources(expansion)
 	return nil
 }

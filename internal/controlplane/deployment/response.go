@@ -39,8 +39,8 @@ func wireParameters(t *template.Template, given map[string]any) map[string]arm.T
 	return parameters
 }
 
-// summarizePlan returns the providers, dependencies and extensions of a template's expansion.
-func summarizePlan(
+// summarizeExpansion returns the providers, dependencies and extensions of a template's expansion.
+func summarizeExpansion(
 	expansion *template.Expansion,
 ) (providers []arm.DeploymentProvider, dependencies []arm.Dependency, extensions []arm.TemplateExtension) {
 	types := map[string][]string{}

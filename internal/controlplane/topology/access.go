@@ -124,7 +124,7 @@ func (m *model) relatives(key string) []claim {
 
 // wasCreatedFor reports whether a live object names a resource as the one that it was created for.
 func (h *Hub) wasCreatedFor(ctx context.Context, id core.ID, resourceKey string) (bool, error) {
-	watchKey, ok := scopeOf(id)
+	watchKey, ok := watchKeyOf(id)
 	if !ok || watchKey.isSecrets() {
 		return false, nil
 	}

@@ -95,12 +95,12 @@ func (b builder) resource(r *record) *node {
 // ownerState returns the state of a resource's owner. An object with another uid is not the owner.
 func (b builder) ownerState(r *record) liveState {
 	id := workload.OwnerID(r.owner)
-	s, ok := scopeOf(id)
+	s, ok := watchKeyOf(id)
 	if !ok || !s.isOwners() {
 		return liveState{health: ready}
 	}
 	// The objects that are not registered yet are likely to be near those that are.
-	for _, other := range ownerScopes(s.cluster, s.namespace) {
+	for _, other := range ownerWatchKeys(s.cluster, s.namespace) {
 		b.discover(other)
 	}
 	b.read(r.ownerKey)
@@ -213,7 +213,7 @@ func describeObject(id core.ID, c claim, version string) (n arm.TopologyNode, de
 	if isCloudRequest(id) {
 		n.Layer = arm.LayerCloudRequest
 	}
-	if s, ok := scopeOf(id); ok {
+	if s, ok := watchKeyOf(id); ok {
 		n.Cluster, n.Namespace = id.Plane.Name, s.namespace
 	}
 	for _, request := range c.link.requests {
@@ -226,7 +226,7 @@ func describeObject(id core.ID, c claim, version string) (n arm.TopologyNode, de
 
 // objectState returns the state of an object in the light of the strongest claim on it.
 func (b builder) objectState(id core.ID, c claim) liveState {
-	s, ok := scopeOf(id)
+	s, ok := watchKeyOf(id)
 	if !ok || s.isSecrets() || s.isEvents() { // Only the store knows about these.
 		return liveState{health: unwatchedHealth(c)}
 	}
@@ -238,7 +238,7 @@ func (b builder) objectState(id core.ID, c claim) liveState {
 // unregistered builds the node of a Recipe or an annotated workload that has no resource. No role below the plane
 // covers such an object, so the node has no other views.
 func (b builder) unregistered(id core.ID) *node {
-	s, ok := scopeOf(id)
+	s, ok := watchKeyOf(id)
 	if !ok || !s.isOwners() {
 		return nil
 	}

@@ -155,7 +155,7 @@ func TestHealthFollowsFromStatesObjectsConnectionsAndMembers(t *testing.T) {
 				b.put(s)
 			}
 			b.publish(b.stopped)
-			if s, _ := scopeOf(settings); c.object != nil {
+			if s, _ := watchKeyOf(settings); c.object != nil {
 				b.update(func() {
 					b.setObject(b.watches[s], settings.Key(), &object{health: *c.object})
 					b.setState(b.watches[s], synced)

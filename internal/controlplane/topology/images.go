@@ -65,7 +65,7 @@ func (b builder) createdImages(r *record) []arm.ContainerImage {
 			continue
 		}
 		id, _ := core.ParseID(l.id) // It is the id of a workload.
-		s, _ := scopeOf(id)
+		s, _ := watchKeyOf(id)
 		b.read(l.key)
 		switch state := b.live(s, l.key, true); {
 		case state.object == nil || l.relation == planned && state.object.createdFor != r.key:

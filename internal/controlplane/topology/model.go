@@ -106,7 +106,7 @@ func newModel(o Options) *model {
 		tracker: newTracker(), progress: newProgress(),
 	}
 	m.pause.Store(int64(maxReadPause))
-	for _, s := range ownerScopes(o.Cluster, "") {
+	for _, s := range ownerWatchKeys(o.Cluster, "") {
 		m.watchOf(s, true).permanent = true
 	}
 	return m
@@ -332,7 +332,7 @@ func (m *model) currentNotices() (n notices) {
 		n.forAll = append(n.forAll,
 			fmt.Sprintf("A tenant has more than %d nodes or more than its share, and the topology omits the rest of them.", m.o.MaxNodes))
 	}
-	for _, s := range ownerScopes(m.o.Cluster, "") {
+	for _, s := range ownerWatchKeys(m.o.Cluster, "") {
 		if m.watches[s].isRefused() {
 			n.forPlaneReaders = append(n.forPlaneReaders, m.watches[s].warning())
 		}

@@ -95,7 +95,7 @@ func (m *model) recordsOf(key string) (records []*record) {
 
 func (r *record) ownedObjects() (all []OwnedObject) {
 	add := func(id core.ID, b OwnedObject) {
-		if s, ok := scopeOf(id); ok && !s.isEvents() {
+		if s, ok := watchKeyOf(id); ok && !s.isEvents() {
 			b.Resource, b.Object, b.Kind, b.Namespace = r.id, id, schema.GroupKind{Group: s.group, Kind: id.Types[0].Type}, s.namespace
 			all = append(all, b)
 		}

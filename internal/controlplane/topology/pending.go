@@ -85,7 +85,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 	}
 	var scopes []watchKey
 	for _, member := range a.Value[0].Members {
-		near := ownerScopes(strings.ToLower(member.Cluster), member.Namespace)
+		near := ownerWatchKeys(strings.ToLower(member.Cluster), member.Namespace)
 		if member.Owner != "" && isName(member.Namespace) && !slices.Contains(scopes, near[0]) && len(scopes) < maxConfirmed*len(near) {
 			scopes = append(scopes, near...)
 		}

@@ -155,7 +155,7 @@ func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
 	linked := map[string]bool{r.ownerKey: true}
 	for i, o := range outputs {
 		l := link{id: r.outputs[i], key: o.ID.Key(), relation: listed, output: true}
-		if s, ok := scopeOf(o.ID); ok {
+		if s, ok := watchKeyOf(o.ID); ok {
 			l.workload = workload.KindOf(s.group, s.kind) != nil
 		}
 		if o.Managed && o.State == core.OutputCreated {

@@ -103,7 +103,7 @@ func (p pages) List(context.Context, metav1.ListOptions) (*unstructured.Unstruct
 
 func TestWatchedObjectsAreLimitedByNamespaceAndListsByPages(t *testing.T) {
 	m, _ := offlineModel(t, 10)
-	s, n := ownerScopes("local", "")[0], 0
+	s, n := ownerWatchKeys("local", "")[0], 0
 	w := m.watches[s]
 	parts := map[string]*watch{"shop": m.watchOf(s.in("shop"), true), "greedy": m.watchOf(s.in("greedy"), true)}
 	l := newListing(w, parts)
@@ -142,7 +142,7 @@ func FuzzSummary(f *testing.F) {
 			return
 		}
 		m, publish := offlineModel(t, 10)
-		for _, s := range append(ownerScopes("local", ""), watchKey{cluster: "local"}.pods()) {
+		for _, s := range append(ownerWatchKeys("local", ""), watchKey{cluster: "local"}.pods()) {
 			m.setObject(m.watchOf(s, true), s.keyOf(u.GetNamespace(), u.GetName()), summarize(s, &u))
 			m.setState(m.watches[s], synced)
 			m.addEvent(s, &u)

@@ -27,8 +27,8 @@ var ownerKinds = func() (all []watchKey) {
 	return append(all, watchKey{group: "radapp.io", kind: "recipe"})
 }()
 
-// ownerScopes returns the watch keys for the kinds that can own a resource, in one namespace or, if that is empty, across the cluster.
-func ownerScopes(cluster, namespace string) []watchKey {
+// ownerWatchKeys returns the watch keys for the kinds that can own a resource, in one namespace or, if that is empty, across the cluster.
+func ownerWatchKeys(cluster, namespace string) []watchKey {
 	scopes := slices.Clone(ownerKinds)
 	for i := range scopes {
 		scopes[i].cluster, scopes[i].namespace, scopes[i].across = cluster, namespace, namespace == ""
@@ -36,8 +36,8 @@ func ownerScopes(cluster, namespace string) []watchKey {
 	return scopes
 }
 
-// scopeOf returns the key of the watch that covers an object. It returns false if id cannot be that of a Kubernetes object.
-func scopeOf(id core.ID) (s watchKey, ok bool) {
+// watchKeyOf returns the key of the watch that covers an object. It returns false if id cannot be that of a Kubernetes object.
+func watchKeyOf(id core.ID) (s watchKey, ok bool) {
 	if !strings.EqualFold(id.Plane.Type, "kubernetes") || !id.IsResource() || len(id.Types) != 1 || len(id.Scopes) > 1 {
 		return s, false
 	}

@@ -16,8 +16,8 @@ type Placement struct {
 	Account, Region string
 }
 
-// ScopeOf returns the placement of an environment. Applications.Core writes it as an ID, and Radius.Core as separate fields.
-func ScopeOf(environment core.Resource) Placement {
+// PlacementOf returns the placement of an environment. Applications.Core writes it as an ID, and Radius.Core as separate fields.
+func PlacementOf(environment core.Resource) Placement {
 	var props struct {
 		Providers struct {
 			Azure struct{ Scope, SubscriptionID, ResourceGroupName string }

@@ -65,9 +65,9 @@ func (a Azure) Locate(id, group string) string {
 	return a.Scope + id[at:]
 }
 
-// plan expands a template without its Azure scope, and again with it if the template turns out to deploy to Azure. A template whose Azure
+// expand expands a template without its Azure scope, and again with it if the template turns out to deploy to Azure. A template whose Azure
 // resources are all switched off thus gets the same names with and without such a scope.
-func (t *Template) plan(o Options, s *shared, secure map[string]secrecy) (*Expansion, error) {
+func (t *Template) expand(o Options, s *shared, secure map[string]secrecy) (*Expansion, error) {
 	p, err := t.expandOnce(o, s, secure)
 	if o.Azure.Scope == "" || o.Azure.used {
 		return p, err

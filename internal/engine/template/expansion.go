@@ -203,7 +203,7 @@ func (r *Resource) Errorf(format string, args ...any) *core.Error {
 func (t *Template) Expand(o Options) (*Expansion, error) {
 	s := newShared(t.limits)
 	s.budget.hold = o.Hold
-	return t.plan(o, s, nil)
+	return t.expand(o, s, nil)
 }
 
 func (t *Template) expandOnce(o Options, s *shared, secure map[string]secrecy) (*Expansion, error) {

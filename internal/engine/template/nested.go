@@ -73,7 +73,7 @@ func (p *Expansion) nested(r *Resource, rt Runtime) (*Expansion, error) {
 	if o.ConfigureNested != nil {
 		o.ConfigureNested(r, &o)
 	}
-	return t.plan(o, p.shared, secure)
+	return t.expand(o, p.shared, secure)
 }
 
 // nestedOptions derives the options of a nested deployment from its parent's.

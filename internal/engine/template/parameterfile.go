@@ -144,7 +144,7 @@ func (f *ParameterFile) Values(s ParameterSources) (params map[string]any, exten
 
 func (f *ParameterFile) values(s ParameterSources, run *shared) (params map[string]any, extensions map[string]map[string]any, err error) {
 	t := &Template{limits: f.limits, root: f.n}
-	p, err := t.plan(Options{}, run, nil)
+	p, err := t.expand(Options{}, run, nil)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -213,16 +213,16 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 
 // apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, a saved plan limits the
 // operation, or the module imports resources, it first checks Terraform's plan, and then applies exactly that plan.
-func (w *workspace) apply(ctx context.Context, retention string, bound plancheck.Checker) (err error) {
+func (w *workspace) apply(ctx context.Context, retention string, check plancheck.Checker) (err error) {
 	args := []string{"apply", "-auto-approve"}
-	if (retention != "" || bound != plancheck.None) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
+	if (retention != "" || check != plancheck.None) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
 		plan, err := w.plan(ctx)
 		if err != nil {
 			return err
 		}
 		read, err := readPlan(plan, w.scope.Cluster, retention)
 		if err == nil {
-			err = checkDeletions(bound, read.Changes)
+			err = checkDeletions(check, read.Changes)
 		}
 		if err != nil {
 			return err
