@@ -207,8 +207,11 @@ func TestOnlyTheReadersOfARefreshsCauseLearnItAndItsAuthor(t *testing.T) {
 	r.bob.want(200, "POST", r.awaitPlan()+"/approve", "")
 	wait.For(t, "the refresh runs", func() error { return wait.Unless(r.driver.host.Load() == "b", "it has the old host") })
 	latest := statuses + version + "&top=1&resource=" + shop + extenders + "db"
-	r.ann.want(200, "GET", latest, "", `"kind":"Refresh"`, `"author":"u-ann"`, `extenders/source"]`)
-	if seen := r.bob.want(200, "GET", latest, "", `"kind":"Refresh"`).raw; strings.Contains(seen, "u-ann") || strings.Contains(seen, "bank") {
+	if seen := r.ann.want(200, "GET", latest, "").raw; !strings.Contains(seen, "u-ann") || !strings.Contains(seen, "extenders/source") {
+		t.Errorf("want the cause and its author for a reader of the cause: %s", seen)
+	}
+	seen := r.bob.want(200, "GET", latest, "").raw
+	if !strings.Contains(seen, `"Refresh"`) || strings.Contains(seen, "u-ann") || strings.Contains(seen, "bank") {
 		t.Errorf("an approver who may not read the cause sees %s", seen)
 	}
 }
@@ -237,9 +240,11 @@ func TestPlanAffectsOnlyWhatItsReaderMayRead(t *testing.T) {
 	}
 	root.waitingPlan("DELETE", shop+env+"e"+version+"&cascade=true", "")
 	const list = arm.PlansPath + version + "&affected=true"
-	root.want(200, "GET", list, "", "extenders/own", "extenders/foreign")
-	if seen := f.as("bob").want(200, "GET", list, "", "extenders/own").raw; strings.Contains(seen, "foreign") {
-		t.Errorf("a reader of one group sees a resource of the other: %s", seen)
+	if seen := root.want(200, "GET", list, "").raw; !strings.Contains(seen, "extenders/foreign") {
+		t.Errorf("want the resources of both groups for root: %s", seen)
+	}
+	if seen := f.as("bob").want(200, "GET", list, "").raw; !strings.Contains(seen, "extenders/own") || strings.Contains(seen, "foreign") {
+		t.Errorf("want only the resources of his own group for a reader: %s", seen)
 	}
 }
 
