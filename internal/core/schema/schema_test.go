@@ -506,13 +506,13 @@ func BenchmarkValidate(b *testing.B) {
 }
 
 func TestKeywordsAndFormatsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/types.md")
+	page, err := os.ReadFile("../../../docs/reference/types.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for k := range keywords {
 		if !strings.Contains(string(page), "`"+k+"`") && !strings.Contains(string(page), "`"+k+".") {
-			t.Errorf("docs/guides/types.md does not mention the keyword %s", k)
+			t.Errorf("docs/reference/types.md does not mention the keyword %s", k)
 		}
 	}
 	for _, f := range []string{

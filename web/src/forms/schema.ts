@@ -2,7 +2,7 @@ import { formatJson, isObject, type ExactNumber } from './json.ts';
 
 type Limit = number | ExactNumber;
 
-/** The keywords of an OpenAPI schema that forms use. See docs/guides/types.md. */
+/** The keywords of an OpenAPI schema that forms use. See docs/reference/types.md. */
 export interface Schema {
   $ref?: string;
   allOf?: Schema[];
