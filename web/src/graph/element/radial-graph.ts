@@ -12,7 +12,7 @@ type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 const sheet = new CSSStyleSheet();
 sheet.replaceSync(graph + theme + own);
 
-/** The element <radial-graph>, which docs/guides/dashboard.md describes. */
+/** The element <radial-graph>, which docs/guides/embed-the-graph.md describes. */
 class RadialGraph extends HTMLElement {
   static observedAttributes = ['server', 'application', 'environment'];
 

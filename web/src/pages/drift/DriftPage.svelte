@@ -1,6 +1,7 @@
 <script lang="ts">
   import { keyOf, nameOf } from '../../api/client.ts';
   import { longPoll } from '../../api/longpoll.svelte.ts';
+  import { driftOf } from '../../api/marks.ts';
   import type { DriftList } from '../../api/types.gen.ts';
   import Loaded from '../../components/Loaded.svelte';
   import Time from '../../components/Time.svelte';
@@ -48,14 +49,14 @@
             columns={['Resource', 'Drift', 'Since', 'Mode']}
             rows={reports}
             empty="Radial has found no drift in what you may see."
-            text={(r) => [r.id, nameOf(r.application), nameOf(r.environment), r.summary, r.mode]}
+            text={(r) => [r.id, nameOf(r.application), nameOf(r.environment), driftOf(r), r.mode]}
           >
             {#snippet children(report)}
               <td>
                 <a href={href({ page: 'drift', id: report.id })}>{nameOf(report.id)}</a>
                 <small>{[nameOf(report.application), groupOf(report.id)].filter(Boolean).join(' · ')}</small>
               </td>
-              <td>{clip(report.summary || `Not compared: ${report.unchecked?.[0] ?? ''}`, 300)}</td>
+              <td>{clip(driftOf(report) || `Not compared: ${report.unchecked?.[0] ?? ''}`, 300)}</td>
               <td>
                 {#if report.detected}<Time value={report.detected} />{/if}
               </td>

@@ -46,7 +46,7 @@
       </dd>
       {#if plan.environments?.length}
         <dt>Approval demanded by</dt>
-        <dd>{plan.environments.map((id) => `${nameOf(id)} (${groupOf(id)})`).join(', ')}</dd>
+        <dd>{plan.environments.map((id) => `Environment ${nameOf(id)}, in the group ${groupOf(id)}`).join('; ')}</dd>
       {/if}
       {#if plan.decision}
         <dt>{plan.decision.approved ? 'Approved by' : 'Rejected by'}</dt>

@@ -16,6 +16,12 @@ test('an effect names its resource, its objects with their namespaces, and its o
   ]);
 });
 
+test('several items of one list are named once', () => {
+  const objects = [{ address: 'web', action: 'Update', paths: ['args.0', 'env.0', 'env.1', 'env.2.value', 'image'] }];
+  const [line] = effectLines({ id: CACHE, effect: 'Update', objects });
+  expect(line?.text).toBe('web: args.0, 2 items of env, env.2.value, image');
+});
+
 test('the loss of data is shown even for a resource that the user may not read', () => {
   expect(effectLines({ effect: 'Replace', dataLoss: true })).toMatchObject([{ action: 'Delete', tone: 'bad' }]);
 });

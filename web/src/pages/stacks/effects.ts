@@ -27,9 +27,21 @@ export function effectTitle({ id, effect }: ResourceForecast): string {
   return `${effect === 'Delete' ? 'With the deletion of' : 'For'} ${describe(id)}`;
 }
 
+/** Lists paths. Several items of one list are named once, because removing a variable shifts all that follow it. */
+function listPaths(paths: string[]): string {
+  const listOf = (path: string) => path.replace(/\.\d+$/, '');
+  const counts = new Map<string, number>();
+  for (const list of paths.map(listOf)) counts.set(list, (counts.get(list) ?? 0) + 1);
+  const names = paths.map((path) => {
+    const count = counts.get(listOf(path))!;
+    return count > 1 ? `${count} items of ${listOf(path)}` : path;
+  });
+  return [...new Set(names)].join(', ');
+}
+
 function objectLine({ id, address = '', action, paths, reason, undo }: ObjectForecast): EffectLine {
   const name = id ? describe(id) : address;
-  const text = name + (paths?.length ? `: ${paths.join(', ')}` : '') + (reason ? ` (${reason})` : '');
+  const text = name + (paths?.length ? `: ${listPaths(paths)}` : '') + (reason ? ` (${reason})` : '');
   return line(action, undo ? `${text}; this ${undoText(undo)}` : text);
 }
 
