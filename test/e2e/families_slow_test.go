@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -150,8 +151,20 @@ func (f *family) forward(t *testing.T) {
 func (f *family) runLocally(t *testing.T) {
 	// The program takes the address from the variables of its family. The hosts of a container have no port.
 	script := fmt.Sprintf(`echo "at $CONNECTION_API_HOSTNAME$CONNECTION_API_HOSTS:${CONNECTION_API_PORT:-%d} now"; exec sleep 600`, f.port)
-	address := f.background(t, "run", "--", "sh", "-c", script).await(`at (\S+) now`)
-	wantPod(t, regexp.MustCompile(`\{"api":"|"\}`).ReplaceAllString(address, ""), "api")
+	reach := func(program background) {
+		t.Helper()
+		wantPod(t, regexp.MustCompile(`\{"api":"|"\}`).ReplaceAllString(program.await(`at (\S+) now`), ""), "api")
+	}
+	reach(f.background(t, "run", "--", "sh", "-c", script))
+	if f.name != "radius" || runtime.GOOS != "linux" {
+		return
+	}
+	// The first program holds the port of 127.0.0.1, so the second needs another loopback address.
+	reach(f.background(t, "run", "--", "sh", "-c", script))
+
+	f.radial(t, 0, fmt.Sprintf("%s -p webPort=%d", f.applyShop(), f.port))
+	f.background(t, "run", "--", "sh", "-c", script).await("CONNECTION_API_HOSTS is not rewritten: .* use --take-ports")
+	reach(f.background(t, "run", "--take-ports", "--", "sh", "-c", script))
 }
 
 func (f *family) drift(t *testing.T) {

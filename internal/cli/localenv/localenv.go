@@ -120,16 +120,6 @@ func Bare(variables map[string]string, namespace string, host Host) (names []str
 	return names
 }
 
-// keepsNumbers reports whether each port of a host is forwarded from the same local one.
-func keepsNumbers(local map[int]int) bool {
-	for port, from := range local {
-		if port != from {
-			return false
-		}
-	}
-	return len(local) > 0
-}
-
 // Hosts returns the Services that the variables of a pod in a namespace may mean. One may appear with several spellings.
 func Hosts(variables map[string]string, namespace string) (all []Host) {
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
@@ -142,12 +132,16 @@ func Hosts(variables map[string]string, namespace string) (all []Host) {
 	return all
 }
 
-// Ports holds the local ports by the host and the port that they are forwarded to.
+// Ports holds the ports of 127.0.0.1 by the host and the port that they are forwarded to.
 type Ports map[Host]map[int]int
+
+// Addresses holds for a host the local address at which all its ports are forwarded with their own numbers.
+type Addresses map[Host]string
 
 // Rewrite returns the variables with local addresses in place of the forwarded ones. unclear names those that have such a
 // host with a port that is not known or not forwarded. Their addresses stay as they are.
-func Rewrite(variables map[string]string, namespace string, ports Ports) (rewritten map[string]string, unclear []string) {
+func Rewrite(variables map[string]string, namespace string, ports Ports, addresses Addresses,
+) (rewritten map[string]string, unclear []string) {
 	rewritten = maps.Clone(variables)
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		value, ok := variables[name], true
@@ -156,7 +150,7 @@ func Rewrite(variables map[string]string, namespace string, ports Ports) (rewrit
 		case len(found) == 1 && !found[0].bare && found[0].end-found[0].start == len(value):
 			rewritten[name], ok = rewriteHost(variables, rewritten, name, ports[found[0].Host])
 		case len(found) > 0:
-			rewritten[name], ok = rewriteText(value, found, ports)
+			rewritten[name], ok = rewriteText(value, found, ports, addresses)
 		}
 		if !ok {
 			unclear = append(unclear, name)
@@ -190,7 +184,7 @@ func rewriteHost(variables, rewritten map[string]string, name string, local map[
 }
 
 // rewriteText rewrites a URL or a connection string.
-func rewriteText(value string, found []mention, ports Ports) (string, bool) {
+func rewriteText(value string, found []mention, ports Ports, addresses Addresses) (string, bool) {
 	type edit struct {
 		start, end int
 		text       string
@@ -199,8 +193,8 @@ func rewriteText(value string, found []mention, ports Ports) (string, bool) {
 	setting := portSetting().FindStringSubmatchIndex(value)
 	for _, m := range found {
 		local, port, end := ports[m.Host], 0, m.end
-		if m.bare && keepsNumbers(local) {
-			edits = append(edits, edit{m.start, m.end, loopback})
+		if m.bare && addresses[m.Host] != "" {
+			edits = append(edits, edit{m.start, m.end, addresses[m.Host]})
 			continue
 		}
 		scheme, isURL := schemeBefore(value[:m.start])

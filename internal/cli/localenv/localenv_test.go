@@ -39,17 +39,21 @@ func TestRewriteChangesOnlyAddresses(t *testing.T) {
 		if want == "" {
 			want = value
 		}
-		if got, unclear := Rewrite(map[string]string{"V": value}, "shop", testPorts); got["V"] != want || unclear != nil {
+		if got, unclear := Rewrite(map[string]string{"V": value}, "shop", testPorts, nil); got["V"] != want || unclear != nil {
 			t.Errorf("%s became %s (unclear: %q), want %s", value, got["V"], unclear, want)
 		}
 	}
 }
 
 func TestRewriteFindsTheEntriesOfLists(t *testing.T) {
-	ports := Ports{{Service: "api", Namespace: "shop"}: {8080: 8080}, {Service: "mq", Namespace: "shop"}: {9092: 40001, 80: 40002}}
+	api, auth, mq := Host{Service: "api", Namespace: "shop"}, Host{Service: "auth", Namespace: "shop"}, Host{Service: "mq", Namespace: "shop"}
+	ports := Ports{api: {8080: 8080}, auth: {8080: 40003}, mq: {9092: 40001, 80: 40002}}
+	addresses := Addresses{api: "127.0.0.1", auth: "127.0.0.2"}
 	for _, c := range []struct{ name, value, want string }{
 		{"C_HOSTS", `{"api":"api.shop"}`, `{"api":"127.0.0.1"}`},
 		{"C_HOSTS", `["api","other.shop"]`, `["127.0.0.1","other.shop"]`},
+		{"C_HOSTS", `{"api":"api.shop","auth":"auth.shop"}`, `{"api":"127.0.0.1","auth":"127.0.0.2"}`},
+		{"C_URLS", `http://auth.shop:8080`, `http://127.0.0.1:40003`},
 		{"C_HOSTS", `api.shop`, `127.0.0.1`},
 		{"C_BROKERS", `mq.shop:9092,api.shop:8080`, `127.0.0.1:40001,127.0.0.1:8080`},
 		{"C_URLS", `["grpc://api:8080/a","http://mq/b"]`, `["grpc://127.0.0.1:8080/a","http://127.0.0.1:40002/b"]`},
@@ -57,7 +61,7 @@ func TestRewriteFindsTheEntriesOfLists(t *testing.T) {
 		{"C_TAGS", `["api"]`, `["api"]`},
 		{"C_HOSTS", `{"mq":"mq.shop"}`, ""}, // The program could not know the local port.
 	} {
-		got, unclear := Rewrite(map[string]string{c.name: c.value}, "shop", ports)
+		got, unclear := Rewrite(map[string]string{c.name: c.value}, "shop", ports, addresses)
 		if c.want != "" && (got[c.name] != c.want || unclear != nil) || c.want == "" && (got[c.name] != c.value || unclear == nil) {
 			t.Errorf("%s=%s became %s (unclear: %q), want %q", c.name, c.value, got[c.name], unclear, c.want)
 		}
@@ -75,7 +79,7 @@ func TestRewriteKeepsHostsAndPortsTogether(t *testing.T) {
 	} {
 		variables[row[0]], want[row[0]] = row[1], row[2]
 	}
-	got, unclear := Rewrite(variables, "shop", testPorts)
+	got, unclear := Rewrite(variables, "shop", testPorts, nil)
 	if diff := cmp.Diff(want, got); diff != "" || !slices.Equal(unclear, []string{"C_LONE_HOST", "C_ODD_URL"}) {
 		t.Errorf("got the unclear variables %q and (-want +got):\n%s", unclear, diff)
 	}
@@ -93,10 +97,10 @@ func TestHostsAreNotTakenFromPasswords(t *testing.T) {
 
 func checkRewrite(t *testing.T, value string) {
 	variables := map[string]string{"C_ADDRESS": value}
-	if got, _ := Rewrite(variables, "shop", nil); !maps.Equal(got, variables) {
+	if got, _ := Rewrite(variables, "shop", nil, nil); !maps.Equal(got, variables) {
 		t.Errorf("%q became %q, although nothing is forwarded", value, got)
 	}
-	got, unclear := Rewrite(variables, "shop", testPorts)
+	got, unclear := Rewrite(variables, "shop", testPorts, nil)
 	text := got["C_ADDRESS"]
 	if text != value && (unclear != nil || !strings.Contains(text, loopback) && !strings.HasPrefix(text, "mongodb:")) {
 		t.Errorf("%q became %q, want it unchanged or with a local address", value, text)

@@ -21,7 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Loopback is the only address on which ports are forwarded.
+// Loopback is the usual address on which ports are forwarded.
 const Loopback = "127.0.0.1"
 
 // podPatience is how long a local connection waits for a pod, such as the replacement of a deleted one.
@@ -96,10 +96,10 @@ func isReady(c corev1.PodCondition) bool {
 
 func isRunning(s corev1.ContainerStatus) bool { return s.State.Running != nil }
 
-// Listen forwards a local port, or a free one if local is 0, to a port of the destination until the context is done. It
-// returns the local port.
-func (f *Forwarder) Listen(ctx context.Context, local, remote int) (int, error) {
-	listener, err := net.Listen("tcp", net.JoinHostPort(Loopback, strconv.Itoa(local)))
+// Listen forwards a port of a loopback address, or a free one if local is 0, to a port of the destination until the context is
+// done. It returns the local port.
+func (f *Forwarder) Listen(ctx context.Context, address string, local, remote int) (int, error) {
+	listener, err := net.Listen("tcp", net.JoinHostPort(address, strconv.Itoa(local)))
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return 0, fmt.Errorf("local port %d is already in use: choose another with LOCAL:%[2]d, or any free one with :%[2]d", local, remote)

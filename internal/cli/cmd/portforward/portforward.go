@@ -119,9 +119,9 @@ func run(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg strin
 			s.Notify(fmt.Sprintf("Warning: %s has no port %d, so its pod may not answer there. For its port %d, use %[2]d:%[3]d.",
 				d.Name, p.Remote, d.Ports[0]))
 		}
-		local, err := forwarder.Listen(running, p.Local, p.Remote)
+		local, err := forwarder.Listen(running, pods.Loopback, p.Local, p.Remote)
 		if errors.Is(err, os.ErrPermission) && !chosen { // Only root may listen on a port such as 80.
-			local, err = forwarder.Listen(running, 0, p.Remote)
+			local, err = forwarder.Listen(running, pods.Loopback, 0, p.Remote)
 		}
 		if err != nil {
 			return err

@@ -15,7 +15,6 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/cli/localenv"
 	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/core"
@@ -26,12 +25,14 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	o := subject.Selector{PreferMember: true}
 	var container string
+	var takePorts bool
 	c := &cobra.Command{
 		Use: "run [" + subject.Usage + "] -- COMMAND [ARGUMENT ...]", Args: cobra.MinimumNArgs(1),
 		Short: "Run a local program with the connection variables of a workload",
 		Long: `Run a program on this machine with the CONNECTION_ variables of a workload, and with the variables
 that are built from them. Their hosts, ports, URLs and connection strings lead to ports of 127.0.0.1,
-which are forwarded to the cluster for as long as the program runs.
+which are forwarded to the cluster for as long as the program runs. A connected container, whose
+variable has no port, gets a loopback address at which its ports keep their numbers.
 
 ` + subject.Help + `
 
@@ -57,7 +58,7 @@ the signals of the command, which ends with the program's exit code.`,
 			forwarding, stop := context.WithCancel(context.WithoutCancel(c.Context()))
 			defer stop()
 			keep := context.AfterFunc(c.Context(), stop)
-			environment, err := prepare(forwarding, cluster, w, container)
+			environment, err := prepare(forwarding, cluster, w, container, takePorts)
 			if !keep() {
 				return c.Context().Err()
 			} else if err != nil {
@@ -68,6 +69,8 @@ the signals of the command, which ends with the program's exit code.`,
 	}
 	o.AddFlags(f, c, "")
 	c.Flags().StringVarP(&container, "container", "c", "", "`name` of the container (default: the first with connection variables)")
+	c.Flags().BoolVar(&takePorts, "take-ports", false, "also reach a container that has one of the workload's own ports; "+
+		"the program must then listen on 127.0.0.1 or on another port")
 	return c
 }
 
@@ -130,7 +133,7 @@ func openNamespace(ctx context.Context, f *cmdutil.Factory, o *subject.Selector)
 }
 
 // prepare forwards the ports that a workload's variables lead to, and returns the variables as NAME=VALUE.
-func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured, container string) ([]string, error) {
+func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured, container string, takePorts bool) ([]string, error) {
 	c := findContainer(pods.SpecOf(w), container)
 	if c == nil {
 		return nil, core.Errorf(core.CodeNotFound, "%s has no container %q with connection variables", pods.Describe(w), container)
@@ -144,7 +147,8 @@ func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstruc
 	if err != nil {
 		return nil, err
 	}
-	values, err := redirect(ctx, cluster, w, v.values)
+	r := redirection{cluster: cluster, namespace: w.GetNamespace(), ownPorts: pods.ToWorkload(w).Ports, takePorts: takePorts}
+	values, err := r.apply(ctx, v.values)
 	if err != nil {
 		return nil, err
 	}
@@ -159,69 +163,4 @@ func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstruc
 		environment = append(environment, name+"="+values[name])
 	}
 	return environment, nil
-}
-
-// redirect forwards the hosts in a workload's variables, and returns the variables with the local addresses. It warns of each
-// address that the program cannot reach.
-func redirect(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured, values map[string]string,
-) (_ map[string]string, err error) {
-	ports, namespace := localenv.Ports{}, w.GetNamespace()
-	var bare []string
-	for _, host := range localenv.Hosts(values, namespace) {
-		names := localenv.Bare(values, namespace, host)
-		bare = append(bare, names...)
-		// The program takes the place of the workload, and so needs that workload's ports for itself.
-		keep := func(port int) bool { return len(names) > 0 && !slices.Contains(pods.ToWorkload(w).Ports, port) }
-		if ports[host], err = forward(ctx, cluster, host, namespace, keep); err != nil {
-			return nil, err
-		}
-	}
-	rewritten, unclear := localenv.Rewrite(values, namespace, ports)
-	for _, name := range unclear {
-		if slices.Contains(bare, name) {
-			cluster.Notify("Warning: " + name + " has no port, and its Service's port is in use here or is the workload's own, " +
-				"so it is not rewritten. Give the program the forwarded address above.")
-		} else {
-			cluster.Notify("Warning: " + name + " has a host of the cluster without a port of its Service, so it is not rewritten.")
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if connection, ok := strings.CutSuffix(name, "_CONTAINER"); ok && strings.HasPrefix(values[name], "{") {
-			cluster.Notify("Warning: " + connection + " leads to a container, but has no address to forward. Use radial port-forward, " +
-				"or connect to the container's URL.")
-		}
-	}
-	return rewritten, nil
-}
-
-// forward forwards all ports of a host from free local ones, and returns them. It returns nil if the host is no Service. keep says
-// which ports are to keep their number if that is free.
-func forward(ctx context.Context, cluster *pods.Cluster, host localenv.Host, namespace string, keep func(int) bool) (map[int]int, error) {
-	d, err := cluster.ToService(ctx, host)
-	switch missing := core.IsCode(err, core.CodeNotFound); {
-	case missing && host.Certain:
-		cluster.Notify("Warning: " + err.Error() + ", so the variables with its name are not rewritten.")
-		return nil, nil
-	case missing, core.IsCode(err, core.CodeForbidden) && !host.Certain && host.Namespace != namespace: // It is a name like example.com.
-		return nil, nil
-	case err != nil:
-		return nil, err
-	}
-	forwarder, err := cluster.Forward(ctx, d, func(err error) { cluster.Notify("Warning: " + err.Error()) })
-	if err != nil {
-		return nil, err
-	}
-	local := map[int]int{}
-	for _, port := range d.Ports {
-		if keep(port) {
-			local[port], _ = forwarder.Listen(ctx, port, port) // Any free port is used instead.
-		}
-		if local[port] == 0 {
-			if local[port], err = forwarder.Listen(ctx, 0, port); err != nil {
-				return nil, err
-			}
-		}
-		cluster.Notify(fmt.Sprintf("Forwarding %s:%d to port %d of %s.", pods.Loopback, local[port], port, d.Name))
-	}
-	return local, nil
 }

@@ -5,6 +5,7 @@ param name string
 param namespace string = ''
 param suffix string = ''
 param port int = 9090
+param webPort int = 8080
 // A storage account of this name gives web a role. Without one, web has no cloud identity.
 param account string = ''
 
@@ -35,7 +36,7 @@ resource web 'Radius.Compute/containers@2025-08-01-preview' = {
   properties: {
     environment: environment
     application: app.id
-    containers: { web: { image: 'example.test/web:1', ports: { http: { containerPort: 8080 } } } }
+    containers: { web: { image: 'example.test/web:1', ports: { http: { containerPort: webPort } } } }
     connections: union({ api: { source: api.id } }, empty(account) ? {} : { files: { source: files!.id } })
   }
 }
