@@ -214,11 +214,19 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 			return nil
 		}
 		if objects, err := w.cp.API.Objects(ctx, w.id); err != nil || !mayRecover(objects.Objects) {
-			return errors.New(strings.TrimSpace(fmt.Sprintf("application %s has failed: %s\n%s", w.id.Name(), reason, w.explain(ctx))))
+			return failure(w.id.Name(), reason, w.explain(ctx))
 		}
 		w.cp.Term.ReportWaiting("application " + w.id.Name() + ": " + strings.TrimSuffix(reason, "."))
 		settled = time.Now().Add(max(w.settle, time.Second))
 	}
+}
+
+// failure returns the error for a failed application. It omits the first line of the explanation if that repeats the reason.
+func failure(name, reason, explanation string) error {
+	if first, rest, _ := strings.Cut(explanation, "\n"); strings.Contains(first, strings.TrimSuffix(reason, ".")) {
+		explanation = rest
+	}
+	return errors.New(strings.TrimSpace(fmt.Sprintf("application %s has failed: %s\n%s", name, reason, explanation)))
 }
 
 // settledAt returns the time from which a verdict counts.

@@ -54,3 +54,15 @@ func TestCrashCountsUnlessItsReplacementIsStarting(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailureNamesItsCauseOnce(t *testing.T) {
+	const head, chain = "application shop has failed: web is Failed.\n", "  <- Pod shop/web: it crashes"
+	for explanation, want := range map[string]string{
+		"shop is not ready: web is Failed (MemberNotReady)\n" + chain: head + chain,
+		"shop is not ready: db is missing (NotFound)\n" + chain:       head + "shop is not ready: db is missing (NotFound)\n" + chain,
+	} {
+		if got := failure("shop", "web is Failed.", explanation).Error(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
