@@ -98,8 +98,8 @@ func (res *Resolver) Find(ctx context.Context, f Filter, ref Ref, kinds ...Kind)
 	}
 	var best *search
 	for _, s := range searches {
-		if err := res.run(ctx, f, s); core.IsCode(err, core.CodeNotFound) { // The group does not exist.
-			return Resource{}, Missing{error: err}
+		if err := res.run(ctx, f, s); core.IsCode(err, core.CodeNotFound) {
+			return Resource{}, Missing{error: cmp.Or(res.checkGroup(ctx, f), err)}
 		} else if err != nil {
 			return Resource{}, err
 		}
@@ -272,20 +272,33 @@ func (res *Resolver) choose(f Filter, s *search, current string) (Resource, erro
 	} else if len(found) == 1 {
 		return found[0], nil
 	}
-	advice, choices := "its type as TYPE/NAME", ""
+	choices := ""
 	for _, r := range found {
 		if choices += "\n  " + r.ID; len(r.Environments) > 0 {
 			choices += " (environment " + r.EnvironmentName() + ")"
 		}
-		if r.EnvironmentName() != found[0].EnvironmentName() {
-			advice = "--environment or --group"
-		} else if !strings.EqualFold(r.ParsedID.Group(), found[0].ParsedID.Group()) && !strings.HasPrefix(advice, "--") {
-			advice = "--group"
+		if len(r.applications) == 1 {
+			choices += " of application " + ui.NameFromID(r.applications[0])
 		}
 	}
 	return Resource{}, ambiguous{
-		exit.Usagef("more than one %s is named %q: specify %s, or use one of these ids:%s", s.noun, s.name, advice, choices), found,
+		exit.Usagef("more than one %s is named %q: specify %s, or use one of these ids:%s", s.noun, s.name, distinction(found), choices), found,
 	}
+}
+
+// distinction returns what a user can specify to tell namesakes apart.
+func distinction(namesakes []Resource) string {
+	var flags []string
+	add := func(flag string, value func(Resource) string) {
+		if slices.ContainsFunc(namesakes, func(r Resource) bool { return !strings.EqualFold(value(r), value(namesakes[0])) }) {
+			flags = append(flags, flag)
+		}
+	}
+	add("--environment", Resource.EnvironmentName)
+	add("--application", func(r Resource) string { return ui.NameFromID(cmp.Or(r.applications...)) })
+	add("--group", func(r Resource) string { return r.ParsedID.Group() })
+	add("its type as TYPE/NAME", func(r Resource) string { return r.ParsedID.Type() })
+	return strings.Join(flags, " or ")
 }
 
 func locations(f Filter, all []Resource) string {
@@ -300,6 +313,8 @@ func locations(f Filter, all []Resource) string {
 func (res *Resolver) missing(ctx context.Context, f Filter, searches []*search) error {
 	if err := res.CheckEnvironment(ctx, f); err != nil {
 		return err
+	} else if err := res.checkGroup(ctx, f); err != nil {
+		return Missing{error: err}
 	}
 	hasNoEnvironment := func(r Resource) bool { return len(r.Environments) == 0 }
 	var nouns, known []string
@@ -312,8 +327,8 @@ func (res *Resolver) missing(ctx context.Context, f Filter, searches []*search) 
 			return exit.Usagef("stack %q has no parameter environment and no resource there, so --environment cannot select it: "+
 				"use --group instead (see radial stack list)", s.name)
 		case len(s.elsewhere) > 0:
-			return Missing{Elsewhere: s.elsewhere, error: core.Errorf(core.CodeNotFound, "%s %q does not exist in %s, but only in %s",
-				s.noun, s.name, f, locations(f, s.elsewhere))}
+			return Missing{Elsewhere: s.elsewhere, error: cmp.Or[error](res.checkApplication(ctx, f), core.Errorf(core.CodeNotFound,
+				"%s %q does not exist in %s, but only in %s", s.noun, s.name, f, locations(f, s.elsewhere)))}
 		}
 		sample, _ := Gather(ctx, res.API.Sample, f.Group, s.types) // The error does not depend on suggestions.
 		nouns, known = append(nouns, s.noun), slices.Concat(known, s.known, Names(sample))
@@ -327,6 +342,29 @@ func (res *Resolver) missing(ctx context.Context, f Filter, searches []*search) 
 		list += " -g " + f.Group
 	}
 	return Missing{error: NotFound(strings.Join(nouns, " or "), first.name, known, list)}
+}
+
+// checkGroup returns the error for a filter whose group does not exist.
+func (res *Resolver) checkGroup(ctx context.Context, f Filter) error {
+	if f.Group == AnyGroup {
+		return nil
+	}
+	if _, err := res.FindGroup(ctx, f.Group); core.IsCode(err, core.CodeNotFound) {
+		return err
+	}
+	return nil
+}
+
+// checkApplication returns the error for a filter whose application exists in no environment.
+func (res *Resolver) checkApplication(ctx context.Context, f Filter) error {
+	if f.Application == "" {
+		return nil
+	}
+	all, err := res.ListKind(ctx, Application, AnyGroup)
+	if err != nil || slices.ContainsFunc(all, func(r arm.Resource) bool { return hasNamed([]string{r.ID}, f.Application) }) {
+		return nil
+	}
+	return NotFound(Application.Noun, ui.NameFromID(f.Application), Names(all), "radial app list")
 }
 
 // get reads the resource with an id.

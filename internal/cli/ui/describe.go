@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
@@ -68,6 +69,20 @@ func WithoutExtensionIDs(message string) string {
 		}
 		return id
 	})
+}
+
+// EnvironmentLine returns the line that precedes the result of a change in some environments, or "" if no id is that of one.
+func EnvironmentLine(ids ...string) string {
+	var names []string
+	for _, text := range ids {
+		if id, err := core.ParseID(text); err == nil && id.IsResource() && core.IsEnvironment(id.Type()) {
+			names = append(names, Field(id.Name()))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "Environment: " + strings.Join(names, " and ") + "\n"
 }
 
 // FormatDuration rounds a duration to what matters to a reader.

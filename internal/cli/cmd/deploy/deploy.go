@@ -163,6 +163,9 @@ func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOpt
 	if err != nil {
 		return err
 	}
+	if f.Term.Output == "table" {
+		fmt.Fprint(f.Term.Err, ui.EnvironmentLine(p.Environment()))
+	}
 	return showDeployment(f.Term, d)
 }
 

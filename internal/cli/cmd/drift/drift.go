@@ -4,6 +4,7 @@ package drift
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -40,10 +41,10 @@ func (o *options) addExitCode(c *cobra.Command) {
 
 // subjectArgs requires a name, or a flag that selects members.
 func (o *options) subjectArgs(c *cobra.Command, args []string) error {
-	if len(args) == 0 && cmp.Or(o.Application, o.Environment, o.Group) != "" {
-		return nil
+	if len(args) == 0 && cmp.Or(o.Application, o.Environment, o.Group) == "" {
+		return errors.New("needs a name, or one of --application, --environment and --group")
 	}
-	return cobra.RangeArgs(1, 2)(c, args)
+	return cobra.MaximumNArgs(2)(c, args)
 }
 
 // completeNames offers what has drifted.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -115,13 +116,21 @@ func apply(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 		}
-		return f.Term.ShowResult(p, "Plan %s applied: %s.", p.Name, p.Summary)
+		return showResult(f.Term, p, "applied")
 	})
 	c.Long = `Make exactly the changes of a plan. The server previews the plan's request again, and refuses if
 anything has moved. Only its author can apply a plan, and only once. If the plan waits for approval,
 so does this command.`
 	c.Flags().BoolVar(&f.NoWait, "no-wait", false, "return without waiting for the approval or the operation")
 	return c
+}
+
+// showResult prints what has been done with a plan, after the environments that demand its approval.
+func showResult(term *ui.Terminal, p arm.Plan, past string) error {
+	var b strings.Builder
+	b.WriteString(ui.EnvironmentLine(p.Environments...))
+	ui.Layoutf(&b, "Plan %s %s: %s.", p.Name, past, p.Summary)
+	return term.Show(ui.View{Data: p, Text: b.String()})
 }
 
 // follow waits for the operation of an applied plan, and returns its error.
@@ -149,7 +158,7 @@ func decide(f *cmdutil.Factory, approve bool) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return f.Term.ShowResult(p, "Plan %s %s: %s.", p.Name, past, p.Summary)
+		return showResult(f.Term, p, past)
 	})
 	c.Flags().StringVarP(&comment, "comment", "m", "", "comment for the plan's author")
 	return c

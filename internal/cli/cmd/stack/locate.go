@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
 )
@@ -111,6 +113,19 @@ func (p *placement) use(ctx context.Context, environment string) error {
 		return nil
 	}
 	return err
+}
+
+// warnOfNamesake warns if the only stack of a name in an environment is in another group than the one that an apply uses. The
+// other commands find that stack without --group, but an apply must not replace what may be the stack of another team.
+func (p remoteStacks) warnOfNamesake(ctx context.Context, name, environment string) {
+	if environment == "" {
+		return
+	}
+	other, err := p.cp.Names.Find(ctx, resolve.Filter{Environment: environment}, resolve.Ref{Name: name}, resolve.Stack)
+	if own := p.id(name); err == nil && !other.ParsedID.Equal(own) {
+		p.cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: environment %s has a stack %s in group %s, but this is another one, in group %s. "+
+			"For the existing one, add -g %[3]s.", other.EnvironmentName(), name, other.ParsedID.Group(), own.Group())))
+	}
 }
 
 // kept returns the environment and the application of the stack's last run. environment is the one that the command has

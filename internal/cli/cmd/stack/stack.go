@@ -241,6 +241,9 @@ func prepareStack(ctx context.Context, f *cmdutil.Factory, name string, o stackO
 	if err != nil {
 		return in, nil, err
 	}
+	if remote, ok := backend.(remoteStacks); ok && o.Group == "" {
+		remote.warnOfNamesake(ctx, name, in.inputs.Environment())
+	}
 	printUnmanageAction(f.Term, in.unmanage)
 	return in, backend, nil
 }
@@ -336,11 +339,12 @@ func stackList(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := ui.NewTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED").WithWide("DURATION", "DESCRIPTION", "ERROR")
+			t := ui.NewTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED", "ENVIRONMENT").
+				WithWide("DURATION", "DESCRIPTION", "ERROR")
 			for _, w := range all {
 				p := w.Properties
 				t.Add(w.Name, ui.GroupFromID(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources),
-					string(p.Deny.Mode),
+					string(p.Deny.Mode), resolve.LocateStack(w).EnvironmentName(),
 					ui.FormatISODuration(p.Duration), ui.OneLine(p.Description), ui.OneLine(stackFailure(w)))
 			}
 			return ui.ShowList(f.Term, all, t, "There are no stacks. Create one with radial stack apply.")
@@ -384,9 +388,8 @@ func findForDeletion(ctx context.Context, f *cmdutil.Factory, name string, o sta
 	switch {
 	case err == nil:
 		return backend, w, nil
-	case isMissing && o.Environment != "":
-		return nil, w, f.Term.ShowResult(cmdutil.DeleteResult{}, "Stack %s does not exist in environment %s; nothing to delete.",
-			name, ui.NameFromID(o.Environment))
+	case isMissing && cmp.Or(o.Environment, o.Application) != "":
+		return nil, w, f.Term.ShowResult(cmdutil.DeleteResult{}, "Stack %s does not exist in %s; nothing to delete.", name, o.Filter.String())
 	case !core.IsCode(err, core.CodeNotFound) || o.Environment != "":
 		return nil, w, err
 	case len(missing.Elsewhere) > 0:

@@ -47,6 +47,7 @@ func appliedText(w arm.Stack) string {
 	sum("- deleted ", p.Deleted)
 	sum("> detached", p.Detached)
 	sum("! failed  ", p.Failed)
+	b.WriteString(ui.EnvironmentLine(resolve.LocateStack(w).Environments...))
 	ui.Layoutf(&b, "Stack %s %s: %s managed, %d deleted, %d detached", w.Name, statePhrase(p.ProvisioningState),
 		ui.Pluralize(len(p.Resources), "resource"), len(p.Deleted), len(p.Detached))
 	if len(p.Failed) > 0 || stack.State(p.ProvisioningState) == stack.StateSucceeded { // The list has only failed deletions.
@@ -104,7 +105,7 @@ func stackText(w arm.Stack) string {
 	if len(p.Deny.Principals) > 0 {
 		deny += ", except for " + strings.Join(p.Deny.Principals, ", ")
 	}
-	out := ui.Fields("Name", w.Name, "Group", group, "Environment", ui.NameFromID(stack.PlacementOf(p.Parameters)["environment"]),
+	out := ui.Fields("Name", w.Name, "Group", group, "Environment", resolve.LocateStack(w).EnvironmentName(),
 		"State", p.ProvisioningState, "Error", stackFailure(w),
 		"Description", p.Description, "Action on unmanage", string(p.Unmanage.Resources), "Deny settings", deny,
 		"Deployment", ui.NameFromID(p.DeploymentID), "Duration", ui.FormatISODuration(p.Duration))
