@@ -280,9 +280,13 @@ func failedOperation(op arm.Operation, all parts, outdated bool) *link {
 	}
 	l := operationLink(op)
 	root := l.fails(inner.Code, inner.Message, errorStep(core.Code(inner.Code), op, all.isRetried(op)))
-	isImmutable := slices.ContainsFunc(inner.AdditionalInfo, func(i arm.ErrorInfo) bool { return i.Type == extension.InfoImmutable })
+	has := func(info string) bool {
+		return slices.ContainsFunc(inner.AdditionalInfo, func(i arm.ErrorInfo) bool { return i.Type == info })
+	}
 	switch object := all.byName[step]; {
-	case isImmutable && object != nil && object.Reason == ReasonNotFound:
+	case has(extension.InfoFieldConflict): // A retry would fail in the same way.
+		root.nextStep = "see the manual change with radial drift; then put it into your files, or overwrite it as the message says"
+	case has(extension.InfoImmutable) && object != nil && object.Reason == ReasonNotFound:
 		root.Message = "it could not change an immutable field of " + Describe(object.Cause) + ", which has been deleted since"
 		root.nextStep = retryStep(op, all.isRetried(op))
 	case outdated:

@@ -79,6 +79,11 @@ var immutable = failedWith(core.CodeRecipeDeployment, "", arm.Error{
 	AdditionalInfo: []arm.ErrorInfo{{Type: extension.InfoImmutable}},
 })
 
+var hotfixed = failedWith(core.CodeRecipeDeployment, "", arm.Error{
+	Code: string(core.CodeConflict), Message: "use --force-conflicts", Target: "server",
+	AdditionalInfo: []arm.ErrorInfo{{Type: extension.InfoFieldConflict}},
+})
+
 func TestResourceIsFollowedToItsRootCause(t *testing.T) {
 	type root = workloadtest.Root
 	cluster := workloadtest.Objects(t,
@@ -117,6 +122,8 @@ func TestResourceIsFollowedToItsRootCause(t *testing.T) {
 			root{Reason: "InvalidTemplate", Object: "Operation op", Next: "template"}},
 		"a resource of the template has failed": {stored{state: failed, operations: inServer(core.CodeInvalidTemplate)},
 			root{Reason: "InvalidTemplate", Object: "Template resource server", Says: "the inner message", Next: "template"}},
+		"somebody has changed a field": {stored{state: failed, outputs: server, operations: hotfixed},
+			root{Reason: "Conflict", Object: "Template resource server", Says: "--force-conflicts", Next: "radial drift"}},
 		"the object with an immutable field exists": {stored{state: failed, outputs: server, operations: immutable},
 			root{Reason: "InvalidTemplate", Object: "Template resource server", Says: "delete it", Next: "radial operation retry op"}},
 		"the object with an immutable field is gone": {

@@ -315,6 +315,9 @@ const CodeNotReady core.Code = "ResourceNotReady"
 // InfoImmutable is the type of the additional information by which an error says that an immutable field cannot be changed.
 const InfoImmutable = "immutableField"
 
+// InfoFieldConflict is the type of the additional information by which an error says that another client has changed a field.
+const InfoFieldConflict = "fieldConflict"
+
 // Secrets holds the secret entries of a configuration by name, such as the kubeConfig of a UserOwned scope.
 // They arrive with a request and are never stored, logged or returned.
 type Secrets map[string]any

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 const replicasPointer = "/spec/replicas"
@@ -179,9 +180,11 @@ func (w *overwrite) conflictError(refused []fieldConflict) error {
 	if more := len(refused) - len(parts); more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
 	}
-	return core.Errorf(core.CodeConflict, "another client has changed %s in cluster %q: %s. To overwrite that, deploy again with "+
+	err := core.Errorf(core.CodeConflict, "another client has changed %s in cluster %q: %s. To overwrite that, deploy again with "+
 		"--force-conflicts (in the API, ?forceConflicts=true; on a Recipe or a DeploymentTemplate, the annotation %s=true)",
 		w.a.description, w.t.c.name, strings.Join(parts, "; "), radapp.AnnotationForceConflicts)
+	err.Info = append(err.Info, core.ErrorInfo{Type: extension.InfoFieldConflict, Info: map[string]any{}})
+	return err
 }
 
 // rewritesSelector reports whether a platform has set a selector of a webhook, as AKS does to exempt its own namespaces. Of the
