@@ -189,7 +189,7 @@ func visitVault(t *testing.T, url string, p *httpclient.Policy) error {
 		"enabledForTemplateDeployment": true, "vaultUri": "https://keys.vault.azure.net/",
 	}})
 	o := signin.Options{Azure: cloud.Cloud(), Addresses: p}
-	identity := session(o, cloudauth.InAzure, arm.CredentialServicePrincipal).Azure(cloudauth.Placement{})
+	identity := session(o, cloudauth.InAzure, arm.CredentialServicePrincipal).Azure(cloudauth.Providers{})
 	identity.VaultTransport = movedTransport{identity.VaultTransport, strings.TrimPrefix(url, "https://")}
 	target, err := azuretarget.New(identity)
 	if err != nil {

@@ -20,7 +20,7 @@ func (s *Service) Identity(ctx context.Context, environment core.Resource, cloud
 		return cloudauth.Identity{}, err
 	}
 	return cloudauth.Identity{
-		Credential: c, Subject: s.subject(accountOf(environment)), Scope: cloudauth.PlacementOf(environment),
+		Credential: c, Subject: s.subject(accountOf(environment)), Scope: cloudauth.ProvidersOf(environment),
 		AzureEnvironment: s.signIn.AzureEnvironment(), Tokens: session,
 	}, nil
 }
@@ -79,7 +79,7 @@ func (s *Service) azure(ctx context.Context, environment core.Resource) (cloudau
 	if err != nil {
 		return cloudauth.Azure{}, err
 	}
-	return session.Azure(cloudauth.PlacementOf(environment)), nil
+	return session.Azure(cloudauth.ProvidersOf(environment)), nil
 }
 
 // ForRun implements [cloudauth.Broker].

@@ -30,7 +30,7 @@ func (s *Service) Warning(ctx context.Context, environment core.Resource) string
 	if cloudauth.IssuersOf(environment).IssuerOf(known.Cluster, known.Cluster) != "" {
 		known.Issuer = s.issuerIfKnown(ctx)
 	}
-	if cloudauth.PlacementOf(environment).Account != "" {
+	if cloudauth.ProvidersOf(environment).Account != "" {
 		if r, _, ok, _ := s.granted(ctx, cloudauth.InAWS, environment); ok {
 			known.Account = r.Account()
 		}

@@ -69,7 +69,7 @@ type Identity struct {
 	Credential
 	// Subject is the subject of the environment's tokens.
 	Subject string
-	Scope   Placement
+	Scope   Providers
 	// AzureEnvironment is the name that Terraform's providers have for a sovereign cloud, or empty.
 	AzureEnvironment string
 	Tokens

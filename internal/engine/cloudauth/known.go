@@ -72,7 +72,7 @@ func (k Known) Contradictions(environment core.Resource) (warnings []string) {
 			"Workloads there get identities that no pod can use, in place of those that they have: remove the issuer to use the cluster's",
 			named, k.Cluster, k.Issuer))
 	}
-	if named := PlacementOf(environment).Account; named != "" && k.Account != "" && named != k.Account {
+	if named := ProvidersOf(environment).Account; named != "" && k.Account != "" && named != k.Account {
 		warnings = append(warnings, fmt.Sprintf("the environment names the AWS account %.40q, and its role is in account %s. Recipes create "+
 			"resources in the role's account unless they assume another role: "+
 			"`radial env update --aws-region` without an account sets the role's", named, k.Account))

@@ -33,7 +33,7 @@ type ContextAWS struct {
 
 // cloudContext returns the cloud scopes in an environment's providers, or nil for those that it does not name.
 func cloudContext(environment core.Resource, resource core.ID) (azure *ContextAzure, aws *ContextAWS) {
-	named := cloudauth.PlacementOf(environment)
+	named := cloudauth.ProvidersOf(environment)
 	if named.Subscription != "" {
 		scope := "/subscriptions/" + named.Subscription
 		azure = &ContextAzure{Subscription: ContextSubscription{ID: scope, SubscriptionID: named.Subscription}}

@@ -32,7 +32,7 @@ func (o *updateOptions) readKnown(ctx context.Context, cp *cmdutil.ControlPlane,
 		return k, err
 	}
 	if k.Known = cloudauth.KnownFrom(identity); p.region != "" {
-		if p.account = cmp.Or(p.account, k.Account, cloudauth.PlacementOf(rowOf(r.Properties)).Account); p.account == "" {
+		if p.account = cmp.Or(p.account, k.Account, cloudauth.ProvidersOf(rowOf(r.Properties)).Account); p.account == "" {
 			return k, exit.Usagef("environment %q has no role in AWS that names its account: specify --aws-account-id too", r.Name)
 		}
 	}

@@ -30,7 +30,7 @@ func (c *Client) AzureEnvironment() string {
 }
 
 // Azure returns the session as the identity of templates.
-func (s *Session) Azure(scope cloudauth.Placement) cloudauth.Azure {
+func (s *Session) Azure(scope cloudauth.Providers) cloudauth.Azure {
 	return cloudauth.Azure{
 		Environment: s.subject.Environment, Credential: s, Cloud: s.client.o.Azure, Transport: s.client.resourceManager,
 		VaultTransport: s.client.named, TenantID: s.credential.TenantID, ClientID: s.credential.ClientID,

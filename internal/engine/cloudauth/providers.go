@@ -8,16 +8,16 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Placement is where the providers of an environment say that its cloud resources belong. Each field may be empty.
-type Placement struct {
+// Providers says where the cloud resources of an environment belong. Each field may be empty.
+type Providers struct {
 	// Subscription and ResourceGroup are in Azure.
 	Subscription, ResourceGroup string
 	// Account and Region are in AWS.
 	Account, Region string
 }
 
-// PlacementOf returns the placement of an environment. Applications.Core writes it as an ID, and Radius.Core as separate fields.
-func PlacementOf(environment core.Resource) Placement {
+// ProvidersOf returns the providers of an environment. Applications.Core writes each as an ID, and Radius.Core as separate fields.
+func ProvidersOf(environment core.Resource) Providers {
 	var props struct {
 		Providers struct {
 			Azure struct{ Scope, SubscriptionID, ResourceGroupName string }
@@ -25,10 +25,10 @@ func PlacementOf(environment core.Resource) Placement {
 		}
 	}
 	if json.Unmarshal(environment.Properties, &props) != nil {
-		return Placement{}
+		return Providers{}
 	}
 	azure, aws := props.Providers.Azure, props.Providers.AWS
-	return Placement{
+	return Providers{
 		Subscription:  cmp.Or(azure.SubscriptionID, segmentAfter(azure.Scope, "subscriptions")),
 		ResourceGroup: cmp.Or(azure.ResourceGroupName, segmentAfter(azure.Scope, "resourceGroups")),
 		Account:       cmp.Or(aws.AccountID, segmentAfter(aws.Scope, "accounts")),
