@@ -31,6 +31,8 @@ func contentOf(kind string) []string {
 		return []string{"collections"}
 	case "microsoft.servicebus/namespaces":
 		return []string{"queues", "topics"}
+	case "microsoft.servicebus/namespaces/topics":
+		return []string{"subscriptions"}
 	case "microsoft.eventhub/namespaces":
 		return []string{"eventhubs"}
 	case "microsoft.network/dnszones":
@@ -83,14 +85,7 @@ func (t *Target) foreignContent(ctx context.Context, a address, live map[string]
 		}
 		items = append(items, children...)
 	}
-	goes := func(armID string) bool {
-		for ; extension.AzureContains(a.id, armID); armID = extension.AzureParent(armID) {
-			if id, err := extension.AzureID(armID); err == nil && q.With[id.Key()] {
-				return true
-			}
-		}
-		return false
-	}
+	goes := func(armID string) bool { return isDeletedIn(a, armID, q) }
 	for _, item := range items {
 		id := core.StringAt(item, "id")
 		facts := address{id: id}.facts()
@@ -100,6 +95,18 @@ func (t *Target) foreignContent(ctx context.Context, a address, live map[string]
 		}
 	}
 	return names, nil
+}
+
+// isDeletedIn reports whether a request deletes a resource in a parent, or something between the two. A setting such as blobServices
+// does not count, because it is never deleted on its own, so that nothing else examines its content.
+func isDeletedIn(parent address, armID string, q extension.Inquiry) bool {
+	for inner := armID; extension.AzureContains(parent.id, inner); inner = extension.AzureParent(inner) {
+		id, err := extension.AzureID(inner)
+		if err == nil && q.With[id.Key()] && (inner == armID || !(address{id: inner}).facts().isIntegral()) {
+			return true
+		}
+	}
+	return false
 }
 
 // isAutomaticRecord reports whether Azure maintains a DNS record for a virtual machine or a private endpoint, and removes it with that.

@@ -3,6 +3,7 @@ package azure_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -85,6 +86,35 @@ func TestDeletionLeavesWhatIsNotTheStacks(t *testing.T) {
 			w.want("the group exists", w.exists(data), true)
 			w.want("the account exists", w.exists(shop), !strings.Contains(c.preview, "delete"))
 			w.want("managed resources", len(w.record.Resources), 0)
+		})
+	}
+}
+
+func TestParentIsNotDeletedOverDataInADeclaredChild(t *testing.T) {
+	const storage, bus = "Microsoft.Storage/storageAccounts", "Microsoft.ServiceBus/namespaces"
+	for data, c := range map[string]struct{ parent, child, name string }{
+		"containers":    {storage, "blobServices", "default"},
+		"shares":        {storage, "fileServices", "default"},
+		"queues":        {storage, "queueServices", "default"},
+		"tables":        {storage, "tableServices", "default"},
+		"subscriptions": {bus, "topics", "orders"},
+	} {
+		t.Run(data, func(t *testing.T) {
+			w := newWorld(t)
+			w.apply(fmt.Sprintf(`resource parent '%s@2024-01-01' = {
+  name: 'shop'
+  location: 'westeurope'
+  resource child '%s' = {
+    name: '%s'
+    resource own '%s' = { name: 'own' }
+  }
+}`, c.parent, c.child, c.name, data))
+			collection := strings.Join([]string{armtest.ResourceID(c.parent, "shop"), c.child, c.name, data}, "/")
+			w.Put(collection+"/theirs", map[string]any{})
+			w.want("the preview leaves the parent", slices.Contains(strings.Split(w.preview(""), "; "), "detach shop"), true)
+			w.delete()
+			w.want("the undeclared data exists", w.exists(collection+"/theirs"), true)
+			w.want("the declared data exists", w.exists(collection+"/own"), false)
 		})
 	}
 }
