@@ -54,9 +54,6 @@ type inlineList struct {
 	// key names the fields that identify an item. If it is empty, that is the field name, which is the name in the child's ID.
 	// Otherwise the items have no IDs, and the child is an action that changes the list.
 	key []string
-	// keptIfOmitted means that a PUT of the parent without the property keeps the children in every API version. A PUT with the
-	// property always deletes those that it lacks.
-	keptIfOmitted bool
 }
 
 // fact is a row of the table.

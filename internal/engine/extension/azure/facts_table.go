@@ -15,6 +15,11 @@ const (
 	fromDefaults = "pulumi/pulumi-azure-native, defaultResourcesState.go"
 	// fromSpecsInferred is for a type whose specification prescribes its names. That they exist from the start is inferred.
 	fromSpecsInferred = "inferred from " + fromSpecs
+	// fromNetworkTypes is for a writable list whose items have the properties of a child type. The specification does not say that a
+	// PUT deletes the children that the list lacks. That is assumed, because the assumption loses none.
+	fromNetworkTypes = "Azure/bicep-types-az, microsoft.network/2024-05-01; the effect of a PUT is not checked"
+	// fromSpecFile is followed by the file that lists all operations of the type.
+	fromSpecFile = "Azure/azure-rest-api-specs, "
 	// fromService is for the well-known names of what a service creates by itself.
 	fromService = "general knowledge of the service, not checked against a recording"
 )
@@ -64,8 +69,11 @@ func methodFacts() []fact {
 			apis+"/notifications "+apis+"/workspaces/notifications: recipientEmails recipientUsers"),
 		rows(noDelete, "Azure/terraform-provider-azapi, issue 879", "KeyVault/vaults/secrets"),
 		rows(noDelete, "Azure/terraform-provider-azapi, issues 199 and 685", "Authorization/roleEligibilityScheduleRequests"),
-		rows(noDelete, fromSpecs, "KeyVault/vaults KeyVault/managedHSMs: keys", "Authorization/roleAssignmentScheduleRequests",
-			"Storage/storageAccounts/encryptionScopes", "RecoveryServices/vaults/replicationAlertSettings"),
+		rows(noDelete, fromSpecFile+"2023-07-01/keys.json", "KeyVault/vaults/keys"),
+		rows(noDelete, fromSpecFile+"2023-07-01/keysManagedHsm.json", "KeyVault/managedHSMs/keys"),
+		rows(noDelete, fromSpecFile+"2020-10-01/RoleAssignmentScheduleRequest.json", "Authorization/roleAssignmentScheduleRequests"),
+		rows(noDelete, fromSpecFile+"Storage.Management/EncryptionScope.tsp", "Storage/storageAccounts/encryptionScopes"),
+		rows(noDelete, "Azure/aaz, the operations of 2022-08-01", "RecoveryServices/vaults/replicationAlertSettings"),
 		rows(grantsAccess|noTags, "Azure/azure-cli, test_role_assignment_at_scope.yaml; terraform-provider-azurerm, issues 8584 and 9379",
 			"Authorization/roleAssignments"),
 	)
@@ -218,18 +226,19 @@ func inlineFacts() []fact {
 		{kind: "Network/networkSecurityGroups", inline: lists("securityRules"), source: fromOperator},
 		{kind: "Network/routeTables", inline: lists("routes"), source: fromOperator},
 		{kind: "Network/loadBalancers", inline: lists("inboundNatRules"), source: fromOperator},
-		{kind: "Network/loadBalancers", inline: lists("backendAddressPools"), source: fromSpecs},
-		{kind: "Network/expressRouteCircuits", inline: lists("authorizations", "peerings"), source: fromSpecs},
-		{kind: "Network/expressRouteCircuits/peerings", inline: lists("connections"), source: fromSpecs},
-		{kind: "Network/expressRouteGateways", inline: lists("expressRouteConnections"), source: fromSpecs},
-		{kind: "Network/routeFilters", inline: []inlineList{{property: "rules", child: "routeFilterRules"}}, source: fromSpecs},
-		{kind: "Network/serviceEndpointPolicies", inline: lists("serviceEndpointPolicyDefinitions"), source: fromSpecs},
-		{kind: "Network/virtualNetworkGateways", inline: lists("natRules"), source: fromSpecs},
-		{kind: "Network/vpnGateways", source: fromSpecs,
+		{kind: "Network/loadBalancers", inline: lists("backendAddressPools"), source: fromNetworkTypes},
+		{kind: "Network/expressRouteCircuits", inline: lists("authorizations", "peerings"), source: fromNetworkTypes},
+		{kind: "Network/expressRouteCircuits/peerings", inline: lists("connections"), source: fromNetworkTypes},
+		{kind: "Network/expressRouteGateways", inline: lists("expressRouteConnections"), source: fromNetworkTypes},
+		{kind: "Network/routeFilters", inline: []inlineList{{property: "rules", child: "routeFilterRules"}}, source: fromNetworkTypes},
+		{kind: "Network/serviceEndpointPolicies", inline: lists("serviceEndpointPolicyDefinitions"), source: fromNetworkTypes},
+		{kind: "Network/virtualNetworkGateways", inline: lists("natRules"), source: fromNetworkTypes},
+		{kind: "Network/vpnGateways", source: fromNetworkTypes,
 			inline: append(lists("natRules"), inlineList{property: "connections", child: "vpnConnections"})},
-		{kind: "Network/virtualHubs", inline: []inlineList{{property: "virtualHubRouteTableV2s", child: "routeTables"}}, source: fromSpecs},
-		{kind: "Network/expressRouteCrossConnections", inline: lists("peerings"), source: fromSpecs},
-		{kind: "Network/vpnServerConfigurations", inline: lists("configurationPolicyGroups"), source: fromSpecs},
+		{kind: "Network/virtualHubs", source: fromNetworkTypes,
+			inline: []inlineList{{property: "virtualHubRouteTableV2s", child: "routeTables"}}},
+		{kind: "Network/expressRouteCrossConnections", inline: lists("peerings"), source: fromNetworkTypes},
+		{kind: "Network/vpnServerConfigurations", inline: lists("configurationPolicyGroups"), source: fromNetworkTypes},
 		{kind: "KeyVault/vaults", source: "pulumi/pulumi-azure-native, custom_keyvault_accesspolicy.go",
 			inline: []inlineList{{property: "accessPolicies", child: "accessPolicies", key: []string{"objectId", "applicationId"}}}},
 	}

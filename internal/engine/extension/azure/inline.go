@@ -143,7 +143,7 @@ func (w *write) keepChildren(list inlineList, live map[string]any) error {
 			w.undeclared = append(w.undeclared, path)
 		}
 	}
-	if declared || len(sent) < len(items) || len(sent) > 0 && !list.keptIfOmitted {
+	if declared || len(items) > 0 {
 		w.body = list.with(w.body, append(sent, wanted...))
 	}
 	return nil
