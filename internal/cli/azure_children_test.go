@@ -53,6 +53,42 @@ func TestRepairOfATagInAzureNeedsNoSecret(t *testing.T) {
 	s.run(0, "", 0, "drift", "check", "stack/db", "--exit-code")
 }
 
+func TestChangedSecretThatAzureShowsIsDrift(t *testing.T) {
+	const source = `@secure()
+param password string
+resource thing 'Microsoft.Test/things@2024-01-01' = {
+  name: 'thing'
+  location: 'westeurope'
+  tags: { token: 'tag-${password}' }
+  properties: { token: 'field-${password}', items: ['item-${password}'] }
+}
+` + azureServer
+	id := armtest.ResourceID("Microsoft.Test/things", "thing")
+	for name, c := range map[string]struct {
+		path   string
+		change func(tags, properties map[string]any)
+	}{
+		"a changed tag":   {"/tags/token", func(tags, _ map[string]any) { tags["token"] = azurePassword }},
+		"a removed tag":   {"/tags/token", func(tags, _ map[string]any) { delete(tags, "token") }},
+		"a changed field": {"/properties/token", func(_, properties map[string]any) { properties["token"] = azurePassword }},
+		"a removed list":  {"/properties/items", func(_, properties map[string]any) { delete(properties, "items") }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newAzureSetup(t)
+			s.applyStack("web", source, 2, "-p", "password="+azurePassword)
+			s.run(0, "", 0, "drift", "check", "stack/web", "--exit-code")
+			body := s.arm.Written(id)
+			c.change(body["tags"].(map[string]any), body["properties"].(map[string]any))
+			s.arm.Put(id, body)
+			s.run(5, c.path, 0, "drift", "check", "stack/web", "--exit-code")
+			s.run(1, "deploy the stack again", 0, "drift", "repair", "stack/web")
+			s.checkStore()
+			s.applyStack("web", source, 1, "-p", "password="+azurePassword)
+			s.run(0, "", 0, "drift", "check", "stack/web", "--exit-code")
+		})
+	}
+}
+
 func TestRepairInAzureRecreatesChildrenOnlyInItsOwnParent(t *testing.T) {
 	s := newAzureSetup(t)
 	s.applyStack("files", `resource account 'Microsoft.Storage/storageAccounts@2023-05-01' = {

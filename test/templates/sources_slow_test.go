@@ -118,7 +118,7 @@ func addTags(compiled object) {
 		case r["location"] == nil:
 		case r["tags"] == nil:
 			r["tags"] = object{"sample": "declared"}
-		case expression != "" && r["type"] == "Microsoft.KeyVault/vaults": // The samples of azd write a vault again, with null for its tags.
+		case expression != "":
 			r["tags"] = "[coalesce(" + expression[1:len(expression)-1] + ", createObject('sample', 'declared'))]"
 		}
 	}

@@ -107,7 +107,11 @@ func (c *trial) run() {
 
 	tagged := c.changeTags()
 	c.checkDrift(tagged)
-	c.radial("the repair", "drift", "repair", "stack/"+c.name, "-e", c.name)
+	if code, _ := c.try("drift", "repair", "stack/"+c.name, "-e", c.name); code != 0 {
+		c.checkOnlySecretsDiffer()
+		c.radial("the apply after the repair", append([]string{"stack", "apply"}, stack...)...)
+		t.Log("an apply has restored the secret tags")
+	}
 	c.checkState("the repair", applied)
 	c.checkDrift(nil)
 
@@ -121,7 +125,7 @@ func (c *trial) run() {
 	for _, body := range applied {
 		types[strings.ToLower(fmt.Sprint(body["type"]))] = true
 	}
-	t.Logf("%d resources, %d repaired tags, types %v", len(applied)-len(before), len(tagged), slices.Sorted(maps.Keys(types)))
+	t.Logf("%d resources, %d restored tags, types %v", len(applied)-len(before), len(tagged), slices.Sorted(maps.Keys(types)))
 }
 
 func (c *trial) write(name string, v any) (path string, text []byte) {
@@ -160,15 +164,22 @@ func (c *trial) prepareAzure() {
 // progress matches the lines in which a command reports its steps.
 var progress = regexp.MustCompile(`(?m)^(Running|Succeeded|Failed|NotRun) .*\n`)
 
+// radial runs a command that must succeed.
 func (c *trial) radial(step string, args ...string) {
 	c.t.Helper()
+	if code, out := c.try(args...); code != 0 {
+		c.t.Fatalf("%s ends with the code %d:\n%s", step, code, out)
+	}
+}
+
+// try runs a command, and returns its exit code and its output without the progress.
+func (c *trial) try(args ...string) (int, string) {
 	var out strings.Builder
 	env := map[string]string{"RADIAL_SERVER": c.plane.URL, "HOME": c.dir}
 	streams := cli.IOStreams{In: strings.NewReader(""), Out: &out, Err: &out}
 	args = append([]string{"radial", "--timeout", wait.Timeout.String()}, args...)
-	if code := cli.Run(c.t.Context(), args, func(name string) string { return env[name] }, streams); code != 0 {
-		c.t.Fatalf("%s ends with the code %d:\n%s", step, code, progress.ReplaceAllString(out.String(), ""))
-	}
+	code := cli.Run(c.t.Context(), args, func(name string) string { return env[name] }, streams)
+	return code, progress.ReplaceAllString(out.String(), "")
 }
 
 // state returns the groups and the resources in Azure, without what changes with each write.
@@ -226,8 +237,8 @@ func (c *trial) changeTags() map[string]string {
 	return changed
 }
 
-// checkDrift checks that the stack's drift consists of exactly the given tags.
-func (c *trial) checkDrift(tagged map[string]string) {
+// drift compares the stack now, and returns the report.
+func (c *trial) drift() (report arm.DriftReport) {
 	c.t.Helper()
 	id := core.GroupID("default").Resource("Microsoft.Resources/deploymentStacks", c.name)
 	const check = "/planes/radius/local/providers/System.Resources/drift/check?id="
@@ -236,10 +247,30 @@ func (c *trial) checkDrift(tagged map[string]string) {
 		c.t.Fatal(err)
 	}
 	defer response.Body.Close()
-	var report arm.DriftReport
 	if err := json.NewDecoder(response.Body).Decode(&report); err != nil || response.StatusCode != http.StatusOK {
 		c.t.Fatalf("the check for drift ends with %s: %v", response.Status, err)
 	}
+	return report
+}
+
+// checkOnlySecretsDiffer checks that a repair has failed only for secrets, which a stack does not store.
+func (c *trial) checkOnlySecretsDiffer() {
+	c.t.Helper()
+	report := c.drift()
+	if len(report.Objects) == 0 {
+		c.t.Errorf("the repair has failed, and has left no drift: %+v", report)
+	}
+	for _, o := range report.Objects {
+		if len(o.Fields) != 1 || !o.Fields[0].Secret || !strings.Contains(o.Unrepairable, "secure parameter") {
+			c.t.Errorf("the repair has left %+v", o)
+		}
+	}
+}
+
+// checkDrift checks that the stack's drift consists of exactly the given tags.
+func (c *trial) checkDrift(tagged map[string]string) {
+	c.t.Helper()
+	report := c.drift()
 	for _, o := range report.Objects {
 		_, resource, _ := strings.Cut(strings.ToLower(o.ID), "/subscriptions/")
 		tag, expected := tagged["/subscriptions/"+resource]

@@ -62,7 +62,8 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	}
 	drifted := slices.DeleteFunc(slices.Clone(differences), in.ignoring(it))
 	ignores := len(drifted) < len(differences)
-	if !q.complete { // The target may never return a secret, or return it masked.
+	// A target may never return a secret, or return it masked. Only its record of each field tells that from a change.
+	if !q.complete && it.handle.Ref.Fields == "" {
 		drifted = slices.DeleteFunc(drifted, func(d extension.Difference) bool { return baseline.IsSecret(ctx, d.Expected) })
 	}
 	f := modified(ctx, it.describe(arm.DriftModified), drifted)
@@ -111,12 +112,13 @@ func blockChildren(items []item, found []*finding, failed []bool) {
 	}
 }
 
-// tagsIn returns the expected values of differences that are all about tags, or else nil.
+// tagsIn returns the expected values of differences that are all about tags, or else nil. It also returns nil if one of them is
+// a secret that is not stored.
 func tagsIn(differences []extension.Difference) map[string]any {
 	tags := map[string]any{}
 	for _, d := range differences {
 		name, ok := strings.CutPrefix(d.Path, "/tags/")
-		if !ok {
+		if !ok || baseline.IsHash(d.Expected) {
 			return nil
 		}
 		tags[core.UnescapePointer(name)] = d.Expected

@@ -154,6 +154,12 @@ func (r *Record) hash(text string) string {
 	return hashPrefix + hex.EncodeToString(h.Sum(nil)[:16])
 }
 
+// IsHash reports whether a value takes the place of a secret that [Record.Restore] has not found.
+func IsHash(v any) bool {
+	text, _ := v.(string)
+	return strings.HasPrefix(text, hashPrefix)
+}
+
 // Restore returns the properties of an object, and adds their secrets to the redaction set of ctx. It replaces each hash with the
 // value in the live object that has it, and reports whether all were found.
 func (r *Record) Restore(ctx context.Context, o Object, live map[string]any) (properties map[string]any, complete bool) {
@@ -169,7 +175,7 @@ func (r *Record) Restore(ctx context.Context, o Object, live map[string]any) (pr
 		return text
 	})
 	properties = mapTexts(o.Properties, func(text string, _ bool) string {
-		if !strings.HasPrefix(text, hashPrefix) {
+		if !IsHash(text) {
 			return text
 		}
 		if plain, ok := known[text]; ok {
