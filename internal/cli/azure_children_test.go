@@ -111,6 +111,16 @@ func TestRepairInAzureRecreatesChildrenOnlyInItsOwnParent(t *testing.T) {
 	s.run(1, "its parent cannot be compared", 0, "drift", "repair", "stack/files", "--recreate")
 }
 
+func TestDeletionOfAResourceSaysWhatItsRecipeHasLeft(t *testing.T) {
+	s := newAzureSetup(t)
+	s.write("recipe.json", compileForAzure(`param context object
+resource account 'Microsoft.Storage/storageAccounts@2023-05-01' = { name: 'files', location: 'westeurope' }`))
+	s.run(0, "", 1, "resource", "create", "Applications.Core/extenders", "files", "-e", "prod")
+	s.arm.Put(armtest.ResourceID("Microsoft.Storage/storageAccounts", "files")+"/blobServices/default/containers/uploads", map[string]any{})
+	s.run(0, `because deleting it would also delete Microsoft.Storage/storageAccounts/blobServices/containers "files/default/uploads"`, 1,
+		"resource", "delete", "extenders", "files", "--yes")
+}
+
 func TestParentInAzureIsNotDeletedOverTheChildOfAnotherStack(t *testing.T) {
 	s := newAzureSetup(t)
 	s.applyStack("parent", "resource parent 'Microsoft.Test/things@2024-01-01' = { name: 'shared', location: 'westeurope' }", 1)

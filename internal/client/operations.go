@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
 )
 
 // operationStatusesPath is the collection of the operations of all resource types.
@@ -78,6 +79,22 @@ func (c *Client) Messages(ctx context.Context, id string, after int64, wait bool
 	var page arm.Page[arm.OperationMessage]
 	err = a.decode("the log of operation "+id, &page)
 	return page.Value, err
+}
+
+// Leftovers returns the lines in the log of a finished deletion that name what it has left behind, such as a storage account with
+// data of the application. With an error, it returns those that it has read so far.
+func (c *Client) Leftovers(ctx context.Context, id string) (lines []string, _ error) {
+	for after := int64(0); ; {
+		messages, err := c.Messages(ctx, id, after, false)
+		if err != nil || len(messages) == 0 {
+			return lines, err
+		}
+		for _, m := range messages {
+			if after = m.Seq; deletion.DescribesLeftover(m.Text) {
+				lines = append(lines, m.Text)
+			}
+		}
+	}
 }
 
 // Cancel requests the cancellation of an operation. The operation may still be running when Cancel returns,

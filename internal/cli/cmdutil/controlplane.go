@@ -152,8 +152,20 @@ func (cp *ControlPlane) RemoveWith(ctx context.Context, r Removal) error {
 	case a.Missing:
 		return cp.Term.ShowResult(DeleteResult{ID: r.ID.String()}, "%s does not exist; nothing to delete.", ui.Capitalize(r.What))
 	}
+	cp.warnOfLeftovers(ctx, client.OperationName(a.Token))
 	return cp.Term.ShowResult(DeleteResult{ID: r.ID.String(), Deleted: true, With: n, Environment: r.Environment},
 		"%s deleted%s.", ui.Capitalize(whole), FromEnvironment(r.Environment))
+}
+
+// warnOfLeftovers prints what a finished deletion has left behind. The operation is empty if the deletion needed none.
+func (cp *ControlPlane) warnOfLeftovers(ctx context.Context, operation string) {
+	if operation == "" {
+		return
+	}
+	left, _ := cp.API.Leftovers(ctx, operation) // The deletion may have removed its own log, or the role that reads it.
+	for _, line := range left {
+		cp.Term.PrintLine(ui.Printable("Warning: " + line + "."))
+	}
 }
 
 func (cp *ControlPlane) isGone(ctx context.Context, r Removal) bool {

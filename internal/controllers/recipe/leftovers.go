@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/deletion"
 )
 
 // maxEventNote keeps the note of an event, with its ellipsis, within the 1,024 bytes that Kubernetes accepts.
@@ -17,20 +16,9 @@ const maxEventNote = 1000
 // application. It is one event, because a recorder merges those with the same reason. The Recipe does not wait for a log that cannot
 // be read.
 func (p *pass) reportLeftovers(ctx context.Context, operation string) {
-	var left []string
-	for after := int64(0); ; {
-		messages, err := p.r.Server.Messages(ctx, operation, after, false)
-		if err != nil {
-			p.log.Warn("cannot read what the deletion has left", "operation", operation, "error", err.Error())
-		}
-		if len(messages) == 0 {
-			break
-		}
-		for _, m := range messages {
-			if after = m.Seq; deletion.DescribesLeftover(m.Text) {
-				left = append(left, m.Text)
-			}
-		}
+	left, err := p.r.Server.Leftovers(ctx, operation)
+	if err != nil {
+		p.log.Warn("cannot read what the deletion has left", "operation", operation, "error", err.Error())
 	}
 	if len(left) > 0 {
 		note := "operation " + operation + " is " + strings.Join(left, "; ")

@@ -61,7 +61,7 @@ type Server interface {
 	pairing.ActionAPI
 	Type(ctx context.Context, resourceType string) (client.Type, error)
 	Supersede(ctx context.Context, operation string) error
-	Messages(ctx context.Context, operation string, after int64, wait bool) ([]arm.OperationMessage, error)
+	Leftovers(ctx context.Context, operation string) ([]string, error)
 }
 
 // Options configures the controller.
