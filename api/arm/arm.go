@@ -107,7 +107,8 @@ type Operation struct {
 	CancelRequested *time.Time `json:"cancelRequested,omitempty"`
 	Deadline        *time.Time `json:"deadline,omitempty"`
 
-	// The remaining fields say who changed what. An operation that an earlier release accepted lacks them.
+	// The remaining fields say who changed what. An operation that an earlier release accepted lacks them. The lists are
+	// pointers, nil if empty, because programs may compare operations with ==.
 
 	// Kind is Write, Delete or Undelete for a client's request. The server starts the kinds Refresh, Retry, Repair, Revoke and RevokeOnly.
 	Kind string `json:"kind,omitempty"`
@@ -121,13 +122,13 @@ type Operation struct {
 	// Plan is the name of the [Plan] that the operation carries out.
 	Plan string `json:"plan,omitempty"`
 	// Causes are the ids of the resources whose changes a refresh follows, as far as the caller may read them.
-	Causes []string `json:"causes,omitempty"`
+	Causes *[]string `json:"causes,omitempty"`
 	// ChangeType is set for the write of a resource. It is Create, Modify, NoChange, or Deploy for an unchanged resource that is
 	// provisioned again.
 	ChangeType string `json:"changeType,omitempty"`
 	// Changes are the first fields that a write modifies, and Omitted is the number of further ones.
-	Changes []FieldChange `json:"changes,omitempty"`
-	Omitted int           `json:"omitted,omitempty"`
+	Changes *[]FieldChange `json:"changes,omitempty"`
+	Omitted int            `json:"omitted,omitempty"`
 }
 
 // FieldChange is a field of a resource that an [Operation] modifies. It never contains a secret.

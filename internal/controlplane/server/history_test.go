@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/utils/ptr"
+
 	wire "github.com/radial-project/radial/api/arm"
 )
 
@@ -18,7 +20,8 @@ func (a *api) history(query string) (all []string) {
 		a.t.Fatal(err)
 	}
 	for _, op := range slices.Backward(page.Value) {
-		all = append(all, strings.Join(strings.Fields(fmt.Sprintln(op.Kind, op.ChangeType, op.Author, op.Changes, op.Causes)), " "))
+		changes, causes := ptr.Deref(op.Changes, nil), ptr.Deref(op.Causes, nil)
+		all = append(all, strings.Join(strings.Fields(fmt.Sprintln(op.Kind, op.ChangeType, op.Author, changes, causes)), " "))
 	}
 	return all
 }

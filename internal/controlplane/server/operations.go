@@ -100,7 +100,7 @@ func toWireOperation(ctx context.Context, provider *resource.Provider, op core.O
 		Parent: op.Parent, Parked: op.Parked && !op.State.Terminal(), Children: op.Children, Attempts: op.Attempts,
 		CancelRequested: optionalTime(op.CancelRequested), Deadline: optionalTime(op.Deadline),
 		Kind: string(op.Kind), Owner: op.Request.Owner, Manager: op.Request.Manager, Plan: op.Plan,
-		ChangeType: string(op.Request.ChangeType), Changes: provider.ShownChanges(op), Omitted: op.Request.Omitted,
+		ChangeType: string(op.Request.ChangeType), Changes: optionalList(provider.ShownChanges(op)), Omitted: op.Request.Omitted,
 	}
 	visible := func(id core.ID) bool {
 		return auth.RecordViewer(ctx)(store.RecordOwner{Resource: id, Time: op.Created})
@@ -108,16 +108,25 @@ func toWireOperation(ctx context.Context, provider *resource.Provider, op core.O
 	if op.Request.Source.IsZero() || visible(op.Request.Source) {
 		out.Author = op.Request.Author
 	}
+	var causes []string
 	for _, id := range op.Causes {
-		if op.Kind == core.KindRefresh && visible(id) && !slices.Contains(out.Causes, id.String()) {
-			out.Causes = append(out.Causes, id.String())
+		if op.Kind == core.KindRefresh && visible(id) {
+			causes = append(causes, id.String())
 		}
 	}
-	slices.Sort(out.Causes)
+	slices.Sort(causes)
+	out.Causes = optionalList(slices.Compact(causes))
 	if !out.Parked {
 		out.Children = 0
 	}
 	return out
+}
+
+func optionalList[T any](list []T) *[]T {
+	if len(list) == 0 {
+		return nil
+	}
+	return &list
 }
 
 func optionalTime(t time.Time) *time.Time {
