@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmd/recipe"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -99,23 +101,10 @@ func withProperty(path ...string) func(*installation) string {
 // recipeOfKind finds an environment or a recipe pack with a recipe of one of the kinds.
 func recipeOfKind(kinds ...string) func(*installation) string {
 	return anyResource(func(r arm.Resource) bool {
-		recipes, _ := r.Properties["recipes"].(map[string]any)
-		for _, value := range recipes {
-			// A pack has one recipe for each type, and an environment has them by name.
-			entry, _ := value.(map[string]any)
-			entries := []map[string]any{entry}
-			for _, value := range entry {
-				named, _ := value.(map[string]any)
-				entries = append(entries, named)
-			}
-			for _, e := range entries {
-				for _, field := range []string{"templateKind", "recipeKind", "kind"} {
-					if slices.Contains(kinds, strings.ToLower(core.StringAt(e, field))) {
-						return true
-					}
-				}
-			}
+		registered := recipe.Registrations(&r)
+		if hasType(r, resolve.PackType) {
+			registered = recipe.PackRecipes(resolve.Resource{Resource: &r})
 		}
-		return false
+		return slices.ContainsFunc(registered, func(one recipe.Registered) bool { return slices.Contains(kinds, strings.ToLower(one.Kind)) })
 	})
 }
