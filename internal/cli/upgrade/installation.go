@@ -39,7 +39,7 @@ func checkOwner(ctx context.Context, api *client.Client) error {
 	return unlessMissing(err)
 }
 
-// unlessMissing returns an error unless it says that the server has no such route. Only root is told so: others are refused.
+// unlessMissing returns an error unless it says that the server has no such route. For such a route, all but root get 403.
 func unlessMissing(err error) error {
 	if err != nil && slices.Contains([]int{400, 403, 404, 405}, core.CodeOf(err).Status()) {
 		return nil

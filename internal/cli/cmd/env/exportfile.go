@@ -32,7 +32,7 @@ type exportFile struct {
 // declaration is a resource of the file.
 type declaration struct{ id, symbol string }
 
-// expression is Bicep that stands in place of a value.
+// expression is Bicep source that is written as it is, without quotes.
 type expression string
 
 // commentedOut is the value of a property that is written as a comment.

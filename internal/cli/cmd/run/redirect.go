@@ -85,7 +85,7 @@ func (r redirection) findService(ctx context.Context, host localenv.Host) (pods.
 	return d, err == nil, err
 }
 
-// endpoint is a local address with a port. An empty address stands for all.
+// endpoint is a local address with a port. An empty address means every local address.
 type endpoint struct {
 	address string
 	port    int
