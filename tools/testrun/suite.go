@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -81,7 +82,7 @@ func (s *suite) retryPackage(ctx context.Context, pkg *result, results []result)
 		retried++
 		ran := slices.ContainsFunc(again, func(r result) bool { return r.Test == test.Test && r.Outcome == pass })
 		if ran && !slices.ContainsFunc(again, result.failed) {
-			test.Outcome = flaky
+			markFlaky(*test, results)
 			passed++
 		}
 	}
@@ -89,6 +90,15 @@ func (s *suite) retryPackage(ctx context.Context, pkg *result, results []result)
 		pkg.Outcome = pass
 	}
 	return nil
+}
+
+// markFlaky marks a failed test as flaky, together with its failed subtests.
+func markFlaky(test result, results []result) {
+	for i, r := range results {
+		if topLevel, _, _ := strings.Cut(r.Test, "/"); r.Package == test.Package && topLevel == test.Test && r.failed() {
+			results[i].Outcome = flaky
+		}
+	}
 }
 
 // goTest runs go test once. It returns an error only if the results do not explain why go test failed.

@@ -20,6 +20,7 @@ func TestPanicsOnce(t *testing.T) { if first(t) { panic("broken") } }
 func TestExitsOnce(t *testing.T)  { if first(t) { os.Exit(3) } }
 func TestHangs(t *testing.T)      { t.Parallel(); time.Sleep(time.Hour) }
 func TestFailsOnce(t *testing.T)  { if first(t) { t.Error("too early") } }
+func TestPartIsFlaky(t *testing.T) { once := first(t); t.Run("part", func(t *testing.T) { if once { t.Error("too early") } }) }
 
 func first(t *testing.T) bool { return os.Mkdir(t.Name(), 0o700) == nil }
 `
@@ -49,6 +50,9 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 		},
 		"a test that passes alone is named as flaky": {
 			suite: suite{flags: []string{"-run=FailsOnce"}, retry: true}, want: "FLAKY: sample TestFailsOnce ", wantNot: "FAILED",
+		},
+		"a test whose part passes alone is named as flaky": {
+			suite: suite{flags: []string{"-run=PartIsFlaky"}, retry: true}, want: "FLAKY: sample TestPartIsFlaky ", wantNot: "FAILED",
 		},
 		"a test that fails twice fails the run": {
 			suite: suite{flags: []string{"-run=TestFails"}, retry: true}, fails: true, want: "got 1, want 2", wantNot: "FLAKY: sample TestFails ",
