@@ -25,6 +25,8 @@ type decision struct {
 	updates []update
 	// unprotects reports that an update takes a protection away.
 	unprotects bool
+	// now is the same for all volumes, so that their order does not decide which counts as lost first.
+	now time.Time
 	// next is when a decision may differ although nothing has changed.
 	next time.Time
 	// count and bytes are the totals of the recoverable volumes.
@@ -76,8 +78,8 @@ func purgeTime(volumes []placedVolume, s window.Settings) (first time.Time) {
 }
 
 // overLimit returns the volumes that do not fit into a size limit. The volumes of a record fit or go together, and the records that
-// were lost last come first.
-func overLimit(volumes []placedVolume, limit int64) (over []placedVolume) {
+// were lost last come first. A loss is marked to the second, and all those of an outage at its end, so the newer record wins a tie.
+func overLimit(volumes []placedVolume, records map[string]*record, limit int64) (over []placedVolume) {
 	byRecord, lost, size := map[string][]placedVolume{}, map[string]time.Time{}, map[string]int64{}
 	var names []string
 	for _, v := range volumes {
@@ -89,7 +91,9 @@ func overLimit(volumes []placedVolume, limit int64) (over []placedVolume) {
 			lost[name] = v.Marks.Lost
 		}
 	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(lost[b].Compare(lost[a]), strings.Compare(a, b)) })
+	slices.SortFunc(names, func(a, b string) int {
+		return cmp.Or(lost[b].Compare(lost[a]), newestFirst(records[a], records[b]), strings.Compare(a, b))
+	})
 	for _, name := range names {
 		if size[name] <= limit {
 			limit -= size[name]
@@ -135,7 +139,7 @@ func (m matcher) candidate(v placedVolume) (newest *record) {
 }
 
 func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (*decision, error) {
-	d, m, rejected := &decision{}, newMatcher(records), map[string]string{}
+	d, m, rejected := &decision{now: k.o.Now()}, newMatcher(records), map[string]string{}
 	limited := map[string][]placedVolume{}
 	for _, v := range volumes {
 		r := records[v.Marks.Record]
@@ -170,7 +174,7 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 		if err != nil || settings.MaxBytes == 0 {
 			return d, err
 		}
-		for _, v := range overLimit(kept, settings.MaxBytes) {
+		for _, v := range overLimit(kept, records, settings.MaxBytes) {
 			d.add(v, v.Unprotect(), "the size limit of its environment is reached")
 		}
 	}
@@ -192,20 +196,19 @@ func keepBound(v reclaim.Volume, named, listed *record, s window.Settings) recla
 
 // decideReleased starts or ends the window of a volume. It reports whether the volume stays and counts toward a size limit.
 func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, s window.Settings) bool {
-	now := k.o.Now()
 	d.count, d.bytes = d.count+1, d.bytes+v.Bytes
-	next := withDeadline(v.Volume, s, now)
+	next := withDeadline(v.Volume, s, d.now)
 	held, err := k.isHeld(ctx, v.Volume)
 	switch {
 	case err != nil:
 		d.failure = cmp.Or(d.failure, err)
 	case held:
-		d.next = earliest(d.next, now.Add(holdInterval))
+		d.next = earliest(d.next, d.now.Add(holdInterval))
 	case next != v.Volume || v.Marks.Hold != "": // The write causes another pass.
 		next.Marks.Hold = ""
 		d.add(v, next, "")
 	case !mayExpire(next, s):
-	case !now.Before(v.Marks.Deadline):
+	case !d.now.Before(v.Marks.Deadline):
 		d.add(v, v.Unprotect(), "its recovery window has ended")
 	default:
 		d.next = earliest(d.next, v.Marks.Deadline)

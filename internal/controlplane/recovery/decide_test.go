@@ -36,9 +36,24 @@ func TestSizeLimitPurgesWholeEntriesFromTheOldest(t *testing.T) {
 	volumes := []placedVolume{
 		lostVolume("a1", "a", "x", 1, 10), lostVolume("a2", "a", "y", 1, 10), lostVolume("b", "b", "x", 2, 20), lostVolume("c", "c", "x", 9, 30),
 	}
-	wantVolumes(t, overLimit(volumes, 13))
-	wantVolumes(t, overLimit(volumes, 12), "a1", "a2")
-	wantVolumes(t, overLimit(volumes, 4), "c") // An entry that can never fit displaces no other.
+	records := writtenInOrder("c", "b", "a")
+	wantVolumes(t, overLimit(volumes, records, 13))
+	wantVolumes(t, overLimit(volumes, records, 12), "a1", "a2")
+	wantVolumes(t, overLimit(volumes, records, 4), "c") // An entry that can never fit displaces no other.
+}
+
+func TestSizeLimitPurgesTheOlderOfTwoEntriesThatWereLostInOneSecond(t *testing.T) {
+	volumes := []placedVolume{lostVolume("a", "a", "x", 1, 10), lostVolume("b", "b", "x", 1, 10)}
+	wantVolumes(t, overLimit(volumes, writtenInOrder("a", "b"), 1), "a")
+	wantVolumes(t, overLimit(volumes, writtenInOrder("b", "a"), 1), "b")
+}
+
+func writtenInOrder(names ...string) map[string]*record {
+	records := map[string]*record{}
+	for i, name := range names {
+		records[name] = &record{name: name, summary: summary{Written: time.UnixMilli(int64(i))}}
+	}
+	return records
 }
 
 func TestOnlyAVolumeThatKubernetesWouldHaveDeletedExpires(t *testing.T) {
