@@ -30,6 +30,7 @@ var remedies = []struct {
 }{
 	{regexp.MustCompile(`DeletionRefused|Retain|retained`), (*run).detach},
 	{regexp.MustCompile(`make a new plan`), (*run).replan},
+	{regexp.MustCompile(`pass the environment's id`), (*run).passEnvironment},
 	{regexp.MustCompile(`--force-conflicts`), (*run).repairFirst},
 	{regexp.MustCompile(`--force-conflicts`), (*run).forceConflicts},
 }
@@ -56,6 +57,12 @@ func (r *run) recover(o *owner, out outcome) outcome {
 func (r *run) detach(o *owner) bool {
 	o.design.detach = true
 	return slices.ContainsFunc(o.dropped(), func(it item) bool { return o.site.remains[it.name] != "" })
+}
+
+// passEnvironment passes the environment that the template had only as a default value.
+func (r *run) passEnvironment(o *owner) (applies bool) {
+	applies, o.design.implicit = o.design.implicit, false
+	return applies
 }
 
 // replan lets the next attempt make a new plan. A plan may only be stale if something else has changed since its preview.

@@ -65,8 +65,8 @@ func (n *node) checkDestination() error {
 	ofAzure := hasARMID || template.Azure{Registered: a.Registered}.Has(n.res.Type)
 	switch {
 	case ofAzure && a.Environment.IsZero():
-		return n.errorf("%s is a resource of Azure, which is deployed with the subscription and the identity of an environment: "+
-			"deploy the template through a Radial server with --environment", n.title())
+		return n.errorf("%s is a resource of Azure, which is deployed with the subscription and the identity of an environment: %s",
+			n.title(), template.NameAnEnvironment)
 	case hasARMID:
 		return nil
 	case ofAzure && !n.res.Uncertain:

@@ -276,8 +276,8 @@ func (r *run) locate(ctx context.Context, api ResourceAPI, publicID string) (*de
 // azureDestination resolves Azure with the identity of the run's environment.
 func (r *run) azureDestination(ctx context.Context) (*destination, error) {
 	if r.req.Azure.Environment.IsZero() {
-		return nil, core.Errorf(core.CodeInvalidTemplate, "this run reaches Azure with the identity of an environment, but has none: "+
-			"deploy it through a Radial server with --environment")
+		return nil, core.Errorf(core.CodeInvalidTemplate, "this run reaches Azure with the identity of an environment, but has none: %s",
+			template.NameAnEnvironment)
 	}
 	p := &destination{scope: extension.AzureScope(r.req.Azure.Environment)}
 	p.scope.Config = r.req.Azure.Config

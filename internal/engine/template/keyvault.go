@@ -133,10 +133,14 @@ func resolveConfig(alias string, config map[string]any, read func(Query) (any, e
 	return nil
 }
 
+// NameAnEnvironment is the advice for a request that needs the identity of an environment. A DeploymentTemplate has only the parameter.
+const NameAnEnvironment = "deploy through a Radial server with --environment, or pass the environment's id in the parameter " +
+	"environment, whose default value does not choose an identity"
+
 // unresolvedSecretError is the error for a reference that reaches an expansion, which cannot read a key vault.
 func unresolvedSecretError(target string) error {
 	return core.Errorf(core.CodeRecipeInvalid, "%s refers to a key vault, which is read with the identity of an environment: "+
-		"deploy through a Radial server with --environment, or pass the value itself", target).WithTarget(target)
+		"pass the value itself, or %s", target, NameAnEnvironment).WithTarget(target)
 }
 
 // readSecret reads a secret for a nested deployment, when that is about to run.
