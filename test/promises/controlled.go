@@ -174,6 +174,7 @@ func (r *run) sendGit(o *owner) outcome {
 	if o.truncated {
 		files[o.name+".bicep"] = ""
 	}
+	r.setPolicy(o) // The controller acts on a commit at once.
 	r.commit(o, files)
 	return r.applyTemplate(o, object{"sourceRef": object{"kind": "GitRepository", "name": o.name}, "path": o.name + ".bicep"})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 
@@ -99,12 +100,24 @@ func (r *run) setParameter(p place, d *driver, name, value string) {
 	if preview == nil {
 		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the preview of a recipe's parameter fails: " + refusal})
 	}
+	type operation struct{ Name, ResourceID string }
+	history := about[operation](r, s, operationsPath)
 	if p.Verb != "rollout" {
 		r.registerWith(s, d, recipe)
 	} else {
 		r.approving = true
 		r.must(r.radial(s.user, slices.Concat([]string{"recipe", "rollout", "--force"}, recipe)...))
 	}
+	r.eventually("the refresh", func() string { // It starts after the registration has been answered.
+		r.snapshot(s) // It approves the plans that wait.
+		awaited := slices.Clone(preview.Resources)
+		for _, op := range about[operation](r, s, operationsPath) {
+			if !slices.Contains(history, op) {
+				awaited = slices.DeleteFunc(awaited, func(name string) bool { return name == path.Base(op.ResourceID) })
+			}
+		}
+		return when(len(awaited) > 0, fmt.Sprint("no operation has started for ", awaited))
+	})
 	r.poll(func() string {
 		return when(len(preview.CheckOutcome(s.seen, r.snapshot(s))) > 0, "a resource has not been refreshed")
 	})
