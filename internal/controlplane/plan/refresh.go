@@ -9,9 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/registration"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -204,33 +202,4 @@ func (s *Service) Decided(ctx context.Context, c store.Change) (target store.Cha
 		return target, false // A client that misses a change retries after some minutes.
 	}
 	return store.Change{Seq: c.Seq, ID: r.target(), Owner: r.owner().Namespace}, true
-}
-
-// PreviewRollout returns the preview of a rollout from the change of its recipe set and the forecasts of the recipe's resources.
-func (s *Service) PreviewRollout(
-	ctx context.Context, recipeSet change.Change, ref arm.RecipeRef, forecasts []arm.ResourceForecast,
-) (v Preview, _ error) {
-	v.Recipe, v.Environments = ref, []core.ID{recipeSet.ID}
-	var effects []arm.ResourceForecast
-	for seen := map[string]bool{}; len(forecasts) > 0; forecasts = forecasts[1:] {
-		f := forecasts[0]
-		id, err := core.ParseID(f.ID)
-		if err != nil || seen[id.Key()] {
-			continue
-		}
-		seen[id.Key()], forecasts, f.Dependents = true, append(forecasts, f.Dependents...), nil
-		stored, _, err := s.o.Store.Get(ctx, id)
-		if core.IsCode(err, core.CodeNotFound) {
-			continue
-		} else if err != nil {
-			return v, err
-		}
-		f = whatif.Changed(ctx, f)
-		v.Rows, v.Forecasts = append(v.Rows, draft.Row{Resource: stored, Kind: core.KindRefresh}), append(v.Forecasts, f)
-		if changesObjects(f) {
-			effects = append(effects, f)
-		}
-	}
-	v.Changes, v.Effects = []change.Change{recipeSet}, func(core.ID) []arm.ResourceForecast { return effects }
-	return v, nil
 }
