@@ -7,13 +7,13 @@ import (
 	"maps"
 	"net/http"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // This file waits for what Azure does late: operations, the spreading of writes and deletions, and registrations.
@@ -173,7 +173,7 @@ func (t *Target) isLockedByDeleted(ctx context.Context, a address) bool {
 }
 
 // unregisteredNamespace finds the provider in ARM's message, which may be another than that of the resource.
-var unregisteredNamespace = regexp.MustCompile(`(?i)namespace '([a-z0-9]+(?:\.[a-z0-9]+)+)'`)
+var unregisteredNamespace = lazyregexp.New(`(?i)namespace '([a-z0-9]+(?:\.[a-z0-9]+)+)'`)
 
 // register asks Azure to register the provider for whose lack it has refused a write, as its own deployments do. It returns
 // the refusal, which also wraps errRegistering if Azure has agreed.
@@ -183,7 +183,7 @@ func (t *Target) register(ctx context.Context, a address, refused error) error {
 		return refused
 	}
 	namespace, _, _ := strings.Cut(a.kind(), "/")
-	if named := unregisteredNamespace.FindStringSubmatch(strings.Join(r.messages, " ")); named != nil {
+	if named := unregisteredNamespace().FindStringSubmatch(strings.Join(r.messages, " ")); named != nil {
 		namespace = named[1]
 	}
 	path := strings.Join(parts[:3], "/") + "/providers/" + namespace + "/register"
