@@ -15,8 +15,8 @@ import (
 type Applied struct {
 	// ID is that of the resource's inventory entry.
 	ID core.ID
-	// Properties may contain secrets. They are nil if later changes do not matter to the template. Those of a control plane
-	// resource are only the ones that need no other resource.
+	// Properties may contain secrets. They are nil if the template does not care about later changes, as with onlyIfNotExists. For a control
+	// plane resource, they are only the properties whose values depend on no other resource.
 	Properties map[string]any
 	// Live is the resulting object, if the resource is a Kubernetes Secret.
 	Live map[string]any
@@ -95,7 +95,7 @@ func (r *run) lastApplied(id core.ID) string {
 	return h.Ref.Applied
 }
 
-// tracked implements [producer]. It evaluates a resource that an earlier attempt has deployed again.
+// tracked implements [producer]. If an earlier attempt has deployed the resource, its body is evaluated again.
 func (n *node) tracked(ctx context.Context, sent map[string]any) (map[string]any, error) {
 	switch options, err := n.f.expansion.Options(n.res); {
 	case err != nil || options.OnlyIfNotExists:

@@ -50,15 +50,16 @@ func (it *item) recall(ctx context.Context) error {
 	return err
 }
 
-// bequeaths reports whether a child that exists becomes the owner's through a parent: the owner has declared the child inline in that,
-// or takes that over in this run. The caller must hold r.mu.
+// bequeaths reports whether an existing child belongs to the owner because of its parent: the owner has declared the child inline in the
+// parent, now or earlier, or takes the parent over in this run. The caller must hold r.mu.
 func (r *run) bequeaths(parent, child core.ID) bool {
 	before, _ := readHandle(r.previous[parent.Key()]) // The journal need not have the parent.
 	it := r.claimed[parent.Key()]
 	return before.Ref.HasInline(child) || r.inline[child.Key()] || it != nil && it.entry.adopted && parent.IsResource()
 }
 
-// declarationOf implements [extension.Resource].Elsewhere. What it cannot tell yet is settled by [run.closeItems].
+// declarationOf implements [extension.Resource].Elsewhere. If it is not known yet whether the template declares the child, the child counts
+// as inline for now, and [run.closeItems] applies the item again.
 func (it *item) declarationOf(ctx context.Context, child core.ID) (extension.Declaration, error) {
 	r := it.r
 	how, complete := r.knownDeclaration(child)
@@ -98,7 +99,7 @@ func (r *run) knownDeclaration(child core.ID) (_ extension.Declaration, complete
 // outlook is a preview that has only identified the resources of a run's template.
 type outlook struct {
 	run *run
-	// failed reports that it has not reached all of them.
+	// failed reports that the preview has not identified all resources.
 	failed bool
 }
 
@@ -122,8 +123,8 @@ func (o outlook) mayDeclare(id core.ID) bool {
 	return o.failed || slices.ContainsFunc(o.run.changes(), func(c change.Change) bool { return c.MayBe(Affected{Type: id.Type()}) })
 }
 
-// closeItems follows the items of a run that has succeeded so far. It writes those whose writes had to wait until the whole template was
-// known, and then records what the writes of children have made of their parents.
+// closeItems runs after all items have succeeded. It applies the items that had to wait until the whole template was known, and then
+// records the new state of the parents whose children were written.
 func (r *run) closeItems(ctx context.Context) error {
 	r.mu.Lock()
 	r.closing = true
@@ -156,8 +157,8 @@ func (r *run) closeItems(ctx context.Context) error {
 	})
 }
 
-// unsettleParents has a parent compared with its declaration again if one of its inline children was also a resource, and no longer is.
-// The record of the parent has the values that this resource has set.
+// unsettleParents makes the run compare a parent with its declaration again if one of its inline children used to be a separate resource
+// too, and no longer is. The parent's record still has the values that the separate resource set.
 func (r *run) unsettleParents() {
 	for _, o := range r.req.Previous {
 		if !r.inline[o.ID.Key()] || r.claimed[o.ID.Key()] != nil {

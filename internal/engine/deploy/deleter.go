@@ -23,7 +23,7 @@ type removal struct {
 	// name is for the lines that say what happens to the resource, and planned is the resource as a plan names it.
 	name    string
 	planned plancheck.Object
-	// keep is what the caller knows to keep the resource.
+	// keep is the caller's reason, if any, for not deleting the resource.
 	keep deletion.Keep
 	// dependencies holds the indexes of the removals that come after this one.
 	dependencies []int
@@ -135,7 +135,7 @@ func (d *deleter) each(ctx context.Context, do func(ctx context.Context, i int) 
 	}
 }
 
-// judge gathers the facts and asks the rule. It changes nothing.
+// judge examines a resource and decides whether it is deleted, left or already gone. It changes nothing.
 func (d *deleter) judge(ctx context.Context, m *removal) (v deletion.Verdict, f extension.Finding, err error) {
 	switch {
 	case m.err != nil:
@@ -168,8 +168,8 @@ func (d *deleter) judge(ctx context.Context, m *removal) (v deletion.Verdict, f 
 	return v, f, nil
 }
 
-// noteSurvivor notes a resource that stays, because deleting what contains it would destroy it after all. One that was only
-// planned does not count for its parent: it may be a part of that, and the parent's examination finds it otherwise.
+// noteSurvivor notes a resource that stays, because deleting its container would destroy it after all. A resource that was only planned
+// does not protect its parent: it may be a part of the parent, and if it is not, examining the parent finds it.
 func (d *deleter) noteSurvivor(m *removal, v deletion.Verdict) {
 	add := func(containers []core.ID, name string) {
 		d.mu.Lock()
@@ -231,8 +231,8 @@ func (d *deleter) predict(ctx context.Context, m *removal) (deletion.Verdict, er
 	return f.Decide(), nil
 }
 
-// maxExaminations limits how often a resource is examined that changes before each deletion. The last deletion does not
-// require the examined version, so that a status that never rests cannot prevent it.
+// maxExaminations limits how often a resource is examined again because it changed just before its deletion. The last attempt does not
+// require the examined version, so that a status that keeps changing cannot prevent the deletion.
 const maxExaminations = 5
 
 // settle reaches a verdict and carries it out. It passes each new verdict to announce before it acts, and returns errPostponed

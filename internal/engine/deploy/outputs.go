@@ -23,7 +23,7 @@ type DeleteRequest struct {
 	Record  Record
 	// Cause is why the outputs are to be deleted. Without one, they are all left.
 	Cause deletion.Cause
-	// Keep holds what the caller knows to keep an output, by the key of its ID; see [Result].Kept.
+	// Keep holds the caller's reasons for not deleting outputs, by the key of their ID; see [Result].Kept.
 	Keep map[string]deletion.Keep
 	// During is the attempt whose work includes the deletion, if there is one. The cause [deletion.HookPolicy] requires it.
 	During *Attempt

@@ -24,7 +24,8 @@ func (n *node) giveUp(reason change.Reason, detail string) error {
 	return errPredicted
 }
 
-// excuse notes the error of a dry run that follows other writes, and returns nil for it: these may make the target accept the item.
+// excuse notes the error of a dry run and returns nil instead, because the writes that precede the item may make its target accept it. Only
+// a preview that evaluates partially does so.
 func (it *item) excuse(err error) error {
 	if err == nil || !it.r.partial || core.IsCode(err, extension.CodePreviewNotSupported) {
 		return err

@@ -16,7 +16,8 @@ import (
 // errStays stops the predicted deletion of the dependencies of a resource that would not be deleted.
 var errStays = errors.New("the resource would not be deleted")
 
-// contentWarnings says what is deleted with an object of a type. Only an object that a template names is deleted despite that.
+// contentWarnings says what is deleted with an object of a type. Such an object is deleted with its content only if a template names it for
+// deletion.
 var contentWarnings = map[string]string{
 	"microsoft.resources/resourcegroups":            "every resource in the group is deleted with it",
 	"core/namespace":                                "every object in the namespace is deleted with it",

@@ -87,8 +87,8 @@ func (r *run) removals(ctx context.Context) (list []*reportedRemoval, cause dele
 	})
 }
 
-// recordedRemoval returns the removal of a resource that its owner has recorded. The journal has the evidence that the owner has
-// made it and, for a resource without an import, the identity that has.
+// recordedRemoval returns the removal of a resource that its owner has recorded. The journal shows that the owner has created the resource
+// and, for one without an import, with which identity.
 func (r *run) recordedRemoval(ctx context.Context, given Removal) *reportedRemoval {
 	m := newRemoval(given.Affected, r.req.Owner)
 	m.keep, m.dependencies, m.planned = given.Keep, given.Dependencies, plancheck.Object{Key: given.Key(), Name: given.ID}

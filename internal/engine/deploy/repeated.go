@@ -33,7 +33,7 @@ type sharing struct {
 	tracked map[string]any
 }
 
-// awaitTurn takes the turn of the item's entry, and waits for that without a slot.
+// awaitTurn waits until no other item that shares the journal entry is being applied. It frees the item's slot while it waits.
 func (it *item) awaitTurn(ctx context.Context) error {
 	r, e, next := it.r, it.entry, make(chan struct{})
 	r.mu.Lock()
@@ -61,7 +61,7 @@ func (it *item) endTurn() {
 	}
 }
 
-// beginTurn makes the entry that of the item, unless it reports that the item is superseded and need not be written.
+// beginTurn assigns the shared journal entry to the item. If the item is superseded and need not be written, it reports that instead.
 func (it *item) beginTurn(ctx context.Context) (superseded bool, _ error) {
 	r, e := it.r, it.entry
 	r.mu.Lock()
@@ -144,7 +144,7 @@ func (it *item) noteOutcome(s extension.State) {
 	}
 }
 
-// last returns the item that has had the last word on the entry, or nil if none has begun.
+// last returns the item that was applied last, or else the one that was skipped last. It returns nil if none has begun.
 func (s *sharing) last() *item {
 	if len(s.applied) > 0 {
 		return s.applied[len(s.applied)-1]
@@ -168,7 +168,7 @@ func (it *item) representsEntry() bool {
 	return it.r.claimed[it.entry.out.ID.Key()] == it
 }
 
-// dependencies returns those of all declarations that have begun, except for what itself depends on the first one.
+// dependencies returns the dependencies of all declarations that have begun, except those that depend on the first declaration.
 func (s *sharing) dependencies() (list []*item) {
 	for _, it := range s.turns {
 		for _, other := range it.producer.declaredDependencies() {

@@ -122,7 +122,8 @@ func (n *node) controlPlaneRequest() (id core.ID, body map[string]any, complete 
 	return id, body, err == nil && len(unknown) == 0
 }
 
-// inheritEnvironment names in a body the environment of its application, if only the template gives the application that one.
+// inheritEnvironment sets the environment in a body that names only an application, if the template gives that application another
+// environment than the stored one.
 func inheritEnvironment(body map[string]any, known map[*template.Resource]identified) {
 	props, _ := body["properties"].(map[string]any)
 	application, err := core.ParseID(core.StringAt(props, "application"))

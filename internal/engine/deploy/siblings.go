@@ -10,7 +10,8 @@ import (
 )
 
 // Some templates use a resource that another nested deployment creates, and lack the dependency. In ARM they usually succeed, because a
-// nested deployment is slow to start. Here, what misses a resource waits as long as the rest of the run may still create it.
+// nested deployment is slow to start. Here, a step that does not find a resource waits as long as the rest of the run may still create that
+// resource.
 
 // activity tells whether a run can still create anything. It is guarded by run.mu.
 type activity struct {
@@ -54,8 +55,8 @@ func (r *run) countBusy(delta int) {
 	}
 }
 
-// awaitSibling waits until the run has deployed more of the given resources than seen says, and updates that. It reports false once
-// nothing is left that could. The caller must hold a slot.
+// awaitSibling waits until the run has deployed more than *seen of the given resources, and updates *seen. It reports false once the run
+// can deploy no more of them. The caller must hold a slot.
 func (r *run) awaitSibling(ctx context.Context, ids []core.ID, seen *int) (deployed bool) {
 	w, count := waiter{ids, make(chan bool, 1)}, 0
 	r.mu.Lock()
