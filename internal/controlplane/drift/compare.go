@@ -84,7 +84,8 @@ func (in *inspection) inspectObject(ctx context.Context, it item, applied baseli
 	return f, nil
 }
 
-// deletedObject returns the finding for an object that is gone or about to go. That is expected of one that runs to completion.
+// deletedObject returns the finding for an object that is gone or about to go. It returns nil for a Job or a Helm hook, whose deletion is
+// expected.
 func (in *inspection) deletedObject(ctx context.Context, it item, applied baseline.Object, live kubernetes.Live) (*finding, error) {
 	if it.kind.String() == "Job.batch" || core.StringAt(applied.Properties, "metadata", "annotations", "helm.sh/hook") != "" {
 		return nil, nil
@@ -113,7 +114,7 @@ func (in *inspection) deletedObject(ctx context.Context, it item, applied baseli
 	return f, nil
 }
 
-// objectRepair returns the repair of a Kubernetes object. One that exists can be repaired without an inventory.
+// objectRepair returns the repair of a Kubernetes object. If the object still exists, the repair accepts a nil inventory.
 func (in *inspection) objectRepair(it item, applied baseline.Object, c *kubernetes.Comparison) repairFunc {
 	return func(ctx context.Context, inventory *worker.Inventory) error {
 		if ref := it.handle.Ref; !c.Exists() {

@@ -103,7 +103,8 @@ type owner struct {
 	state       baseline.State
 	policy      policy.Policy
 	items       []item
-	// failed is true during the repair of an owner whose last operation has failed, and forced if its last write took changed fields.
+	// failed is true during the repair of an owner whose last operation has failed. forced is true if the owner's last write was allowed to
+	// overwrite the fields that others had changed.
 	failed, forced bool
 }
 

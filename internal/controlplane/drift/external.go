@@ -62,7 +62,7 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	}
 	drifted := slices.DeleteFunc(slices.Clone(differences), in.ignoring(it))
 	ignores := len(drifted) < len(differences)
-	// A target may never return a secret, or return it masked. Only its record of each field tells that from a change.
+	// A target may omit or mask a secret. Only the record in Ref.Fields distinguishes that from a change.
 	if !q.complete && it.handle.Ref.Fields == "" {
 		drifted = slices.DeleteFunc(drifted, func(d extension.Difference) bool { return baseline.IsSecret(ctx, d.Expected) })
 	}
@@ -91,7 +91,8 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	return f, nil
 }
 
-// blockChildren keeps a repair out of a parent that has failed to compare, and out of a deleted one that it does not recreate.
+// blockChildren marks the findings of children as unrepairable if their parent could not be compared, or is deleted and cannot be
+// recreated. The children of any other deleted parent count as holding data if the parent does.
 func blockChildren(items []item, found []*finding, failed []bool) {
 	for i, parent := range items {
 		deleted := found[i] != nil && found[i].Change == arm.DriftDeleted

@@ -40,9 +40,10 @@ type indexed struct {
 	// within holds the keys of its group, its application and its environments, and parent that of the resource whose recipe wrote it.
 	within []string
 	parent string
-	// environment and mode decide its mode. The latter is the value of its tag.
+	// environment and mode determine the owner's drift mode. mode is the value of the owner's drift tag.
 	environment, mode string
-	// report is nil unless it says something. unchecked says why the owner is not checked at present, or not wholly.
+	// report is nil unless it lists drift or something that could not be checked. unchecked says why the owner is not checked at present, or
+	// not wholly.
 	report    *arm.DriftReport
 	unchecked string
 }
@@ -137,7 +138,8 @@ func (s *Service) reports(ctx context.Context, q Question) ([]arm.DriftReport, e
 	return reports, err
 }
 
-// reportIn returns the report of an owner, given the properties of its environment. It reports false if that says nothing.
+// reportIn returns the report of an owner, given the properties of its environment. It reports false if the report lists neither drift nor
+// anything unchecked.
 func (e indexed) reportIn(environment json.RawMessage) (arm.DriftReport, bool) {
 	report := *cmp.Or(e.report, &arm.DriftReport{ID: e.id, Environment: e.environment})
 	if report.Mode == "" {

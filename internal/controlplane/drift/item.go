@@ -87,7 +87,7 @@ func (it item) watchable() bool {
 // expectation is what the metadata of an intact object has.
 type expectation struct {
 	uid, mark string
-	// planned is as in [item]. To a module, a field that somebody has added may be a change of its zero.
+	// planned is true for an object of a Terraform module. Terraform may see a field that somebody has added as a change from its zero value.
 	planned bool
 }
 

@@ -58,7 +58,7 @@ func (in *inspection) inspectModule(ctx context.Context) error {
 	return nil
 }
 
-// stillDeleted returns the resources that are known as deleted, and that a plan creates without calling them drift.
+// stillDeleted returns the resources that an earlier check found deleted, and that Terraform's plan creates without listing them as drift.
 func stillDeleted(p recipe.Preview, known map[string]baseline.Deletion) (deleted []recipe.Drifted) {
 	for _, c := range p.Changes {
 		if was, ok := known[c.Address]; ok && c.Action == change.Create &&
@@ -162,7 +162,8 @@ func (in *inspection) readAsServer(ctx context.Context, it item) (kubernetes.Liv
 	return cluster.ReadLive(ctx, it.handle.Ref)
 }
 
-// staysWithManager reports whether a difference in a module's Kubernetes object is no drift, and one that its runs leave alone.
+// staysWithManager reports whether a difference in a module's Kubernetes object is not drift, and is left alone by the module's runs: the
+// field is ignored, is a selector that a platform completes, or holds replicas that an autoscaler sets.
 func (in *inspection) staysWithManager(ctx context.Context, it item, live kubernetes.Live, d extension.Difference) (bool, error) {
 	d.Path = objectPointer(live.Content(), d.Path)
 	if d.Actual != nil && in.owner.policy.Ignores(it.target(), d.Path) || live.IsRewritten(d) {

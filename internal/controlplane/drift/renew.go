@@ -25,7 +25,8 @@ import (
 type replacements struct {
 	// mayExist is true if there are any, or if an earlier attempt may have recreated one.
 	mayExist bool
-	// lost names the object for each text that was assigned to it and no longer is. unknown names one for which that is not known.
+	// lost maps each assigned value that an old object had and its replacement lacks to the object's name. unknown names a recreated object
+	// whose assigned values are not known.
 	lost    map[string]string
 	unknown string
 }

@@ -130,8 +130,9 @@ func (s *Service) repair(ctx context.Context, job *worker.Job) (worker.Outcome, 
 	return worker.Outcome{Resource: &stored}, err
 }
 
-// repairFailed takes changed fields back for an owner whose last operation has failed, which a run does on such a field. It is no
-// operation, so the owner stays failed. That needs no lock, because it creates nothing and writes only the versions that it has compared.
+// repairFailed restores the changed fields of an owner whose last operation has failed, as a run does when it meets such a field. The
+// repair is not an operation, so the owner stays failed. It needs no lock, because it creates nothing and writes only the versions that it
+// has compared.
 func (s *Service) repairFailed(ctx context.Context, o *owner) (arm.DriftReport, error) {
 	ctx, secrets := redact.With(ctx)
 	limited, cancel := context.WithTimeout(ctx, CheckTimeout)

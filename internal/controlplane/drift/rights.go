@@ -123,8 +123,8 @@ func (r *Rights) guardFor(ctx context.Context, owner core.Resource) (extension.G
 	return guard, err
 }
 
-// checkItem allows an object in a namespace that the guard allows. A stack's scopes of other kinds need the rights to deploy to them.
-// What else a recipe has is reached with the identity of its environment, as after the caller's own write.
+// checkItem allows an object in a namespace that the guard allows. A stack's scopes of other kinds need the rights to deploy to them. The
+// other outputs of a recipe are reached with the identity of its environment, as after the caller's own write.
 func (r *Rights) checkItem(ctx context.Context, owner core.ID, guard extension.Guard, it item, write bool, applied map[string]any) error {
 	if err, failed := r.unreachable.Load(it.ID.Plane.Name); failed && it.isObject() {
 		return err.(error)

@@ -104,7 +104,7 @@ func (s *Service) finish(ctx context.Context, q Request, by Requester, report ar
 	return report, err
 }
 
-// repairStates are the states of repairs, from the one that says least about several.
+// repairStates lists the states of repairs by rising precedence. A merged report has the highest state of its members.
 var repairStates = []string{arm.RepairRepaired, arm.RepairIncomplete, arm.RepairStopped, arm.RepairRunning}
 
 // merge adds the reports of its members to that of a subject.

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// maxWatches is the share of a lone tenant in the watches. maxPolledWatches is that in the watches of registered clusters
-	// with the controller of an earlier version, each of which writes to the store every few seconds.
+	// maxWatches limits the watches of a tenant while no other tenant has any. maxPolledWatches is the same limit for registered clusters
+	// whose controller is of an earlier version, where each watch writes to the store every few seconds.
 	maxWatches, maxPolledWatches = 1000, 32
 	// maxObservations limits the objects of one watch.
 	maxObservations = 200_000
@@ -297,7 +297,7 @@ func (t *tracker) mergeNamespaces(w *watch) bool {
 	return true
 }
 
-// replace stores the result of a list, and queues the owners for which that is news.
+// replace stores the result of a list, and queues the owners whose objects need a check as a result.
 func (t *tracker) replace(w *watch, all []kubernetes.Observation, state watchState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -336,13 +336,14 @@ func (t *tracker) record(w *watch, s kubernetes.Observation, deleted bool) int {
 	return len(w.observations)
 }
 
-// needsCheck reports whether the object has changed since its last check, and is suspect or reported. It returns its stamp.
+// needsCheck reports whether the object has changed since its last check, and either may have drifted or is in its owner's report. It also
+// returns the object's stamp.
 func (o *object) needsCheck() (stamp string, due bool) {
 	stamp, suspect := o.mayHaveDrifted()
 	if stamp == "" || stamp == o.owner.checked[o.key] {
 		return stamp, false
 	}
-	// The stamp may return: an object that a slow watch had not seen yet has the same one when it is deleted.
+	// An earlier stamp may recur: an object has the same stamp before a slow watch has seen it and after it is deleted.
 	delete(o.owner.checked, o.key)
 	return stamp, suspect || o.owner.reported[o.id]
 }

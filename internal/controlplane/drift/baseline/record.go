@@ -160,8 +160,8 @@ func IsHash(v any) bool {
 	return strings.HasPrefix(text, hashPrefix)
 }
 
-// Restore returns the properties of an object, and adds their secrets to the redaction set of ctx. It replaces each hash with the
-// value in the live object that has it, and reports whether all were found.
+// Restore returns the properties of an object, and adds their secrets to the redaction set of ctx. It replaces each hash with the value in
+// the live object that has this hash, and reports whether all were found.
 func (r *Record) Restore(ctx context.Context, o Object, live map[string]any) (properties map[string]any, complete bool) {
 	for _, secret := range o.Secrets {
 		redact.Mask(ctx, secret)
