@@ -10,8 +10,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// This file remembers what Azure made of the last write, and tells by that what has changed since. [extension.Ref].Applied has one
-// keyed hash of the request and one of the whole result. [extension.Ref].Fields has one for each field; earlier releases stored none.
+// This file records the result of the last write, and compares with that result to find what has changed since. [extension.Ref].Applied has
+// one keyed hash of the request and one of the whole result. [extension.Ref].Fields has one for each field; earlier releases stored none.
 
 // appliedUnknown is the value of [extension.Ref].Applied from the start of an update until it has succeeded.
 const appliedUnknown = "unknown."
@@ -26,7 +26,7 @@ const (
 // fingerprints is the decoded [extension.Ref].Fields.
 type fingerprints struct {
 	hashKey []byte
-	// recorded holds each fingerprint, and its first part.
+	// recorded holds each whole fingerprint, and also its first part, the hash of the field's key.
 	recorded map[string]bool
 }
 
@@ -58,7 +58,7 @@ func (p pair) differs() bool {
 	return !p.isBranch() && !shows(p.name, p.live, p.declared)
 }
 
-// hasChanged reports whether a field is neither as declared, nor what Azure made of that.
+// hasChanged reports whether a field differs both from its declaration and from the value that it had after the last write.
 func (f fingerprints) hasChanged(p pair) bool {
 	switch {
 	case !p.differs() || f.recorded[f.of(p)]:
@@ -88,8 +88,8 @@ func (w *write) changes(live map[string]any) (changed []pair) {
 	return changed
 }
 
-// signs returns what else shows that a write would change a live resource: each tag that it would remove, and the result of
-// [write.modified].
+// signs returns the evidence, apart from the declared fields, that a write would change a live resource: each tag that the write would
+// remove, and the result of [write.modified].
 func (w *write) signs(live map[string]any) (signs []pair) {
 	if modified := w.modified(live); modified != "" {
 		signs = append(signs, pair{key: "modified", live: modified})

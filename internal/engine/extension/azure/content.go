@@ -97,8 +97,8 @@ func (t *Target) foreignContent(ctx context.Context, a address, live map[string]
 	return names, nil
 }
 
-// isDeletedIn reports whether a request deletes a resource in a parent, or something between the two. A setting such as blobServices
-// does not count, because it is never deleted on its own, so that nothing else examines its content.
+// isDeletedIn reports whether a request deletes the resource armID, or a resource between it and parent. A setting such as blobServices
+// does not count: it is never deleted on its own, so nothing else examines its content.
 func isDeletedIn(parent address, armID string, q extension.Inquiry) bool {
 	for inner := armID; extension.AzureContains(parent.id, inner); inner = extension.AzureParent(inner) {
 		id, err := extension.AzureID(inner)

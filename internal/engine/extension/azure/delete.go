@@ -70,7 +70,8 @@ func isRetained(live map[string]any) bool {
 	return strings.EqualFold(tagOf(live, policyTag), radapp.DeletionPolicyRetain) || strings.EqualFold(tagOf(live, protectTag), "true")
 }
 
-// factsOf returns whether the owner of a reference has made a live resource.
+// factsOf returns the facts for deciding on a deletion: whether the reference's owner has created the live resource, and otherwise why the
+// resource is kept or counts as gone.
 func (t *Target) factsOf(ctx context.Context, a address, live map[string]any, ref extension.Ref) (c deletion.Candidate, err error) {
 	switch t.originOf(live, ref) {
 	case made:
@@ -131,7 +132,7 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 		t.noteDeleted(a)
 		return nil
 	case ref.Version == versionUnseen && slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusConflict}, r.status):
-		// An invalid name, a missing role or a lock says nothing about it, and would have refused its creation too.
+		// An invalid name, a missing role or a lock would have prevented the creation too, so the resource counts as absent.
 		return nil
 	case r.isUnsupported(), r.status == http.StatusBadRequest && a.facts().has(alwaysExists):
 		return extension.ErrIntegral

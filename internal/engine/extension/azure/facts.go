@@ -80,7 +80,7 @@ type facts struct {
 // has reports whether the resource has one of the traits.
 func (f facts) has(t trait) bool { return f.traits&t != 0 }
 
-// isIntegral reports whether the resource goes only with its parent.
+// isIntegral reports whether the resource is deleted only together with its parent.
 func (f facts) isIntegral() bool { return f.has(noDelete) || f.has(alwaysExists) && !f.has(resettable) }
 
 // factsByKind holds the rows of the table by their whole type in lower case.

@@ -52,7 +52,7 @@ func (w *write) merge(live map[string]any) error {
 	return nil
 }
 
-// keepValues puts the values of others into the request that the policy for drift leaves to them.
+// keepValues copies into the request the live values that others have set and that the drift policy lets them keep.
 func (w *write) keepValues(live map[string]any) {
 	c := w.r.Conflicts
 	if c.Ignored == nil && !c.KeepAdded {
@@ -64,7 +64,7 @@ func (w *write) keepValues(live map[string]any) {
 	visit = func(p pair) any {
 		switch {
 		case p.declared != nil || p.isItem:
-			// A field that is new in the template gets its value, and an item that has left it goes.
+			// A field that is new in the template gets its declared value, and a list item that the template no longer has is removed.
 			if ignores(p) && f.hasChanged(p) && (same || p.declared != nil && f.knows(p)) {
 				w.ignored = append(w.ignored, p.pointer)
 				return p.live

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// This file lets what protects, replaces or hands over a parent reach its children, most of which have no tags to say so themselves.
+// This file applies the protection, replacement or change of owner of a parent to its children, most of which have no tags of their own.
 
 // inherit returns why a live resource is kept, or is not the recorded one, because of something that contains it.
 func (t *Target) inherit(

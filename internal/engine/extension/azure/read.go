@@ -139,7 +139,7 @@ func (w *write) readHidden(ctx context.Context, live map[string]any) {
 			w.hidden += digest(w.r.HashKey, listed)
 		}
 	}
-	// A setting may have been reset with its parent, without ever being missing.
+	// A setting always exists, so it may have been reset together with its parent without ever appearing as missing.
 	if w.hidden == "" && (isUnreadable(live) || (w.state.Found || w.facts().has(alwaysExists)) && w.showsNothing(live)) {
 		w.hidden = hiddenUnknown
 	}
