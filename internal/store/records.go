@@ -12,9 +12,10 @@ import (
 // and another tenant may get that id later. The store therefore refuses a new record without a [RecordOwner]. The other things that
 // outlive a resource are operations and changes, which get their owner from the store, and the audit log, which is the plane's.
 
-// RecordOwner says whose a record is.
+// RecordOwner identifies the resource and the namespace to which a record belongs.
 type RecordOwner struct {
-	// Resource is what the record is about, and Time is when that was so. A later resource or group with that id is another one.
+	// Resource is what the record is about, and Time is when the id named that resource. A resource or group that gets the id later does not
+	// own the record.
 	Resource core.ID   `json:"resource"`
 	Time     time.Time `json:"time"`
 	// Namespace is that of the Kubernetes object which owned the resource, if one did.

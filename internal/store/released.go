@@ -9,14 +9,14 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// The releases up to 6c02c775 store neither the kind nor the plan of an operation. They read the plan from the operation's ID, and
-// the kind from the status of its resource. This file is the only place that does the same, for the operations that they have
-// accepted. Their replicas also run the operations of this release, which therefore still leaves those marks.
+// The releases up to 6c02c775 store neither the kind nor the plan of an operation. They read the plan from the operation's ID, and the kind
+// from the status of its resource. This file is the only place that does the same, for the operations that they have accepted. Their
+// replicas also run the operations of this release, so this release still writes the plan into the ID and the kind into the status.
 
 // planNameLength is the number of hexadecimal digits in the name of a plan.
 const planNameLength = 12
 
-// PlannedOperationID returns the ID for a new operation that a plan binds: a UUID of version 8 that ends with the plan's name.
+// PlannedOperationID returns the ID for a new operation that applies a plan: a UUID of version 8 that ends with the plan's name.
 func PlannedOperationID(plan string) string {
 	id := uuid.Must(uuid.NewV7())
 	id[6] = id[6]&0x0f | 0x80

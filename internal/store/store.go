@@ -338,7 +338,7 @@ type Lease struct {
 	// 0 means no limit.
 	Quotas    map[string]Quota
 	PerTenant int
-	// FullMembers are the member clusters whose namespaces get nothing, unless Quotas has them.
+	// FullMembers are the member clusters at their limit. No operation of their namespaces is leased, unless Quotas has the namespace.
 	FullMembers []string
 }
 

@@ -162,8 +162,8 @@ func (f *feed) stop() {
 	f.pool.Close()
 }
 
-// notifyCommit signals that this process has committed changes. Those that concern operations are frequent, and their
-// waiters have had a hint, so they are read together when the other processes are notified.
+// notifyCommit signals that this process has committed changes. State changes of operations are frequent, and [Options.Hint] has already
+// woken their waiters, so this process reads them only when it notifies the others.
 func (f *feed) notifyCommit(changes []store.Change) {
 	signal(f.notify)
 	if f.s.hint == nil || slices.ContainsFunc(changes, func(c store.Change) bool { return c.Kind != store.ChangeState || c.Operation == "" }) {

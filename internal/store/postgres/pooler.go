@@ -26,8 +26,9 @@ func (s *Store) refusePooler(ctx context.Context, config *pgx.ConnConfig) error 
 	})
 }
 
-// sharesBackends asks for the backend process of a connection before and while a second connection occupies one. A pooler that
-// hands out its newest free backend gives the first one's away, and one that takes turns changes it at once.
+// sharesBackends asks for the backend process of a connection before and while a second connection occupies a backend. A pooler that reuses
+// its newest free backend gives that of the first connection to the second. A pooler that uses its backends in turn already gives the first
+// connection another one for its next query.
 func sharesBackends(ctx context.Context, config *pgconn.Config) (bool, error) {
 	const backend = `SELECT pg_backend_pid()`
 	first, err := pgconn.ConnectConfig(ctx, config)

@@ -15,7 +15,7 @@ const stallTimeout = 2 * time.Second
 
 // stall is the state of a feed whose changes wait above the horizon. It is zero while none wait.
 type stall struct {
-	// The commit of the transaction xid was first seen to wait at since.
+	// xid is the transaction of a waiting commit, and since is when that commit was first seen waiting.
 	xid   int64
 	since time.Time
 	// snapshot is the snapshot whose commits were delivered early, or empty.

@@ -23,7 +23,7 @@ type GraphBuilder struct {
 	index     map[uint64]int32
 	interned  map[string]string
 	keyBuffer []byte // keyBuffer is reused so that lookups do not allocate.
-	// bytes estimates the memory of the graph, of which the budget has allowed some. err is its refusal of more.
+	// bytes estimates the memory of the graph, and allowed is how much was requested from the budget. err is set if the budget refused.
 	workBudget     *budget.Budget
 	bytes, allowed int
 	err            error
@@ -42,9 +42,8 @@ const (
 	graphUnit                         = 256 << 10
 )
 
-// BuildGraph returns the graph that read adds to a builder, and charges it to the budget of ctx. read stops at
-// [GraphBuilder.Err]. It holds a connection of the store, so a request that must wait for memory does that afterwards, and
-// reads again.
+// BuildGraph returns the graph that read adds to a builder, and charges it to the budget of ctx. read stops at [GraphBuilder.Err]. Because
+// read holds a connection of the store, a request that must wait for memory waits after read has returned, and then calls it again.
 func BuildGraph(ctx context.Context, read func(*GraphBuilder) error) (store.Graph, error) {
 	for workBudget := budget.From(ctx); ; {
 		gb := NewGraphBuilder()
@@ -115,7 +114,7 @@ func (gb *GraphBuilder) AddEdge(from int32, toID, kind, name string) {
 	gb.CountEdge(e.ToID, name)
 }
 
-// resolve sets the target of an edge from its ToID, and drops that if the target has the same text.
+// resolve sets the target of an edge from its ToID, and clears ToID if it is exactly the ID of the target.
 func (gb *GraphBuilder) resolve(e *store.GraphEdge) {
 	if e.To = gb.indexOf(e.ToID); e.To >= 0 && gb.g.Nodes[e.To].ID == e.ToID {
 		e.ToID = ""
@@ -142,7 +141,7 @@ func (gb *GraphBuilder) indexOf(id string) int32 {
 	return found
 }
 
-// find returns the node that the index has for an id, or -1, and the number under which it belongs.
+// find returns the node with an id, or -1, and the key in gb.index under which that node is or would be stored.
 func (gb *GraphBuilder) find(id string) (node int32, number uint64) {
 	for number = gb.hash(id); ; number++ {
 		node, taken := gb.index[number]
