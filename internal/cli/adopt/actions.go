@@ -68,7 +68,7 @@ func definitionsIn(files map[string]string) definitions {
 	return all
 }
 
-// mention reports whether a helper that a pipeline calls, directly or not, has a text.
+// mention reports whether a helper that a pipeline calls, directly or not, contains the given text outside its actions.
 func (d definitions) mention(pipeline, text string, seen map[string]bool) bool {
 	for _, call := range helperCall().FindAllStringSubmatch(pipeline, -1) {
 		if seen[call[1]] {

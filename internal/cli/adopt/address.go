@@ -28,7 +28,7 @@ const (
 	typeMongo     = "Radius.Data/mongoDatabases"
 	typeRabbitMQ  = "Radius.Messaging/rabbitMQ"
 	typeKafka     = "Radius.Messaging/kafka"
-	// These types of the older family serve where none of Radius.* can: they require no property.
+	// These Applications.* types require no property, so they are used where no Radius.* type fits.
 	typeSQL      = "Applications.Datastores/sqlDatabases"
 	typeExtender = "Applications.Core/extenders"
 )

@@ -53,7 +53,7 @@ func inDatabaseSection(lines []string, at int) bool {
 	return false
 }
 
-// block returns the equally indented lines around one, without comments. An empty line ends it unless it is loose.
+// block returns the equally indented lines around lines[at], without comments. An empty line ends the block unless loose is set.
 func block(lines []string, at int, loose bool) []string {
 	continues := func(i int) bool { // The line is not the start of a list item or a section.
 		text := strings.TrimSpace(lines[i])

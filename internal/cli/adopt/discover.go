@@ -47,7 +47,7 @@ func (p *Proposal) discover(ns Namespace, a *Adoption) (found []dependency) {
 	seen := map[*corev1.Service]bool{}
 	add := func(s setting, group []setting) {
 		d, ok := ns.examine(a, s, group)
-		// A wait for a server, for example, says less about it than the setting that has its address.
+		// An address inside a text, such as a wait for the server, is skipped if it repeats a Service and names no database.
 		if repeated := s.embedded && d.service != nil && seen[d.service] && d.databaseName() == ""; ok && !repeated {
 			if seen[d.service] = true; p.place(ns, d) {
 				found = append(found, d)
@@ -121,7 +121,8 @@ func (ns Namespace) examine(a *Adoption, s setting, group []setting) (dependency
 	return d, true
 }
 
-// plausible weighs the name of a setting against its value. A value that names a Service needs the least support.
+// plausible reports whether a setting's name and value together suggest an address. A value that names a Service needs the least further
+// evidence.
 func (d dependency) plausible(servicesKnown bool) bool {
 	s := d.setting
 	named, doubtful := addressName().MatchString(s.name), doubtfulName().MatchString(s.name) || sensitiveName().MatchString(s.name)

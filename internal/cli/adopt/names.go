@@ -53,7 +53,7 @@ func (d dependency) isInbound() bool {
 }
 
 // namesDriver reports whether the value is a word that only chooses a kind of server, because another setting has the host.
-// DB_CONNECTION=mysql loses against DB_HOST, and QUEUE_CONNECTION=redis also against REDIS_HOST.
+// DB_CONNECTION=mysql is no address if DB_HOST is set, and neither is QUEUE_CONNECTION=redis if REDIS_HOST is.
 func (d dependency) namesDriver(group []setting) bool {
 	m := driverName().FindStringSubmatch(d.setting.name)
 	if m == nil || !d.bare || strings.Contains(d.host, ".") {

@@ -127,8 +127,8 @@ func (f *frame) open(keyword, pipeline string) {
 	f.conditions = append(f.conditions, pipeline)
 }
 
-// closeBlock ends a block or a branch. An edit moves the key annotations in front of its blocks, which would turn what another of their
-// branches adds to the key before into annotations.
+// closeBlock ends a block or a branch. It rejects another branch of a block around the key "annotations": an edit moves that key in front
+// of the block, so what the branch adds to the preceding key would become annotations.
 func (c *metadataCheck) closeBlock(f *frame, branch bool) {
 	if len(f.conditions) == 0 || branch && !f.helper && len(f.conditions) <= c.depth {
 		c.fail(computedMetadata)

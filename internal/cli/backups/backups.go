@@ -25,7 +25,7 @@ type Backup struct {
 	Resource string `json:"resource,omitempty"`
 	Image    string `json:"image,omitempty"`
 
-	// owner tells apart the resources that have had one id.
+	// owner distinguishes resources that had the same id at different times.
 	owner string
 }
 

@@ -19,8 +19,8 @@ func PurgeFlag(c *cobra.Command, purge *bool) {
 	c.Flags().BoolVar(purge, "purge", false, "delete the volumes at once, instead of keeping them for the recovery window")
 }
 
-// ShowOutlook says before a deletion what it does to data. With purge, it returns the entries for [ControlPlane.Purge]. Without, a
-// server that cannot tell does not hold up the deletion.
+// ShowOutlook prints, before a deletion, what the deletion does to data. With purge, it returns the entries for [ControlPlane.Purge].
+// Without purge, the deletion goes ahead even if the server cannot tell.
 func (cp *ControlPlane) ShowOutlook(ctx context.Context, id core.ID, purge bool) (entries []string, _ error) {
 	outlook, err := cp.API.DeletionOutlook(ctx, id, false)
 	if err != nil && purge {
@@ -33,8 +33,8 @@ func (cp *ControlPlane) ShowOutlook(ctx context.Context, id core.ID, purge bool)
 	return outlook.Entries, nil
 }
 
-// showCascadeOutlook is like [ControlPlane.ShowOutlook] for a cascading deletion. It returns the refusal of that instead, if the
-// server foresees one.
+// showCascadeOutlook is like [ControlPlane.ShowOutlook] for a cascading deletion. If the server would refuse the deletion, it returns that
+// error instead.
 func (cp *ControlPlane) showCascadeOutlook(ctx context.Context, id core.ID) error {
 	outlook, err := cp.API.DeletionOutlook(ctx, id, true)
 	if core.IsCode(err, core.CodeConflict) || core.IsCode(err, core.CodeDeletionRefused) {

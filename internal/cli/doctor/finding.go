@@ -31,7 +31,7 @@ type Finding struct {
 	// Consequences are the problems that this one causes.
 	Consequences []*Finding `json:"consequences,omitempty"`
 
-	// A finding is a consequence of one that breaks a dependency it needs. The earliest such need decides.
+	// A finding is a consequence of another if its needs include the dependency that the other breaks. The first such need decides.
 	breaks dependency
 	needs  []dependency
 	// inferred is the cause to report if no check has found one. Findings with the same inferred cause share it.

@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// maxPreviousFailures is the number of failures after which a follower does without the log before a restart.
+// maxPreviousFailures is the number of failures after which a follower stops asking for the log from before a container's restart.
 const maxPreviousFailures = 3
 
 // follower follows the logs of pods that come and go.

@@ -174,7 +174,8 @@ func (res *Resolver) namespaces(ctx context.Context, r Resource) (all []string) 
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
-// ImpliedEnvironment returns the id of the current environment, unless there is none or the filter decides by itself.
+// ImpliedEnvironment returns the id of the current environment, or "" if there is none or the filter has a group, an environment or the id
+// of an application.
 func (res *Resolver) ImpliedEnvironment(f Filter) (string, error) {
 	if f.Group != AnyGroup || f.Environment != "" || isID(f.Application) {
 		return "", nil

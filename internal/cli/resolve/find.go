@@ -228,7 +228,7 @@ func (res *Resolver) run(ctx context.Context, f Filter, s *search) error {
 	return cmp.Or(err, ctx.Err())
 }
 
-// apply sorts namesakes into those that pass a filter and the others. An application is in itself, and so is an environment.
+// apply sorts namesakes into those that pass a filter and the others. An application or an environment passes a filter that names it.
 func (res *Resolver) apply(ctx context.Context, f Filter, s *search, namesakes []Resource) {
 	for _, r := range namesakes {
 		whole := r

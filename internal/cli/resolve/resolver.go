@@ -29,7 +29,8 @@ type Resolver struct {
 	environment Resource
 }
 
-// New returns a resolver that finds the current environment through getenv, and says through notify when that has decided.
+// New returns a resolver that finds the current environment through getenv, and calls notify when it has used that environment to resolve a
+// name.
 func New(api *client.Client, getenv func(string) string, notify func(message string)) *Resolver {
 	return &Resolver{API: api, getenv: getenv, notify: notify}
 }

@@ -13,7 +13,7 @@ import (
 // empty one leaves no line behind. text/template is not used, because it keeps the linker from removing unused methods.
 type placeholders map[string]string
 
-// filler returns what fills the templates. It does so in one pass, so a placeholder in a user's text stays text.
+// filler returns the replacer for the placeholders of the templates. It replaces in one pass, so a placeholder in a user's text stays text.
 func (d data) filler() (*strings.Replacer, error) {
 	var errs []error
 	yaml := func(indent int, v any) string {

@@ -25,7 +25,7 @@ const (
 type installation struct {
 	// resources holds the resources of all types, with the deployments and the stacks.
 	resources []arm.Resource
-	// Each of these fields describes one example, or is empty.
+	// These fields describe one user-defined type, one member cluster and one organization. Each is empty if there is none.
 	ownType, member, organization string
 }
 

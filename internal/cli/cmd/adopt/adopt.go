@@ -182,7 +182,7 @@ func (o *adoptOptions) summary(r *adoptResult) string {
 	return fmt.Sprintf("Wrote %s. See the result with: radial graph app/%s", ui.Pluralize(r.Changed, "object"), r.Workloads[0].Application)
 }
 
-// proposalText describes a plan. A plus sign marks what the cluster does not have yet.
+// proposalText describes a proposal. A plus sign marks what the cluster does not have yet.
 func proposalText(p *adopt.Proposal) string {
 	var b strings.Builder
 	for _, a := range p.Workloads {

@@ -61,7 +61,7 @@ func onlyRelease(ns adopt.Namespace, o adopt.Options) (string, error) {
 	return release, nil
 }
 
-// editChart adds the plan to the chart's files, unless this is a dry run, and records the patch in the result.
+// editChart adds the proposal to the chart's files, unless this is a dry run, and records the patch in the result.
 func (o *adoptOptions) editChart(ctx context.Context, cluster *adoptCluster, result *adoptResult) error {
 	chart, err := readChartTemplates(o.chart)
 	if err == nil && o.Release != "" {

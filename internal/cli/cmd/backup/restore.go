@@ -130,8 +130,9 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 	return cp.Term.ShowResult(restoreResult{Resource: target.ID, Created: created, Backup: b}, "Backup %s restored into %s.", b.Name, what)
 }
 
-// findOrigin is like findSource, but for a new resource --environment may name only where that goes. This is so beside an id or
-// --group, and after a question if that environment has no source and no flag names the place of a deleted one's backups.
+// findOrigin is like findSource, but when restoring into a new resource, --environment may name the destination and not the source. It does
+// so if an id or --group locates the source. It also does, once the user confirms, if the source is only in another environment and neither
+// --bucket nor --claim is given.
 func (o *restoreOptions) findOrigin(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (source, error) {
 	ref, err := resolve.Parse(args...)
 	if err != nil || o.filter.Environment == "" || o.inPlace || o.into != "" {

@@ -87,8 +87,8 @@ type source struct {
 
 	namespace string
 	location  backups.Location
-	// namesakes have the name of the deleted resource, and otherGroups belong to other environments than its own. Their backups
-	// are not its own.
+	// namesakes are the existing resources with the name of the deleted one, and otherGroups are the groups of other environments. The backups
+	// of both are excluded from those of the deleted resource.
 	namesakes   []resolve.Resource
 	otherGroups []string
 }

@@ -234,8 +234,8 @@ func parametersWithTemplate(result *workspace.Result) []byte {
 	return text
 }
 
-// isHandwritten reports whether a file exists and lacks the mark of earlier output. That of a template is the metadata
-// that every Bicep compiler writes. A parameters file has no metadata, so its mode has to tell.
+// isHandwritten reports whether a file exists and does not look like the output of an earlier build. A built template has the metadata that
+// every Bicep compiler writes. A parameters file has no metadata, so it is recognized by its file mode.
 func (b *builder) isHandwritten(path string) bool {
 	if b.parameters {
 		info, err := os.Stat(path)

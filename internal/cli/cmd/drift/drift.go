@@ -26,7 +26,7 @@ const subjectUsage = "NAME | TYPE/NAME | stack/NAME | ID"
 type options struct {
 	resolve.Filter
 	exitCode bool
-	// in has the words that name the environment of the subject, if it has one.
+	// in is the phrase " in environment NAME" for messages, or empty if the subject has no environment.
 	in string
 }
 

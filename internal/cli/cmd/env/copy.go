@@ -50,7 +50,7 @@ type omission struct {
 type environmentCopy struct {
 	id                 core.ID
 	source, properties map[string]any
-	// signatureKeys are those of the other's bicepSettings, which the copy needs in settings of its own.
+	// signatureKeys come from the bicepSettings of the source environment. The copy gets them in bicepSettings of its own.
 	signatureKeys any
 	omitted       []omission
 }
@@ -286,7 +286,7 @@ func (c *environmentCopy) omit(path []string, what, remedy string) {
 	})
 }
 
-// omitParameter notes a secret that is left out. The name of its parameter has the index first in its path.
+// omitParameter notes a secret that is left out. The name of its parameter starts at path[first].
 func (c *environmentCopy) omitParameter(path []string, first int) {
 	name := strings.Join(path[first:], ".")
 	switch {

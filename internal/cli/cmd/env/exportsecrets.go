@@ -19,8 +19,9 @@ type secretField struct {
 	Required bool `json:"required"`
 }
 
-// withoutSecrets returns a copy of the properties of a resource that reads each secret from the parameter "secrets". Without that
-// field, the file sends what the server shows for a sealed value, which retains it. It also spells the nulls of parameters.
+// withoutSecrets returns a copy of a resource's properties that reads each secret from a field of the parameter "secrets". If a deployment
+// omits the field of a sealed value, the file sends what the server shows for that value, so the server retains it. Nulls inside recipe
+// parameters become [recipe.Null].
 func (f *exportFile) withoutSecrets(r resolve.Resource, properties map[string]any) map[string]any {
 	sets := recipe.ParameterSets(r.Type, properties)
 	public := replaceLeaves(nil, properties, func(path []string, v any) any {

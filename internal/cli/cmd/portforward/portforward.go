@@ -163,8 +163,8 @@ func destination(ctx context.Context, f *cmdutil.Factory, s *pods.Subject) (pods
 	return pods.ToWorkload(w), nil
 }
 
-// connectionValues returns the public connection data of a resource. One without pods has none here, because only they show
-// that its host is in the user's cluster.
+// connectionValues returns the public connection data of a resource. It returns nil for a resource without pods, because only pods show
+// that the host is in the user's cluster.
 func connectionValues(ctx context.Context, f *cmdutil.Factory, s *pods.Subject) (map[string]any, error) {
 	if s.Resource.IsZero() || len(s.Owners) == 0 {
 		return nil, nil

@@ -64,7 +64,7 @@ func Affected(ctx context.Context, res *resolve.Resolver, all ...Checked) string
 	return strings.Join(append([]string{"\nThis affects " + ui.Pluralize(count, "resource") + "."}, lines...), "\n")
 }
 
-// registering finds all environments that -e selects. It rejects those that have only recipe packs.
+// registering returns the environments that -e selects for a registration. It rejects those that get recipes only from recipe packs.
 func (o *recipeOptions) registering(ctx context.Context, res *resolve.Resolver) (all []resolve.Resource, err error) {
 	names := o.environments
 	if len(names) == 0 {

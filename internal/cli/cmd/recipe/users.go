@@ -60,8 +60,8 @@ func usersOf(ctx context.Context, res *resolve.Resolver, environments []core.ID,
 // maxUnreached limits the resources that [unreached] names.
 const maxUnreached = 5
 
-// unreached returns advice for the users of a recipe that a new registration does not provision again by itself. A running
-// operation keeps the recipe with which it started. The advice is optional, so errors only shorten it.
+// unreached returns advice for the users of a recipe that a new registration does not provision again automatically. A running operation
+// keeps the recipe with which it started. The advice is optional, so errors only shorten it.
 func unreached(ctx context.Context, res *resolve.Resolver, recipeSet core.ID, ref arm.RecipeRef) (lines []string) {
 	environments, _ := environmentsOf(ctx, res, recipeSet, ref)
 	users, _ := usersOf(ctx, res, environments, ref)

@@ -203,8 +203,8 @@ properties alone or a whole resource. Values from --set override the file. Use -
 	return c
 }
 
-// nameToCreate returns the type and the name in the arguments, and sets the group if they are an id. A short type with several
-// meanings is that of the one such resource that exists.
+// nameToCreate returns the type and the name in the arguments, and sets the group if they are an id. If a short type name is ambiguous and
+// exactly one matching resource exists, the type of that resource is used.
 func nameToCreate(ctx context.Context, res *resolve.Resolver, in *resolve.Filter, args []string) (t resolve.Type, _ string, _ error) {
 	ref, err := resolve.Parse(args...)
 	switch {

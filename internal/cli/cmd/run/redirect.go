@@ -23,7 +23,7 @@ var (
 		"To reach it, use --take-ports and let the program listen on 127.0.0.1 or on another port")
 )
 
-// redirection leads the hosts in a workload's variables to this machine.
+// redirection redirects the hosts in a workload's variables to this machine.
 type redirection struct {
 	cluster   *pods.Cluster
 	namespace string

@@ -91,7 +91,8 @@ func (p *placement) open() (stackBackend, error) {
 	return p.backend, nil
 }
 
-// use selects the group if it is still open: the default group of an environment, or else that of the stack which the name means.
+// use selects the group unless that is already decided: the default group of the environment, or else the group of the existing stack with
+// this name.
 func (p *placement) use(ctx context.Context, environment string) error {
 	if p.settled || p.o.Group != "" || p.o.local.local {
 		return nil

@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// existing is what the caller can see before the first step.
+// existing holds the objects and resources that exist before the first step, as far as the caller can read them.
 type existing struct {
 	// storedNamespace and storedGroup have the names that the team needs, or are nil.
 	storedNamespace *corev1.Namespace

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// defaultSettle outlasts the moment for which a container without a readiness probe is ready before it crashes.
+	// defaultSettle is longer than the moment for which a container without a readiness probe counts as ready before it crashes.
 	defaultSettle = 5 * time.Second
 	// explainTimeout limits the search for the cause after the wait has ended.
 	explainTimeout = 10 * time.Second

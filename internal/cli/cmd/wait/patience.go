@@ -21,7 +21,7 @@ type refusal struct{ error }
 
 func (r refusal) Unwrap() error { return r.error }
 
-// patience acts on a state of an object that lasts. The zero value has seen no state.
+// patience runs an action once an object has stayed in one state for some time. The zero value has seen no state.
 type patience struct {
 	mu    sync.Mutex
 	state string
