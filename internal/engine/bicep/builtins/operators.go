@@ -91,7 +91,7 @@ func coalesce(x, y types.Type) types.Type {
 	return x
 }
 
-// logical returns the type of || or &&, whose result is decisive as soon as one operand is.
+// logical returns the type of || or &&. decisive is the value of an operand that determines the result alone: true for ||, false for &&.
 func logical(decisive bool, x, y types.Type) types.Type {
 	a, knownA := types.BoolValue(x)
 	b, knownB := types.BoolValue(y)

@@ -182,7 +182,7 @@ func (v *evaluation) checkReferences(user *semantic.Symbol, references []valueRe
 	return ok
 }
 
-// lowerSpecial lowers the expressions that mean something else than in a template, and returns nil for the others.
+// lowerSpecial lowers the expressions that have another meaning in a parameters file than in a template, and returns nil for the others.
 func (v *evaluation) lowerSpecial(x syntax.Expr) Value {
 	if loop, ok := x.(*syntax.For); ok {
 		args := []Value{String(loop.Item.Name.Name)}

@@ -176,7 +176,7 @@ func (c *completer) addBuiltinTypes() {
 	}
 }
 
-// addDecorators adds the decorators that fit. Unless they follow "sys.", they are bare and symbols may hide them.
+// addDecorators adds the decorators that fit. bare is set if they do not follow "sys.", in which case symbols may hide them.
 func (c *completer) addDecorators(decorator *syntax.Decorator, bare bool) {
 	var visible []*semantic.Symbol
 	if bare {

@@ -20,7 +20,8 @@ import (
 	"github.com/radial-project/radial/internal/platform/memory"
 )
 
-// Nearly every compilation fits into smallMemory. One that does not starts again with MaxMemory, when no other has that much.
+// Nearly every compilation fits into smallMemory. One that does not is started again with MaxMemory, which only one compilation may use at
+// a time.
 const (
 	smallMemory = 48 << 20
 	// MaxMemory limits a compilation, in bytes.

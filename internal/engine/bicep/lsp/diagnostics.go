@@ -17,7 +17,7 @@ import (
 type checks struct {
 	// stale asks for a quick check, and unfinished for a thorough one.
 	stale, unfinished bool
-	// alwaysThorough is set while only a thorough check finds the errors, which would otherwise flicker.
+	// alwaysThorough is set while only a thorough check finds the errors, which would otherwise disappear after each quick check.
 	alwaysThorough bool
 	// found holds the results by path, for the document and the files that it refers to.
 	found  map[string][]Diagnostic

@@ -58,7 +58,7 @@ type facts struct {
 type position struct {
 	// section is the enclosing top-level property of a resource or module.
 	section string
-	// constant is the enclosing property that made needs include needProperty.
+	// constant is the enclosing property that needs its value when the deployment starts. It is set if needs includes needProperty.
 	constant *syntax.Property
 	needs    need
 	// inExpression is set below anything but objects, arrays and loops, where a template has no JSON structure.

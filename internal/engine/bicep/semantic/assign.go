@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/types"
 )
 
-// These bounds end the comparison of types that are nested or shared without measure.
+// These bounds end the comparison of types that are nested too deeply or that repeat shared parts too often.
 const (
 	maxTypeDepth       = 10_000
 	maxAssignSteps     = 2_000_000
@@ -180,7 +180,7 @@ func (a assignment) checkContainer(x syntax.Expr, source, target types.Type) typ
 	return narrowed
 }
 
-// checkSoundParts checks what is left of an array or object that has an error inside, so that one fault hides no other.
+// checkSoundParts checks the parts without errors in an array or object that has an error inside, so that one fault hides no other.
 func (a assignment) checkSoundParts(x syntax.Expr, target types.Type) {
 	switch x := x.(type) {
 	case *syntax.Array:

@@ -203,7 +203,7 @@ var (
 	lenientEnvelope = sync.OnceValue(func() []types.Property {
 		properties := azureEnvelope(types.WarnOnMismatch, types.AllowNull|types.KeepsValue)
 		for i, p := range properties {
-			// The contract has these two, but hardly any published type declares them.
+			// Azure's resource contract has scale and managedByExtended, but hardly any published type declares them.
 			if p.Name == "scale" || p.Name == "managedByExtended" {
 				properties[i].Flags |= types.Fallback
 			}

@@ -19,7 +19,7 @@ type cacheEntry struct {
 	// model is nil if the file must be checked in every load.
 	model  *Model
 	source []byte
-	// conditions repeat, in order, what the check has asked, and report whether the answer is the same.
+	// conditions repeat, in order, the requests that checking the file has made. Each reports whether its answer is still the same.
 	conditions []func(*loader) bool
 	references []string
 }

@@ -30,7 +30,7 @@ type declarationResults struct {
 	patterns      map[string]*regexp.Regexp
 
 	typeDepth, assignSteps int
-	// tooComplex is the node at which one of those two counters passed its bound.
+	// tooComplex is the node at which typeDepth or assignSteps passed its bound.
 	tooComplex syntax.Node
 }
 

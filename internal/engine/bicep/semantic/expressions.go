@@ -234,7 +234,7 @@ func (c *checker) inferSpread(x *syntax.Spread) types.Type {
 
 func (c *checker) inferArray(x *syntax.Array) types.Type {
 	items, failed := make([]types.Ref, 0, len(x.Items)), false
-	// unplaced holds the types of items whose number is not known.
+	// unplaced holds the item types of the spreads that are not expanded into the tuple.
 	var unplaced []types.Type
 	for _, item := range x.Items {
 		t := c.typeOf(item)

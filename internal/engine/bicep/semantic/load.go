@@ -41,7 +41,7 @@ func Load(host Host, path string, check func(*Model) diag.List) []*Model {
 
 // Options change how files are loaded.
 type Options struct {
-	// Check is the argument check of [Load].
+	// Check is the function that [Load] takes as its argument check.
 	Check func(*Model) diag.List
 	// Cache, if set, supplies the models of unchanged files. All its loads need the same Check.
 	Cache *Cache
@@ -65,7 +65,7 @@ func (l *loader) canceled() bool {
 // Load is like the function [Load] with these options.
 func (o Options) Load(host Host, path string) []*Model {
 	l := &loader{Options: o, host: host, byPath: map[string]*Model{}, cycles: map[*Model][]*Model{}}
-	// The types of a cached model lead to its loader, which must not keep the other models of its time alive.
+	// The types of a cached model refer to its loader, so the loader must not keep the other models of this load alive.
 	defer func() { l.byPath, l.active, l.finished, l.cycles = nil, nil, nil, nil }()
 	source, err := host.ReadFile(path)
 	if err != nil {

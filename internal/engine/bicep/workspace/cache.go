@@ -43,7 +43,7 @@ func writeCached(path string, content []byte, limit int64) error {
 	return nil
 }
 
-// noteUse records the use of a cached file in its time, to the day. Watchers of the cache take a new time for a change.
+// noteUse updates the modification time of a cached file, at most once a day, because watchers of the cache see each update as a change.
 func noteUse(path string) {
 	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
 		_ = os.Chtimes(path, time.Time{}, time.Now()) // The cache may be read-only.

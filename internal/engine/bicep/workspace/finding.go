@@ -113,11 +113,11 @@ func (s FindingSet) Add(findings Findings) Findings {
 	})
 }
 
-// AzureTypesHint ends the one warning that speaks for all resources of Azure that are not checked.
+// AzureTypesHint ends the single warning that is shown in place of one for each unchecked resource of Azure.
 const AzureTypesHint = `; to check this and all other Azure resources, add Azure's types as "az" to "extensions" in ` + configName
 
-// AddBriefly is like Add, but of all the warnings that a resource of Azure is not checked it returns only the first,
-// which then speaks for all, without a source line.
+// AddBriefly is like Add, but of all the warnings that a resource of Azure is not checked it returns only the first, with [AzureTypesHint]
+// and without a source line.
 func (s FindingSet) AddBriefly(findings Findings) (added Findings) {
 	azure := Finding{needsAzureTypes: true}
 	for _, f := range s.Add(findings) {
