@@ -100,6 +100,7 @@ func (r *run) sendManifests(o *owner) outcome {
 		if u := (use{it, o.design, o.site}); it.driver.manifest != nil {
 			manifests = append(manifests, it.driver.manifest(u))
 		} else {
+			r.takeBackDeletion(o, it.collection(), it.name, it)
 			manifests = append(manifests, u.recipeManifest(o.retries))
 		}
 	}
@@ -130,6 +131,27 @@ func (r *run) sendManifests(o *owner) outcome {
 			}
 		}
 		return worst
+	})
+}
+
+// takeBackDeletion prepares to declare an object again whose deletion waits for approval or was rejected. Kubernetes cannot undo a
+// deletion, so the person follows the advice to let the object go without its items.
+func (r *run) takeBackDeletion(o *owner, collection, name string, items ...item) {
+	w := r.watch(o.site, collection, name)
+	if w == nil || w.Metadata.DeletionTimestamp == "" || !strings.Contains(toJSON(w.Status.Conditions), "set spec.deletionPolicy to Retain") {
+		return
+	}
+	for _, it := range items {
+		o.site.remains[it.name] = map[bool]oracle.Exception{true: oracle.Detached, false: oracle.Retained}[o.way.stacked]
+	}
+	r.kubectl(o.site, "patch", collection, name, "--type=merge", "-p", `{"spec": {"deletionPolicy": "Retain"}}`)
+	defer func(approving bool) { r.approving = approving }(r.approving)
+	r.approving = true // An environment can demand approval even of a deletion that keeps everything.
+	r.await("the deletion with Retain", func() outcome {
+		if w := r.watch(o.site, collection, name); w != nil {
+			return outcome{message: r.answer(o.site, w).message}
+		}
+		return outcome{state: succeeded}
 	})
 }
 
@@ -223,6 +245,7 @@ func (r *run) deleteTemplate(o *owner) outcome {
 }
 
 func (r *run) applyTemplate(o *owner, spec object) outcome {
+	r.takeBackDeletion(o, "deploymenttemplates", o.name, slices.Collect(maps.Values(o.sent))...)
 	spec["parametersFrom"], spec["deletionPolicy"] = []any{object{"secretName": "input"}}, o.deletionPolicy()
 	if !o.design.implicit {
 		spec["parameters"] = object{"environment": o.site.environment}

@@ -124,7 +124,7 @@ func (p *pass) refusedDeletion(refusal error) error {
 	case !ok || s.reason != radapp.ReasonWaitingForApproval && s.reason != radapp.ReasonPlanRejected:
 	case p.unlisted:
 		s.message += ". To keep the resources, restore the entry in " + configName
-	default:
+	case p.action() != detach:
 		s.message += ". To keep the resources, set spec.deletionPolicy to Retain; a new template then takes them over"
 	}
 	return err
