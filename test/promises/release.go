@@ -126,7 +126,7 @@ func (r *run) preview(o *owner) (*oracle.Preview, string) {
 	if o.way.preview == nil || len(o.design.items) == 0 {
 		return nil, ""
 	}
-	preview, refusal := r.whatIf(o.site, o.way.preview(r, o))
+	preview, refusal := r.whatIf(o.site, o.site.user, o.way.preview(r, o))
 	if preview != nil && !o.way.stacked { // The resources that are deleted by name have no preview.
 		for _, it := range o.dropped() {
 			if it.driver.resource != nil && !o.design.detach {
@@ -137,8 +137,8 @@ func (r *run) preview(o *owner) (*oracle.Preview, string) {
 	return preview, refusal
 }
 
-func (r *run) whatIf(s *site, command []string) (*oracle.Preview, string) {
-	p := r.radial(s.user, append(command, "-o", "json")...)
+func (r *run) whatIf(s *site, user string, command []string) (*oracle.Preview, string) {
+	p := r.radial(user, append(command, "-o", "json")...)
 	if s.restless() == "" {
 		r.report(oracle.Unchanged(oracle.Truth, s.seen, r.look(s), "a preview")...)
 	}

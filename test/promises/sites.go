@@ -96,7 +96,11 @@ func (r *run) setParameter(p place, d *driver, name, value string) {
 	earlier := slices.DeleteFunc(s.parameters[d], func(flag string) bool { return strings.HasPrefix(flag, "--parameter="+name+"=") })
 	s.parameters[d] = append(earlier, "--parameter="+name+"="+value)
 	recipe := slices.Concat([]string{d.name, "-e", s.environment, "--resource-type", typeThing}, s.parameters[d])
-	preview, refusal := r.whatIf(s, append([]string{"recipe", "what-if"}, recipe...))
+	command := append([]string{"recipe", "what-if"}, recipe...)
+	preview, refusal := r.whatIf(s, s.user, command)
+	if preview != nil && slices.Contains(preview.Resources, "") { // A tenant may not read the group of a namespace's Recipes.
+		preview, refusal = r.whatIf(s, Root, command)
+	}
 	if preview == nil {
 		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the preview of a recipe's parameter fails: " + refusal})
 	}
