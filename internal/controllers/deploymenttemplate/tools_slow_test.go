@@ -117,7 +117,12 @@ func testFilesOfRadius(n *tenant, flux *gitopstest.Sources) {
 	target.await("flux-complex.bicep", radapp.ReasonReady, "")
 	target.await("flux-complex.bicep", radapp.ReasonReady, repository.Commit(n.t, read(steps+"2")))
 	target.awaitResources(3)
-	repository.Commit(n.t, read(steps+"3"))
+	emptied := read(steps + "3") // It has only "config:", as a truncated file would.
+	repository.Commit(n.t, emptied)
+	target.await("flux-complex.bicep", radapp.ReasonInvalidConfig, "")
+	target.awaitResources(3)
+	emptied[configName] = "config: []"
+	repository.Commit(n.t, emptied)
 	target.awaitGone("flux-complex.bicep")
 }
 
