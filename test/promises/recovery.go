@@ -62,7 +62,11 @@ func (r *run) undelete(p place) {
 		return
 	}
 	var answer printed
-	if command := func() { answer = r.radial(s.user, "recovery", "undelete", entry) }; p.Arg == "" {
+	user := s.user
+	if o.way.manifests { // A tenant has no role in the group of a namespace's Recipes.
+		user = Root
+	}
+	if command := func() { answer = r.radial(user, "recovery", "undelete", entry) }; p.Arg == "" {
 		command()
 	} else {
 		r.killDuring(p, command) // Its answer may be lost, so only the cluster tells.
