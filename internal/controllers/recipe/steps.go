@@ -268,7 +268,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	case pairing.Done:
 		return nil
 	case pairing.InProgress:
-		if f := p.record.Failure; f != nil { // Keep reporting the failure until a retry succeeds.
+		if f := p.record.Failure; f != nil && f.Hash == p.desired.Hash() { // The failure of this spec is reported until a retry succeeds.
 			return p.provisioningError(&core.Error{Code: f.Code, Message: f.Message}, out)
 		}
 		return &waitingError{reason: radapp.ReasonProvisioning, message: beingProvisioned, after: out.RetryAfter}

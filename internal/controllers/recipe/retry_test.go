@@ -1,0 +1,42 @@
+//go:build integration
+
+package recipe
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+func TestFailureOfAnEarlierSpecIsNotReportedForTheNextOne(t *testing.T) {
+	fx := setupCluster(t)
+	var runs atomic.Int32
+	retryEnds := make(chan struct{})
+	fx.plane.Recipes.OnExecute(func(ctx context.Context, _ recipe.Request) (recipe.Result, error) {
+		if runs.Add(1) > 1 {
+			select {
+			case <-retryEnds:
+			case <-ctx.Done():
+			}
+		}
+		return recipe.Result{}, core.Errorf(core.CodeRecipeDeployment, "quota is used up")
+	})
+	fx.start()
+	fx.createRecipe("db", radapp.RecipeSpec{})
+	wait.Until(t, "the retry runs", func() bool { return runs.Load() > 1 })
+	fx.edit("db", func(r *radapp.Recipe) { r.Spec.Parameters = &runtime.RawExtension{Raw: []byte(`{"flavor":"small"}`)} })
+	r := fx.await("db", "observed", func(r *radapp.Recipe) bool { return r.Status.ObservedGeneration == r.Generation })
+	if ready := condition(r, radapp.ConditionReady); ready == nil || ready.Reason != radapp.ReasonProvisioning {
+		t.Errorf("got the condition %v for a spec that has not run yet, want Provisioning", ready)
+	}
+	fx.plane.Recipes.OnExecute(nil)
+	close(retryEnds)
+	fx.awaitReady("db")
+}
