@@ -11,7 +11,10 @@ failed=0
 fuzz() {
   local log
   log=$(mktemp)
-  if go test -tags="$tags" -run '^$' -fuzz "^$1\$" -fuzztime "$2" -fuzzminimizetime 1s "$3" 2>&1 | tee "$log"; then rm -f "$log"; return 0; fi
+  if go test -vet=off -tags="$tags" -run '^$' -fuzz "^$1\$" -fuzztime "$2" -fuzzminimizetime 1s "$3" 2>&1 | tee "$log"; then
+    rm -f "$log"
+    return 0
+  fi
   if grep -q 'context deadline exceeded' "$log" && ! grep -qE 'Failing input written|panic:|seed corpus' "$log"; then
     echo "no finding in $1: time limit reached"
     rm -f "$log"
