@@ -92,6 +92,11 @@ func (r *run) attempt(o *owner) outcome {
 		r.end(oracle.Violation{Promise: oracle.Truth, Text: "the request has succeeded, but its preview failed: " + refusal})
 	}
 	if preview != nil && calm {
+		if r.place.Verb == "kill" && r.place.Arg == "server" {
+			for name := range s.touched {
+				preview.Unknown[name] = oracle.Interrupted
+			}
+		}
 		r.report(preview.CheckOutcome(before, s.seen)...)
 	}
 	if r.checkSuccess(o, before); r.approved && len(o.design.items) > 0 {

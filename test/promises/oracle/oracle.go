@@ -34,6 +34,7 @@ const (
 	Retrying        Exception = "Retries"
 	ReadyButDrifted Exception = "Ready but drifted"
 	Scaled          Exception = "Scaled"
+	Interrupted     Exception = "Interrupted writes"
 	Kept            Exception = "Kept"
 	Retained        Exception = "Retained"
 	Detached        Exception = "Detached"
