@@ -29,6 +29,7 @@ var remedies = []struct {
 	follow func(r *run, o *owner) bool
 }{
 	{regexp.MustCompile(`DeletionRefused|Retain|retained`), (*run).detach},
+	{regexp.MustCompile(`still uses it: .*detach the resource`), (*run).detachUsed},
 	{regexp.MustCompile(`make a new plan`), (*run).replan},
 	{regexp.MustCompile(`pass the environment's id`), (*run).passEnvironment},
 	{regexp.MustCompile(`--force-conflicts`), (*run).repairFirst},
@@ -57,6 +58,14 @@ func (r *run) recover(o *owner, out outcome) outcome {
 func (r *run) detach(o *owner) bool {
 	o.design.detach = true
 	return slices.ContainsFunc(o.dropped(), func(it item) bool { return o.site.remains[it.name] != "" })
+}
+
+// detachUsed leaves in place what a workload uses. It applies only if a workload may have outlived its declaration.
+func (r *run) detachUsed(o *owner) bool {
+	o.design.detach = true
+	return slices.ContainsFunc(slices.Collect(maps.Keys(o.site.remains)), func(name string) bool {
+		return o.site.remains[name] != "" && o.site.used[name].connects
+	})
 }
 
 // passEnvironment passes the environment that the template had only as a default value.
