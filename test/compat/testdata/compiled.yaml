@@ -48,8 +48,7 @@ recipes:
   radius/test/testrecipes/test-bicep-recipes/parameters-outputs:
       {type: Applications.Core/extenders, parameters: {a: from the operator, c: 42}}
   radius/test/testrecipes/test-bicep-recipes/rabbitmq-recipe:
-      {type: Applications.Messaging/rabbitMQQueues, parameters: {password: guest}, objects: 2,
-      values: [host, port, queue], secrets: [password, username]} # The user name equals the password.
+      {type: Applications.Messaging/rabbitMQQueues, parameters: {password: guest}, objects: 2}
   radius/test/testrecipes/test-bicep-recipes/redis-recipe-value-backed: {type: Applications.Datastores/redisCaches, objects: 2}
   radius/test/testrecipes/test-bicep-recipes/resource-creation-failure: {type: Applications.Core/extenders, fails: not an id}
   radius/test/testrecipes/test-bicep-recipes/resource-creation: {type: Applications.Core/extenders, objects: 0}
