@@ -95,9 +95,19 @@ func (p *Prediction) Complete(ctx context.Context, id core.ID) error {
 		return p.ask(ctx, Question{ID: id}, id)
 	}
 	if drafted {
-		p.record(ctx, caused{id, id}, arm.ResourceForecast{Effect: arm.EffectNone})
+		p.record(ctx, caused{id, id}, p.forecastOf(id))
 	}
 	return nil
+}
+
+// forecastOf returns what has been predicted for a resource so far. The recipe of another resource may have written or deleted it.
+func (p *Prediction) forecastOf(id core.ID) arm.ResourceForecast {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if e, predicted := p.entries[id.Key()]; predicted {
+		return e.forecast
+	}
+	return arm.ResourceForecast{Effect: arm.EffectNone}
 }
 
 // Invalidate records that the template writes a resource with values that are not known yet.
