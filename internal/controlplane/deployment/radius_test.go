@@ -5,6 +5,7 @@ package deployment_test
 import (
 	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -67,10 +68,11 @@ func TestRadiusImportReadsPropertiesAndSecrets(t *testing.T) {
 // The children are created in the group of the recipe's resource and are deleted with it.
 func TestRadiusImportInRecipeCreatesChildResources(t *testing.T) {
 	t.Parallel()
+	var refusals atomic.Int32
 	p := newPlane(t, func(p *plane) {
 		p.workers = 1
 		driver := arm.New(arm.Options{Fetcher: oci.New(oci.Options{AllowFiles: true}), Resolver: p.resolver, Now: time.Now})
-		p.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{
+		engine := recipe.NewEngine(authority.Unconfined, recipe.Options{
 			Drivers:   map[string]recipe.Driver{"bicep": driver},
 			Canonical: func(t string) (string, bool) { return t, true },
 			Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
@@ -78,6 +80,7 @@ func TestRadiusImportInRecipeCreatesChildResources(t *testing.T) {
 				return r, err
 			},
 		})
+		p.engine = refusingDeletions{engine, &refusals}
 	})
 	inner := p.file("inner.json", `{`+radiusHead+`,"resources":{},"outputs":{"host":{"type":"string","value":"inner-host"}}}`)
 	outer := p.file("outer.json", `{`+radiusHead+`,"parameters":{"context":{"type":"object"}},"resources":{
@@ -115,8 +118,28 @@ func TestRadiusImportInRecipeCreatesChildResources(t *testing.T) {
 		p.await(p.must(202, "DELETE", taker+ucp, "").header.Get("Azure-AsyncOperation"))
 		p.must(200, "GET", foreign+ucp, "")
 	})
+	t.Run("a child that cannot be deleted fails the deletion once", func(t *testing.T) {
+		refusals.Store(3)
+		end := p.await(p.must(202, "DELETE", extender+ucp, "").header.Get("Azure-AsyncOperation"))
+		if end.body["status"] != "Failed" || !strings.Contains(end.raw, "in use elsewhere") || refusals.Swap(0) != 2 {
+			t.Fatalf("operation = %s, want Failed with the error of one attempt", end.raw)
+		}
+	})
 	p.await(p.must(202, "DELETE", extender+ucp, "").header.Get("Azure-AsyncOperation"))
 	p.must(404, "GET", db+ucp, "")
+}
+
+// refusingDeletions fails the next deletions of databases.
+type refusingDeletions struct {
+	*recipe.Engine
+	refusals *atomic.Int32
+}
+
+func (e refusingDeletions) Delete(ctx context.Context, r recipe.Request) error {
+	if strings.HasSuffix(r.Resource.ID.Name(), "-db") && e.refusals.Add(-1) >= 0 {
+		return core.Errorf(core.CodeRecipeDeletion, "the database is in use elsewhere")
+	}
+	return e.Engine.Delete(ctx, r)
 }
 
 func TestPreviewIdentifiesANewResourceOfTheRadiusImport(t *testing.T) {

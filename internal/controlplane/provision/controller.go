@@ -333,7 +333,7 @@ func (c *Controller) deleteOutputs(
 	if err != nil {
 		return err
 	}
-	req.RunID, req.Seed, req.Cause, req.Keep = "", nil, cause, keep
+	req.Seed, req.Cause, req.Keep = nil, cause, keep
 	req.Previous = slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !o.Managed })
 	_, err = runWithDeadline(ctx, c.provider.RecipeDeadline, core.CodeRecipeDeletion, func(ctx context.Context) (struct{}, error) {
 		return struct{}{}, c.recipes.Delete(ctx, req)

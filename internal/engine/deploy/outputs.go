@@ -34,6 +34,9 @@ type DeleteRequest struct {
 	// Secrets and Park are as in [Request].
 	Secrets map[string]extension.Secrets
 	Park    bool
+	// Run is the same for all calls of one operation, so that a call after parking learns the result of a deletion instead of starting
+	// it again.
+	Run string
 	// Parallel limits the number of deletions in flight. It defaults to [EngineOptions].Parallel.
 	Parallel int
 }
@@ -44,6 +47,9 @@ func (e *Engine) deleterOf(ctx context.Context, q DeleteRequest) (*deleter, erro
 		return nil, core.Errorf(core.CodeInternal, "a hook cannot be deleted without the stored inventory of its run")
 	}
 	r := e.newRun(Request{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets, Previous: q.Outputs})
+	if q.Run != "" { // The journal must not take a write by the same operation for the deletion.
+		r.req.Run = q.Run + "/delete"
+	}
 	index, list := map[string]int{}, make([]*removal, len(q.Outputs))
 	for i, o := range q.Outputs {
 		index[o.ID.Key()] = i

@@ -24,6 +24,7 @@ func (e *Engine) deletion(outputs []core.Output, r Request) Deletion {
 	return Deletion{
 		Execution: x,
 		Outputs:   outputs, Record: r.Record, Resources: r.Resources, Owner: r.Resource.ID, Progress: r.Progress, State: r.State, Request: &r,
+		RunID: r.RunID,
 		Reissue: func(ctx context.Context, stored authority.Record) (authority.Authority, error) {
 			return e.reissue(ctx, r, stored)
 		},
@@ -55,6 +56,7 @@ func (d Deletion) Preview(ctx context.Context, r extension.Resolver) ([]change.C
 func (d Deletion) request() deploy.DeleteRequest {
 	return deploy.DeleteRequest{
 		Outputs: d.Outputs, Record: d.Record, Cause: d.Cause, Keep: d.Keep, Log: d.Progress, Resources: d.Resources, Park: d.Resources != nil,
+		Run: d.RunID,
 	}
 }
 

@@ -186,6 +186,7 @@ type Deletion struct {
 	State     StateStore
 	Request   *Request
 	Resources extension.ResourceAPI
+	RunID     string
 }
 
 // Source is a Secret or a ConfigMap, in the resource version that a run has read.
