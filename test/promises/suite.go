@@ -185,6 +185,16 @@ func (s *Suite) CheckRecords(t *testing.T) {
 	}
 }
 
+// PurgeVolumes deletes the volumes that are in their recovery window.
+func (s *Suite) PurgeVolumes() error {
+	r := s.newRun()
+	result := r.guard(func() { r.must(r.radial(Root, "recovery", "purge", "--all", "--yes")) })
+	if result.Failed() {
+		return errors.New(result.String())
+	}
+	return nil
+}
+
 // reported tells whether a record is about a site in which a history has found a secret already.
 func (s *Suite) reported(record string) bool {
 	for site := range s.exposed.Range {

@@ -66,8 +66,9 @@ func (s *system) remains() (facts, error) {
 
 func (s *system) checkNoOrphans(t *testing.T, empty facts) {
 	err := eventually(t.Context(), func() error {
+		purgeErr := s.PurgeVolumes()
 		now, err := s.remains()
-		return errors.Join(err, now.equal(empty))
+		return errors.Join(purgeErr, err, now.equal(empty))
 	})
 	if err != nil {
 		t.Errorf("after everything was deleted: %v", err)
