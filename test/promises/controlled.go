@@ -167,7 +167,8 @@ func (r *run) workloadAnswer(s *site, it item, w *watched) outcome {
 	if out.state == succeeded {
 		r.read(s.derivedGroup()+"/providers/"+typeContainer+"/"+it.name, &stored)
 	}
-	if out.state == failed || out.state == succeeded && (w.Spec.Paused || stored.Properties.Container.Image != use{item: it}.image()) {
+	rejected := r.rejecting && strings.HasPrefix(out.message, "PlanRejected")
+	if out.state == failed && !rejected || out.state == succeeded && (w.Spec.Paused || stored.Properties.Container.Image != use{item: it}.image()) {
 		out.state = ""
 	}
 	return out
