@@ -34,8 +34,8 @@ const (
 
 var (
 	errCannotStart = errors.New("its pod cannot start")
-	// hopeless lists the reasons for which a container waits until somebody corrects a name or creates a Secret.
-	hopeless = []string{"CreateContainerConfigError", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"}
+	// lastingReasons lists the reasons for which a container waits until somebody corrects a name or creates a Secret.
+	lastingReasons = []string{"CreateContainerConfigError", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"}
 )
 
 func newJob(namespace string, pod corev1.PodTemplateSpec) *batchv1.Job {
@@ -141,7 +141,7 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job) error {
 			for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 				if waiting := status.State.Waiting; waiting == nil {
 					slow.Stop()
-				} else if slices.Contains(hopeless, waiting.Reason) {
+				} else if slices.Contains(lastingReasons, waiting.Reason) {
 					return fmt.Errorf("%w: %s", errCannotStart, cmp.Or(waiting.Message, waiting.Reason))
 				}
 			}

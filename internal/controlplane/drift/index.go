@@ -58,7 +58,7 @@ func (x *index) put(r core.Resource) {
 	for _, environment := range deployment.EnvironmentsOf(r) {
 		e.within = append(e.within, environment.Key())
 	}
-	if saysSomething(report) {
+	if hasFindings(report) {
 		e.report = new(report)
 	} else if r.State != "" && !r.State.Terminal() {
 		e.unchecked = isBusy
@@ -150,7 +150,7 @@ func (e indexed) reportIn(environment json.RawMessage) (arm.DriftReport, bool) {
 	} else if e.unchecked != "" {
 		report.Unchecked = []string{e.unchecked}
 	}
-	return report, saysSomething(report)
+	return report, hasFindings(report)
 }
 
 // membersOf brings the index up to date, and returns the wanted owners that a subject stands for, ordered by id. Those are the subject,

@@ -71,7 +71,7 @@ func (s *Service) judgeObjects(ctx context.Context, o *owner, forced bool) (v ba
 	if err != nil {
 		return baseline.Verdict{Warning: "it was not checked for drift: " + describeFailure(ctx, "its objects", err)}, false
 	}
-	if len(suspects) == 0 && !saysSomething(o.state.Report) {
+	if len(suspects) == 0 && !hasFindings(o.state.Report) {
 		return v, false
 	}
 	limited, cancel := context.WithTimeout(ctx, CheckTimeout)

@@ -184,7 +184,7 @@ func (t *tracker) examine(ctx context.Context, id core.ID) error {
 	if live != nil || err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return err // The end of the operation queues the owner again.
 	}
-	if o != nil && o.policy.Mode == arm.DriftModeOff && saysSomething(o.state.Report) {
+	if o != nil && o.policy.Mode == arm.DriftModeOff && hasFindings(o.state.Report) {
 		next := o.state
 		next.Report = arm.DriftReport{Repair: next.Report.Repair}
 		return t.save(ctx, o, next, false)
@@ -215,8 +215,8 @@ func (t *tracker) examine(ctx context.Context, id core.ID) error {
 	return nil
 }
 
-// saysSomething reports whether a report has drift, or something that could not be checked.
-func saysSomething(r arm.DriftReport) bool { return len(r.Objects)+len(r.Unchecked) > 0 }
+// hasFindings reports whether a report has drift, or something that could not be checked.
+func hasFindings(r arm.DriftReport) bool { return len(r.Objects)+len(r.Unchecked) > 0 }
 
 // track updates what the tracker knows of an owner. The caller holds the mutex.
 func (t *tracker) track(ctx context.Context, o *owner) *tracked {
@@ -228,7 +228,7 @@ func (t *tracker) track(ctx context.Context, o *owner) *tracked {
 	}
 	if fresh || tr.recorded != o.state.Recorded || !reflect.DeepEqual(tr.policy, o.policy) {
 		tr.checked, tr.due = map[string]string{}, time.Time{}
-		if saysSomething(o.state.Report) {
+		if hasFindings(o.state.Report) {
 			tr.retry = t.o.Now() // The report may be outdated, or its repair may now be wanted.
 		}
 	}

@@ -23,7 +23,7 @@ func (it *item) relate(ctx context.Context, res *extension.Resource) {
 	it.r.mu.Lock()
 	defer it.r.mu.Unlock()
 	it.supersede(it.entry.handle.Superseded)
-	res.Inherited = slices.ContainsFunc(it.relations.Containers, func(id core.ID) bool { return it.r.bequeaths(id, it.ref.ID) })
+	res.Inherited = slices.ContainsFunc(it.relations.Containers, func(id core.ID) bool { return it.r.ownsThroughParent(id, it.ref.ID) })
 }
 
 // noteBody notes what the run needs to know about the item's body.
@@ -50,9 +50,9 @@ func (it *item) recall(ctx context.Context) error {
 	return err
 }
 
-// bequeaths reports whether an existing child belongs to the owner because of its parent: the owner has declared the child inline in the
-// parent, now or earlier, or takes the parent over in this run. The caller must hold r.mu.
-func (r *run) bequeaths(parent, child core.ID) bool {
+// ownsThroughParent reports whether an existing child belongs to the owner because of its parent: the owner has declared the child
+// inline in the parent, now or earlier, or takes the parent over in this run. The caller must hold r.mu.
+func (r *run) ownsThroughParent(parent, child core.ID) bool {
 	before, _ := readHandle(r.previous[parent.Key()]) // The journal need not have the parent.
 	it := r.claimed[parent.Key()]
 	return before.Ref.HasInline(child) || r.inline[child.Key()] || it != nil && it.entry.adopted && parent.IsResource()

@@ -73,8 +73,10 @@ func isTemplateFile(arg string) bool {
 	return false
 }
 
-// planGraph evaluates a template for its graph, and warns about the parts that it cannot show.
-func planGraph(ctx context.Context, f *cmdutil.Factory, file, group string, o templatefile.ParameterOptions) (*appgraph.Declared, error) {
+// graphOfFile evaluates a template for its graph, and warns about the parts that it cannot show.
+func graphOfFile(
+	ctx context.Context, f *cmdutil.Factory, file, group string, o templatefile.ParameterOptions,
+) (*appgraph.Declared, error) {
 	o.Partial, o.Group = true, group
 	text, inputs, err := templatefile.Read(ctx, f, file, o)
 	if err != nil {
@@ -111,7 +113,7 @@ func showFileGraph(
 			return err
 		}
 	}
-	declared, err := planGraph(ctx, f, file, group, o)
+	declared, err := graphOfFile(ctx, f, file, group, o)
 	if err != nil {
 		return err
 	}
