@@ -202,10 +202,13 @@ func adopted(u use) object {
 	}
 }
 
+// connectedVersion is the variable in which a workload has the version of its source.
+const connectedVersion = "$CONNECTION_DB_APPLIED"
+
 func workloadFacts(u use) oracle.Facts {
 	fields := map[string]string{"image": u.image(), "paused": "false"}
 	if source, ok := u.design.source(u.item); ok {
-		fields["$CONNECTION_DB_APPLIED"] = strconv.Itoa(source.version)
+		fields[connectedVersion] = strconv.Itoa(source.version)
 		if login := "Secret/" + source.name + "-login"; u.site.facts(u.design, source.name)[login] != nil {
 			fields["$CONNECTION_DB_PASSWORD"] = oracle.PasswordOf + login
 		}

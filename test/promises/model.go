@@ -146,6 +146,8 @@ type site struct {
 	// touched has the items whose objects a person has changed, and remains those whose objects may outlive their declaration.
 	touched map[string]bool
 	remains oracle.Excuses
+	// sources has the item to which each workload was last connected, which outlasts the workload's declaration.
+	sources map[string]string
 }
 
 func (s *site) sortedOwners() (all []*owner) {
@@ -181,7 +183,7 @@ func newModel(prefix string) *model {
 	for _, letter := range []string{"a", "b"} {
 		m.sites[letter] = &site{
 			name: prefix + letter, owners: map[string]*owner{}, used: map[string]*driver{}, approval: "None", drift: "report",
-			touched: map[string]bool{}, remains: oracle.Excuses{},
+			touched: map[string]bool{}, remains: oracle.Excuses{}, sources: map[string]string{},
 		}
 	}
 	return m

@@ -92,6 +92,7 @@ func (r *run) attempt(o *owner) outcome {
 	r.count("requests by %s that ended as %s", o.way.name, out.state)
 	if o.state = out.state; out.state == succeeded {
 		r.awaitConnections(o)
+		r.awaitFormerWorkloads(o)
 	}
 	before := r.judge(s, preview)
 	if out.state != succeeded {
@@ -181,6 +182,28 @@ func (r *run) awaitConnections(o *owner) {
 				o.state = waiting
 			}
 			return when(len(differences) > 0 && o.state != waiting, "a workload differs")
+		})
+	}
+}
+
+// awaitFormerWorkloads waits for the workloads that are no longer described, but are still connected to one of the owner's items.
+func (r *run) awaitFormerWorkloads(o *owner) {
+	s := o.site
+	for _, it := range o.design.items {
+		if it.driver.connects && it.described() {
+			source, _ := o.design.source(it)
+			s.sources[it.name] = source.name
+		}
+	}
+	for workload, source := range s.sources {
+		i, key := o.design.index(source), "Deployment/"+workload
+		if i < 0 || !o.design.items[i].described() || s.touched[workload] || s.facts(o.design, workload)[key] != nil {
+			continue
+		}
+		r.poll(func() string {
+			got := r.snapshot(s).Objects[key].Fields[connectedVersion]
+			behind := got != "" && got != strconv.Itoa(o.design.items[i].version)
+			return when(behind && (r.approving || len(r.waitingPlans(s)) == 0), "a workload differs")
 		})
 	}
 }
