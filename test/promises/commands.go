@@ -35,7 +35,7 @@ var (
 	planName = regexp.MustCompile(`approval of plan ([0-9a-f]+)`)
 	// temporary matches the answers that only ask to try again: an outage, and another operation that is still running.
 	temporary = regexp.MustCompile(
-		`(?i)unavailable|cannot reach|in progress|is being changed|DeploymentActive|connection (reset|refused)|\bEOF\b`)
+		`(?i)unavailable|cannot reach|in progress|is being changed|DeploymentActive|wait for it to finish|connection (reset|refused)|\bEOF\b`)
 	plainWord = regexp.MustCompile(`^[\w./:=@,-]+$`)
 )
 
