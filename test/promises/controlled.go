@@ -168,7 +168,8 @@ func (r *run) workloadAnswer(s *site, it item, w *watched) outcome {
 		r.read(s.derivedGroup()+"/providers/"+typeContainer+"/"+it.name, &stored)
 	}
 	rejected := r.rejecting && strings.HasPrefix(out.message, "PlanRejected")
-	if out.state == failed && !rejected || out.state == succeeded && (w.Spec.Paused || stored.Properties.Container.Image != use{item: it}.image()) {
+	outdated := w.Spec.Paused || stored.Properties.Container.Image != use{item: it}.image()
+	if out.state == failed && !rejected || out.state == succeeded && outdated {
 		out.state = ""
 	}
 	return out
