@@ -6,8 +6,10 @@ GATE_TAGS := $(TAGS),integration
 SLOW_TAGS := $(GATE_TAGS),slow
 RELEASES  := $(notdir $(wildcard cmd/radial-server/testdata/released/*))
 
+# TEST_TIMEOUT ends a package that hangs. The slow tests of test/e2e start whole installations, which takes over twenty minutes
+# beside the other packages.
 TEST_ENV     := RADIAL_BIN=$(BIN)
-TEST_TIMEOUT ?= $(if $(filter race fault,$@),90m,25m)
+TEST_TIMEOUT ?= $(if $(filter race fault,$@),90m,$(if $(filter ci-main,$@),40m,25m))
 FUZZTIME     ?= 30s
 SOAKTIME     ?= 20m
 PROMISESTIME ?= 10m
