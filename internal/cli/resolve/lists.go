@@ -141,7 +141,7 @@ func (res *Resolver) membersOf(ctx context.Context, f Filter, parents []Resource
 	return all, err
 }
 
-// Scope returns the one environment or group that stands for the filter's environment and group together, or the zero id if the filter has
+// Scope returns the one environment or group to use for a filter that may name both, or the zero id if the filter has
 // neither. It fails if the group has resources outside the environment and does not contain the environment itself.
 func (res *Resolver) Scope(ctx context.Context, f Filter) (core.ID, error) {
 	switch {

@@ -18,7 +18,7 @@ type reached struct {
 	forecast arm.ResourceForecast
 	// environment is that of the resource which leads to this one. A new resource is expected there.
 	environment core.ID
-	// nested means that the forecast repeats a part of that of the resource whose recipe declares this one.
+	// nested means that another resource's recipe declares this one, so that resource's forecast already shows these changes.
 	nested bool
 }
 

@@ -78,7 +78,7 @@ func purgeTime(volumes []placedVolume, s window.Settings) (first time.Time) {
 }
 
 // overLimit returns the volumes that do not fit into a size limit. The volumes of a record fit or go together, and the records that
-// were lost last come first. A loss is marked to the second, and all those of an outage at its end, so the newer record wins a tie.
+// were lost last come first. Losses in one second, or during one outage of Radial, have the same time; the newer record wins.
 func overLimit(volumes []placedVolume, records map[string]*record, limit int64) (over []placedVolume) {
 	byRecord, lost, size := map[string][]placedVolume{}, map[string]time.Time{}, map[string]int64{}
 	var names []string
