@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/provision"
@@ -45,6 +44,8 @@ type RefreshPreview struct {
 	// Rows, if the outputs may change, holds the resource after the refresh and its recipe set after the proposal, for a [Draft].
 	// They contain secrets.
 	Rows []Row
+	// Nested has, in the result of [PreviewRefresh], the operations of the control plane resources that the recipe writes or deletes.
+	Nested []Outcome
 }
 
 // previewRun is the state of one call of [PreviewRefresh].
@@ -89,7 +90,9 @@ func PreviewRefresh(
 			return out, err
 		}
 	}
-	out.Changes, err = withChildren(ctx, c, r.Resource, children, out.Changes)
+	if slices.ContainsFunc(out.Changes, isChild) {
+		out.Nested, err = New(c, nil).runChildren(ctx, &worker.Job{Leased: store.Leased{Resource: r.Resource}}, children, out.Changes, 0)
+	}
 	return out, err
 }
 
@@ -107,25 +110,6 @@ func (v *previewRun) rowsAfter(ctx context.Context, r *resource.Opened, result *
 		err = v.StoreResult(&row.Resource, r.Type, &status, *result)
 	}
 	return []Row{row, {Resource: recipeSet}}, err
-}
-
-// withChildren adds the changes inside the control plane resources that the recipe of r writes or deletes.
-func withChildren(
-	ctx context.Context, c *provision.Controller, r core.Resource, children *childWrites, changes []change.Change,
-) ([]change.Change, error) {
-	if !slices.ContainsFunc(changes, isChild) {
-		return changes, nil
-	}
-	outcomes, err := New(c, nil).runChildren(ctx, &worker.Job{Leased: store.Leased{Resource: r}}, children, changes, 0)
-	for _, o := range outcomes {
-		for _, inner := range o.Changes {
-			if inner.Action != change.None {
-				inner.Address = strings.TrimSuffix(o.Row.Resource.ID.Name()+"/"+inner.Address, "/")
-				changes = append(changes, inner)
-			}
-		}
-	}
-	return changes, err
 }
 
 // summarize compares the preview of a run with what the resource has.

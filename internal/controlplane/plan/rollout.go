@@ -1,13 +1,11 @@
 package plan
 
 import (
-	"cmp"
 	"context"
-	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/recipechange"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -24,11 +22,14 @@ type reached struct {
 
 // PreviewRollout returns the preview of a rollout from the change of its recipe set and the forecasts of the recipe's resources.
 func (s *Service) PreviewRollout(
-	ctx context.Context, recipeSet change.Change, ref arm.RecipeRef, forecasts []arm.ResourceForecast,
+	ctx context.Context, recipeSet change.Change, ref arm.RecipeRef, forecasts recipechange.Page,
 ) (v Preview, _ error) {
 	v.Recipe, v.Environments = ref, []core.ID{recipeSet.ID}
+	if forecasts.Unfinished {
+		v.Unfinished = core.Errorf(core.CodeUnavailable, "a recipe was not previewed in time")
+	}
 	var queue []reached
-	for _, f := range forecasts {
+	for _, f := range forecasts.Resources {
 		queue = append(queue, reached{forecast: f})
 	}
 	var effects []arm.ResourceForecast
@@ -49,7 +50,7 @@ func (s *Service) PreviewRollout(
 		for _, dependent := range f.Dependents {
 			queue = append(queue, reached{dependent, stored.Environment, false})
 		}
-		for _, nested := range nestedForecasts(f) {
+		for _, nested := range forecasts.Nested[f.ID] {
 			queue = append(queue, reached{nested, stored.Environment, true})
 		}
 		f.Dependents = nil
@@ -60,30 +61,4 @@ func (s *Service) PreviewRollout(
 	}
 	v.Changes, v.Effects = []change.Change{recipeSet}, func(core.ID) []arm.ResourceForecast { return effects }
 	return v, nil
-}
-
-// nestedForecasts returns a forecast for each resource of the control plane that a recipe writes or deletes, because each has an
-// operation of its own that the plan must cover. The recipe's forecast lists their objects with addresses such as "NAME/ADDRESS".
-func nestedForecasts(f arm.ResourceForecast) (all []arm.ResourceForecast) {
-	var ids []core.ID
-	for _, o := range f.Objects {
-		id, _ := core.ParseID(o.ID) // An object without an id is no resource.
-		if id = (change.Change{ID: id}).Resource(); id.IsZero() || slices.ContainsFunc(ids, id.Equal) {
-			continue
-		}
-		nested := arm.ResourceForecast{ID: o.ID, Effect: arm.EffectUpdate, DataLoss: f.DataLoss}
-		if o.Action == string(change.Delete) {
-			nested.Effect = arm.EffectDelete
-		} else if isUnknown(o) {
-			nested.Effect, nested.Reason = arm.EffectUnknown, cmp.Or(o.Reason, "its values are only known during the run")
-		}
-		for _, inner := range f.Objects {
-			if name, address, _ := strings.Cut(inner.Address, "/"); strings.EqualFold(name, id.Name()) && inner.ID != o.ID {
-				inner.Address = address
-				nested.Objects = append(nested.Objects, inner)
-			}
-		}
-		ids, all = append(ids, id), append(all, nested)
-	}
-	return all
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -35,6 +37,18 @@ type Page struct {
 	arm.RecipeForecast
 	// Unfinished means that an effect is unknown only because its preview ran out of time.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Nested has the resources that the recipe writes or deletes, by the ID of the resource for which it does. A plan must cover each,
+	// because each has an operation of its own.
+	Nested map[string][]arm.ResourceForecast `json:"nested,omitempty"`
+}
+
+// Add appends the next page.
+func (p *Page) Add(next Page) {
+	p.Resources, p.Unfinished = append(p.Resources, next.Resources...), p.Unfinished || next.Unfinished
+	if p.Nested == nil {
+		p.Nested = map[string][]arm.ResourceForecast{}
+	}
+	maps.Copy(p.Nested, next.Nested)
 }
 
 // Preview predicts the effect of a proposal on the resources that use the recipe, starting at offset. It writes nothing.
@@ -45,32 +59,34 @@ func (s *Service) Preview(ctx context.Context, proposal registration.Proposal, o
 	}
 	users = users[min(offset, len(users)):]
 	var batch extension.RunCache
-	results := make([]arm.ResourceForecast, min(len(users), pageSize))
-	unfinished := make([]bool, len(results))
+	results := make([]Page, min(len(users), pageSize))
 	group, ctx := task.WithLimit(ctx, previewParallelism)
 	count := 0
 	for end := s.Now().Add(pageTime); count < len(results) && (count == 0 || s.Now().Before(end)); count++ {
 		i := count
 		group.Go(func() (err error) {
-			results[i], unfinished[i], err = s.previewResource(ctx, users[i], proposal, &batch)
+			results[i], err = s.previewResource(ctx, users[i], proposal, &batch)
 			return err
 		})
 	}
 	if err := group.Wait(); err != nil {
 		return page, err
 	}
-	if page.Resources = results[:count]; count < len(users) {
+	page.Resources = make([]arm.ResourceForecast, 0, count)
+	for _, result := range results[:count] {
+		page.Add(result)
+	}
+	if count < len(users) {
 		page.NextOffset = offset + count
 	}
 	failCollisions(page.Resources)
-	page.Unfinished = slices.Contains(unfinished, true)
 	return page, nil
 }
 
-// previewResource predicts the effect on one resource. A predicted failure is not an error.
+// previewResource returns a page with the effect on one resource. A predicted failure is not an error.
 func (s *Service) previewResource(
 	parent context.Context, id core.ID, proposal registration.Proposal, batch *extension.RunCache,
-) (out arm.ResourceForecast, unfinished bool, err error) {
+) (page Page, err error) {
 	part := budget.Part(parent, budget.Limits{})
 	defer part.End()
 	ctx, cancel := context.WithTimeout(part, previewTimeout)
@@ -79,18 +95,27 @@ func (s *Service) previewResource(
 	ctx, outage := store.WatchOutages(ctx)
 	preview, err := s.previewRefresh(ctx, id, proposal, batch)
 	s.ExplainUndo(ctx, id, preview.Changes)
-	if out = Forecast(ctx, preview); err == nil && len(preview.Rows) > 0 {
-		out.Dependents, unfinished, err = s.Follow(ctx, proposal.RecipeSet, id, preview.Rows)
+	var nested []arm.ResourceForecast
+	for _, o := range preview.Nested {
+		s.ExplainUndo(ctx, o.Row.Resource.ID, o.Changes)
+		nested, preview.Changes = append(nested, ForecastOf(ctx, o)), append(preview.Changes, changesInside(o)...)
+	}
+	out := forecast(ctx, preview)
+	if err == nil && len(preview.Rows) > 0 {
+		out.Dependents, page.Unfinished, err = s.Follow(ctx, proposal.RecipeSet, id, preview.Rows)
 	}
 	switch err = cmp.Or(outage(), err); {
 	case err == nil:
+		if len(nested) > 0 {
+			page.Nested = map[string][]arm.ResourceForecast{id.String(): nested}
+		}
 		if slices.ContainsFunc(out.Dependents, func(f arm.ResourceForecast) bool { return f.DataLoss }) {
 			out.Effect, out.DataLoss = arm.EffectReplace, true
 		}
 	case parent.Err() != nil, core.IsCode(err, core.CodeUnavailable):
-		return out, false, secrets.Error(err)
+		return page, secrets.Error(err)
 	case ctx.Err() != nil:
-		unfinished = true
+		page.Unfinished = true
 		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: fmt.Sprintf("the preview did not finish within %s", previewTimeout)}
 	case errors.Is(err, recipe.ErrNoPreview), part.Refusal() != nil:
 		out = arm.ResourceForecast{Effect: arm.EffectUnknown, Reason: err.Error()}
@@ -98,7 +123,19 @@ func (s *Service) previewResource(
 		out = arm.ResourceForecast{Effect: arm.EffectFail, Reason: err.Error()}
 	}
 	out.ID, out.Reason = id.String(), secrets.Text(out.Reason)
-	return out, unfinished, nil
+	page.Resources = []arm.ResourceForecast{out}
+	return page, nil
+}
+
+// changesInside returns the changes of a nested resource as its parent's forecast shows them, with addresses such as "NAME/ADDRESS".
+func changesInside(o draft.Outcome) (changes []change.Change) {
+	for _, c := range o.Changes {
+		if c.Action != change.None {
+			c.Address = strings.TrimSuffix(o.Row.Resource.ID.Name()+"/"+c.Address, "/")
+			changes = append(changes, c)
+		}
+	}
+	return changes
 }
 
 func (s *Service) previewRefresh(
@@ -112,8 +149,17 @@ func (s *Service) previewRefresh(
 	return draft.PreviewRefresh(ctx, s.Controller, id, proposal, batch)
 }
 
-// Forecast converts a preview, and redacts it with the secrets of ctx. The effect on the resource is that of its most severe change.
-func Forecast(ctx context.Context, preview draft.RefreshPreview) arm.ResourceForecast {
+// ForecastOf converts the outcome of an operation, and redacts it with the secrets of ctx.
+func ForecastOf(ctx context.Context, o draft.Outcome) arm.ResourceForecast {
+	f := forecast(ctx, o.RefreshPreview)
+	if f.ID = o.Row.Resource.ID.String(); o.Row.Deleted {
+		f.Effect = arm.EffectDelete
+	}
+	return f
+}
+
+// forecast converts a preview, and redacts it with the secrets of ctx. The effect on the resource is that of its most severe change.
+func forecast(ctx context.Context, preview draft.RefreshPreview) arm.ResourceForecast {
 	switch {
 	case preview.Skipped != "":
 		return arm.ResourceForecast{Effect: arm.EffectSkip, Reason: preview.Skipped}

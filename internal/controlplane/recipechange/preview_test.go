@@ -37,7 +37,7 @@ func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
 		"finished Job":         {spent, arm.EffectUpdate, false},
 		"deleted object":       {with(change.Create, change.Delete), arm.EffectReplace, true},
 	} {
-		if got := Forecast(t.Context(), c.preview); got.Effect != c.effect || got.DataLoss != c.dataLoss {
+		if got := forecast(t.Context(), c.preview); got.Effect != c.effect || got.DataLoss != c.dataLoss {
 			t.Errorf("%s: effect %s with data loss %t, want %s and %t", name, got.Effect, got.DataLoss, c.effect, c.dataLoss)
 		}
 	}
@@ -47,7 +47,7 @@ func TestSummaryContainsNoSecret(t *testing.T) {
 	const secret = "correct-horse-battery"
 	ctx, _ := redact.With(t.Context())
 	redact.Add(ctx, secret)
-	got := Forecast(ctx, draft.RefreshPreview{
+	got := forecast(ctx, draft.RefreshPreview{
 		Changes: []change.Change{{Address: "user[" + secret + "]", Paths: []string{"data." + secret}, Detail: "it names " + secret}},
 		Outputs: []string{secret},
 	})

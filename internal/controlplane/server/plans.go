@@ -220,17 +220,14 @@ func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal registrati
 	if s.o.NoWorkers {
 		previewPage = s.previewQueue().Ask
 	}
-	var forecasts []wire.ResourceForecast
-	var unfinished error
+	var whole recipechange.Page
 	for q := (previewRequest{Proposal: proposal}); ; {
 		page, err := previewPage(ctx, q)
 		if err != nil {
 			return v, err
 		}
-		if page.Unfinished {
-			unfinished = core.Errorf(core.CodeUnavailable, "a recipe was not previewed in time")
-		}
-		if forecasts, q.Offset = append(forecasts, page.Resources...), page.NextOffset; q.Offset == 0 {
+		whole.Add(page)
+		if q.Offset = page.NextOffset; q.Offset == 0 {
 			break
 		}
 	}
@@ -245,7 +242,5 @@ func (s recipeChangeAPI) previewRollout(ctx context.Context, proposal registrati
 	for _, name := range slices.Sorted(maps.Keys(proposal.Change.Parameters)) {
 		c.Delta = append(c.Delta, wire.PropertyChange{Path: at + ".parameters." + name, Kind: "Modify", After: proposal.Shown(name)})
 	}
-	v, err := s.plans.PreviewRollout(ctx, c, ref, forecasts)
-	v.Unfinished = unfinished
-	return v, err
+	return s.plans.PreviewRollout(ctx, c, ref, whole)
 }

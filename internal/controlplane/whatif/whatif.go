@@ -127,11 +127,7 @@ func (s *Service) answer(ctx context.Context, q Question) (a Answer, err error) 
 	for _, o := range outcomes {
 		o.Changes = slices.DeleteFunc(o.Changes, func(c change.Change) bool { return q.Resumed && c.Reason == change.Interrupted })
 		s.ExplainUndo(ctx, o.Row.Resource.ID, o.Changes)
-		f := recipechange.Forecast(ctx, o.RefreshPreview)
-		if f.ID = o.Row.Resource.ID.String(); o.Row.Deleted {
-			f.Effect = arm.EffectDelete
-		}
-		a.Results = append(a.Results, Result{o.Row, f})
+		a.Results = append(a.Results, Result{o.Row, recipechange.ForecastOf(ctx, o)})
 	}
 	return a, err
 }
