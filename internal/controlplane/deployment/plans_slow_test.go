@@ -344,6 +344,49 @@ func TestRolloutStopsAtAResourceThatExceedsItsPlan(t *testing.T) {
 	}
 }
 
+func TestApprovedRolloutCoversNestedResources(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ recipe, change, created, deleted string }{
+		"one is created":           {"default", `"templatePath":"` + recipePath("nested") + `"`, "db-childa-a", ""},
+		"one is replaced":          {"nested", `"parameters":{"suffix":"b"}`, "outer-childb-a", "outer-childa-a"},
+		"one is deleted":           {"nested", `"templatePath":"` + recipePath("map") + `"`, "", "outer-childa-a"},
+		"a dependent replaces one": {"default", `"parameters":{"suffix":"b"}`, "user-of-db-b-a", "user-of-db-a-a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t).withRecipes()
+			w.mustRun(w.stackOf(extender("db", "") + extender("outer", ", recipe: { name: 'nested' }") +
+				extender("user", ", recipe: { name: 'relayed' }, connections: { c: { source: db.id } }")))
+			w.must(200, "PATCH", environments+"default"+ucp, `{"properties":{"approval":"All"}}`)
+			w.settle()
+			ref := `{"resourceType":"` + typeExtender + `","name":"` + c.recipe + `"`
+			body := ref + "," + c.change + "}"
+			w.send("POST", environments+"default/startRollout"+ucp, body)
+			w.approveAll()
+			if started := w.send("POST", environments+"default/startRollout"+ucp, body); started.body["error"] != nil {
+				t.Fatalf("the approved rollout does not start: %s", started.raw)
+			}
+			var last response
+			wait.For(t, "the rollout has ended", func() error {
+				last = w.must(200, "POST", environments+"default/getRollout"+ucp, ref+"}")
+				return wait.Unless(last.body["state"] != wire.RolloutRunning, "%s", last.raw)
+			})
+			if last.body["state"] != wire.RolloutSucceeded {
+				t.Fatalf("want the rollout to succeed: %s", last.raw)
+			}
+			wait.For(t, "the nested resources have followed", func() error {
+				if waiting := w.waitingPlans(); len(waiting) > 0 {
+					t.Fatalf("want no further approval, but %s waits because %s", waiting[0].Target, waiting[0].Reason)
+				}
+				objects := w.snapshot()
+				_, created := objects["secret "+w.namespace+"/"+c.created]
+				_, remains := objects["secret "+w.namespace+"/"+c.deleted]
+				return wait.Unless((created || c.created == "") && !remains, "created: %t, remains: %t", created, remains)
+			})
+		})
+	}
+}
+
 func TestPlanDeletesNoLaterObjectOfARecipeThatHasTheSameName(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t).withRecipes()

@@ -74,6 +74,10 @@ resource data 'core/ConfigMap@v1' = { metadata: { name: '${name}-to-${host}' } }
   name: '${name}-child${suffix}'
   properties: { environment: context.environment.id, recipe: { name: 'leaf', parameters: { note: note, keep: keep } } }
 }`,
+	"relayed": "extension radius\n" + recipeHead + `resource child 'Applications.Core/extenders@2023-10-01-preview' = {
+  name: '${name}-of-${context.resource.connections.c.properties.host}'
+  properties: { environment: context.environment.id, recipe: { name: 'leaf' } }
+}`,
 }
 
 // compiledRecipes serves compiled templates by the last segment of their path.
@@ -194,7 +198,7 @@ func (w *world) environment(namespace int, retains bool, r registration) string 
 		"deletionPolicy": map[bool]string{true: "Retain", false: "Delete"}[retains],
 		"recipes": map[string]any{typeExtender: map[string]any{
 			"default": entry(r), "leaf": entry(registration{"secret", none}), "nested": entry(registration{"nested", none}),
-			"linked": entry(registration{"linked", none}),
+			"linked": entry(registration{"linked", none}), "relayed": entry(registration{"relayed", none}),
 		}},
 	})
 }

@@ -31,7 +31,7 @@ func (s *Service) admitRefresh(ctx context.Context, c admission.Pending, concern
 	}
 	succeeded := slices.DeleteFunc(slices.Clone(history.Operations), func(op core.Operation) bool { return op.State != core.StateSucceeded })
 	for _, r := range plans {
-		expected, step, err := s.expects(ctx, r, id, succeeded)
+		expected, step, err := s.expects(ctx, r, c.Stored, succeeded)
 		if err == nil && expected && !step {
 			expected, err = s.hasCaused(ctx, r, c, history.Operations)
 		}
@@ -155,13 +155,14 @@ func (s *Service) Abandon(ctx context.Context, plan core.ID) error {
 }
 
 // expects reports whether an applied plan still has a refresh of a resource to come, and whether that is a step of its rollout.
-func (s *Service) expects(ctx context.Context, r *record, id core.ID, succeeded []core.Operation) (expected, step bool, _ error) {
+func (s *Service) expects(ctx context.Context, r *record, stored core.Resource, succeeded []core.Operation) (expected, step bool, _ error) {
+	id, registrations := stored.ID, registration.New(s.o.Provider)
 	if r.Kind == arm.PlanOfRollout {
 		if s.open(r) != nil {
 			return false, false, nil
 		}
-		if strings.EqualFold(id.Type(), r.content.Recipe.ResourceType) {
-			rollout, err := registration.New(s.o.Provider).LoadRollout(ctx, r.target(), r.content.Recipe)
+		if ref := r.content.Recipe; strings.EqualFold(id.Type(), ref.ResourceType) && registrations.UsesRecipe(stored, ref.Name) {
+			rollout, err := registrations.LoadRollout(ctx, r.target(), ref)
 			if core.IsCode(err, core.CodeNotFound) {
 				return false, false, nil
 			} else if err != nil {
