@@ -31,6 +31,7 @@ var remedies = []struct {
 	{regexp.MustCompile(`DeletionRefused|Retain|retained`), (*run).detach},
 	{regexp.MustCompile(`still uses it: .*detach the resource`), (*run).detachUsed},
 	{regexp.MustCompile(`make a new plan`), (*run).replan},
+	{regexp.MustCompile("run `radial plan delete .* to ask again"), (*run).askAgain},
 	{regexp.MustCompile(`pass the environment's id`), (*run).passEnvironment},
 	{regexp.MustCompile(`--force-conflicts`), (*run).repairFirst},
 	{regexp.MustCompile(`--force-conflicts`), (*run).forceConflicts},
@@ -81,6 +82,15 @@ func (r *run) replan(o *owner) bool {
 		r.end(oracle.Violation{Promise: oracle.Truth, Text: "an approved plan was refused as stale although nothing else has changed"})
 	}
 	return true
+}
+
+// askAgain deletes the rejected plans, so that the same request waits for approval once more.
+func (r *run) askAgain(o *owner) bool {
+	rejected := about[plan](r, o.site, systemPath+"/plans?state=Rejected")
+	for _, p := range rejected {
+		r.must(r.radial(o.site.user, "plan", "delete", p.Name))
+	}
+	return len(rejected) > 0
 }
 
 // attempt previews and sends an owner's design once, and checks what follows.
