@@ -104,8 +104,7 @@ func (r *run) setParameter(p place, d *driver, name, value string) {
 	if preview == nil {
 		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the preview of a recipe's parameter fails: " + refusal})
 	}
-	type operation struct{ Name, ResourceID string }
-	history := about[operation](r, s, operationsPath)
+	history := r.operations(s)
 	if p.Verb != "rollout" {
 		r.registerWith(s, d, recipe)
 	} else {
@@ -115,7 +114,7 @@ func (r *run) setParameter(p place, d *driver, name, value string) {
 	r.eventually("the refresh", func() string { // It starts after the registration has been answered.
 		r.snapshot(s) // It approves the plans that wait.
 		awaited := slices.Clone(preview.Resources)
-		for _, op := range about[operation](r, s, operationsPath) {
+		for _, op := range r.operations(s) {
 			if !slices.Contains(history, op) {
 				awaited = slices.DeleteFunc(awaited, func(name string) bool { return name == path.Base(op.ResourceID) })
 			}
@@ -126,6 +125,16 @@ func (r *run) setParameter(p place, d *driver, name, value string) {
 		return when(len(preview.CheckOutcome(s.seen, r.snapshot(s))) > 0, "a resource has not been refreshed")
 	})
 	r.report(preview.CheckOutcome(r.judge(s, preview), s.seen)...)
+}
+
+type operation struct{ Name, ResourceID string }
+
+// operations returns those of a site. It asks by group, because the operations of all sites are many in a long run.
+func (r *run) operations(s *site) (all []operation) {
+	for _, group := range []string{s.name, path.Base(s.derivedGroup())} {
+		all = append(all, about[operation](r, s, operationsPath+"?group="+group)...)
+	}
+	return all
 }
 
 // registerSecret adds a secret to a chart's map of settings, and looks at the environment as its user.
