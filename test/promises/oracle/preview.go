@@ -20,6 +20,8 @@ type Preview struct {
 	Unknown Excuses
 	// Resources has the names of the control plane's resources that change.
 	Resources []string
+	// hooks has the objects that it calls hooks. Their chart may have them deleted as soon as they have run.
+	hooks []string
 }
 
 // entry is a change of a deployment or a stack, the effect on a resource, or that on one of its objects.
@@ -74,6 +76,9 @@ func (p *Preview) add(entries []entry, resource string) {
 			p.Unknown[cmp.Or(key, name, e.SymbolicName)] = Unpredictable
 		case action != "" && key != "":
 			p.Actions[key] = action
+			if strings.HasSuffix(e.Reason, " hook") {
+				p.hooks = append(p.hooks, key)
+			}
 		case action != "":
 			p.Resources = append(p.Resources, name)
 		}
@@ -118,6 +123,7 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 		case got == want || p.Unknown.excuse(key) != "" || !observed(key):
 		case got == "" && want == Modified: // Snapshots leave out labels and annotations.
 		case got == "" && want == Deleted && !existed:
+		case got == "" && want == Created && !existed && slices.Contains(p.hooks, key):
 		case got == Created && want == "" && after.Objects[key].Derived:
 		case want == "" && p.changesList(cmp.Or(before.Objects[key].ListedIn, after.Objects[key].ListedIn), got):
 		default:
