@@ -85,10 +85,14 @@ func (o *owner) indexOfObject(id core.ID) int {
 	return slices.IndexFunc(o.items, func(it item) bool { return it.isObject() && it.ID.Equal(id) })
 }
 
-// obstacleIn says why applying a plan would be more than a repair, or returns "".
+// obstacleIn says why applying a plan would be more than a repair, or returns "". Unknown outputs are no obstacle: a recreated resource has
+// a new id or address, and the repair stores it.
 func obstacleIn(changes []change.Change, expected map[string]change.Action) string {
 	for _, c := range changes {
-		if action, ok := expected[c.Address]; c.Action != change.None && (!ok || c.Action != action) {
+		if c.Action == change.None || c.Address == recipe.OutputsAddress {
+			continue
+		}
+		if action, ok := expected[c.Address]; !ok || c.Action != action {
 			return fmt.Sprintf("the module's plan also has the action %s for %s: preview it, and run the recipe again", c.Action, c.Address)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
@@ -61,6 +62,7 @@ func TestModuleIsRepairedOnlyIfItsPlanChangesNothingButWhatHasDrifted(t *testing
 	} {
 		why := obstacleIn([]change.Change{
 			{Address: "gone", Action: change.Create}, {Address: "edited", Action: change.Update}, {Address: "other", Action: action},
+			{Address: recipe.OutputsAddress, Action: change.Unknown},
 		}, map[string]change.Action{"gone": change.Create, "edited": change.Update})
 		if (why == "") != repairs {
 			t.Errorf("got the obstacle %q for %s, want a repair: %v", why, action, repairs)

@@ -42,6 +42,9 @@ func (r Run) FetchOnce(ctx context.Context, fetch func() (content any, digest st
 // ErrNoPreview is returned for a recipe whose driver cannot predict a run.
 var ErrNoPreview = errors.New("this kind of recipe cannot be previewed")
 
+// OutputsAddress is the address of a change that only says which of a recipe's values and secrets are not known before its run.
+const OutputsAddress = "outputs"
+
 // Preview is the predicted effect of a run.
 type Preview struct {
 	// Changes has an entry for every object of the run, including those that do not change. The engine adds the

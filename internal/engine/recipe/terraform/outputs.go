@@ -181,7 +181,7 @@ func previewOutputs(preview *recipe.Preview, raw []byte, m *module.Module, def r
 		return nil
 	}
 	preview.Changes = append(preview.Changes, change.Change{
-		Address: "outputs", Paths: unknown,
+		Address: recipe.OutputsAddress, Paths: unknown,
 		Action: change.Unknown, Certainty: change.Potential, Reason: change.UnknownValue, Detail: "only the run computes them",
 	})
 	return nil
