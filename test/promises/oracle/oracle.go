@@ -34,6 +34,7 @@ const (
 	Retrying        Exception = "Retries"
 	ReadyButDrifted Exception = "Ready but drifted"
 	Scaled          Exception = "Scaled"
+	NotRestored     Exception = "Not restored"
 	Interrupted     Exception = "Interrupted writes"
 	Kept            Exception = "Kept"
 	Retained        Exception = "Retained"
