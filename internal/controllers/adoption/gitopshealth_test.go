@@ -200,19 +200,21 @@ func TestGitOpsHelmWaitsForHoldsAndForBrokenUpgrades(t *testing.T) {
 	group(t, "each", tests)
 }
 
-func (s *system) checkHelmWaits(t *testing.T, helm helmRelease, k *workloadKind) {
-	wantFailure := func(when string, manifests ...string) {
-		t.Helper()
-		out, err := helm.try(t, append(helm.upgrade(t, manifests), "--timeout=3s")...)
-		if err == nil || !regexp.MustCompile("deadline|timed out|not ready").MatchString(out) {
-			t.Fatalf("%s, got %v, want the wait to fail:\n%s", when, err, out)
-		}
+// wantTimeout installs or upgrades a release that never becomes ready.
+func (h helmRelease) wantTimeout(t *testing.T, when string, manifests ...string) {
+	t.Helper()
+	out, err := h.try(t, append(h.upgrade(t, manifests), "--timeout=3s")...)
+	if err == nil || !regexp.MustCompile("deadline|timed out|not ready").MatchString(out) {
+		t.Fatalf("%s, got %v, want the wait to fail:\n%s", when, err, out)
 	}
+}
+
+func (s *system) checkHelmWaits(t *testing.T, helm helmRelease, k *workloadKind) {
 	manifest := k.manifest("", plainPod)
 	if k == cronJobKind { // Helm cannot wait for its hold, so docs/guides/gitops.md advises a hook.
-		wantFailure("without the Recipe", manifest, helmHook("post-install"))
+		helm.wantTimeout(t, "without the Recipe", manifest, helmHook("post-install"))
 	} else {
-		wantFailure("without the Recipe", manifest)
+		helm.wantTimeout(t, "without the Recipe", manifest)
 	}
 	if k.row != workload.Deployment && k.row != workload.StatefulSet { // Helm 3 tolerates one failing pod of a DaemonSet.
 		return
@@ -220,5 +222,5 @@ func (s *system) checkHelmWaits(t *testing.T, helm helmRelease, k *workloadKind)
 	s.create(t, s.recipe("db"))
 	s.awaitWorkload(t, k.parse(t, s.ns, "", plainPod), radapp.ReasonReady)
 	helm.sync(t, []string{manifest})
-	wantFailure("with pods that crash", strings.Replace(manifest, "{labels:", "{annotations: {fakenode/fate: crash}, labels:", 1))
+	helm.wantTimeout(t, "with pods that crash", strings.Replace(manifest, "{labels:", "{annotations: {fakenode/fate: crash}, labels:", 1))
 }

@@ -5,7 +5,6 @@ package adoption
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -75,12 +74,12 @@ func TestGitOpsHelmReleaseIsOneRollout(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(*testing.T, *system){}
 	for name, waiter := range helmWaiters {
-		tests[name] = func(t *testing.T, s *system) { s.checkOneRollout(t, waiter(t, s), name == "Helm 3") }
+		tests[name] = func(t *testing.T, s *system) { s.checkOneRollout(t, waiter(t, s)) }
 	}
 	group(t, "with", tests)
 }
 
-func (s *system) checkOneRollout(t *testing.T, helm helmRelease, helm3 bool) {
+func (s *system) checkOneRollout(t *testing.T, helm helmRelease) {
 	release := func(version int, more string) []string {
 		manifests := []string{existingRecipe(version, more)}
 		for _, k := range []*workloadKind{deploymentKind, statefulSetKind} {
@@ -121,11 +120,10 @@ func (s *system) checkOneRollout(t *testing.T, helm helmRelease, helm3 bool) {
 	helm.sync(t, release(1, ""))
 	want("after a refused Recipe")
 
-	rollBack := map[bool]string{true: "--atomic", false: "--rollback-on-failure"}[helm3]
-	out, err := helm.try(t, append(helm.upgrade(t, release(4, ", recipe: missing")), rollBack, "--timeout=10s")...)
-	if err == nil || !strings.Contains(out, "has been rolled back") {
-		t.Fatalf("got %v with a Recipe that fails, want a rollback:\n%s", err, out)
-	}
+	// These are the two steps of --rollback-on-failure, which would give the rollback only the short time limit of the upgrade.
+	helm.wantTimeout(t, "with a Recipe that fails", release(4, ", recipe: missing")...)
+	s.awaitRecipeReason(t, "db", radapp.ReasonInvalidSpec)
+	helm.run(t, append([]string{"rollback", "app"}, helm.flags...)...)
 	s.awaitWorkload(t, deploymentKind.parse(t, s.ns, "", plainPod), radapp.ReasonReady)
 	if w := s.awaitWorkload(t, strategy{kind: deploymentKind, name: "recreate"}.object(s.ns), radapp.ReasonReady); !w.recreates() {
 		t.Errorf("the strategy Recreate is lost: %s", marshal(w.object))
