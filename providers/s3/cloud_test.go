@@ -482,9 +482,10 @@ func TestCredentialAccessesOnlyItsBucketUntilRevoked(t *testing.T) {
 		}
 	})
 	t.Run("age decides usability after a restart", func(t *testing.T) {
-		bare := provider.Credential{ID: k.ID}
-		wantPhase(t, c.CredentialUsable(t.Context(), r, ask, bare, time.Now()), v1alpha1.PhaseWaiting)
-		if err := c.CredentialUsable(t.Context(), r, ask, bare, time.Now().Add(-time.Minute)); err != nil {
+		restarted, now, bare := s.cloud(t, nil), time.Now(), provider.Credential{ID: k.ID}
+		restarted.now = func() time.Time { return now }
+		wantPhase(t, restarted.CredentialUsable(t.Context(), r, ask, bare, now), v1alpha1.PhaseWaiting)
+		if err := restarted.CredentialUsable(t.Context(), r, ask, bare, now.Add(-restarted.config.Settle)); err != nil {
 			t.Error(err)
 		}
 	})
