@@ -242,7 +242,9 @@ func (r *run) repairDrift(p place) {
 // repairFirst repairs all that an owner has applied after every second conflict, which is the manual's other way on. It also checks
 // that the conflict is real.
 func (r *run) repairFirst(o *owner) bool {
-	if len(o.site.facts(o.applied).Differences(o.site.seen, "")) == 0 {
+	// An object keeps a change by hand while no applied design describes it.
+	returns := func(it item) bool { return o.site.touched[it.name] && len(o.site.facts(o.applied, it.name)) == 0 }
+	if len(o.site.facts(o.applied).Differences(o.site.seen, "")) == 0 && !slices.ContainsFunc(o.design.items, returns) {
 		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the request has a conflict, although everything is as it was applied"})
 	}
 	if o.requests%2 == 1 {
