@@ -12,7 +12,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
