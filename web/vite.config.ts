@@ -25,5 +25,6 @@ export default defineConfig(({ command, isPreview }) => ({
     },
   },
   server: { host: '127.0.0.1', proxy: target ? { '^/(?!dashboard)': { target } } : undefined },
-  test: { include: ['src/**/*.test.ts', 'build/**/*.test.ts'] },
+  // The tests of large graphs compute for seconds, which is the default limit. This one only stops a test that hangs.
+  test: { include: ['src/**/*.test.ts', 'build/**/*.test.ts'], testTimeout: 120_000 },
 }));

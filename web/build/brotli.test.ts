@@ -25,4 +25,4 @@ async function buildWith(bytes: number): Promise<number> {
 
 test('the size of a build is that of its compressed files', async () => {
   expect((await buildWith(30_000)) / 30_000).toBeCloseTo(1, 1);
-}, 60_000);
+});

@@ -10,7 +10,7 @@ function hiddenLinks({ boxes, links }: Layout): string[] {
   return hidden.map(({ from, to }) => `${from} to ${to}`);
 }
 
-test('no link passes behind a card that is not one of its ends', { timeout: 60_000 }, () => {
+test('no link passes behind a card that is not one of its ends', () => {
   let mended = 0;
   for (let seed = 0; seed < 40; seed++) {
     const nodes = seed % 2 ? tangle(seed, 5 + seed, seed % 5) : installation(20 + 3 * seed, seed);

@@ -33,4 +33,4 @@ test('the items that the engine arranges do not overlap', () => {
     const rects = shape.items.map((item, i) => ({ ...item, ...arrangement.positions[i]! }));
     expect(rects.filter((a) => rects.some((b) => a !== b && overlaps(a, b)))).toEqual([]);
   }
-}, 120_000);
+});

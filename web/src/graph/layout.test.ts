@@ -47,7 +47,7 @@ test.each([
   ['a ring', numbered((i) => [`n${(i + 1) % 5000}`])],
   ['a star', numbered(() => ['n0'])],
   ['no edges', numbered(() => [])],
-])('5,000 nodes in %s get a dense layout in the proportions of a screen', { timeout: 60_000 }, (_, nodes) => {
+])('5,000 nodes in %s get a dense layout in the proportions of a screen', (_, nodes) => {
   const layout = layOut(unfolded(nodes));
   expect(layout.boxes.size).toBe(5000);
   expect(faultsOf(layout)).toEqual([]);

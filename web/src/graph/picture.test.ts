@@ -101,7 +101,7 @@ test('each step of unfolding adds few boxes, and every node remains in exactly o
     expect(membersOf(next).join() === keys).toBe(true);
     picture = next;
   }
-}, 60_000);
+});
 
 test('four steps lead to a node, even if ten thousand differ only in their names', () => {
   const nodes = byKey(Array.from({ length: 10_000 }, (_, i) => sample(`n${i}`)));
