@@ -98,7 +98,8 @@ func (s *Service) previewResource(
 	var nested []arm.ResourceForecast
 	for _, o := range preview.Nested {
 		s.ExplainUndo(ctx, o.Row.Resource.ID, o.Changes)
-		nested, preview.Changes = append(nested, ForecastOf(ctx, o)), append(preview.Changes, changesInside(o)...)
+		nested = append(nested, ForecastOf(ctx, o))
+		preview.Changes = append(preview.Changes, changesInside(o)...)
 	}
 	out := forecast(ctx, preview)
 	if err == nil && len(preview.Rows) > 0 {
