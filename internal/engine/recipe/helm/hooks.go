@@ -3,6 +3,7 @@ package helm
 import (
 	"context"
 	"encoding/json"
+	"iter"
 	"slices"
 	"strings"
 
@@ -82,14 +83,14 @@ func (in *installer) runHooks(ctx context.Context, all []*object, event string) 
 		if h.deletedOn(afterFailure) {
 			_ = in.deleteHook(ctx, h)
 		}
-		_ = in.deleteSucceeded(ctx, hooks[:i])
+		_ = in.deleteSucceeded(ctx, slices.All(hooks[:i]))
 		e := core.AsError(err)
 		return core.Errorf(deploy.CodeFailed, "the %s hook in %s failed: %w", event, h.Source, err).WithDetails(e.Details...)
 	}
 	if len(hooks) == 0 {
 		return nil
 	}
-	return in.state.once(ctx, event, func() error { return in.deleteSucceeded(ctx, hooks) })
+	return in.state.once(ctx, event, func() error { return in.deleteSucceeded(ctx, slices.Backward(hooks)) })
 }
 
 // isCreated reports whether a live object, which may be nil, is the one that the release has created and is not being deleted.
@@ -165,8 +166,9 @@ func (in *installer) runHook(ctx context.Context, h *object, event string) error
 	})
 }
 
-func (in *installer) deleteSucceeded(ctx context.Context, hooks []*object) error {
-	for _, h := range slices.Backward(hooks) {
+// deleteSucceeded deletes the hooks whose policy says so. Helm goes backward once all hooks have succeeded, and forward after a failure.
+func (in *installer) deleteSucceeded(ctx context.Context, hooks iter.Seq2[int, *object]) error {
+	for _, h := range hooks {
 		if h.deletedOn(afterSuccess) {
 			if err := in.deleteHook(ctx, h); err != nil {
 				return err
