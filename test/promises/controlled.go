@@ -134,6 +134,31 @@ func (r *run) sendManifests(o *owner) outcome {
 	})
 }
 
+// awaitReplacements waits for the last step of a staged replacement, because a Recipe is Ready before its replaced objects are deleted.
+// It does not wait for a deletion that the Recipe reports as failed or as subject to a plan.
+func (r *run) awaitReplacements(o *owner) {
+	for _, it := range o.design.items {
+		if !o.way.manifests || it.driver.manifest != nil {
+			continue
+		}
+		r.poll(func() string { // If the patience runs out, checkSuccess reports what remains.
+			var stored struct {
+				Properties struct {
+					Status struct{ ReplacedOutputs []string }
+				}
+			}
+			if r.read(o.resourceID(it), &stored); len(stored.Properties.Status.ReplacedOutputs) == 0 {
+				return ""
+			}
+			w := r.watch(o.site, it.collection(), it.name)
+			stopped := w == nil || slices.ContainsFunc(w.Status.Conditions, func(c condition) bool {
+				return c.Type == "Replacing" && c.Reason != "WaitingForRollout"
+			})
+			return when(!stopped, "a replaced object remains")
+		})
+	}
+}
+
 // takeBackDeletion prepares to declare an object again whose deletion waits for approval or was rejected. Kubernetes cannot undo a
 // deletion, so the person follows the advice to let the object go without its items.
 func (r *run) takeBackDeletion(o *owner, collection, name string, items ...item) {

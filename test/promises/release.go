@@ -103,6 +103,7 @@ func (r *run) attempt(o *owner) outcome {
 	if o.state = out.state; out.state == succeeded {
 		r.awaitConnections(o)
 		r.awaitFormerWorkloads(o)
+		r.awaitReplacements(o)
 	}
 	before := r.judge(s, preview)
 	if out.state != succeeded {
