@@ -17,10 +17,11 @@ import (
 // as Offered, written to the Secret, marked InPlace and reported. Its predecessor becomes Retiring and is
 // revoked after the grace period. A credential that never reached a Secret is revoked immediately.
 //
-// Two invariants make this safe. The journal is written before the Secret, so a credential that is missing from
-// the journal is not in the Secret. And a credential is journalled as Retiring or Unused before it is revoked,
+// Three invariants make this safe. The journal is written before the Secret, so a credential that is missing from
+// the journal is not in the Secret. A credential is journalled as Retiring or Unused before it is revoked,
 // so a process with a stale request gets a resourceVersion conflict before it can revoke a credential that
-// another process has installed.
+// another process has installed. And an offer never replaces another offer in the Secret, so the one that has
+// lost cannot get there while it is being revoked.
 
 const (
 	// maxJournal is the maximum journal length. It is well below the CRD's limit of 256 entries.
@@ -284,6 +285,9 @@ func (n *session) writeSecret(ctx context.Context, ref secretRef, j journal, c C
 func (n *session) replace(ctx context.Context, ref secretRef, j journal, c Credential) (bool, error) {
 	before, err := n.currentID(ctx, ref, j, c.ID)
 	for tries := 0; err == nil; tries++ {
+		if e := find(j, before); e != nil && e.ID != c.ID && e.State == v1alpha1.CredentialOffered && e.Generation > 0 {
+			return false, errStale // Another process has written its offer, and is about to mark c as unused.
+		}
 		switch f, err := n.writer.replaceCredential(ctx, ref, before, c); {
 		case err != nil:
 			return false, ref.writeError(err)

@@ -253,6 +253,38 @@ func TestConcurrentlyWrittenSecretIsNotOverwritten(t *testing.T) {
 	}
 }
 
+// Another process has written its offer k2 to the Secret, and has not journalled that yet. It will then mark k3 as unused and revoke it,
+// so k3 must stay out of the Secret.
+func TestOfferOfAnotherProcessIsNotReplaced(t *testing.T) {
+	var replaced atomic.Int64
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var ops []patchOp
+		if err := json.NewDecoder(r.Body).Decode(&ops); err == nil && ops[0] != testCredentialID("k2") {
+			w.WriteHeader(http.StatusUnprocessableEntity)
+		} else if len(ops) != 1 {
+			replaced.Add(1)
+		}
+	}))
+	defer api.Close()
+	offers := journal{
+		{ID: "k2", Generation: 2, State: v1alpha1.CredentialOffered}, {ID: "k3", Generation: 2, State: v1alpha1.CredentialOffered},
+	}
+	for name, j := range map[string]journal{
+		"after a known credential":    append(journal{{ID: "k1", Generation: 1, State: v1alpha1.CredentialInPlace}}, offers...),
+		"after an unknown credential": offers,
+	} {
+		read := newRequest(v1alpha1.KindBucketCredential, v1alpha1.Subject{Project: "shop", Service: "reports"}, nil)
+		read.Status.CredentialGeneration, read.Status.Credentials = 1, j
+		n := newSession(read, &acceptingClient{liveReader{live: read.DeepCopy()}}, issuingCloud{issuer: &issuer{}}, nil)
+		n.writer = must(newSecretWriter(&rest.Config{Host: api.URL}, api.Client()))
+		at := secretRef{namespace: "ankka-shop", name: "reports-cloud-storage", subject: read.Spec.Subject}
+		_, err := n.writeSecret(t.Context(), at, j, Credential{ID: "k3", AccessKey: "an-access-key", SecretKey: "a-secret-key"})
+		if writes := replaced.Swap(0); !errors.Is(err, errStale) || writes != 0 {
+			t.Errorf("%s: got %v and %d writes, want errStale and none", name, err, writes)
+		}
+	}
+}
+
 // During a long outage, secret syncs are retried at least once per sync interval, while other requests back off
 // further.
 func TestSyncBackoffIsCappedAtInterval(t *testing.T) {
