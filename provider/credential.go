@@ -20,8 +20,9 @@ import (
 // Three invariants make this safe. The journal is written before the Secret, so a credential that is missing from
 // the journal is not in the Secret. A credential is journalled as Retiring or Unused before it is revoked,
 // so a process with a stale request gets a resourceVersion conflict before it can revoke a credential that
-// another process has installed. And an offer never replaces another offer in the Secret, so the one that has
-// lost cannot get there while it is being revoked.
+// another process has installed. And an offer does not replace another offer in the Secret, so the one that has
+// lost cannot get there while it is being revoked. The third does not hold for a Secret with unknown content, which
+// is overwritten without a condition.
 
 const (
 	// maxJournal is the maximum journal length. It is well below the CRD's limit of 256 entries.
@@ -185,7 +186,7 @@ func (n *session) issue(ctx context.Context, ask v1alpha1.CredentialAsk) error {
 
 	// An earlier reconcile may have written the Secret without recording that.
 	for i := range j {
-		if e := &j[i]; e.State == v1alpha1.CredentialOffered && e.Generation > 0 {
+		if e := &j[i]; isOffer(*e) {
 			switch f, err := n.writer.probe(ctx, ref, e.ID); {
 			case err != nil:
 				return &apiError{"check whether Secret " + ref.name + " contains the credential", err}
@@ -285,7 +286,7 @@ func (n *session) writeSecret(ctx context.Context, ref secretRef, j journal, c C
 func (n *session) replace(ctx context.Context, ref secretRef, j journal, c Credential) (bool, error) {
 	before, err := n.currentID(ctx, ref, j, c.ID)
 	for tries := 0; err == nil; tries++ {
-		if e := find(j, before); e != nil && e.ID != c.ID && e.State == v1alpha1.CredentialOffered && e.Generation > 0 {
+		if e := find(j, before); e != nil && e.ID != c.ID && isOffer(*e) {
 			return false, errStale // Another process has written its offer, and is about to mark c as unused.
 		}
 		switch f, err := n.writer.replaceCredential(ctx, ref, before, c); {

@@ -9,6 +9,7 @@
 // docs/reference/cloud-protocol.md for the protocol.
 //
 // A provider runs as a single replica with the Recreate strategy. Its permissions, in
-// installation/ankka/components/cloud-provider, do not include leases. Running two by accident is safe: the one
-// with a stale read gets a resourceVersion conflict, and any credential that it issued is revoked.
+// installation/ankka/components/cloud-provider, do not include leases. If two run by accident, the one
+// with a stale read gets a resourceVersion conflict, and any credential that it issued is revoked. If both rotate a
+// Secret whose content they do not know, it can end with that revoked credential until the next rotation.
 package provider

@@ -19,6 +19,12 @@ func find(j []entry, id string) *entry {
 	return nil
 }
 
+// isOffer reports whether e was issued for this request and is not known to have reached the Secret. An older request's
+// credentials are also journalled as Offered, but without a generation.
+func isOffer(e entry) bool {
+	return e.State == v1alpha1.CredentialOffered && e.Generation > 0
+}
+
 // inPlace returns the newest InPlace entry, which is the one in the Secret. There are two such entries until
 // the cloud accepts the newer credential.
 func (j journal) inPlace() *entry {
@@ -56,7 +62,7 @@ func (j journal) markInPlace(id string, at time.Time) {
 		switch e := &j[i]; {
 		case e.ID == id:
 			e.State, e.Since = v1alpha1.CredentialInPlace, v1alpha1.ReportTime(at)
-		case e.State == v1alpha1.CredentialOffered && e.Generation > 0:
+		case isOffer(*e):
 			e.State, e.Since = v1alpha1.CredentialUnused, v1alpha1.ReportTime(at)
 		}
 	}

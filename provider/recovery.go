@@ -26,7 +26,7 @@ func (n *session) revokeTime(e entry) (time.Time, bool) {
 	switch {
 	case e.State == v1alpha1.CredentialRetiring && !n.inUse(e):
 		return e.Since.Add(n.Settings.RotationGrace), true
-	case e.State == v1alpha1.CredentialOffered && e.Generation > 0:
+	case isOffer(e):
 		return e.Since.Add(min(offerTimeout, n.Settings.RotationGrace)), true
 	}
 	return time.Time{}, false
