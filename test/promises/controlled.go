@@ -137,8 +137,11 @@ func (r *run) sendManifests(o *owner) outcome {
 // awaitReplacements waits for the last step of a staged replacement, because a Recipe is Ready before its replaced objects are deleted.
 // It does not wait for a deletion that the Recipe reports as failed or as subject to a plan.
 func (r *run) awaitReplacements(o *owner) {
+	if !o.way.manifests {
+		return
+	}
 	for _, it := range o.design.items {
-		if !o.way.manifests || it.driver.manifest != nil {
+		if it.driver.manifest != nil {
 			continue
 		}
 		r.poll(func() string { // If the patience runs out, checkSuccess reports what remains.
