@@ -154,7 +154,8 @@ func (h *history) upgrade(step int) {
 
 func (h *history) uninstall() {
 	if h.applied && !h.Failed() {
-		refusal := h.runHelm("uninstall", "r", "--wait", "--cascade=foreground")
+		// Helm's default wait counts an object as gone until its watch has reported it, and so may end early. The legacy wait reads each one.
+		refusal := h.runHelm("uninstall", "r", "--wait=legacy", "--cascade=foreground")
 		h.compare("uninstall", h.delete(), refusal, true)
 	}
 }
