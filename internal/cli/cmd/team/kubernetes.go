@@ -40,10 +40,6 @@ func (p *planner) namespaceStep() step {
 		}
 		return s
 	}
-	fixed := p.environment.String()
-	if strings.EqualFold(p.environment.Group(), setup.DefaultName) {
-		fixed = p.environment.Name()
-	}
 	groups := p.group.Name()
 	if p.own {
 		groups = p.environment.Group() + "," + groups
@@ -51,11 +47,29 @@ func (p *planner) namespaceStep() step {
 	s.run = func(ctx context.Context) error {
 		_, err := namespaces.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 			Name: p.namespace.Name, Labels: p.marked(nil),
-			Annotations: map[string]string{radapp.AnnotationFixedEnvironment: fixed, env.GroupsAnnotation: groups},
+			Annotations: map[string]string{radapp.AnnotationFixedEnvironment: p.fixedEnvironment(), env.GroupsAnnotation: groups},
 		}}, metav1.CreateOptions{})
 		return err
 	}
 	return s
+}
+
+// fixedEnvironment returns the value of the annotation that fixes a namespace to the team's environment.
+func (t *team) fixedEnvironment() string {
+	if strings.EqualFold(t.environment.Group(), setup.DefaultName) {
+		return t.environment.Name()
+	}
+	return t.environment.String()
+}
+
+// namespaceWarnings warns of an existing namespace that is not fixed to an environment, because namespaceStep leaves it so.
+func (p *planner) namespaceWarnings() []string {
+	if stored := p.storedNamespace; stored == nil || strings.TrimSpace(stored.Annotations[radapp.AnnotationFixedEnvironment]) != "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("namespace %s is not fixed to environment %q, so its Recipes and workloads can join others. "+
+		"If none needs another, run: kubectl annotate namespace %s %s=%s",
+		p.namespace, p.environment.Name(), p.namespace.Name, radapp.AnnotationFixedEnvironment, p.fixedEnvironment())}
 }
 
 // rbacSteps let the members edit the namespace. Kubernetes refuses a role or a binding with rights that the caller lacks.

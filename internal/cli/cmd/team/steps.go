@@ -94,8 +94,9 @@ func (p *planner) steps(ctx context.Context, source resolve.Resource) (_ []step,
 	if err != nil {
 		return nil, nil, err
 	}
+	warnings = slices.Concat(warnings, p.namespaceWarnings(), exposed)
 	rbac, err := p.rbacSteps(ctx)
-	return slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, p.roleSteps(), rbac), append(warnings, exposed...), err
+	return slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, p.roleSteps(), rbac), warnings, err
 }
 
 func (p *planner) read(ctx context.Context) (err error) {
