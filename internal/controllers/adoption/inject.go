@@ -60,10 +60,12 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 	case len(p.injection.Overridden) > 0:
 		err = p.dropFieldOwnership(ctx) // While the controller co-owns an overridden entry, its user cannot remove it.
 	}
-	if err == nil && p.current.held() { // Reordering alone must never restart pods.
-		if err = p.matchOrphans(ctx); err == nil {
-			err = p.jsonPatch(ctx, p.injection.reorder(p.current))
-		}
+	if err == nil && p.current.held() {
+		err = p.matchOrphans(ctx)
+	}
+	replacesNoPod := p.current.held() || p.current.pause == pausedByUser
+	if err == nil && replacesNoPod { // Reordering alone must never restart pods.
+		err = p.jsonPatch(ctx, p.injection.reorder(p.current))
 	}
 	if err != nil {
 		return p.reportFailure(ctx, "cannot set the connection variables", err)
