@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -97,6 +98,10 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	}
 	reason, ready := RecipeProblem(r)
 	failing := reason != ""
+	note := helm3Note(r, reason)
+	if note != "" {
+		ready.Message += note
+	}
 	switch {
 	case reason == ReasonFinalizerStuck:
 		return deleting(l, r)
@@ -108,7 +113,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	resource := q.followPaired(ctx, p, &l, r.Status.Resource)
 	switch {
 	case failing && resource.failing() && resource.Reason != ReasonNotFound:
-		return l.because(ready.Reason, "its resource is not ready", resource)
+		return l.because(ready.Reason, "its resource is not ready"+note, resource)
 	case reason == radapp.ReasonProvisioningFailed && refusedAsInvalid(r):
 		return l.fails(reason, ready.Message, "correct the Recipe; radial resource-type show "+typeOf(r)+" lists its valid parameters")
 	case failing:
@@ -120,6 +125,19 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 		return l.because("DependencyNotReady", "the workload that serves it is not ready", server)
 	}
 	return l.isReady(ready.Message)
+}
+
+// helm3Note returns a remark on a failed change that Helm has written client-side, or "". Such a Helm compares a chart only with
+// its own record, and never with the Recipe.
+func helm3Note(r *radapp.Recipe, reason string) string {
+	failed := reason == radapp.ReasonProvisioningFailed || reason == radapp.ReasonInvalidSpec || reason == radapp.ReasonRecipeNotFound
+	clientSide := slices.ContainsFunc(r.ManagedFields, func(m metav1.ManagedFieldsEntry) bool {
+		return m.Manager == "helm" && m.Operation == metav1.ManagedFieldsOperationUpdate
+	})
+	if !failed || !clientSide || r.Generation == 1 {
+		return ""
+	}
+	return " (Helm 3 can leave the fields of a failed upgrade in a Recipe; if the chart is already correct, use kubectl edit)"
 }
 
 // refusedAsInvalid reports whether the server has rejected the content of a Recipe's request, which starts no operation.

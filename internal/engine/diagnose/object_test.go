@@ -25,3 +25,11 @@ func TestCustomResourceWithoutAnAnswerIsNotReady(t *testing.T) {
 	wantRoot(t, sourcesOf(objects, plane{}), objectID("example.test", "Database", "db"),
 		workloadtest.Root{Reason: "ObjectNotReady", Object: "Database shop/db", Says: "its operator", Next: "operator of Database runs"})
 }
+
+func TestRefusedChangeOfHelm3NamesTheFieldsThatItLeaves(t *testing.T) {
+	objects := workloadtest.Objects(t, `{apiVersion: radapp.io/v1, kind: Recipe,
+		metadata: {name: db, generation: 2, managedFields: [{manager: helm, operation: Update}]}, spec: {type: Radius.Data/redisCaches},
+		status: {observedGeneration: 2, conditions: [{type: Ready, status: 'False', reason: InvalidSpec, message: the size is wrong}]}}`)
+	wantRoot(t, sourcesOf(objects, plane{}), objectID("radapp.io", "Recipe", "db"),
+		workloadtest.Root{Reason: "InvalidSpec", Object: "Recipe shop/db", Says: "Helm 3 can leave the fields of a failed upgrade"})
+}

@@ -101,10 +101,14 @@ func CreateRecipe(namespace string) string {
 
 // HeldPrefix returns the words that precede the reason why a workload is not released, if its rollout is held.
 func HeldPrefix(w *workload.Workload) string {
-	if w.Held() {
-		return "its rollout is held: "
+	pods, _, _ := unstructured.NestedInt64(w.Object, "status", "replicas")
+	switch {
+	case !w.Held():
+		return ""
+	case pods > 0 && w.Rollout.Available == 0:
+		return "none of its pods is available, and its rollout is held: "
 	}
-	return ""
+	return "its rollout is held: "
 }
 
 // adoptionProblem explains a false Ready condition. Its message can quote the messages of Recipes, so it is shown

@@ -6,7 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
+
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/testenv/workloadtest"
@@ -75,6 +78,17 @@ func TestMisplacedAnnotationsAreFound(t *testing.T) {
 		got := IgnoredAnnotations(workload.Of(workloadtest.Objects(t, "{apiVersion: apps/v1, kind: Deployment, "+members+"}")[0]))
 		if want == "" && got != nil || want != "" && (len(got) != 1 || !strings.HasPrefix(got[0].Message, want)) {
 			t.Errorf("%s: got %+v, want %q", members, got, want)
+		}
+	}
+}
+
+func TestHoldDoesNotHideAnOutage(t *testing.T) {
+	for available, wantOutage := range []bool{true, false} {
+		d := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Paused: true}}
+		d.Annotations = map[string]string{radapp.AnnotationHeld: "true"}
+		d.Status = appsv1.DeploymentStatus{Replicas: 1, AvailableReplicas: int32(available)}
+		if got := HeldPrefix(workload.Deployment.FromTyped(d)); strings.Contains(got, "none of its pods") != wantOutage {
+			t.Errorf("got %q with %d available pods", got, available)
 		}
 	}
 }
