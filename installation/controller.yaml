@@ -44,6 +44,14 @@ rules:
   - apiGroups: [apps]
     resources: [deployments/finalizers]
     verbs: [update]
+  # Required to count the pods of a held Deployment of Helm and to scale it up from zero, which Kubernetes then does not.
+  - apiGroups: [apps]
+    resources: [deployments/status, replicasets]
+    verbs: [patch]
+  # Required to fail a held hook that must never start.
+  - apiGroups: [batch]
+    resources: [jobs/status]
+    verbs: [patch]
   # Required to find what still uses old connection data, before its Secret or a replaced resource is deleted.
   - apiGroups: [apps]
     resources: [replicasets, controllerrevisions]

@@ -53,6 +53,7 @@ func TestAdmissionRulesAndRolesCoverEveryKindOfWorkload(t *testing.T) {
 	}{
 		{Files, "holding.yaml", "holding.radapp.io", "CREATE UPDATE", nil},
 		{Files, "holding.yaml", "giving-way.radapp.io", "UPDATE", func(k *workload.Kind) bool { return !immutable(k) }},
+		{Files, "holding.yaml", "bypass-hold.radapp.io", "UPDATE", func(k *workload.Kind) bool { return !immutable(k) }},
 		{Files, "holding.yaml", "opting-out.radapp.io", "UPDATE", func(k *workload.Kind) bool { return k.Runs == workload.Continuously }},
 		{Files, "holding.yaml", "job-connections.radapp.io", "CREATE UPDATE", immutable},
 		{WebhookFiles, "webhook/configuration.yaml", "holding.radapp.io", "CREATE UPDATE", nil},

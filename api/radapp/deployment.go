@@ -88,6 +88,12 @@ const (
 	AnnotationReadyCondition = "radapp.io/ready-condition"
 )
 
+// LabelBypassHold lets a workload roll out with the variables that its pod template has, if it is "true". It is meant for
+// an outage of the controller, which removes the label when it is back.
+//
+//radial:label on workloads other than Jobs; by users
+const LabelBypassHold = "radapp.io/bypass-hold"
+
 // WorkloadFinalizer blocks the deletion of a workload until the control plane has accepted the deletion of its
 // container resource.
 //
@@ -107,6 +113,10 @@ const (
 	ReasonPodsNotConnected = "PodsNotConnected"
 	// ReasonHelmReleaseIncomplete means that Helm has written the workload, but not yet its change of a connected Recipe.
 	ReasonHelmReleaseIncomplete = "HelmReleaseIncomplete"
+	// ReasonHookAbandoned means that Radial has failed a hook Job, because its release ended before the Job could start.
+	ReasonHookAbandoned = "HookAbandoned"
+	// ReasonHookCannotConnect means that Radial has failed a hook Job, because its data cannot come while its release waits for it.
+	ReasonHookCannotConnect = "HookCannotConnect"
 	// ReasonJobImmutable means that a Job was created without the reference to its connection Secret.
 	ReasonJobImmutable = "JobImmutable"
 	// ReasonWriteFailed means that the cluster rejected or reverted one of the controller's writes.
@@ -123,6 +133,9 @@ const (
 // Types of a workload's conditions other than Ready, which are also their reasons. They are present only while they
 // are true, and do not prevent the workload from being Ready.
 const (
+	// ConditionConnectionUnconfirmed means that the workload has the connection data that was delivered last, because the
+	// server is down or a Recipe is not Ready.
+	ConditionConnectionUnconfirmed = "ConnectionUnconfirmed"
 	// ConditionVariablesOverridden means that the user set variables with the same names.
 	ConditionVariablesOverridden = "VariablesOverridden"
 	// ConditionVariableCollision means that two properties map to the same variable.

@@ -38,6 +38,13 @@ webhooks:
         expression: >-
           !object.metadata.?annotations[?'radapp.io/resource-id'].orValue('').lowerAscii()
           .contains('/providers/applications.core/containers/')
+      # The label lets a workload that has its variables roll out while the controller, and with it the webhook, is down.
+      - name: not-bypassed
+        expression: >-
+          !(oldObject != null &&
+          request.kind.kind != 'Job' && object.metadata.?labels[?'radapp.io/bypass-hold'].orValue('') == 'true' &&
+          (request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template
+          .?metadata.?annotations[?'radapp.io/connections-hash'].hasValue())
       # A Job's pod template is immutable, so its injected envFrom entry must be restored even after it has opted out.
       - name: has-or-had-a-connection
         expression: >-

@@ -121,6 +121,13 @@ spec:
       expression: >-
         !has(object.metadata.annotations) || !('radapp.io/resource-id' in object.metadata.annotations) ||
         !object.metadata.annotations['radapp.io/resource-id'].lowerAscii().contains('/providers/applications.core/containers/')
+    # The policy bypass-hold.radapp.io admits these writes instead.
+    - name: not-bypassed
+      expression: >-
+        !(oldObject != null &&
+        request.kind.kind != 'Job' && object.metadata.?labels[?'radapp.io/bypass-hold'].orValue('') == 'true' &&
+        (request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template
+        .?metadata.?annotations[?'radapp.io/connections-hash'].hasValue())
     # The old object matters too, so that removing the last connection and its variables is a single rollout.
     - name: has-or-had-a-connection
       expression: >-
@@ -225,25 +232,33 @@ spec:
         variables.marked ? 'unmark' : 'leave'
     - name: recreates
       expression: "[object, oldObject].map(o, o != null && o.spec.?strategy.?type.orValue('') == 'Recreate')"
-    # Helm does not wait for a paused Deployment, so its revision is held instead. Without a pause, Kubernetes would not scale
-    # an earlier revision up from zero. A change to Recreate is paused too, because a hold would not notice its rollback.
+    # Helm does not wait for a paused Deployment, so its revision is held instead.
+    - name: ofHelm
+      expression: >-
+        variables.kind == 'Deployment' && variables.verdict == 'hold' &&
+        object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') != ''
+    # Without a pause, only the controller keeps such a Deployment's status current and scales it up from zero. In case that it is
+    # down, a hold that kubectl begins is paused too, unless Helm may still be waiting for the last rollout.
+    - name: rolledOut
+      expression: >-
+        oldObject.?status.?observedGeneration.orValue(0) == oldObject.metadata.generation &&
+        [oldObject.?status.?replicas, oldObject.?status.?updatedReplicas, oldObject.?status.?availableReplicas]
+        .all(n, n.orValue(0) == oldObject.spec.replicas)
     - name: withoutPause
       expression: >-
-        variables.kind == 'Deployment' && variables.verdict == 'hold' && !variables.paused &&
-        !(variables.oldPaused && variables.oldMarked) &&
-        object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') != '' && object.spec.?replicas.orValue(1) > 0 &&
-        (!variables.recreates[0] || oldObject == null || variables.recreates[1] || variables.oldRevisionMark.endsWith('-Recreate'))
+        variables.ofHelm && !(oldObject != null && request.?options.?fieldManager.orValue('').startsWith('kubectl-') &&
+          (variables.oldMarked ? variables.oldPaused : variables.rolledOut))
     # Recreate stops the old pods before it asks for the revision, so the hold replaces it, and records that in the template's mark.
     - name: savesRecreate
       expression: >-
-        variables.kind == 'Deployment' && (variables.withoutPause && variables.recreates[0] ||
+        variables.kind == 'Deployment' && (variables.ofHelm && variables.recreates[0] ||
           variables.oldRevisionMark.endsWith('-Recreate') ||
           object.spec.template.?metadata.?annotations[?'radapp.io/held-revision'].orValue('').endsWith('-Recreate'))
     # No update strategy stops the first pods, and the strategy Recreate has no pause. Other updates must get their revision,
     # because Kubernetes replaces no pod of a StatefulSet or DaemonSet without it.
     - name: holdsRevision
       expression: >-
-        variables.oldRevisionMark != '' || variables.withoutPause ||
+        variables.oldRevisionMark != '' || variables.ofHelm ||
         variables.kind in ['StatefulSet', 'DaemonSet'] && oldObject == null ||
         variables.noPartition && !variables.paused && object.spec.template != oldObject.spec.template
     # The generation makes the template differ from that of every existing revision.
@@ -268,7 +283,7 @@ spec:
             has(object.metadata.annotations) ?
               JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held'), value: variables.mark} :
               JSONPatch{op: 'add', path: '/metadata/annotations', value: {'radapp.io/held': variables.mark}}] +
-            (variables.withoutPause ? [] : [
+            (variables.withoutPause ? (variables.paused ? [JSONPatch{op: 'remove', path: '/spec/paused'}] : []) : [
             variables.byParallelism ? JSONPatch{op: 'add', path: '/spec/parallelism', value: 0} :
             variables.kind == 'Deployment' ? JSONPatch{op: 'add', path: '/spec/paused', value: true} :
             variables.kind == 'DaemonSet' ? JSONPatch{op: 'add', path: '/spec/updateStrategy/type', value: 'OnDelete'} :
@@ -299,6 +314,76 @@ metadata:
     app.kubernetes.io/part-of: radial
 spec:
   policyName: holding.radapp.io
+---
+# The label radapp.io/bypass-hold ends a hold without the controller, and leaves the pod template the variables that it has.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: bypass-hold.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  failurePolicy: Fail
+  reinvocationPolicy: Never
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector:
+      matchLabels: {radapp.io/bypass-hold: 'true'}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        resources: [deployments, statefulsets, daemonsets]
+        operations: [UPDATE]
+        scope: '*'
+      - apiGroups: [batch]
+        apiVersions: [v1]
+        resources: [cronjobs]
+        operations: [UPDATE]
+        scope: '*'
+  matchConditions:
+    - name: has-the-label-and-its-variables
+      expression: >-
+        object.metadata.?labels[?'radapp.io/bypass-hold'].orValue('') == 'true' &&
+        (request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template
+        .?metadata.?annotations[?'radapp.io/connections-hash'].hasValue()
+  variables:
+    - name: kind
+      expression: request.kind.kind
+    # Only the old object shows a hold, because a rollback can bring back the mark of an earlier one.
+    - name: mark
+      expression: string(oldObject.metadata.?annotations[?'radapp.io/held'].orValue(''))
+    - name: revisionMark
+      expression: string(object.spec.?template.?metadata.?annotations[?'radapp.io/held-revision'].orValue(''))
+    - name: restoresRecreate
+      expression: >-
+        variables.revisionMark.endsWith('-Recreate') && object.spec.?strategy.?rollingUpdate.?maxSurge.orValue('') == '25%' &&
+        object.spec.?strategy.?rollingUpdate.?maxUnavailable.orValue('') == '25%'
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          (variables.mark == '' ? [] :
+            variables.kind == 'Deployment' ? [JSONPatch{op: 'add', path: '/spec/paused', value: false}] :
+            variables.kind == 'CronJob' ? [JSONPatch{op: 'add', path: '/spec/suspend', value: false}] :
+            variables.kind == 'DaemonSet' ? [JSONPatch{op: 'add', path: '/spec/updateStrategy/type', value: 'RollingUpdate'}] :
+            object.spec.updateStrategy.?rollingUpdate.?partition.orValue(0) != 2147483647 ? [] :
+            [JSONPatch{op: 'add', path: '/spec/updateStrategy/rollingUpdate/partition',
+              value: variables.mark.matches('^[0-9]+$') ? int(variables.mark) : 0}]) +
+          (object.metadata.?annotations[?'radapp.io/held'].hasValue() ?
+            [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held')}] : []) +
+          (variables.revisionMark == '' ? [] :
+            [JSONPatch{op: 'remove', path: '/spec/template/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/held-revision')}]) +
+          (variables.restoresRecreate ? [JSONPatch{op: 'add', path: '/spec/strategy', value: {'type': 'Recreate'}}] : [])
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: bypass-hold.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: bypass-hold.radapp.io
 ---
 # An opt-out ends the hold of a revision at once. It removes the injected entries with the template's mark, so that no second
 # rollout follows when the controller cleans up.

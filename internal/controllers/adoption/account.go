@@ -132,6 +132,9 @@ func (p *pass) bindAccount(ctx context.Context) error {
 	if !p.decision.inject && !p.current.finished {
 		return nil
 	}
+	if p.outage != nil { // A recalled identity may be forged, so only the server's word changes a ServiceAccount.
+		return nil
+	}
 	a, name := p.access, ""
 	if a.identity != nil {
 		name = a.account.Name

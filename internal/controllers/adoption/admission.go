@@ -20,7 +20,7 @@ import (
 )
 
 // This file implements the admission policies of installation/holding.yaml in Go, for clusters that use the webhook.
-// Tests run both over the same cases.
+// Tests run both over the same cases. The rules that serve an outage of the controller are left out, because the webhook shares it.
 
 // Mutate returns the JSON patch that the admission policies apply to a write by anyone but the controller, or nil if
 // they change nothing. old and object are the JSON of a workload of the given kind. old is empty for a create.
@@ -57,6 +57,9 @@ func mutateWorkload(before, w *Snapshot) (ops []op) {
 	switch verdict := Admit(false, before, w); {
 	case holdsWithoutPause(before, w):
 		ops = []op{markOp(w, "true")}
+		if w.pause != notPaused {
+			ops = append(ops, resumeOp(w))
+		}
 	case verdict == Hold:
 		ops = holdOps(before, w)
 	case verdict == Unmark:
@@ -192,8 +195,9 @@ func Admit(byController bool, old, object *Snapshot) Verdict {
 
 // isExempt mirrors the match conditions of the policy holding.radapp.io that depend on the objects.
 func isExempt(old, object *Snapshot) bool {
+	hasOrHadConnections := hasConnections(object.Annotations) || (old != nil && hasConnections(old.Annotations))
 	return object.DeletionTimestamp != nil || workload.OptedOut(object.Annotations) || radapp.Rendered(object.Annotations) ||
-		!hasConnections(object.Annotations) && (old == nil || !hasConnections(old.Annotations))
+		(old != nil && object.bypassesHold()) || !hasOrHadConnections
 }
 
 // declaresPause reports whether a write is a server-side apply that sets the pause field for the first time. Only

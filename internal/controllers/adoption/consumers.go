@@ -39,7 +39,9 @@ func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe
 		if err != nil {
 			return "", err
 		}
-		reader := &Reconciler{Client: r.Client, API: r.API, Waker: r.Waker, Cluster: r.Cluster, kind: kind, key: key}
+		reader := &Reconciler{
+			Client: r.Client, Reader: r.Reader, API: r.API, Waker: r.Waker, Cluster: r.Cluster, Now: r.Now, kind: kind, key: key, parent: r,
+		}
 		// Rollouts are checked first, because that needs no request.
 		i := slices.IndexFunc(workloads, func(w *Snapshot) bool { return !w.rolledOut() })
 		if i < 0 && kind != jobKind {
@@ -165,16 +167,20 @@ func (r *Reconciler) consumers(ctx context.Context, kind *workloadKind, recipe *
 	}
 	err = meta.EachListItem(list, func(o runtime.Object) error {
 		w := observe(o.(client.Object))
-		injected := slices.ContainsFunc(workload.ParseIntent(w.Annotations).Connections, func(c workload.Connection) bool {
-			return c.Key(w.Namespace) == client.ObjectKeyFromObject(recipe)
-		})
-		if injected && allows(recipe, w.Namespace) && (w.dataHash != "" || kind == jobKind) {
+		if connectsTo(w, recipe) && allows(recipe, w.Namespace) && (w.dataHash != "" || kind == jobKind) {
 			all = append(all, w)
 		}
 		return nil
 	})
 	slices.SortFunc(all, func(a, b *Snapshot) int { return strings.Compare(string(a.UID), string(b.UID)) })
 	return all, err
+}
+
+// connectsTo reports whether a workload asks for the data of a Recipe.
+func connectsTo(o metav1.Object, recipe *radapp.Recipe) bool {
+	return slices.ContainsFunc(workload.ParseIntent(o.GetAnnotations()).Connections, func(c workload.Connection) bool {
+		return c.Key(o.GetNamespace()) == client.ObjectKeyFromObject(recipe)
+	})
 }
 
 // hasCurrentData reports whether the pod template has the current data of all its connections. It reports false if
@@ -193,7 +199,9 @@ func (r *Reconciler) hasCurrentData(ctx context.Context, w *Snapshot, recipe *ra
 		}
 		p.recipes = append(p.recipes, v)
 	}
-	if p.readConnections(ctx) != nil || !p.data.complete {
+	// Earlier data of this Recipe is exactly what must have left the pods.
+	unconfirmed := func(v recipeView) bool { return v.key == client.ObjectKeyFromObject(recipe) && v.source != fromServer }
+	if p.readConnections(ctx) != nil || !p.data.complete || slices.ContainsFunc(p.recipes, unconfirmed) {
 		return false
 	}
 	if p.access.needs = needsOf(p.intent, p.recipes, p.data.stated); len(p.access.needs) > 0 {

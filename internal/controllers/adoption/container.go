@@ -44,6 +44,11 @@ func (p *pass) track() {
 // applyContainer creates or updates the container resource. A failure is recorded in the report and the
 // reconcile continues.
 func (p *pass) applyContainer(ctx context.Context) error {
+	if p.outage != nil {
+		p.reportServerError(p.outage)
+		return nil
+	}
+
 	out, err := p.pair(ctx)
 	if err != nil {
 		p.reportServerError(err)
@@ -124,8 +129,42 @@ func (p *pass) reportServerError(err error) {
 	case core.CodeForbidden:
 		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, e.Message)
 		p.report.requeueWithin(time.Minute)
-	default:
+	case core.CodeUnauthorized:
 		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
+	default:
+		p.outage = err
+		p.reportOutage(err)
+	}
+}
+
+// serverRefusals are the reasons with which the server denies a workload its rollout. An outage lifts none of them.
+var serverRefusals = []string{
+	radapp.ReasonEnvironmentRefused, radapp.ReasonGrantRefused, radapp.ReasonNameConflict, radapp.ReasonWaitingForApproval,
+	radapp.ReasonPlanRejected,
+}
+
+// reportOutage lets a workload go ahead without the server if it has all its data. Its container resource is updated later.
+func (p *pass) reportOutage(err error) {
+	// A rollback restores the annotation of an earlier revision, so the session knows better.
+	last := workloadStatus(radapp.ParseDeploymentStatus(map[string]string{radapp.AnnotationStatus: p.session.lastStatus}))
+	neverAdopted := len(p.recipes) == 0 && !p.session.paired()
+	switch ready := last.ready(); {
+	case slices.Contains(serverRefusals, ready.Reason):
+		p.report.block(last.Phrase, ready.Reason, ready.Message)
+		p.report.requeueWithin(p.session.nextDelay())
+	case !p.data.complete, neverAdopted:
+		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
+	default:
+		p.continueWithoutServer(err)
+	}
+}
+
+// continueWithoutServer warns that the server has not confirmed the workload's data, and requeues the workload with backoff.
+func (p *pass) continueWithoutServer(err error) {
+	if !p.report.withoutServer {
+		p.report.withoutServer = true
+		p.report.warn(radapp.ConditionConnectionUnconfirmed, unavailableMessage(err))
+		p.report.requeueWithin(p.session.nextDelay())
 	}
 }
 

@@ -6,7 +6,8 @@
 // and carries it out in a list of named steps (reconcile.go). release.go releases a held rollout, and stop.go
 // stops managing a workload. kind.go has the pause rules of each kind, and job.go connects Jobs. grants.go waits for a
 // workload's cloud identity, and account.go binds its ServiceAccount. revisionhold.go holds what a pause cannot, and
-// helmrelease.go waits for the Recipes of a Helm release.
+// helmrelease.go waits for the Recipes of a Helm release. connections.go finds the data of each connection, also without the server,
+// and hookrelease.go ties a hook to its release.
 // docs/reference/kinds/deployment.md lists the fields that are written.
 package adoption
 
@@ -24,6 +25,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/lru"
@@ -91,6 +93,9 @@ type Reconciler struct {
 	cachedKinds, waitingRecipes sync.Map
 	// listings has the running listings of referrers, by namespace.
 	listings singleflight.Group
+	// Only the parent uses deliveryCache and replicaSets.
+	deliveryCache deliveryCache
+	replicaSets   replicaSetWatches
 
 	mu         sync.Mutex
 	sessions   map[types.NamespacedName]*session
@@ -123,6 +128,11 @@ type session struct {
 	hasGrants bool
 	// hookResource is the container resource for which a hook Job has a tombstone.
 	hookResource core.ID
+	// hookRelease is the Helm release of a hook Job. It is nil before the search, and zero if that has found none.
+	hookRelease *helmReleaseID
+	// stalledVersion identifies the workload and its Recipes while they need a correction, which is reported from stallsAt on.
+	stalledVersion string
+	stallsAt       time.Time
 	// attempts counts consecutive failed calls to the control plane.
 	attempts int
 	// lastStatus is the status annotation that the controller wrote last.
@@ -197,6 +207,7 @@ func (r *Reconciler) forget(key types.NamespacedName) {
 	r.mu.Unlock()
 	r.Waker.Forget(r.wakerKey(key))
 	r.secrets.Forget(key)
+	r.replicaSets.stop(key)
 }
 
 func (r *Reconciler) wakerKey(key types.NamespacedName) pairing.Object {
@@ -264,6 +275,10 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 	if err != nil {
 		return err
 	}
+	metadataClient, err := metadata.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return err
+	}
 	cmp.Or(r.parent, r).cachedKinds.Store(r.kind, true)
 	probe := cmp.Or(r.WorkerProbe, pairing.NewWorkerProbe())
 	return builder.ControllerManagedBy(mgr).Named(strings.ToLower(r.kind.Kind)).
@@ -272,6 +287,8 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 		Watches(r.kind.newObject(), r.secretUrgency()).
 		Watches(r.kind.newObject(), r.hookDeletions()).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
+		Watches(&radapp.Recipe{}, r.deliveries().evictions()).
+		WatchesRawSource(r.replicaSets.source(metadataClient)).
 		WatchesRawSource(r.Waker.Source(r.kind.Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).
 		WatchesRawSource(probe.Source()).
@@ -309,11 +326,17 @@ func (r *Reconciler) workloadPredicate() predicate.Predicate {
 			return false
 		}
 		before, now := observe(e.ObjectOld), observe(e.ObjectNew)
-		return before.UID != now.UID || before.pause != now.pause || before.finished != now.finished || before.observedHash != now.observedHash ||
-			(before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil) || finalizerNeedsRepair(before, now) ||
-			before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
-			before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] && !r.wroteStatus(e.ObjectNew) ||
-			now.hasUnconnectedPods() || now.needsPauseToScale() || r.hasGrants(e.ObjectNew) && now.rolledOut() && !before.rolledOut()
+		specChanged := before.UID != now.UID || before.pause != now.pause || before.observedHash != now.observedHash
+		endChanged := before.finished != now.finished || (before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil)
+		holdChanged := before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
+			now.Labels[radapp.LabelBypassHold] != ""
+		statusOverwritten := before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] &&
+			!r.wroteStatus(e.ObjectNew)
+		scaledWhileHeld := before.Generation != now.Generation && (now.replicaSetRefused() || now.reportedStalled())
+		rolledOutWithGrants := r.hasGrants(e.ObjectNew) && now.rolledOut() && !before.rolledOut()
+
+		return specChanged || endChanged || holdChanged || statusOverwritten || scaledWhileHeld || rolledOutWithGrants ||
+			finalizerNeedsRepair(before, now) || now.hasUnconnectedPods()
 	}
 	return filter
 }

@@ -121,14 +121,35 @@ func (p *pass) awaitGrants(ctx context.Context) error {
 	if p.access.account == nil {
 		return nil
 	}
+	if p.outage != nil {
+		return p.recallIdentity(ctx, p.outage)
+	}
+
 	switch missing, err := p.readIdentity(ctx); {
 	case err != nil:
 		p.reportServerError(err)
+		return p.recallIdentity(ctx, err)
 	case missing != "":
 		p.report.block(radapp.PhraseWaiting, radapp.ReasonGrantPending, "waiting for "+missing)
 	default:
 		p.checkBinding()
 	}
+	return nil
+}
+
+// recallIdentity lets a workload keep the identity that it has while the server is down, if that has all the roles.
+func (p *pass) recallIdentity(ctx context.Context, outage error) error {
+	id, err := p.lastIdentity(ctx)
+	if err != nil {
+		return err
+	}
+
+	bound := p.access.account.Annotations[radapp.AnnotationIdentityOf] != ""
+	if !bound || missingFrom(id, p.current.serviceAccount(), p.access.needs) != "" {
+		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(outage))
+		return nil
+	}
+	p.access.identity = id
 	return nil
 }
 

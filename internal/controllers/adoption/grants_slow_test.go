@@ -230,3 +230,20 @@ func TestJobHasItsRoleUntilItFinishes(t *testing.T) {
 func runAs(account string) change {
 	return func(d *appsv1.Deployment) { d.Spec.Template.Spec.ServiceAccountName = account }
 }
+
+func TestWorkloadKeepsItsIdentityButGainsNoRoleWhileTheServerIsDown(t *testing.T) {
+	s := prepareGrants(t, granttest.Stated, granttest.Other)
+	s.startControllers(t)
+	d := s.deployment(connect("files", "files"), runAs("web"))
+	s.create(t, newAccount(s.ns, "web", nil), s.recipe("files"), d)
+	before := observe(s.awaitReady(t, d))
+
+	s.server.Stop()
+	s.startControllers(t)
+	if after := observe(s.awaitReady(t, s.update(t, d, image("2")))); after.dataHash != before.dataHash || !hasLabel(after.template) {
+		t.Errorf("the new image lacks the earlier data or identity: %s", marshal(after.template))
+	}
+
+	s.update(t, d, set(radapp.AnnotationIAM+"files", granttest.Other))
+	s.awaitHeld(t, d, radapp.ReasonServerUnavailable, "cannot reach")
+}

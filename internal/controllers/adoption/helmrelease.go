@@ -5,16 +5,18 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"reflect"
+	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -27,8 +29,8 @@ const (
 	// maxHelmDelay limits how long a pending revision delays new data for a workload that it has not changed. A revision
 	// stays pending if Helm is killed.
 	maxHelmDelay = 10 * time.Minute
-	// maxRecipeText is the size of the largest document of a release that is parsed. A rollout does not wait for a larger Recipe.
-	maxRecipeText = 256 << 10
+	// maxObjectText is the size of the largest document of a release that is parsed. A rollout does not wait for a larger Recipe.
+	maxObjectText = 256 << 10
 )
 
 // awaitHelmRelease blocks a rollout while the workload's Helm release has yet to change one of its Recipes.
@@ -52,7 +54,7 @@ func (p *pass) awaitHelmRelease(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot read Helm release %s: %w", id.name, err)
 	}
-	if err := p.confirmRecipes(ctx, recipes); err != nil || latest == nil {
+	if err := p.confirmRecipes(ctx); err != nil || latest == nil {
 		return err
 	}
 	if unfinished, err := p.isPartOf(ctx, latest); err != nil || !unfinished {
@@ -70,126 +72,129 @@ func (p *pass) awaitHelmRelease(ctx context.Context) error {
 }
 
 // confirmRecipes returns errStale if the cache lacks a write of a Recipe, because Helm may have ended since that write.
-func (p *pass) confirmRecipes(ctx context.Context, recipes []*radapp.Recipe) error {
-	for _, cached := range recipes {
+func (p *pass) confirmRecipes(ctx context.Context) error {
+	for _, v := range p.recipes {
+		if !v.Valid() {
+			continue
+		}
+
 		var live radapp.Recipe
-		if err := p.r.Reader.Get(ctx, client.ObjectKeyFromObject(cached), &live); client.IgnoreNotFound(err) != nil {
+		if err := p.r.Reader.Get(ctx, v.key, &live); client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		if live.UID != cached.UID || live.Generation != cached.Generation {
+		if !allows(&live, p.key.Namespace) {
+			live = radapp.Recipe{}
+		}
+		if cached := ptr.Deref(v.recipe, radapp.Recipe{}); live.UID != cached.UID || live.Generation != cached.Generation {
 			return errStale
 		}
 	}
 	return nil
 }
 
-// isPartOf reports whether the rollout belongs to a revision that Helm has not completed. A failed revision keeps a hold
-// until someone writes the pod template again.
+// isPartOf reports whether the rollout belongs to a revision that Helm has not completed. A revision that has failed, or whose Helm
+// was killed, keeps a hold until another writer changes the pod template.
 func (p *pass) isPartOf(ctx context.Context, v *helmRevision) (bool, error) {
 	switch {
 	case !p.current.held():
 		return v.pending() && p.r.now().Sub(v.CreationTimestamp.Time) < maxHelmDelay, nil
-	case v.status() != "failed":
-		return v.pending(), nil
+	case !v.pending() && v.status() != "failed":
+		return false, nil
 	}
+
 	if err := p.refresh(ctx); err != nil {
 		return false, err
 	}
-	writers := slices.DeleteFunc(slices.Clone(p.current.ManagedFields), func(m metav1.ManagedFieldsEntry) bool {
-		fields := managedFields(m)
-		for _, element := range p.current.kind.template.managed() {
-			fields = fields.WithPrefix(element)
-		}
-		return m.Manager == FieldManager || fields.Empty()
-	})
-	return !lastWrite(writers).After(lastWrite(v.ManagedFields)), nil
-}
-
-func lastWrite(entries []metav1.ManagedFieldsEntry) (last time.Time) {
-	for _, m := range entries {
-		if m.Time != nil && m.Time.After(last) {
-			last = m.Time.Time
-		}
-	}
-	return last
+	return p.current.rewrittenAt().Before(v.CreationTimestamp.Time), nil
 }
 
 // unwrittenRecipe returns the name of a Recipe that lacks a change which revision v makes, or "".
 func (h *helmHistory) unwrittenRecipe(ctx context.Context, v *helmRevision, recipes []*radapp.Recipe) (string, error) {
-	preceding, err := h.preceding(ctx, v)
-	if err != nil || len(preceding) == 0 {
-		return "", err
-	}
-	record, err := h.read(ctx, v)
-	if err != nil {
-		return "", err
-	}
-	var earlier []map[client.ObjectKey]specFields
-	for _, revision := range preceding {
-		record, err := h.read(ctx, revision)
-		if err != nil {
-			return "", err
-		}
-		earlier = append(earlier, record.recipes())
-	}
-	desired := record.recipes()
+	changes, err := h.recipeChanges(ctx, v)
 	for _, live := range recipes {
-		key := client.ObjectKeyFromObject(live)
-		change := recipeChange{desired: desired[key], serverSide: record.ApplyMethod == "ssa"}
-		for _, specs := range earlier {
-			if spec, ok := specs[key]; ok {
-				change.earlier = append(change.earlier, spec)
-			}
-		}
-		if change.missingFrom(fieldsOf(live.Spec)) {
+		if changes[client.ObjectKeyFromObject(live)].missingFrom(fieldsOf(live.Spec)) {
 			return live.Name, nil
 		}
 	}
-	return "", nil
+	return "", err
+}
+
+// recipeChanges returns what revision v does to each of its Recipes.
+func (h *helmHistory) recipeChanges(ctx context.Context, v *helmRevision) (map[client.ObjectKey]recipeChange, error) {
+	record, err := h.read(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	changes := map[client.ObjectKey]recipeChange{}
+	for key, spec := range record.recipes() {
+		changes[key] = recipeChange{desired: spec, serverSide: record.ApplyMethod == "ssa"}
+	}
+
+	preceding, err := h.preceding(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	for _, revision := range preceding {
+		record, err := h.read(ctx, revision)
+		if err != nil {
+			return nil, err
+		}
+		for key, spec := range record.recipes() {
+			if change, ok := changes[key]; ok {
+				change.earlier = append(change.earlier, spec)
+				changes[key] = change
+			}
+		}
+	}
+	return changes, nil
+}
+
+// objects yields the key and the JSON of each object of a kind in a revision.
+func (r helmRecord) objects(kind schema.GroupKind) iter.Seq2[client.ObjectKey, json.RawMessage] {
+	return func(yield func(client.ObjectKey, json.RawMessage) bool) {
+		var yaml document.KubernetesYAML
+		for text := range strings.SplitSeq(r.Manifest, "\n---") {
+			var raw json.RawMessage
+			if len(text) > maxObjectText || !strings.Contains(text, kind.Kind) || yaml.Unmarshal([]byte(text), &raw) != nil {
+				continue
+			}
+
+			var o struct {
+				metav1.TypeMeta
+				Metadata struct{ Namespace, Name string }
+			}
+			if json.Unmarshal(raw, &o) != nil || o.GroupVersionKind().GroupKind() != kind {
+				continue
+			}
+			if !yield(client.ObjectKey{Namespace: cmp.Or(o.Metadata.Namespace, r.Namespace), Name: o.Metadata.Name}, raw) {
+				return
+			}
+		}
+	}
 }
 
 // recipes returns the specs of the Recipes in a revision. One that the API server would refuse equals no stored spec.
 func (r helmRecord) recipes() map[client.ObjectKey]specFields {
 	specs := map[client.ObjectKey]specFields{}
-	var yaml document.KubernetesYAML
-	for text := range strings.SplitSeq(r.Manifest, "\n---") {
-		var o struct {
-			metav1.TypeMeta
-			Metadata struct{ Namespace, Name string }
-			Spec     json.RawMessage
+	for key, raw := range r.objects(radapp.GroupVersion.WithKind("Recipe").GroupKind()) {
+		var o struct{ Spec radapp.RecipeSpec }
+		if json.Unmarshal(raw, &o) != nil {
+			o.Spec = radapp.RecipeSpec{}
 		}
-		if len(text) > maxRecipeText || !strings.Contains(text, "Recipe") || yaml.Unmarshal([]byte(text), &o) != nil ||
-			o.Kind != "Recipe" || o.GroupVersionKind().Group != radapp.GroupVersion.Group {
-			continue
-		}
-		var spec radapp.RecipeSpec
-		if json.Unmarshal(o.Spec, &spec) != nil {
-			spec = radapp.RecipeSpec{}
-		}
-		specs[client.ObjectKey{Namespace: cmp.Or(o.Metadata.Namespace, r.Namespace), Name: o.Metadata.Name}] = fieldsOf(spec)
+		specs[key] = fieldsOf(o.Spec)
 	}
 	return specs
 }
 
-// specFields has the values of a spec that are not objects, by their JSON pointers.
-type specFields map[string]any
-
-func fieldsOf(spec radapp.RecipeSpec) specFields {
-	fields := specFields{}
-	var add func(pointer string, value any)
-	add = func(pointer string, value any) {
-		object, isObject := value.(map[string]any)
-		for name, value := range object {
-			add(pointer+"/"+core.EscapePointer(name), value)
-		}
-		if !isObject && value != nil {
-			fields[pointer] = value
+// workload returns a workload as a revision declares it, or nil if it does not.
+func (r helmRecord) workload(live *Snapshot) *Snapshot {
+	for key, raw := range r.objects(live.kind.GroupKind()) {
+		if key == client.ObjectKeyFromObject(live.object) {
+			declared, _ := live.kind.decode(raw) // Helm cannot have written what cannot be decoded.
+			return declared
 		}
 	}
-	var whole any
-	_ = json.Unmarshal(marshal(spec), &whole) // It decodes what it has just encoded.
-	add("", whole)
-	return fields
+	return nil
 }
 
 // recipeChange is what a revision does to a Recipe.
@@ -201,22 +206,30 @@ type recipeChange struct {
 	serverSide bool
 }
 
-// missingFrom reports whether a field that Helm is going to write still has the value of an earlier revision. Any other value
+// unwritten returns the fields that Helm is going to write, and that still have the value of an earlier revision. Any other value
 // comes from someone else, such as a mutating webhook, and waiting for the desired one might never end. It is pure.
-func (c recipeChange) missingFrom(live specFields) bool {
-	if c.desired == nil {
-		return false
+func (c recipeChange) unwritten(live specFields) []string {
+	if len(c.earlier) == 0 {
+		return nil
 	}
-	for _, earlier := range c.earlier {
-		for _, fields := range []specFields{c.desired, earlier} {
-			for pointer := range fields {
-				same := func(a, b specFields) bool { return reflect.DeepEqual(a[pointer], b[pointer]) }
-				written := c.serverSide || !same(c.desired, c.earlier[len(c.earlier)-1])
-				if written && !same(live, c.desired) && same(live, earlier) {
-					return true
-				}
-			}
+	return slices.DeleteFunc(c.desired.differences(live), func(pointer string) bool {
+		helmWrites := c.serverSide || !c.desired.sameAt(pointer, c.earlier[len(c.earlier)-1])
+		isEarlier := slices.ContainsFunc(c.earlier, func(earlier specFields) bool { return live.sameAt(pointer, earlier) })
+		return !helmWrites || !isEarlier
+	})
+}
+
+// missingFrom reports whether Helm has yet to write the change.
+func (c recipeChange) missingFrom(live specFields) bool { return len(c.unwritten(live)) > 0 }
+
+// appliedTo returns the spec that a Recipe has once Helm has written the change.
+func (c recipeChange) appliedTo(live specFields) specFields {
+	result := maps.Clone(live)
+	for _, pointer := range c.unwritten(live) {
+		delete(result, pointer)
+		if value, ok := c.desired[pointer]; ok {
+			result[pointer] = value
 		}
 	}
-	return false
+	return result
 }

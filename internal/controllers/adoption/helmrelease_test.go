@@ -76,7 +76,8 @@ func TestNewestRevisionIsFoundWithoutListing(t *testing.T) {
 		{"pruned failures", map[int]string{302: "deployed", 308: "failed", 309: "pending-upgrade"}, 309, 20},
 		{"a new installation", map[int]string{1: "pending-install"}, 1, 30},
 		{"no Secrets", nil, 0, 3 * maxPrunedRevisions},
-		{"no Secrets again", nil, 0, 0},
+		{"no Secrets again", nil, 0, 2},
+		{"an installation soon after", map[int]string{1: "pending-install"}, 1, 30},
 	} {
 		stored.statuses, stored.requests = step.statuses, 0
 		v, err := history.latest(t.Context(), time.Unix(0, 0))

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
@@ -45,7 +46,11 @@ type helmReleaseID struct{ namespace, name, fluxNamespace string }
 
 func helmReleaseOf(o metav1.Object) helmReleaseID {
 	annotations := o.GetAnnotations()
-	id := helmReleaseID{annotations[annotationHelmNamespace], annotations[annotationHelmRelease], o.GetLabels()[labelFluxNamespace]}
+	return helmReleaseID{annotations[annotationHelmNamespace], annotations[annotationHelmRelease], o.GetLabels()[labelFluxNamespace]}.orZero()
+}
+
+// orZero returns the zero id in place of one that no release can have.
+func (id helmReleaseID) orZero() helmReleaseID {
 	isNamespace := func(name string) bool { return len(validation.IsDNS1123Label(name)) == 0 }
 	if len(validation.IsDNS1123Subdomain(id.name)) > 0 || !isNamespace(id.namespace) || !isNamespace(cmp.Or(id.fluxNamespace, id.namespace)) {
 		return helmReleaseID{}
@@ -111,7 +116,10 @@ func (h *helmHistory) latest(ctx context.Context, now time.Time) (v *helmRevisio
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if now.Before(h.absentUntil) {
-		return nil, nil
+		if first, err := h.revision(ctx, 1); first == nil || err != nil { // The release may have been installed since.
+			return nil, err
+		}
+		h.absentUntil = time.Time{}
 	}
 	if h.newest > 0 {
 		v, err = h.search(ctx, h.newest, h.newest+maxRevisionGap)
@@ -144,16 +152,45 @@ func (h *helmHistory) search(ctx context.Context, first, last int) (newest *helm
 	return newest, nil
 }
 
+// revisions yields v and then the recent revisions before it.
+func (h *helmHistory) revisions(ctx context.Context, v *helmRevision) iter.Seq2[*helmRevision, error] {
+	return func(yield func(*helmRevision, error) bool) {
+		more := yield(v, nil)
+		for number := v.number - 1; more && number >= max(1, v.number-2*maxRevisionGap); number-- {
+			if earlier, err := h.revision(ctx, number); earlier != nil || err != nil {
+				more = yield(earlier, err)
+			}
+		}
+	}
+}
+
+// records yields the content of v and of the recent revisions before it.
+func (h *helmHistory) records(ctx context.Context, v *helmRevision) iter.Seq2[helmRecord, error] {
+	return func(yield func(helmRecord, error) bool) {
+		for revision, err := range h.revisions(ctx, v) {
+			var record helmRecord
+			if err == nil {
+				record, err = h.read(ctx, revision)
+			}
+			if !yield(record, err) {
+				return
+			}
+		}
+	}
+}
+
 // preceding returns the revisions before v, from the newest down to the one that Helm compares v with.
 func (h *helmHistory) preceding(ctx context.Context, v *helmRevision) (all []*helmRevision, _ error) {
-	for number := v.number - 1; number >= max(1, v.number-2*maxRevisionGap); number-- {
-		earlier, err := h.revision(ctx, number)
+	for earlier, err := range h.revisions(ctx, v) {
 		if err != nil {
 			return nil, err
-		} else if earlier == nil {
+		}
+		if earlier == v {
 			continue
 		}
-		if all = append(all, earlier); earlier.status() == "deployed" || v.status() == "pending-rollback" {
+
+		all = append(all, earlier)
+		if earlier.status() == "deployed" || v.status() == "pending-rollback" {
 			break
 		}
 	}
@@ -162,9 +199,10 @@ func (h *helmHistory) preceding(ctx context.Context, v *helmRevision) (all []*he
 
 // helmRecord is what the controller needs of a revision.
 type helmRecord struct {
-	Namespace   string `json:"namespace"`
-	Manifest    string `json:"manifest"`
-	ApplyMethod string `json:"apply_method"`
+	Namespace   string           `json:"namespace"`
+	Manifest    string           `json:"manifest"`
+	ApplyMethod string           `json:"apply_method"`
+	Hooks       []helmHookRecord `json:"hooks"`
 }
 
 // read returns an empty record for a Secret that is gone, cannot be decoded or belongs to a release in another namespace.

@@ -163,6 +163,7 @@ func (p *pass) writeJobSecret(ctx context.Context) error {
 		s.Labels = map[string]string{managedByLabel: FieldManager, jobSecretLabel: "true"}
 		s.Data, s.OwnerReferences = data, owners
 		metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationRecipes, recipes)
+		metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationDeliveries, p.deliveryRecord().encode())
 		if err = p.r.Client.Create(ctx, s, client.FieldOwner(FieldManager)); apierrors.IsAlreadyExists(err) {
 			return errStale
 		}
@@ -177,6 +178,7 @@ func (p *pass) writeJobSecret(ctx context.Context) error {
 		patch := client.MergeFromWithOptions(s.DeepCopy(), client.MergeFromWithOptimisticLock{})
 		s.Data, s.OwnerReferences = data, append(others, owners...)
 		metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationRecipes, recipes)
+		metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationDeliveries, p.deliveryRecord().encode())
 		if err = p.r.Client.Patch(ctx, s, patch, client.FieldOwner(FieldManager)); apierrors.IsNotFound(err) {
 			return errStale // The Secret was deleted with an earlier Job of this name.
 		}

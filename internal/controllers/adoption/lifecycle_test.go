@@ -103,7 +103,7 @@ func (s *system) awaitDeferredDeletion(t *testing.T, name string) {
 	wait.Until(t, "the tombstones to be deleted", func() bool { return len(s.tombstones(t)) == 0 })
 }
 
-func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {
+func TestRolloutWaitsForTheServerOnlyIfItsDataIsMissing(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	recipe, d := s.recipe("db"), s.deployment(connect("redis", "db"))
@@ -123,7 +123,10 @@ func TestRolloutIsHeldWhileServerIsDown(t *testing.T) {
 		t.Errorf("the outage caused writes to a Ready Deployment: %q", w)
 	}
 
-	s.update(t, d, image("2"))
+	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("2"))))
+
+	s.create(t, s.recipe("cache"))
+	s.update(t, d, connect("cache", "cache"))
 	d = s.awaitReason(t, d, radapp.ReasonServerUnavailable)
 	if observe(d).pause != pausedByHold {
 		t.Errorf("pause %s, want held", observe(d).pause)

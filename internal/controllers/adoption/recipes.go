@@ -5,19 +5,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
-	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/connection"
-	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -38,7 +35,23 @@ type recipeView struct {
 	cause  string
 	// why is the Recipe's own explanation, if it has one.
 	why string
+
+	// data is what the workload gets, if it is usable. err is why the server has not provided it.
+	data   delivery
+	source dataSource
+	err    error
 }
+
+// dataSource says where the data of a connection comes from.
+type dataSource int
+
+const (
+	fromServer dataSource = iota
+	// recalled data is that of the last delivery, with which the workload may roll out.
+	recalled
+	// kept data is what the running pods have. It only accompanies new data of other connections.
+	kept
+)
 
 // explain returns why the connection has no data, without repeating the explanation of an earlier one.
 func (v recipeView) explain(earlier []recipeView) string {
@@ -63,89 +76,6 @@ func (p *pass) findRecipes(ctx context.Context) error {
 	}
 	p.track()
 	return p.findUses(ctx)
-}
-
-// connectionData is what the control plane says about the resources of a workload's Recipes, by the name of the connection.
-type connectionData struct {
-	// complete is false while a Recipe is not Ready, or if reading the connection named failed has returned err.
-	complete bool
-	failed   string
-	err      error
-	values   map[string]map[string]any
-	stated   map[string][]arm.Grant
-}
-
-// readConnections reads the data of all connections, if their Recipes are Ready. planInjection reports what is missing.
-func (p *pass) readConnections(ctx context.Context) error {
-	if slices.ContainsFunc(p.recipes, func(v recipeView) bool { return v.cause != "" }) {
-		return nil
-	}
-	p.data.values, p.data.stated = map[string]map[string]any{}, map[string][]arm.Grant{}
-	for _, v := range p.recipes {
-		if p.data.values[v.Name], p.data.stated[v.Name], p.data.err = p.r.readConnection(ctx, v); p.data.err != nil {
-			p.data.failed = v.Name
-			return nil
-		}
-	}
-	p.data.complete = true
-	return nil
-}
-
-// planInjection plans the variables. Missing data blocks the rollout.
-func (p *pass) planInjection(ctx context.Context) error {
-	switch err := p.data.err; {
-	case !p.intent.Connected() || !p.report.recipesReady(p.recipes):
-		return nil
-	case core.IsCode(err, core.CodeUnavailable):
-		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
-		return nil
-	case err != nil:
-		p.retryLater(radapp.ReasonConnectionFailed, fmt.Sprintf("connection %s: %s", p.data.failed, core.AsError(err).Message))
-		return nil
-	}
-	key, err := p.r.hashKey(ctx)
-	if err != nil {
-		p.retryLater(radapp.ReasonConnectionFailed, core.AsError(err).Message)
-		return nil
-	}
-	variables, collisions := connection.Merge(p.data.values)
-	for _, c := range collisions {
-		p.report.warn(radapp.ConditionVariableCollision, c.String())
-	}
-	p.variables = variables
-	scope := p.key.String()
-	if p.r.kind != deploymentKind { // Workloads of different kinds may have the same name, but must not share a Secret.
-		scope += "/" + p.r.kind.Kind
-	}
-	id := p.access.identity
-	if id != nil {
-		scope += "/" + id.ID // Some clouds bind an identity only when a pod starts.
-	}
-	azure := id != nil && id.Kind == arm.GrantAzure
-	if azure { // The variable selects this workload's identity even if its ServiceAccount is bound to another's.
-		variables[identity.ClientIDVariable] = id.ClientID
-	}
-	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, scope, variables))
-	p.injection.Label = azure
-	p.report.addInjectionProblems(p.injection)
-	return nil
-}
-
-// readConnection reads the data of a connection, and the grants that its recipe states, from the control plane.
-func (r *Reconciler) readConnection(ctx context.Context, v recipeView) (map[string]any, []arm.Grant, error) {
-	res, etag, err := r.API.Get(ctx, v.id, v.version)
-	if err != nil {
-		return nil, nil, err
-	}
-	if s := radial.State(res); s != "" && s != core.StateSucceeded { // A failed resource may have no values.
-		return nil, nil, core.Errorf(core.CodeConflict, "%s is %s", v.id, s)
-	}
-	if v.etag != "" && v.etag != pairing.ETagBeforeDrift(res, etag) { // After a restore, the values may not match the cluster.
-		r.requeueRecipe(v.key)
-		return nil, nil, core.Errorf(core.CodeConflict, "%s has changed; waiting for Recipe %s to report it", v.id, v.key)
-	}
-	values, err := pairing.Values(ctx, r.API, res, v.id, v.version)
-	return values, identity.StatusOf(res).Grants, err
 }
 
 // findRecipe looks up the Recipe of a connection that is declared in namespace from.
@@ -241,4 +171,55 @@ func recipeCause(r *radapp.Recipe) string {
 		return ""
 	}
 	return c.Message
+}
+
+// recipeReason returns the reason of a Recipe's condition Ready for its current spec, or "".
+func recipeReason(r *radapp.Recipe) string {
+	c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
+	if c == nil || r.Status.ObservedGeneration != r.Generation {
+		return ""
+	}
+	return c.Reason
+}
+
+// recipeRuns reports whether a change of a Recipe is under way, and has neither failed nor been stopped for an approval.
+func recipeRuns(r *radapp.Recipe) bool {
+	reason := recipeReason(r)
+	return reason == "" || reason == radapp.ReasonProvisioning || reason == radapp.ReasonDeleting
+}
+
+// runDelay returns how much longer the run of a Recipe delays every rollout.
+func runDelay(r *radapp.Recipe, now time.Time) time.Duration {
+	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
+	switch {
+	case !recipeRuns(r):
+		return 0
+	case ready == nil, r.Status.ObservedGeneration != r.Generation:
+		return maxRunDelay
+	case r.Status.Operation != nil:
+		return maxRunDelay - now.Sub(r.Status.Operation.Started.Time)
+	}
+	return maxRunDelay - now.Sub(ready.LastTransitionTime.Time)
+}
+
+// recipeNeedsCorrection reports whether the current spec of a Recipe was refused or has failed.
+func recipeNeedsCorrection(r *radapp.Recipe) bool {
+	reason := recipeReason(r)
+	return !recipeRuns(r) && reason != radapp.ReasonReady && reason != radapp.ReasonServerUnavailable &&
+		reason != radapp.ReasonWaitingForApproval
+}
+
+// recipeDenied reports whether the server refuses a Recipe the access to its environment or to its resource.
+func recipeDenied(r *radapp.Recipe) bool {
+	reason := recipeReason(r)
+	return reason == radapp.ReasonEnvironmentRefused || reason == radapp.ReasonNameConflict
+}
+
+// resourceRemains reports false for a Recipe whose deletion is going to take its resource along.
+func resourceRemains(r *radapp.Recipe) bool {
+	reason := recipeReason(r)
+	unapproved := reason == radapp.ReasonWaitingForApproval || reason == radapp.ReasonPlanRejected
+	isHook := r.Annotations[annotationHelmHook] != "" || r.Annotations[annotationArgoHook] != ""
+	retained := r.Spec.DeletionPolicy == radapp.DeletionPolicyRetain || (isHook && r.Spec.DeletionPolicy == "")
+	return r.DeletionTimestamp == nil || retained || unapproved
 }

@@ -34,3 +34,21 @@ func TestConnectionToAnotherNamespaceNeedsTheRecipesConsent(t *testing.T) {
 		t.Errorf("the variables of an allowed connection differ (-want +got):\n%s", diff)
 	}
 }
+
+func TestWithdrawnConsentHoldsARolloutWhileTheServerIsDown(t *testing.T) {
+	t.Parallel()
+	s := prepare(t)
+	db := s.recipe("db")
+	db.Namespace, db.Spec.AllowedNamespaces = s.Namespace(t, "shared"), []string{s.ns}
+	s.startControllers(t, db.Namespace)
+	d := s.deployment(connect("redis", db.Namespace+"/db"))
+	s.create(t, db, d)
+	s.awaitReady(t, d)
+
+	s.server.Stop()
+	s.awaitReady(t, s.update(t, d, image("2")))
+
+	s.merge(t, db, `{"spec":{"allowedNamespaces":null}}`)
+	s.startControllers(t, db.Namespace)
+	s.awaitStillHeld(t, s.update(t, d, image("3")), radapp.ReasonServerUnavailable)
+}

@@ -43,6 +43,10 @@ type pass struct {
 	// stopReason is empty while the workload is managed.
 	stopReason stopReason
 
+	// outage is the error with which the server has failed to answer. The pass then sends it no more requests.
+	outage error
+
+	hook      hook
 	recipes   []recipeView
 	uses      map[string]any
 	data      connectionData
@@ -61,6 +65,7 @@ type step struct {
 // A pass runs one of these lists in order, until a step returns an error.
 var (
 	manageSteps = []step{
+		{"bypass", (*pass).endBypass},
 		{"recipes", (*pass).findRecipes},
 		{"finalizer", (*pass).addFinalizer},
 		{"data", (*pass).readConnections},
@@ -69,19 +74,23 @@ var (
 		{"grants", (*pass).awaitGrants},
 		{"connections", (*pass).planInjection},
 		{"helm", (*pass).awaitHelmRelease},
+		{"stall", (*pass).detectStall},
 		{"decision", (*pass).decide},
 		{"hold", (*pass).holdMissedRollout},
-		{"scaling", (*pass).keepScalable},
 		{"account", (*pass).bindAccount},
 		{"secret", (*pass).applySecret},
 		{"template", (*pass).applyTemplate},
 		{"old secrets", (*pass).retireOldSecrets},
+		{"strategy", (*pass).dropRevertedRecreate},
 		{"release", (*pass).releaseAndReport},
+		{"held replicas", (*pass).maintainHeldReplicas},
 		{"old grants", (*pass).retireGrants},
 	}
 	jobSteps = []step{
 		{"recipes", (*pass).findRecipes},
+		{"hook release", (*pass).findHook},
 		{"data", (*pass).readConnections},
+		{"hook data", (*pass).checkHook},
 		{"access", (*pass).planAccess},
 		{"finalizer", (*pass).guardJobDeletion},
 		{"container", (*pass).applyContainer},
@@ -89,7 +98,9 @@ var (
 		{"grants", (*pass).awaitGrants},
 		{"connections", (*pass).planInjection},
 		{"helm", (*pass).awaitHelmRelease},
+		{"stall", (*pass).detectStall},
 		{"decision", (*pass).decide},
+		{"hook failure", (*pass).failHook},
 		{"account", (*pass).bindAccount},
 		{"label", (*pass).labelJob},
 		{"secret", (*pass).applyJobSecret},
@@ -132,7 +143,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 func (p *pass) plannedReads(ctx context.Context) []arm.BatchRead {
 	w, trial := p.current, *p
 	if w.DeletionTimestamp != nil || !p.intent.Adopted || w.held() || !w.reportedReady() ||
-		p.session.record.Operation != nil || p.containerID().IsZero() || trial.findRecipes(ctx) != nil {
+		w.bypassesHold() || p.session.record.Operation != nil || p.containerID().IsZero() || trial.findRecipes(ctx) != nil {
 		return nil
 	}
 	namespace := core.Namespace{Cluster: p.r.Cluster, Name: p.key.Namespace}
@@ -236,6 +247,16 @@ func (p *pass) patch(ctx context.Context, kind types.PatchType, body any, option
 	err := p.r.Client.Patch(ctx, o, client.RawPatch(kind, marshal(body)), append(options, client.FieldOwner(FieldManager))...)
 	if err == nil {
 		p.current, p.session.writtenVersion = observe(o), o.GetResourceVersion()
+	}
+	return err
+}
+
+// patchStatus writes the status of a changed copy of the workload. It fails with a conflict if the snapshot is outdated.
+func (p *pass) patchStatus(ctx context.Context, changed client.Object) error {
+	patch := client.MergeFromWithOptions(p.current.object, client.MergeFromWithOptimisticLock{})
+	err := p.r.Client.Status().Patch(ctx, changed, patch, client.FieldOwner(FieldManager))
+	if err == nil {
+		p.current, p.session.writtenVersion = observe(changed), changed.GetResourceVersion()
 	}
 	return err
 }

@@ -208,7 +208,8 @@ func TestRecoveryFromEmptyControlPlaneKeepsDatabaseAndPassword(t *testing.T) {
 	s.awaitRecipeReason(t, "db", radapp.ReasonRecipeNotFound)
 	// A workload may read the failed resource before the Recipe's status reports the failure.
 	reader := &Reconciler{API: s.api}
-	if data, _, err := reader.readConnection(t.Context(), recipeView{id: s.redisID("db"), version: containerVersion}); err == nil {
+	view := &recipeView{recipe: s.recipe("db"), version: containerVersion}
+	if data, err := reader.readConnection(t.Context(), s.redisID("db"), view); err == nil {
 		t.Errorf("a resource that was never provisioned has the connection data %v", data)
 	}
 	s.registerRedis()

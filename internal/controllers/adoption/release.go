@@ -18,6 +18,7 @@ import (
 func (p *pass) releaseAndReport(ctx context.Context) error {
 	w := p.current
 	release := p.decision.inject && w.held()
+	serverDown := p.report.withoutServer || p.report.reason == radapp.ReasonServerUnavailable
 	switch {
 	case release:
 		if !w.releasesInOnePatch() { // The release needs the managedFields and the latest resourceVersion.
@@ -28,10 +29,10 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 		if !p.current.held() || w.kind != jobKind && !p.injection.appliedTo(p.key.Name, p.current.template) {
 			return errStale
 		}
-	case p.report.reason == radapp.ReasonServerUnavailable && !w.held() && w.reportedReady():
+	case serverDown && !w.held() && !w.marked && w.reportedReady():
 		// The injected data is still valid, and a server's restart is no reason to write to every workload.
 		return nil
-	case p.decision.grace > 0:
+	case p.decision.grace > 0 && !w.reportedStalled():
 		p.report.requeueWithin(p.decision.grace)
 		return nil
 	}

@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +20,10 @@ type report struct {
 	updating bool
 	// blocked means that nothing may be injected or released.
 	blocked bool
+	// withoutServer means that the workload goes ahead although the server is down.
+	withoutServer bool
+	// stalled means that the workload has needed a correction for a while.
+	stalled bool
 	// phrase, reason and message describe the first cause of not being Ready, if there is one.
 	phrase          radapp.Phrase
 	reason, message string
@@ -68,9 +73,9 @@ func (rep *report) requeueWithin(d time.Duration) {
 	}
 }
 
-// recipesReady reports whether all Recipes are Ready. If not, it blocks the rollout and lists those that are
-// not.
-func (rep *report) recipesReady(recipes []recipeView) bool {
+// addRecipeProblems lists the Recipes that the workload waits for.
+func (rep *report) addRecipeProblems(recipes []recipeView) {
+	recipes = slices.DeleteFunc(slices.Clone(recipes), func(v recipeView) bool { return v.source == recalled })
 	var reason string
 	var causes []string
 	for i, v := range recipes {
@@ -85,11 +90,10 @@ func (rep *report) recipesReady(recipes []recipeView) bool {
 		}
 	}
 	if reason == radapp.ReasonInvalidAnnotation {
-		rep.block(radapp.PhraseFailed, reason, strings.Join(causes, "; "))
+		rep.fail(radapp.PhraseFailed, reason, strings.Join(causes, "; "))
 	} else if reason != "" {
-		rep.block(radapp.PhraseWaiting, reason, strings.Join(causes, "; "))
+		rep.fail(radapp.PhraseWaiting, reason, strings.Join(causes, "; "))
 	}
-	return reason == ""
 }
 
 func (rep *report) addInjectionProblems(inj injection) {
@@ -145,11 +149,17 @@ func (rep *report) status(w *Snapshot, record pairing.Record, now time.Time) wor
 		add(radapp.ConditionReady, metav1.ConditionFalse, radapp.ReasonUpdating, "the control plane is updating the container resource")
 	case w.pause == pausedByUser:
 		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonPausedByUser, "the pod template is up to date, but "+w.kind.userPause)
+	case meta.FindStatusCondition(rep.warnings, radapp.ConditionConnectionUnconfirmed) != nil:
+		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the pod template has the connection data that was delivered last")
 	default:
 		add(radapp.ConditionReady, metav1.ConditionTrue, radapp.ReasonReady, "the container resource and the connection data are up to date")
 	}
 	for _, w := range rep.warnings {
 		add(w.Type, metav1.ConditionTrue, w.Type, w.Message)
 	}
+	if rep.stalled {
+		add(radapp.ConditionStalled, metav1.ConditionTrue, rep.reason, rep.message)
+	}
+	st.stampStall(w)
 	return st
 }

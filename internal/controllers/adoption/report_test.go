@@ -36,7 +36,7 @@ func TestStatusNamesTheBlockingRecipes(t *testing.T) {
 		recipes = append(recipes, recipeView{Connection: c, key: c.Key(d.Namespace), reason: reason, cause: reason})
 	}
 	var rep report
-	rep.recipesReady(recipes)
+	rep.addRecipeProblems(recipes)
 	status := rep.status(observe(d), pairing.Record{}, time.Time{})
 	if want := []radapp.BlockingRecipe{
 		{Connection: "b", Recipe: "payments/failed", Reason: radapp.ReasonRecipeNotReady},

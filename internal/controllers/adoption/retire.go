@@ -118,17 +118,9 @@ func (p *pass) findOldSecrets(ctx context.Context) ([]*corev1.Secret, error) {
 }
 
 // ownedSecrets reads those of the named Secrets that the workload owns.
-func (p *pass) ownedSecrets(ctx context.Context, names []string) (owned []*corev1.Secret, _ error) {
-	for _, name := range names {
-		s := new(corev1.Secret)
-		if err := p.r.Reader.Get(ctx, client.ObjectKey{Namespace: p.key.Namespace, Name: name}, s); client.IgnoreNotFound(err) != nil {
-			return nil, err
-		}
-		if p.current.owns(s) {
-			owned = append(owned, s)
-		}
-	}
-	return owned, nil
+func (p *pass) ownedSecrets(ctx context.Context, names []string) ([]*corev1.Secret, error) {
+	secrets, err := p.readSecrets(ctx, names)
+	return slices.DeleteFunc(secrets, func(s *corev1.Secret) bool { return !p.current.owns(s) }), err
 }
 
 func (w *Snapshot) controls(r referrer) bool { return r.controller == w.UID }

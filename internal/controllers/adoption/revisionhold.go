@@ -9,7 +9,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
@@ -49,14 +48,7 @@ const annotationHelmRelease = "meta.helm.sh/release-name"
 // holdsWithoutPause reports whether admission holds only the revision of a Deployment, because Helm does not wait for a
 // paused one. old is nil for a create.
 func holdsWithoutPause(old, w *Snapshot) bool {
-	if w.kind != deploymentKind || w.Annotations[annotationHelmRelease] == "" || w.pause != notPaused || w.scaledToZero() {
-		return false
-	}
-	// A change to Recreate is paused, because a hold would not notice its rollback.
-	if old != nil && (old.pause == pausedByHold || w.recreates() && !old.recreates() && !old.savesRecreate()) {
-		return false
-	}
-	return Admit(false, old, w) == Hold
+	return w.kind == deploymentKind && w.Annotations[annotationHelmRelease] != "" && Admit(false, old, w) == Hold
 }
 
 // optsOutOfHeldRevision mirrors the match condition of the policy opting-out.radapp.io.
@@ -111,23 +103,34 @@ func releaseRevisionOps(w *Snapshot) []op {
 	return ops
 }
 
-// scaledToZero reports whether a Deployment has no replicas. Unless it is paused, Kubernetes would scale only a new revision up again.
-func (w *Snapshot) scaledToZero() bool {
-	d, ok := w.object.(*appsv1.Deployment)
-	return ok && ptr.Deref(d.Spec.Replicas, 1) <= 0
-}
-
-// needsPauseToScale reports whether a Deployment whose revision is held has been scaled to zero, which admission does not see.
-func (w *Snapshot) needsPauseToScale() bool {
-	return w.held() && w.pause == notPaused && w.scaledToZero()
-}
-
-// keepScalable pauses a held Deployment that was scaled to zero, so that its earlier revision can be scaled up again.
-func (p *pass) keepScalable(ctx context.Context) error {
-	if p.decision.inject || !p.current.needsPauseToScale() {
+// dropRevertedRecreate keeps a release from restoring the strategy Recreate that only a revision during the hold has asked for.
+// Admission cannot see the return to a rolling update, because the hold has already set that.
+func (p *pass) dropRevertedRecreate(ctx context.Context) error {
+	w, id := p.current, helmReleaseOf(p.current)
+	if !p.decision.inject || !w.savesRecreate() || id.name == "" {
 		return nil
 	}
-	return p.reportFailure(ctx, "cannot pause the rollout", p.hold(ctx))
+
+	history := p.r.helmHistory(id)
+	latest, err := history.latest(ctx, p.r.now())
+	if latest == nil || err != nil {
+		return err
+	}
+	record, err := history.read(ctx, latest)
+	if declared := record.workload(w); declared == nil || declared.recreates() {
+		return err
+	}
+
+	// Unless a revision has declared it, the strategy is another writer's.
+	for record, err := range history.records(ctx, latest) {
+		if err != nil {
+			return err
+		}
+		if declared := record.workload(w); declared != nil && declared.recreates() {
+			return p.jsonPatch(ctx, []op{revisionMarkOp(w, strings.TrimSuffix(w.revisionMark(), recreateSuffix))})
+		}
+	}
+	return nil
 }
 
 // withoutRevisionMark returns the snapshot with the pod template that a release leaves.

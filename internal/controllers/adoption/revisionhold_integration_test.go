@@ -178,8 +178,18 @@ func TestDeploymentOfHelmIsHeldWithoutAPauseAndStillScales(t *testing.T) {
 		t.Errorf("got %v from kubectl rollout status, want it to wait: %s", err, out)
 	}
 	scale(0)
-	s.awaitDeployment(t, d, "a pause", func(d *appsv1.Deployment) bool { return d.Spec.Paused })
 	scale(1)
+	awaitAvailable := func(n int32, status corev1.ConditionStatus) {
+		t.Helper()
+		s.awaitDeployment(t, d, fmt.Sprint(n, " available pods without a pause"), func(d *appsv1.Deployment) bool {
+			return !d.Spec.Paused && d.Status.AvailableReplicas == n && d.Status.Conditions[0].Status == status
+		})
+	}
+	awaitAvailable(1, corev1.ConditionTrue)
+	crashing := s.pods(t)[0]
+	s.merge(t, &crashing, `{"metadata":{"annotations":{"fakenode/fate":"crash"}}}`)
+	awaitAvailable(0, corev1.ConditionFalse)
+	must(t, s.user.Delete(t.Context(), &crashing))
 
 	d = s.awaitRolledOut(t, s.awaitReady(t, s.update(t, d, image("1"), unset(radapp.AnnotationConnection+"cache"))))
 	if n := count(); n != 1 || d.Spec.Template.Annotations[radapp.AnnotationHeldRevision] != "" {

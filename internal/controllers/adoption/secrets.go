@@ -32,6 +32,9 @@ import (
 //radial:annotation on connection Secrets; by the controller
 const annotationRecipes = "radapp.io/connected-recipes"
 
+// annotationReloaderIgnore keeps Stakater's Reloader from starting a second rollout for a new connection Secret.
+const annotationReloaderIgnore = "reloader.stakater.com/ignore"
+
 const managedByLabel = "app.kubernetes.io/managed-by"
 
 // connectedRecipes returns the value of [annotationRecipes] for the workload's current connections.
@@ -51,6 +54,20 @@ func ownerReference(kind schema.GroupVersionKind, o metav1.Object) *metav1ac.Own
 
 func (w *Snapshot) owns(s *corev1.Secret) bool {
 	return slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == w.UID })
+}
+
+// readSecrets reads those of the named Secrets in the workload's namespace that exist.
+func (p *pass) readSecrets(ctx context.Context, names []string) (secrets []*corev1.Secret, _ error) {
+	for _, name := range names {
+		s := new(corev1.Secret)
+		switch err := p.r.Reader.Get(ctx, client.ObjectKey{Namespace: p.key.Namespace, Name: name}, s); {
+		case err == nil:
+			secrets = append(secrets, s)
+		case !apierrors.IsNotFound(err):
+			return nil, err
+		}
+	}
+	return secrets, nil
 }
 
 // applySecret makes sure that the injection's Secret exists and is monitored.
@@ -106,6 +123,8 @@ func (p *pass) ensureSecret(ctx context.Context, s *corev1.Secret) error {
 	for name, value := range p.variables {
 		data[name] = []byte(value)
 	}
+	// Data that returns to earlier values must be recorded as the newest.
+	returned := slices.Contains(p.session.unusedSecrets, s.Name) && p.decision.outdated
 	switch err := p.r.Reader.Get(ctx, client.ObjectKeyFromObject(s), s); {
 	case apierrors.IsNotFound(err):
 		s.Data = data
@@ -117,9 +136,10 @@ func (p *pass) ensureSecret(ctx context.Context, s *corev1.Secret) error {
 			s.Namespace, s.Name)
 	case !p.current.owns(s):
 		p.session.inheritedSecret = p.current.dataHash == ""
-	case s.DeletionTimestamp == nil && s.Annotations[annotationRecipes] == p.connectedRecipes():
+	case s.DeletionTimestamp == nil && s.Annotations[annotationRecipes] == p.connectedRecipes() && p.isRecordedIn(s) && !returned:
 		return nil
 	}
+	metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationDeliveries, p.deliveryRecord().encode())
 	metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationRecipes, p.connectedRecipes())
 	return p.writeSecret(ctx, s, ownerReference(p.r.kind.GroupVersionKind, p.current.object))
 }
@@ -128,8 +148,11 @@ func (p *pass) ensureSecret(ctx context.Context, s *corev1.Secret) error {
 func (p *pass) writeSecret(ctx context.Context, s *corev1.Secret, owners ...*metav1ac.OwnerReferenceApplyConfiguration) error {
 	set := corev1ac.Secret(s.Name, s.Namespace).WithType(corev1.SecretTypeOpaque).WithImmutable(true).WithData(s.Data).
 		WithOwnerReferences(owners...).WithLabels(map[string]string{managedByLabel: FieldManager})
-	if recipes := s.Annotations[annotationRecipes]; recipes != "" {
-		set.WithAnnotations(map[string]string{annotationRecipes: recipes})
+	set.WithAnnotations(map[string]string{annotationReloaderIgnore: "true"})
+	for _, name := range []string{annotationRecipes, annotationDeliveries} {
+		if value := s.Annotations[name]; value != "" {
+			set.WithAnnotations(map[string]string{name: value})
+		}
 	}
 	if s.UID != "" {
 		set.WithUID(s.UID).WithResourceVersion(s.ResourceVersion)

@@ -261,7 +261,7 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	t.Cleanup(s.stop)
 }
 
-// reconcile reconciles a Deployment as a new controller does at its start and at the end of its grace period. It returns
+// reconcile reconciles a Deployment as a new controller does at its start and when it reports a stall. It returns
 // the delay after which the controller would then look again without an event, or 0 for never.
 func (s *system) reconcile(t *testing.T, d *appsv1.Deployment) time.Duration {
 	t.Helper()
@@ -274,7 +274,7 @@ func (s *system) reconcile(t *testing.T, d *appsv1.Deployment) time.Duration {
 	request := ctrl.Request{NamespacedName: kube.ObjectKeyFromObject(d)}
 	_, err := r.Reconcile(t.Context(), request)
 	must(t, err)
-	r.Now = func() time.Time { return s.now().Add(unreadyGrace) }
+	r.Now = func() time.Time { return s.now().Add(stallDelay) }
 	result, err := r.Reconcile(t.Context(), request)
 	must(t, err)
 	return result.RequeueAfter

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -168,6 +169,31 @@ func TestOutageBlocksOnlyRolloutsWithConnections(t *testing.T) {
 
 	f.configure(func(w *registrationv1.MutatingWebhook) { w.FailurePolicy = ptr.To(registrationv1.Ignore) })
 	f.awaitOutcome("rolls out")
+}
+
+func TestBypassLabelLetsARolloutPassDuringAnOutage(t *testing.T) {
+	f, ctx := newFixture(t), t.Context()
+	stop := f.serve()
+	d := workload("web", "radapp.io/connection-db")
+	d.Annotations["meta.helm.sh/release-name"] = "app"
+	d.Spec.Template.Annotations = map[string]string{"radapp.io/connections-hash": "0123"}
+	_, err := f.deployments.Create(ctx, d, metav1.CreateOptions{})
+	must(t, err)
+	stop()
+	f.configure(func(w *registrationv1.MutatingWebhook) { w.ClientConfig.URL = ptr.To(clustertest.RejectingURL(t)) })
+	f.awaitOutcome(`failed calling webhook "holding.radapp.io"`)
+
+	guide, err := os.ReadFile("../../../docs/guides/outages.md")
+	must(t, err)
+	_, documented, _ := strings.Cut(string(guide), "kubectl patch deployment/web -p '")
+	documented, _, _ = strings.Cut(documented, "'")
+	for _, patch := range []string{documented, `{"spec":{"template":{"spec":{"containers":[{"name":"web","image":"app:2"}]}}}}`} {
+		d, err = f.deployments.Patch(ctx, "web", types.StrategicMergePatchType, []byte(patch), metav1.PatchOptions{})
+		must(t, err)
+		if d.Spec.Paused || d.Annotations["radapp.io/held"] != "" || len(d.Spec.Template.Annotations) != 1 {
+			t.Errorf("the patch %s leaves a hold: %v", patch, d)
+		}
+	}
 }
 
 func TestSlowWebhookRejectsTheWrite(t *testing.T) {

@@ -49,10 +49,10 @@ func Values(properties, computed, secrets map[string]any) map[string]any {
 	return out
 }
 
-// variableName returns CONNECTION_<CONNECTION>_<PROPERTY> in upper case, with every character other than A to
+// VariableName returns CONNECTION_<CONNECTION>_<PROPERTY> in upper case, with every character other than A to
 // Z, 0 to 9 and _ replaced by _. Only ASCII letters are upper-cased, so that the name does not depend on the
 // Unicode version.
-func variableName(connection, property string) string {
+func VariableName(connection, property string) string {
 	var b strings.Builder
 	b.Grow(len("CONNECTION__") + len(connection) + len(property))
 	b.WriteString("CONNECTION_")
@@ -110,7 +110,7 @@ func Merge(connections map[string]map[string]any) (map[string]string, []Collisio
 			if v == nil {
 				continue
 			}
-			name := variableName(connection, property)
+			name := VariableName(connection, property)
 			sources[name] = append(sources[name], Source{connection, property})
 			vars[name] = Text(v)
 		}

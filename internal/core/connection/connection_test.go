@@ -152,7 +152,7 @@ func TestMergeAccountsForEveryProperty(t *testing.T) {
 			if err := json.Unmarshal([]byte(text), &from); err != nil {
 				t.Fatal(err)
 			}
-			if !envName.MatchString(v) || variableName(from[0], from[1]) != v {
+			if !envName.MatchString(v) || VariableName(from[0], from[1]) != v {
 				t.Fatalf("%q is not the correct variable name for %q", v, from)
 			}
 		}
@@ -165,7 +165,7 @@ func TestMergeAccountsForEveryProperty(t *testing.T) {
 				t.Fatal("collisions are not sorted")
 			}
 			for _, s := range c.Sources {
-				if variableName(s.Connection, s.Property) != c.Variable {
+				if VariableName(s.Connection, s.Property) != c.Variable {
 					t.Fatalf("collision %v lists the unrelated source %v", c, s)
 				}
 			}

@@ -71,6 +71,10 @@ var nextSteps = map[string]string{
 	radapp.ReasonServiceAccountUnusable:  "give the workload a ServiceAccount that has no other cloud identity (docs/guides/grants.md)",
 	radapp.ConditionSharedServiceAccount: "give each workload its own ServiceAccount, unless they may use each other's roles",
 
+	radapp.ReasonHookAbandoned:     "release again, which creates a new hook, or delete the Job",
+	radapp.ReasonHookCannotConnect: "make the change that the message names, and release again (docs/guides/migrations.md)",
+
+	radapp.ConditionConnectionUnconfirmed:  "correct the Recipe or start the server; the workload then gets any newer data",
 	radapp.ConditionContainersNotConnected: "list the containers that need the data in " + radapp.AnnotationContainers + " of the next Job",
 }
 

@@ -1,0 +1,72 @@
+//go:build integration && slow
+
+package adoption
+
+import (
+	"strings"
+	"testing"
+
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/radapp"
+)
+
+func TestGitOpsHookRunsWithItsReleaseOrNever(t *testing.T) {
+	t.Parallel()
+	tests := map[string]func(*testing.T, *system){}
+	for _, name := range []string{"Helm 3", "Helm 4"} {
+		tests[name] = func(t *testing.T, s *system) { s.checkHooks(t, helmWaiters[name](t, s)) }
+	}
+	group(t, "with", tests)
+}
+
+func (s *system) checkHooks(t *testing.T, helm helmRelease) {
+	started := s.watchPods(t)
+	wantFailedHook := func(reason, text string, runs int) {
+		t.Helper()
+		job := await(t, s.user, jobKind.newList(), kube.ObjectKey{Namespace: s.ns, Name: "job"}, "a failure", jobFinished)
+		if c := job.Status.Conditions[0]; c.Reason != reason || !strings.Contains(c.Message, text) || len(started()) != runs {
+			t.Fatalf("got %+v and the pods %v, want %s with %q and %d pods", c, started(), reason, text, runs)
+		}
+	}
+	wantFailure := func(args ...string) {
+		t.Helper()
+		if out, err := helm.try(t, append(args, "--timeout=1m")...); err == nil || strings.Contains(out, "deadline exceeded") {
+			t.Fatalf("got %v, want a failure before the timeout:\n%s", err, out)
+		}
+	}
+	hook := strings.Replace(helmHook("pre-install,pre-upgrade,post-delete"), "name: job,", "name: job, labels: {release: app},", 1)
+
+	wantFailure(helm.upgrade(t, []string{hook, existingRecipe(1, "")})...)
+	wantFailedHook(radapp.ReasonHookCannotConnect, "creates Recipe db only after this hook", 0)
+
+	helm.run(t, append(helm.upgrade(t, []string{hook, existingRecipe(1, "")}), "--no-hooks")...)
+	hook = helmHook("pre-upgrade,post-delete")
+	helm.sync(t, []string{hook, existingRecipe(1, ", secretName: db")})
+
+	wantFailure(helm.upgrade(t, []string{hook, existingRecipe(2, "")})...)
+	wantFailedHook(radapp.ReasonHookCannotConnect, "at another database", 1)
+
+	s.stop()
+	helm.wantTimeout(t, "without the controller", hook, existingRecipe(1, ""))
+	helm.run(t, "rollback", "app", "3")
+	s.startControllers(t)
+	wantFailedHook(radapp.ReasonHookAbandoned, "Helm release app", 1)
+
+	wantFailure("uninstall", "app")
+	wantFailedHook(radapp.ReasonHookCannotConnect, "post-delete", 1)
+}
+
+func TestGitOpsRollbackOfAHeldChangeToRecreateRestoresTheRollingUpdate(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	helm := helmWaiters["Helm 3"](t, s)
+	helm.sync(t, []string{existingRecipe(1, ""), deploymentKind.manifest("strategy: {type: RollingUpdate},", plainPod)})
+
+	recreating := strings.Replace(deploymentKind.manifest("strategy: {type: Recreate},", plainPod), "redis: db", "redis: missing", 1)
+	helm.wantTimeout(t, "without the Recipe", existingRecipe(1, ""), recreating)
+	helm.run(t, "rollback", "app", "--wait")
+	if w := s.awaitWorkload(t, deploymentKind.parse(t, s.ns, "", plainPod), radapp.ReasonReady); w.recreates() {
+		t.Errorf("the strategy of the failed revision has remained: %s", marshal(w.object))
+	}
+}

@@ -1,0 +1,141 @@
+package adoption
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/api/radapp"
+)
+
+// A hook that must not start gets the condition Failed, which ends its tool's wait. Deleting it would look like a success to Helm.
+
+func isHookFailure(reason string) bool {
+	return reason == radapp.ReasonHookAbandoned || reason == radapp.ReasonHookCannotConnect
+}
+
+// refuseHook decides that the hook never starts. That replaces any other cause but an earlier such decision.
+func (p *pass) refuseHook(reason, message string) {
+	if !isHookFailure(p.report.reason) {
+		p.report.reason = ""
+		p.report.block(radapp.PhraseFailed, reason, message)
+	}
+}
+
+// recallHookFailure repeats the decision of an earlier pass that the hook never starts, and reports whether there was one.
+func (p *pass) recallHookFailure() bool {
+	w := p.current
+	status := parseStatus(w)
+	ready := status.ready()
+	isCopy := status.ObservedHash != w.observedHash
+	if !isHookFailure(ready.Reason) || (isCopy && !w.finished) {
+		return false
+	}
+
+	p.refuseHook(ready.Reason, ready.Message)
+	return true
+}
+
+// jobStarted reports whether a Job has ever had a pod. One that is held by its parallelism has a start time without that.
+func (w *Snapshot) jobStarted() bool {
+	status := w.object.(*batchv1.Job).Status
+	hadPods := status.Active+status.Succeeded+status.Failed+ptr.Deref(status.Terminating, 0) > 0
+	suspendedByUser := slices.ContainsFunc(status.Conditions, func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSuspended })
+	return hadPods || w.finished || suspendedByUser
+}
+
+// checkHook refuses a hook whose data cannot come while its release waits for it.
+func (p *pass) checkHook(context.Context) error {
+	for _, v := range p.recipes {
+		if obstacle := p.hook.obstacle(v); obstacle != "" {
+			p.refuseHook(radapp.ReasonHookCannotConnect, fmt.Sprintf("connection %s: %s (docs/guides/migrations.md)", v.Name, obstacle))
+		}
+	}
+	return nil
+}
+
+// obstacle says why the hook can never get the right data of a connection, or returns "". It is pure.
+func (h hook) obstacle(v recipeView) string {
+	gone := v.reason == radapp.ReasonRecipeNotFound || (v.recipe != nil && v.recipe.DeletionTimestamp != nil)
+	if gone && h.followsDeletion() && v.Valid() {
+		return "Recipe " + v.Recipe + " is gone before this post-delete hook; use a pre-delete hook"
+	}
+
+	change, inRelease := h.changes[v.key]
+	if !inRelease || !h.runsAt("pre") {
+		return ""
+	}
+	if v.recipe == nil {
+		return "the release creates Recipe " + v.Recipe + " only after this hook; make the Recipe an earlier hook, or run the Job later"
+	}
+	if !change.missingFrom(fieldsOf(v.recipe.Spec)) {
+		return ""
+	}
+
+	const remedy = "; release the Recipe's change on its own with --no-hooks, and then upgrade again"
+	current := digestOfRecipe(v.recipe)
+	if v.data.usable() {
+		current = v.data.Spec
+	}
+	switch {
+	case !current.sameDatabase(h.specAfterRelease(v.recipe)):
+		return "the release points Recipe " + v.Recipe + " at another database, but only after this hook" + remedy
+	case !v.data.usable() && recipeNeedsCorrection(v.recipe):
+		return "Recipe " + v.Recipe + " has no data, and the release corrects it only after this hook" + remedy
+	}
+	return ""
+}
+
+// followsDeletion reports whether the hook runs after the objects of its release were deleted. By then, nothing may lead to a release.
+func (h hook) followsDeletion() bool {
+	if h.revision != nil {
+		return h.revision.status() == "uninstalling" && h.runsAt("post")
+	}
+
+	isPostDelete := slices.Contains(h.events, "post-delete") || slices.Contains(h.events, "postdelete")
+	return isPostDelete && (!h.byArgo || len(h.events) == 1)
+}
+
+// failHook carries out a refusal. The status annotation comes first, so that a new process completes it. Without its held annotation,
+// the Job stays suspended for good.
+func (p *pass) failHook(ctx context.Context) error {
+	if p.hook.byArgo && p.report.stalled { // Argo CD gives up its sync, and leaves the Job behind.
+		p.refuseHook(radapp.ReasonHookCannotConnect, p.report.message)
+	}
+	if !isHookFailure(p.report.reason) || p.current.jobStarted() {
+		return nil
+	}
+
+	p.report.stalled = false
+	status, err := p.writeStatusAndRelease(ctx, false)
+	if err != nil {
+		return err
+	}
+	p.sendEvents(status)
+
+	if p.current.marked {
+		if err := p.jsonPatch(ctx, []op{{Op: "remove", Path: markPointer}}); err != nil {
+			return err
+		}
+	}
+
+	now := metav1.NewTime(p.r.now())
+	job := p.current.object.(*batchv1.Job).DeepCopy()
+	job.Status.StartTime = cmp.Or(job.Status.StartTime, &now)
+	for _, kind := range []batchv1.JobConditionType{batchv1.JobFailureTarget, batchv1.JobFailed} {
+		job.Status.Conditions = append(job.Status.Conditions, batchv1.JobCondition{
+			Type: kind, Status: corev1.ConditionTrue, Reason: p.report.reason, Message: shorten(p.report.message),
+			LastProbeTime: now, LastTransitionTime: now,
+		})
+	}
+	if err := p.patchStatus(ctx, job); err != nil {
+		return fmt.Errorf("cannot mark the hook as failed: %w", err)
+	}
+	return errWaiting
+}

@@ -1,0 +1,140 @@
+package adoption
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// specFields has the values of a spec that are not objects, by their JSON pointers. The items of a list that all have a name,
+// such as containers, are addressed by it.
+type specFields map[string]any
+
+func fieldsOf(spec any) specFields {
+	var whole any
+	_ = json.Unmarshal(marshal(spec), &whole) // It decodes what it has just encoded.
+
+	fields := specFields{}
+	fields.add("", whole)
+	return fields
+}
+
+func (f specFields) add(pointer string, value any) {
+	switch value := value.(type) {
+	case nil:
+	case map[string]any:
+		for name, member := range value {
+			f.add(pointer+"/"+core.EscapePointer(name), member)
+		}
+	case []any:
+		var names []string
+		named := map[string]any{}
+		for _, item := range value {
+			object, _ := item.(map[string]any)
+			if name, ok := object["name"].(string); ok {
+				names = append(names, name)
+				named[name] = item
+			}
+		}
+
+		if len(named) < len(value) {
+			f[pointer] = value
+			return
+		}
+		f[pointer] = names
+		f.add(pointer, named)
+	default:
+		f[pointer] = value
+	}
+}
+
+func (f specFields) sameAt(pointer string, other specFields) bool {
+	return reflect.DeepEqual(f[pointer], other[pointer])
+}
+
+// differences returns the pointers at which two specs differ.
+func (f specFields) differences(other specFields) (pointers []string) {
+	for pointer := range f {
+		if !f.sameAt(pointer, other) {
+			pointers = append(pointers, pointer)
+		}
+	}
+	for pointer := range other {
+		if _, compared := f[pointer]; !compared {
+			pointers = append(pointers, pointer)
+		}
+	}
+	return pointers
+}
+
+func (f specFields) hash() string {
+	sum := sha256.Sum256(marshal(f))
+	return hex.EncodeToString(sum[:12])
+}
+
+// specDigest tells the specs of a Recipe apart by what they mean for its connection data.
+type specDigest struct {
+	// Inputs covers every field from which connection data can result.
+	Inputs string `json:"inputs"`
+	// Target covers the fields that say which database the Recipe stands for.
+	Target string `json:"target"`
+	// Recipe is the name of the registered recipe. Another one replaces the database, but only once it has run.
+	Recipe string `json:"recipe,omitempty"`
+}
+
+var (
+	// databaseParameters choose a database on the server that a recipe provides.
+	databaseParameters = []string{"database", "databasename", "dbname"}
+	// clientSettings end the names of values that say how to connect. Any other value may say where.
+	clientSettings = []string{"user", "username", "password", "tls", "ssl", "mode", "cert", "certificate", "timeout", "size", "version"}
+)
+
+func digestOfRecipe(r *radapp.Recipe) specDigest { return digestOf(fieldsOf(r.Spec), r.Namespace) }
+
+// digestOf returns the digest of the spec of a Recipe in a namespace.
+func digestOf(spec specFields, namespace string) (d specDigest) {
+	defaults := specFields{"/application": namespace, "/environment": "default", "/recipe": "default"}
+	inputs, target := specFields{}, specFields{}
+	for pointer, value := range spec {
+		if spec.sameAt(pointer, defaults) {
+			continue
+		}
+
+		field, name, _ := strings.Cut(strings.ToLower(pointer[1:]), "/")
+		isTarget := false
+		switch field {
+		case "type", "application", "environment":
+			isTarget = true
+		case "recipe":
+			d.Recipe, _ = value.(string)
+		case "parameters":
+			isTarget = slices.Contains(databaseParameters, name)
+		case "values":
+			isTarget = !slices.ContainsFunc(clientSettings, func(end string) bool { return strings.HasSuffix(name, end) })
+		case "valuesfrom":
+			isTarget = spec["/values/host"] == nil
+		default:
+			continue
+		}
+
+		inputs[pointer] = value
+		if isTarget {
+			target[pointer] = value
+		}
+	}
+
+	d.Inputs = inputs.hash()
+	d.Target = target.hash()
+	return d
+}
+
+// sameDatabase reports whether both specs lead to the same database once they are applied.
+func (d specDigest) sameDatabase(other specDigest) bool {
+	return d.Target == other.Target && d.Recipe == other.Recipe
+}

@@ -1,0 +1,86 @@
+package adoption
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/radial-project/radial/api/radapp"
+)
+
+// A workload that needs a correction gets the condition Stalled in its status annotation. Only Argo CD's health check reads it,
+// because a sync has no time limit and would never take the next commit. The hold itself goes on, and ends when the data comes.
+
+// stallDelay leaves a sync the time to write a Recipe after its workload, and a retry the time to succeed.
+const stallDelay = 30 * time.Second
+
+// needsCorrection reports whether the workload waits for something that only a person can change. It is pure.
+func needsCorrection(rep *report, recipes []recipeView) bool {
+	if rep.reason == "" || isHookFailure(rep.reason) {
+		return false
+	}
+
+	needed := rep.phrase == radapp.PhraseFailed || rep.reason == radapp.ReasonEnvironmentNotFound
+	for _, v := range recipes {
+		switch {
+		case v.cause == "", v.source == recalled:
+		case v.recipe == nil, recipeNeedsCorrection(v.recipe):
+			needed = true
+		case recipeRuns(v.recipe):
+			return false
+		}
+	}
+	return needed
+}
+
+// detectStall marks the report once the same version of the workload and of its Recipes has needed a correction for [stallDelay].
+func (p *pass) detectStall(context.Context) error {
+	w, s := p.current, p.session
+	if w.finished || !needsCorrection(&p.report, p.recipes) {
+		s.stalledVersion = ""
+		return nil
+	}
+
+	version := w.observedHash
+	for _, v := range p.recipes {
+		if v.recipe != nil {
+			version += fmt.Sprint("/", v.recipe.Generation)
+		}
+	}
+
+	if s.stalledVersion != version {
+		reportedBeforeRestart := s.stallsAt.IsZero() && w.reportedStalled() && parseStatus(w).ObservedHash == w.observedHash
+		s.stalledVersion = version
+		s.stallsAt = p.r.now()
+		if !reportedBeforeRestart {
+			s.stallsAt = s.stallsAt.Add(stallDelay)
+		}
+	}
+
+	remaining := s.stallsAt.Sub(p.r.now())
+	p.report.stalled = remaining <= 0
+	p.report.requeueWithin(remaining)
+	return nil
+}
+
+// reportedStalled avoids decoding the status, because every event needs the answer.
+func (w *Snapshot) reportedStalled() bool {
+	return strings.Contains(w.Annotations[radapp.AnnotationStatus], `"type":"`+radapp.ConditionStalled+`"`)
+}
+
+// stampStall gives the condition Stalled the generation that the workload has with this status, so that a health check can tell
+// whether it describes the latest change. Writing an annotation raises the generation of a Deployment.
+func (s workloadStatus) stampStall(w *Snapshot) {
+	stalled := meta.FindStatusCondition(s.Conditions, radapp.ConditionStalled)
+	if stalled == nil {
+		return
+	}
+
+	stalled.ObservedGeneration = w.Generation
+	if w.kind == deploymentKind && s.encode() != w.Annotations[radapp.AnnotationStatus] {
+		stalled.ObservedGeneration++
+	}
+}
