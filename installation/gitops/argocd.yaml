@@ -42,11 +42,15 @@ data:
       return is("Healthy", "The Job has completed")
     end
 
-    -- The report may describe an earlier version of the workload, so a failure in it does not fail the sync.
+    -- The report may describe an earlier version of the workload, so only a stall of this generation fails the sync.
     local report = annotations["radapp.io/status"]
     if annotations["radapp.io/held"] or report and not string.find(report, '"phrase":"Ready"', 1, true) then
-      return is("Progressing", "Radial has not connected it; run: radial why -n " .. obj.metadata.namespace .. " " ..
-        string.lower(obj.kind) .. "/" .. obj.metadata.name)
+      local why = "; run: radial why -n " .. obj.metadata.namespace .. " " .. string.lower(obj.kind) .. "/" .. obj.metadata.name
+      local stalledAt = string.match(report or "", '"type":"Stalled","status":"True","observedGeneration":(%d+)')
+      if stalledAt and tonumber(stalledAt) == obj.metadata.generation then
+        return is("Degraded", "Radial cannot connect it without a correction" .. why)
+      end
+      return is("Progressing", "Radial has not connected it" .. why)
     end
 
     if obj.kind == "CronJob" then
@@ -89,3 +93,9 @@ data:
   resource.customizations.useOpenLibs.apps_DaemonSet: "true"
   resource.customizations.useOpenLibs.batch_Job: "true"
   resource.customizations.useOpenLibs.batch_CronJob: "true"
+  # The entry that connects a Job is no drift. Self-heal would otherwise run a Job with Replace=true again and again.
+  resource.customizations.ignoreDifferences.batch_Job: |
+    jqPathExpressions:
+      - >-
+        .spec.template.spec | (.containers, .initContainers) | .[]? | .envFrom[]?
+        | select((.secretRef.name // "") | endswith("-job.connections.radapp.io"))

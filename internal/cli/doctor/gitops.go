@@ -62,6 +62,11 @@ func (e *examination) checkArgoCD(ctx context.Context) error {
 				Object:   Object{Kind: "ConfigMap", Namespace: cm.Namespace, Name: cm.Name},
 				Cause:    "Argo CD may report success while a Recipe is not ready, because it lacks Radial's check of: " + strings.Join(missing, ", "),
 				NextStep: "add installation/gitops/argocd.yaml to it (docs/guides/gitops.md)"})
+		} else if effects := outdatedInArgoCD(&cm); len(effects) > 0 {
+			e.add(Finding{Severity: Warning, Reason: reasonHealthChecksMissing,
+				Object:   Object{Kind: "ConfigMap", Namespace: cm.Namespace, Name: cm.Name},
+				Cause:    "Argo CD has only a part of Radial's settings: " + strings.Join(effects, ", and "),
+				NextStep: "add installation/gitops/argocd.yaml to it again (docs/guides/gitops.md)"})
 		}
 	}
 	return nil
@@ -79,6 +84,17 @@ func missingInArgoCD(settings *corev1.ConfigMap) (kinds []string) {
 		}
 	}
 	return kinds
+}
+
+// outdatedInArgoCD says what goes wrong with the settings of an earlier version.
+func outdatedInArgoCD(settings *corev1.ConfigMap) (effects []string) {
+	if !strings.Contains(settings.Data["resource.customizations.health.apps_Deployment"], radapp.ConditionStalled) {
+		effects = append(effects, "a sync with a mistaken connection never ends")
+	}
+	if !strings.Contains(settings.Data["resource.customizations.ignoreDifferences.batch_Job"], radapp.GroupVersion.Group) {
+		effects = append(effects, "self-heal can run a connected Job again and again")
+	}
+	return effects
 }
 
 // checkFlux examines the objects of a kind that have applied a connected workload.

@@ -50,4 +50,7 @@ func TestMissingHealthChecksAreReportedUntilTheShippedOnesAreAdded(t *testing.T)
 	f.kubectl("patch kustomization/app helmrelease/app" + files + "flux.yaml")
 	f.kubectl(`patch kustomization app --type merge -p {"spec":{"wait":true}}`)
 	want()
+
+	f.kubectl(`patch configmap argocd-cm --type merge -p {"data":{"resource.customizations.ignoreDifferences.batch_Job":null}}`)
+	want("ConfigMap: self-heal can run a connected Job again and again")
 }
