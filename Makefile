@@ -271,7 +271,7 @@ check-lint: $(BIN)/staticcheck ## Run staticcheck on the main module and devclus
 	cd devcluster && $(BIN)/staticcheck -tags=$(SLOW_TAGS),prebuilt ./...
 
 .PHONY: check-architecture
-check-architecture: ## Check the layers, the links of the docs, and that the server has no bare go statement
+check-architecture: ## Check the layers, the style of new lines, the links of the docs, and that the server has no bare go statement
 	go test -vet=off ./test/architecture
 
 .PHONY: check-modules
@@ -298,7 +298,7 @@ check-scripts: ## Check the syntax of shell scripts, and of the targets that CI 
 	@$(MAKE) --dry-run --old-file=slow-programs long-main long-devcluster long-dashboard long-real-node race fault soak fuzz conformance compat bench test-flux test-realnode release >/dev/null
 
 .PHONY: check-size
-check-size: ## Check that no Go file exceeds 800 lines (warns above 700)
+check-size: ## Check that no Go file exceeds 800 lines of code (warns above 700)
 	@tools/check-size.sh 700 800
 
 include test/tests.mk

@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
 # check-size.sh WARN FAIL warns about Go files longer than WARN lines and fails for those longer than FAIL.
-# Generated files are exempt. A long file usually mixes concepts that would be easier to find in separate files.
+# Blank lines, comments and generated files do not count.
+# A long file usually mixes concepts that would be easier to find in separate files.
 set -euo pipefail
 warn=$1 fail=$2 bad=0
 while read -r file; do
   [ -f "$file" ] || continue
-  lines=$(wc -l <"$file")
+  lines=$(grep -cvE '^[[:space:]]*(//|$)' "$file")
   [ "$lines" -gt "$warn" ] || continue
   ! head -n 20 "$file" | grep -qE '^// Code generated .* DO NOT EDIT\.$' || continue
   if [ "$lines" -gt "$fail" ]; then
-    echo "$file: $lines lines, more than $fail: split it by concept" >&2
+    echo "$file: $lines lines of code, more than $fail: split it by concept" >&2
     bad=1
   else
-    echo "$file: $lines lines, more than $warn" >&2
+    echo "$file: $lines lines of code, more than $warn" >&2
   fi
 done < <(git ls-files -co --exclude-standard -- '*.go')
 exit "$bad"

@@ -26,30 +26,44 @@ func TestLinesAndFunctionsAreShort(t *testing.T) {
 		if ast.IsGenerated(file) {
 			continue
 		}
-		for i, line := range strings.Split(source, "\n") {
+		lines := strings.Split(source, "\n")
+		for i, line := range lines {
 			if n := utf8.RuneCountInString(line); n > maxLineLength {
 				t.Errorf("%s:%d has %d characters, want at most %d", name, i+1, n, maxLineLength)
 			}
 		}
 		for _, declaration := range file.Decls {
 			if f, ok := declaration.(*ast.FuncDecl); ok && !strings.HasSuffix(name, "_test.go") {
-				if n := linesWithoutTables(positions, f); n > maxFunctionLines {
-					t.Errorf("%s: %s has %d lines, want at most %d", name, f.Name, n, maxFunctionLines)
+				if n := linesOfCode(lines, positions, f); n > maxFunctionLines {
+					t.Errorf("%s: %s has %d lines of code, want at most %d", name, f.Name, n, maxFunctionLines)
 				}
 			}
 		}
 	}
 }
 
-func linesWithoutTables(positions *token.FileSet, f *ast.FuncDecl) int {
-	lines := func(n ast.Node) int { return positions.Position(n.End()).Line - positions.Position(n.Pos()).Line + 1 }
-	total := lines(f)
+// linesOfCode counts the lines of a function without blank lines and comments. A table counts as one line.
+func linesOfCode(source []string, positions *token.FileSet, f *ast.FuncDecl) int {
+	lines := func(n ast.Node) []string {
+		return source[positions.Position(n.Pos()).Line-1 : positions.Position(n.End()).Line]
+	}
+
+	total := countCode(lines(f))
 	ast.Inspect(f, func(n ast.Node) bool {
 		_, literal := n.(*ast.CompositeLit)
-		if literal && lines(n) >= minTableLines {
-			total -= lines(n) - 1
+		if literal && len(lines(n)) >= minTableLines {
+			total -= countCode(lines(n)) - 1
 		}
 		return !literal
 	})
 	return total
+}
+
+func countCode(lines []string) (count int) {
+	for _, line := range lines {
+		if text := strings.TrimSpace(line); text != "" && !strings.HasPrefix(text, "//") {
+			count++
+		}
+	}
+	return count
 }
