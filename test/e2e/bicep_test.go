@@ -8,15 +8,16 @@ import (
 	"testing"
 )
 
-// testBicepExample deploys the Bicep file of the README with the command that the README shows.
+// testBicepExample deploys the Bicep file that the tutorial shows.
 func (i installation) testBicepExample(t *testing.T) {
 	const example = "../../examples/bicep/shop.bicep"
 	source, err := os.ReadFile(example)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if readme, err := os.ReadFile("../../README.md"); err != nil || !strings.Contains(string(readme), string(source)) {
-		t.Errorf("the README does not show %s as it is (%v)", example, err)
+	tutorial, err := os.ReadFile("../../docs/start/first-bicep-application.md")
+	if err != nil || !strings.Contains(string(tutorial), string(source)) {
+		t.Errorf("the tutorial does not show %s as it is (%v)", example, err)
 	}
 	i.mustRun(t, "bicep", "lint", "--strict", example)
 	i.mustRun(t, "deploy", example)
