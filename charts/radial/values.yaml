@@ -124,7 +124,7 @@ workers:
   # Run the workers in a separate Deployment. Requires PostgreSQL.
   separate: false
   # Image of the pods that run OpenTofu or build scripts, with or without a separate Deployment. Defaults to
-  # radial-worker in image.registry (docs/guides/images.md#the-worker-image).
+  # radial-worker in image.registry (docs/operate/chart.md#the-worker-image).
   image: ""
   sandbox:
     # Give each run of them its own user. The server then runs as root with few capabilities, which the baseline Pod

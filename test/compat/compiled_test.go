@@ -84,11 +84,16 @@ func readCompiled(t *testing.T) compiledFiles {
 
 func TestCompiledExceptionsAreDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "compatibility.md"))
-	if err != nil {
-		t.Fatal(err)
+	pages := []string{"docs/reference/compatibility.md", "docs/development/comparisons.md"}
+	var text string
+	for _, name := range pages {
+		page, err := os.ReadFile(filepath.Join("..", "..", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		text += strings.Join(strings.Fields(string(page)), " ")
 	}
-	text := strings.Join(strings.Fields(string(page)), " ")
+
 	all := readCompiled(t)
 	var reasons []string
 	for _, n := range all.NotRun {
@@ -103,7 +108,7 @@ func TestCompiledExceptionsAreDocumented(t *testing.T) {
 	}
 	for _, why := range reasons {
 		if !strings.Contains(text, why) {
-			t.Errorf("docs/reference/compatibility.md does not contain %q", why)
+			t.Errorf("none of %v contains %q", pages, why)
 		}
 	}
 }

@@ -13,8 +13,9 @@
     - topic: all
       text: >-
         The [recovery window](guides/recovery.md) is off after an upgrade. Set `recovery.window=7d` once all replicas are new. The chart
-        grants the right to change volumes, in members too; `recovery.enabled=false` withholds it. Before a rollback, turn the window off
-        and purge.
+        grants the right to change volumes, in members too; `recovery.enabled=false` withholds it. Before a rollback, turn the window off and purge.
+        In an existing directory of developer mode with the simulated node, databases still get no volumes: use a new directory, or
+        `radial env create NAME --bundled-recipes`.
     - topic: all
       critical: true
       text: >-
@@ -52,7 +53,7 @@
         `--public-parameter`.
     - topic: all
       text: >-
-        A parameter that an earlier release sealed stays hidden as a whole until you set it again.
+        A parameter that an earlier version sealed stays hidden as a whole until you set it again.
     - topic: all
       critical: true
       text: >-
@@ -174,7 +175,7 @@
       critical: true
       text: >-
         Settings of a stack's or recipe's own Azure resource, such as `blobServices/default`, now appear among its resources and in drift
-        checks. The earlier release could report a role assignment as deleted or detached while it stayed in force: check `az role
+        checks. Version 0.3.0 could report a role assignment as deleted or detached while it stayed in force: check `az role
         assignment list` for roles that you have withdrawn.
     - topic: terraform
       critical: true
@@ -224,6 +225,7 @@
         A write of a parent now keeps the inline children (security rules, subnets, routes, access policies) that it does not declare.
         Apply each stack or recipe with such lists once unchanged before you remove an item from one: otherwise the item stays in Azure,
         with a warning. That run also records the fields for drift.
+        Until then, a removed field, a change of case and a stack's changed secret are not reported.
     - topic: data
       text: >-
         A backup without a claim requests 4Gi (recipe parameter `backupDisk`), and a restore that plus the backup's size.
@@ -268,7 +270,7 @@
         Terraform module every hour. `drift.mode: off` ends both for an environment.
     - topic: all
       text: >-
-        Earlier releases did not record what they applied, so Radial notices less drift until a resource or a stack runs again. It reports
+        Earlier versions did not record what they applied, so Radial notices less drift until a resource or a stack runs again. It reports
         the deletion of every object that it may watch. While a resource's recipe and inputs are unchanged, it reports a field that
         another manager has set to something other than the recipe's preview has, but neither compares nor repairs an object with
         generated values. A stack's changed fields are not reported, and its objects are not repaired.
@@ -452,7 +454,7 @@
         it [links to](reference/roles.md#secrets-of-an-environment) in other groups. Otherwise its recipes fail and name the grant.
     - topic: roles
       text: >-
-        Earlier releases did not record a writer's groups. A role through a group keeps working for the settings and secret stores that an
+        Earlier versions did not record a writer's groups. A role through a group keeps working for the settings and secret stores that an
         environment links to. For sealed parameters of a pack in another resource group, the last writer of the environment and of its
         Terraform settings needs the role by name, or writes them once more (`PATCH {}`). The same goes for an Owner by name who wrote a
         pack or settings that get the secrets of another resource group.
@@ -672,7 +674,7 @@
     - topic: terraform
       critical: true
       text: >-
-        The first release cannot reseal Terraform state, or restore a backup that contains it. Upgrade every replica and `radial` first.
+        Version 0.1.0 cannot reseal Terraform state, or restore a backup that contains it. Upgrade every replica and `radial` first.
     - topic: terraform
       text: >-
         If you have recipes of the kind `terraform`, review them, and [what modules can reach](guides/terraform.md#server-settings). They
