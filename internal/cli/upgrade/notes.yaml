@@ -13,8 +13,8 @@
     - topic: all
       text: >-
         The [recovery window](guides/recovery.md) is off after an upgrade. Set `recovery.window=7d` once all replicas are new. The chart
-        grants the right to change volumes, in members too; `recovery.enabled=false` withholds it. Before a rollback, turn the window off and purge.
-        In an existing directory of developer mode with the simulated node, databases still get no volumes: use a new directory, or
+        grants the right to change volumes, in members too; `recovery.enabled=false` withholds it. Before a rollback, turn the window off
+        and purge. In an existing directory of developer mode with the simulated node, databases still get no volumes: use a new directory, or
         `radial env create NAME --bundled-recipes`.
     - topic: all
       critical: true
