@@ -7,7 +7,7 @@
 #   text      is Markdown. Links are relative to docs/.
 
 - commit: "6c02c775"
-  name: the third release
+  name: "0.3.0"
   lacks: /planes/radius/local/providers/System.Resources/recovery
   notes:
     - topic: all
@@ -231,7 +231,7 @@
         A backup without a claim requests 4Gi (recipe parameter `backupDisk`), and a restore that plus the backup's size.
 
 - commit: "f0b430e3"
-  name: the second release
+  name: "0.2.0"
   lacks: /planes/radius/local/providers/System.Resources/plans
   notes:
     - topic: all
@@ -496,7 +496,7 @@
         with nothing to roll out.
 
 - commit: "3303ff6"
-  name: the first release
+  name: "0.1.0"
   lacks: /planes/radius/local/providers/System.Resources/permissions
   notes:
     - topic: all
