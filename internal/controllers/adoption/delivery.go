@@ -198,7 +198,7 @@ func (p *pass) revokeDeliveries(ctx context.Context, recipe *radapp.Recipe) erro
 	if d, _ := p.r.deliveries().get(recipe.UID, p.key.Namespace); d.revoked {
 		return nil
 	}
-	denial := delivery{RecipeUID: recipe.UID, ReadAt: p.r.now()}
+	denial := delivery{RecipeUID: recipe.UID, Spec: digestOfRecipe(recipe), ReadAt: p.r.now()}
 	p.r.deliveries().add(p.key.Namespace, denial)
 
 	secrets, err := p.secretsOfConsumers(ctx, recipe)
