@@ -128,8 +128,8 @@ type session struct {
 	hasGrants bool
 	// hookResource is the container resource for which a hook Job has a tombstone.
 	hookResource core.ID
-	// hookRelease is the Helm release of a hook Job. It is nil before the search, and zero if that has found none.
-	hookRelease *helmReleaseID
+	// hookRelease is the Helm release of a hook Job, once it has been found.
+	hookRelease helmReleaseID
 	// stalledVersion identifies the workload and its Recipes while they need a correction, which is reported from stallsAt on.
 	stalledVersion string
 	stallsAt       time.Time

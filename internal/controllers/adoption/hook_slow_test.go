@@ -70,3 +70,17 @@ func TestGitOpsRollbackOfAHeldChangeToRecreateRestoresTheRollingUpdate(t *testin
 		t.Errorf("the strategy of the failed revision has remained: %s", marshal(w.object))
 	}
 }
+
+func TestGitOpsAbandonedFirstHookDoesNotStartWhenALaterReleaseBringsItsRecipe(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	helm, manifests := helmWaiters["Helm 4"](t, s), []string{helmHook("pre-install"), existingRecipe(1, "")}
+	helm.wantTimeout(t, "before the Recipe", manifests...)
+	job := s.awaitWorkload(t, jobKind.parse(t, s.ns, "", plainPod), radapp.ReasonRecipeNotFound).object
+
+	helm.sync(t, manifests)
+	ended := await(t, s.user, jobKind.newList(), kube.ObjectKeyFromObject(job), "the Job's end", jobFinished)
+	if len(s.pods(t)) > 0 {
+		t.Errorf("the hook has run: %+v", ended.Status)
+	}
+}

@@ -106,18 +106,15 @@ func (w *Snapshot) writtenBy(tool string) bool {
 // cannot be found is left to start.
 func (p *pass) findHookRelease(ctx context.Context) error {
 	s := p.session
-	if s.hookRelease == nil {
+	if s.hookRelease.name == "" { // Each pass searches again, because the Recipe that ends the hold may be the first trace.
 		id, err := p.searchHookRelease(ctx)
-		if err != nil {
+		if id.name == "" || err != nil {
 			return err
 		}
-		s.hookRelease = &id
-	}
-	if s.hookRelease.name == "" {
-		return nil
+		s.hookRelease = id
 	}
 
-	history := p.r.helmHistory(*s.hookRelease)
+	history := p.r.helmHistory(s.hookRelease)
 	revision, err := history.awaiting(ctx, p.current, p.r.now())
 	if err != nil {
 		return err
