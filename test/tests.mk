@@ -19,7 +19,13 @@ PROMISESTIME ?= 10m
 TEST_JOBS    ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 TEST_GOGC    := 400
 GO_TEST_FLAGS = -vet=off -p=$(TEST_JOBS) -timeout=$(TEST_TIMEOUT)
-TESTRUN       = $(TEST_ENV) GOGC=$(TEST_GOGC) $(BIN)/testrun
+TESTRUN       = $(TEST_ENV) GOGC=$(TEST_GOGC) $(BIN)/testrun $(SKIPS)
+
+RETRY := -flaky=$(CURDIR)/test/flaky.txt
+
+# With CHECK_SKIPS=1, as in .ci/run, a skip fails the run unless the list expects it on a machine like this one.
+LACKS = $(if $(filter 1,$(CONTAINERS)),,containers) $(if $(shell command -v micromamba;),,micromamba)
+SKIPS = $(if $(filter 1,$(CHECK_SKIPS)),-skips=$(CURDIR)/test/skips.txt -without='$(strip $(LACKS))')
 
 # part NAME runs one part of a tier. Its arguments follow: flags of testrun, packages, --, and flags of go test.
 RESULTS = $(BIN)/test-results
@@ -28,7 +34,7 @@ part    = $(TESTRUN) -results=$(RESULTS) -part=$(1)
 # run-parts JOBS TARGETS runs all parts, also after a failure. summary ends a recipe that began with start.
 start     = rm -rf $(RESULTS); mkdir -p $(RESULTS); failed=
 run-parts = $(MAKE) --no-print-directory -k -j$(1) $(2) || failed=1
-summary   = $(BIN)/testrun -report -results=$(RESULTS) || failed=1; echo "The tests took $$SECONDS seconds."; \
+summary   = $(TESTRUN) -report -results=$(RESULTS) || failed=1; echo "The tests took $$SECONDS seconds."; \
 	[ -z "$$failed" ] || { echo "Tests failed: see the lines with FAIL and *** above." >&2; exit 1; }
 
 .PHONY: testrun
@@ -114,7 +120,7 @@ gate-browser:
 	@$(call in-browser,npx playwright test --grep @gate)
 
 # slow-tests FLAGS runs either the slow tests of the main module that test/long.txt lists, or the others.
-slow-tests = $(call part,main) -retry -tags=$(SLOW_TAGS) -only=slow -long-list=test/long.txt $(1) $(LONGEST_SLOW) ./... \
+slow-tests = $(call part,main) $(RETRY) -tags=$(SLOW_TAGS) -only=slow -long-list=test/long.txt $(1) $(LONGEST_SLOW) ./... \
 	-- $(GO_TEST_FLAGS) $(TESTFLAGS)
 
 # These browser tests check what the dashboard shows to whom.
@@ -124,24 +130,24 @@ CI_BROWSER_TESTS := access.spec
 ci-main:
 	@$(call slow-tests)
 ci-postgresql:
-	@RADIAL_TEST_STORE=postgres $(call part,postgresql) -retry -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+	@RADIAL_TEST_STORE=postgres $(call part,postgresql) $(RETRY) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 ci-dashboard:
-	@$(call in-browser,npx playwright test --grep $(CI_BROWSER_TESTS) --grep-invert @gate --retries=1)
+	@$(call in-browser,npx playwright test --grep $(CI_BROWSER_TESTS) --grep-invert @gate)
 
 .PHONY: long-main long-older-kubernetes long-devcluster long-dashboard long-real-node
 long-main:
 	@$(call slow-tests,-long)
 long-older-kubernetes:
-	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) -retry -tags=$(SLOW_TAGS) ./internal/controllers/adoption \
+	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) $(RETRY) -tags=$(SLOW_TAGS) ./internal/controllers/adoption \
 	  -- $(GO_TEST_FLAGS) -run='$(OLDER_TESTS)' $(TESTFLAGS)
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.
 long-devcluster: TEST_GOGC :=
 long-devcluster:
-	@cd devcluster && $(call part,devcluster) -retry -tags=$(SLOW_TAGS) ./e2e -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+	@cd devcluster && $(call part,devcluster) $(RETRY) -tags=$(SLOW_TAGS) ./e2e -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 long-dashboard:
-	@$(call in-browser,npx playwright test --grep-invert '@gate|$(CI_BROWSER_TESTS)' --retries=1)
+	@$(call in-browser,npx playwright test --grep-invert '@gate|$(CI_BROWSER_TESTS)')
 long-real-node:
-	@if reason=$$(tools/can-run-containers.sh); then RADIAL_REAL_NODE=1 $(call part,real-node) -retry $(REAL_NODE_TESTS); \
+	@if reason=$$(tools/can-run-containers.sh); then RADIAL_REAL_NODE=1 $(call part,real-node) $(RETRY) $(REAL_NODE_TESTS); \
 	else echo "NOT TESTED: the real node: $$reason."; fi
 
 # A machine can run only one real node, so the packages run one after another.
@@ -165,8 +171,19 @@ test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in 
 	@$(call in-browser,npm test && npx playwright test)
 
 # By default each process waits a second at its exit, and the tests of the command line start hundreds.
+race race-short: export GORACE := atexit_sleep_ms=0
+
+# These packages share state between goroutines. The detector compiles all dependencies again, so the packages that import
+# Kubernetes' clients are left to `make race`.
+CONCURRENT := ./internal/runtime/... ./internal/platform/process ./internal/platform/httpclient ./internal/store/changefeed \
+	./internal/store/sqlite ./internal/store/seal ./internal/controlplane/audit ./internal/controlplane/manifest \
+	./internal/controlplane/quota ./internal/controlplane/worker
+
+.PHONY: race-short
+race-short: testrun ## Run the quick tests of the concurrent packages with the race detector (needs a C compiler)
+	CGO_ENABLED=1 $(TESTRUN) -tags=$(TAGS) $(CONCURRENT) -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
+
 .PHONY: race
-race: export GORACE := atexit_sleep_ms=0
 race: slow-programs ## Run the Go tests of all tiers with the race detector
 	CGO_ENABLED=1 $(TESTRUN) -tags=$(SLOW_TAGS) $(LONGEST_SLOW) ./... -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)
 	CGO_ENABLED=1 RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -race $(TESTFLAGS)

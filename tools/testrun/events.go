@@ -27,7 +27,8 @@ type result struct {
 	Part, Package, Test string
 	Outcome             outcome
 	Seconds             float64
-	Reason              string // why the test was skipped
+	Reason              string // why the test was skipped, or the listed cause of a flaky one
+	Output              string // all that a skipped test printed
 	Complete            bool   // the package ran all its tests, without a panic, a timeout or an early exit
 }
 
@@ -85,6 +86,7 @@ func (p runningPackage) finishTest(e event, out io.Writer) result {
 		fmt.Fprintf(out, "=== FAIL %s\n%s", r.name(), p[e.Test])
 	case skip:
 		r.Reason = skipReason(p[e.Test])
+		r.Output = p[e.Test]
 	}
 	delete(p, e.Test)
 	return r
@@ -118,7 +120,7 @@ var logPrefix = regexp.MustCompile(`(?m)^\s+[\w.-]+\.go:\d+: `)
 func skipReason(output string) string {
 	output, _, _ = strings.Cut(output, "--- SKIP")
 	messages := logPrefix.Split(output, -1)
-	if reason := strings.Join(strings.Fields(messages[len(messages)-1]), " "); reason != "" {
+	if reason := singleSpaced(messages[len(messages)-1]); reason != "" {
 		return reason
 	}
 	return "no reason was given"

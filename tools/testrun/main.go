@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -23,9 +24,10 @@ import (
 var errFailed = errors.New("tests failed")
 
 type options struct {
-	results, part string
-	report        bool
-	sharedCluster bool
+	results, part   string
+	report          bool
+	sharedCluster   bool
+	skipList, lacks string
 	suite
 }
 
@@ -39,7 +41,12 @@ func main() {
 	flag.StringVar(&o.onlyTag, "only", "", "run only the tests in files that need this tag")
 	flag.StringVar(&o.longList, "long-list", "", "with -only, leave out the tests that this file lists")
 	flag.BoolVar(&o.long, "long", false, "run the tests of -long-list instead of the others")
-	flag.BoolVar(&o.retry, "retry", false, "run a failed test once more, alone, and name it as flaky if it then passes")
+	flag.Func("flaky", "run a failed test once more, alone, if this `file` lists it", func(file string) (err error) {
+		o.flaky, err = readFlaky(file)
+		return err
+	})
+	flag.StringVar(&o.skipList, "skips", "", "fail the summary for a skip that this file does not list")
+	flag.StringVar(&o.lacks, "without", "", "what this machine lacks, as the headings of -skips name it, separated by spaces")
 	flag.Parse()
 	o.packages = flag.Args()
 	if i := slices.Index(o.packages, "--"); i >= 0 {
@@ -58,7 +65,7 @@ func run(o options) (err error) {
 		if err != nil {
 			return err
 		}
-		return report(o.out, results)
+		return o.summarize(results)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -78,7 +85,7 @@ func run(o options) (err error) {
 		return err
 	}
 	if o.results == "" {
-		return report(o.out, results)
+		return o.summarize(results)
 	}
 	if err := save(o.results, o.part, results); err != nil {
 		return err
@@ -87,4 +94,22 @@ func run(o options) (err error) {
 		return errFailed
 	}
 	return nil
+}
+
+// summarize prints the summary, and returns errFailed for a failure or an unexpected skip.
+func (o options) summarize(results []result) error {
+	verdict := report(o.out, results)
+	if o.skipList == "" {
+		return verdict
+	}
+
+	expected, err := readSkips(o.skipList, strings.Fields(o.lacks))
+	if err != nil {
+		return err
+	}
+	for _, r := range unexpectedSkips(results, expected) {
+		fmt.Fprintf(o.out, "FAILED: %s was skipped, which %s does not expect: %s\n", r.label(), o.skipList, r.Reason)
+		verdict = errFailed
+	}
+	return verdict
 }

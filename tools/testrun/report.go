@@ -58,7 +58,7 @@ func report(out io.Writer, results []result) error {
 		}
 		switch {
 		case r.Outcome == flaky:
-			fmt.Fprintf(out, "FLAKY: %s failed and then passed alone; find the cause and fix it\n", r.label())
+			fmt.Fprintf(out, "FLAKY: %s failed and then passed alone; its listed cause: %s\n", r.label(), r.Reason)
 		case r.failed() && (r.Test == "" || r.isTopLevel()):
 			fmt.Fprintf(out, "FAILED: %s\n", r.label())
 			failed = true
@@ -89,20 +89,30 @@ func printSlowest(out io.Writer, results []result) {
 	fmt.Fprintln(out)
 }
 
-// printSkipped lists the tests that ran in no part, grouped by reason, and returns their number.
-func printSkipped(out io.Writer, results []result) (count int) {
+// neverRun returns one result for each test that was skipped in all parts.
+func neverRun(results []result) (skipped []result) {
 	handled := map[string]bool{}
 	for _, r := range results {
 		handled[r.name()] = handled[r.name()] || r.Outcome != skip
 	}
-	byReason := map[string][]string{}
+
 	for _, r := range results {
 		if !handled[r.name()] {
 			handled[r.name()] = true
-			byReason[r.Reason] = append(byReason[r.Reason], r.name())
-			count++
+			skipped = append(skipped, r)
 		}
 	}
+	return skipped
+}
+
+// printSkipped lists the tests that ran in no part, grouped by reason, and returns their number.
+func printSkipped(out io.Writer, results []result) (count int) {
+	byReason := map[string][]string{}
+	for _, r := range neverRun(results) {
+		byReason[r.Reason] = append(byReason[r.Reason], r.name())
+		count++
+	}
+
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
 		fmt.Fprintf(out, "NOT TESTED: %s\n", reason)
 		for _, name := range slices.Sorted(slices.Values(byReason[reason])) {

@@ -8,7 +8,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -70,15 +69,13 @@ func (s *suite) selectTests(ctx context.Context) error {
 // filterByList returns the tests that are in a list, or those that are not. A line of the list is a package's directory,
 // optionally followed by one of its tests, and # begins a comment. A line that matches no test is an error.
 func filterByList(tests []test, list string, wantListed bool) ([]test, error) {
-	text, err := os.ReadFile(list)
+	entries, err := readList(list)
 	if err != nil {
 		return nil, err
 	}
 	listed := map[test]bool{}
-	for line := range strings.Lines(string(text)) {
-		line, _, _ = strings.Cut(line, "#")
-		entry := strings.Join(strings.Fields(line), " ")
-		matched := entry == ""
+	for _, entry := range entries {
+		matched := false
 		for _, t := range tests {
 			if entry == t.dir || entry == t.dir+" "+t.name {
 				listed[t], matched = true, true

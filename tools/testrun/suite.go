@@ -19,9 +19,9 @@ type suite struct {
 	packages, flags []string
 	env             []string
 	tags, onlyTag   string
-	longList        string // the file that lists the long tests; empty means that length selects nothing
-	long            bool   // select the long tests instead of the others
-	retry           bool
+	longList        string            // the file that lists the long tests; empty means that length selects nothing
+	long            bool              // select the long tests instead of the others
+	flaky           map[string]string // the cause of each test that may be retried, by its name
 	out             io.Writer
 }
 
@@ -49,10 +49,10 @@ func (s *suite) prepare(ctx context.Context) error {
 	return nil
 }
 
-// run runs the tests, and retries failed ones if the suite allows that.
+// run runs the tests, and retries the failed ones that are listed as flaky.
 func (s *suite) run(ctx context.Context) ([]result, error) {
 	results, err := s.goTest(ctx, slices.Concat(s.packages, s.flags))
-	if err != nil || !s.retry {
+	if err != nil {
 		return results, err
 	}
 	for i := range results {
@@ -65,38 +65,45 @@ func (s *suite) run(ctx context.Context) ([]result, error) {
 	return results, nil
 }
 
-// retryPackage runs each failed test of a package once more. The package passes if there were such tests and all pass.
+// retryPackage runs each failed and listed test of a package once more. The package passes if all its failed tests then pass.
 func (s *suite) retryPackage(ctx context.Context, pkg *result, results []result) error {
-	retried, passed := 0, 0
+	failed, passed := 0, 0
 	for i := range results {
 		test := &results[i]
 		if test.Package != pkg.Package || !test.isTopLevel() || !test.failed() {
 			continue
 		}
+
+		failed++
+		cause, listed := s.flaky[test.name()]
+		if !listed {
+			continue
+		}
+
 		fmt.Fprintf(s.out, "running %s again, alone\n", test.name())
 		again, err := s.goTest(ctx, slices.Concat([]string{test.Package}, s.flags,
 			[]string{"-count=1", "-run=^" + regexp.QuoteMeta(test.Test) + "$"}))
 		if err != nil {
 			return err
 		}
-		retried++
 		ran := slices.ContainsFunc(again, func(r result) bool { return r.Test == test.Test && r.Outcome == pass })
 		if ran && !slices.ContainsFunc(again, result.failed) {
-			markFlaky(*test, results)
+			markFlaky(*test, cause, results)
 			passed++
 		}
 	}
-	if retried > 0 && passed == retried {
+	if failed > 0 && passed == failed {
 		pkg.Outcome = pass
 	}
 	return nil
 }
 
 // markFlaky marks a failed test as flaky, together with its failed subtests.
-func markFlaky(test result, results []result) {
+func markFlaky(test result, cause string, results []result) {
 	for i, r := range results {
 		if topLevel, _, _ := strings.Cut(r.Test, "/"); r.Package == test.Package && topLevel == test.Test && r.failed() {
 			results[i].Outcome = flaky
+			results[i].Reason = cause
 		}
 	}
 }

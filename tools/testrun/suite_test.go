@@ -20,6 +20,7 @@ func TestPanicsOnce(t *testing.T) { if first(t) { panic("broken") } }
 func TestExitsOnce(t *testing.T)  { if first(t) { os.Exit(3) } }
 func TestHangs(t *testing.T)      { t.Parallel(); time.Sleep(time.Hour) }
 func TestFailsOnce(t *testing.T)  { if first(t) { t.Error("too early") } }
+func TestUnlisted(t *testing.T)   { if first(t) { t.Error("too early") } }
 func TestPartIsFlaky(t *testing.T) { once := first(t); t.Run("part", func(t *testing.T) { if once { t.Error("too early") } }) }
 
 func first(t *testing.T) bool { return os.Mkdir(t.Name(), 0o700) == nil }
@@ -36,6 +37,11 @@ func TestLong(t *testing.T) { t.Skip("from the list") }
 `
 
 func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
+	listed := map[string]string{}
+	for _, name := range []string{"Fails", "FailsOnce", "PartIsFlaky", "PanicsOnce", "ExitsOnce", "Hangs"} {
+		listed["sample Test"+name] = "a known cause"
+	}
+
 	for name, c := range map[string]struct {
 		suite         suite
 		fails         bool
@@ -48,23 +54,28 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 		"a failure is not retried by default": {
 			suite: suite{flags: []string{"-run=FailsOnce"}}, fails: true, want: "FAILED: sample TestFailsOnce\n", wantNot: "again",
 		},
+		"an unlisted test that fails once fails the run, also beside a listed one": {
+			suite: suite{flags: []string{"-run=FailsOnce|Unlisted"}, flaky: listed}, fails: true,
+			want: "FAILED: sample TestUnlisted\nFAILED: sample\n", wantNot: "TestUnlisted again",
+		},
 		"a test that passes alone is named as flaky": {
-			suite: suite{flags: []string{"-run=FailsOnce"}, retry: true}, want: "FLAKY: sample TestFailsOnce ", wantNot: "FAILED",
+			suite: suite{flags: []string{"-run=FailsOnce"}, flaky: listed}, want: "FLAKY: sample TestFailsOnce ", wantNot: "FAILED",
 		},
 		"a test whose part passes alone is named as flaky": {
-			suite: suite{flags: []string{"-run=PartIsFlaky"}, retry: true}, want: "FLAKY: sample TestPartIsFlaky ", wantNot: "FAILED",
+			suite: suite{flags: []string{"-run=PartIsFlaky"}, flaky: listed}, want: "FLAKY: sample TestPartIsFlaky ", wantNot: "FAILED",
 		},
 		"a test that fails twice fails the run": {
-			suite: suite{flags: []string{"-run=TestFails"}, retry: true}, fails: true, want: "got 1, want 2", wantNot: "FLAKY: sample TestFails ",
+			suite: suite{flags: []string{"-run=TestFails"}, flaky: listed}, fails: true,
+			want: "got 1, want 2", wantNot: "FLAKY: sample TestFails ",
 		},
 		"a panic is not retried, because later tests did not run": {
-			suite: suite{flags: []string{"-run=PanicsOnce"}, retry: true}, fails: true, want: "panic: broken", wantNot: "FLAKY",
+			suite: suite{flags: []string{"-run=PanicsOnce"}, flaky: listed}, fails: true, want: "panic: broken", wantNot: "FLAKY",
 		},
 		"an early exit names the running test": {
-			suite: suite{flags: []string{"-run=ExitsOnce"}, retry: true}, fails: true, want: "FAILED: sample TestExitsOnce\n", wantNot: "FLAKY",
+			suite: suite{flags: []string{"-run=ExitsOnce"}, flaky: listed}, fails: true, want: "FAILED: sample TestExitsOnce\n", wantNot: "FLAKY",
 		},
 		"a timeout shows where the test hangs": {
-			suite: suite{flags: []string{"-run=Hangs|Passes", "-timeout=1s"}, retry: true}, fails: true, want: "time.Sleep", wantNot: "again",
+			suite: suite{flags: []string{"-run=Hangs|Passes", "-timeout=1s"}, flaky: listed}, fails: true, want: "time.Sleep", wantNot: "again",
 		},
 		"only the tests of one tag run": {
 			suite: suite{tags: "other,slow", onlyTag: "slow"}, want: "sample TestSlow\n\n0 passed, 0 failed, 2 skipped\n", wantNot: "CHECKOUT",
@@ -109,6 +120,16 @@ func TestListOfLongTestsCannotGoStale(t *testing.T) {
 	_, err := filterByList([]test{{dir: "a", name: "TestA"}, {dir: "b", name: "TestB"}}, list, true)
 	if err == nil || !strings.Contains(err.Error(), `"b TestRenamed"`) {
 		t.Errorf("got %v, want an error that names the line", err)
+	}
+}
+
+func TestUnexpectedSkipFailsTheSummary(t *testing.T) {
+	var out strings.Builder
+	o := options{skipList: "../../test/skips.txt", suite: suite{out: &out}}
+
+	err := o.summarize([]result{{Package: "p", Test: "TestA", Outcome: skip}})
+	if err == nil || !strings.Contains(out.String(), "FAILED: p TestA was skipped") {
+		t.Errorf("got %v and the summary:\n%s", err, &out)
 	}
 }
 
