@@ -4,9 +4,7 @@
 # A long file usually mixes concepts that would be easier to find in separate files.
 set -euo pipefail
 warn=$1 fail=$2 bad=0
-while read -r file; do
-  [ -f "$file" ] || continue
-  lines=$(grep -cvE '^[[:space:]]*(//|$)' "$file")
+while IFS=: read -r file lines; do
   [ "$lines" -gt "$warn" ] || continue
   ! head -n 20 "$file" | grep -qE '^// Code generated .* DO NOT EDIT\.$' || continue
   if [ "$lines" -gt "$fail" ]; then
@@ -15,5 +13,5 @@ while read -r file; do
   else
     echo "$file: $lines lines of code, more than $warn" >&2
   fi
-done < <(git ls-files -co --exclude-standard -- '*.go')
+done < <(git grep --untracked --count -vE '^[[:space:]]*(//|$)' -- '*.go')
 exit "$bad"
