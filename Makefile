@@ -250,7 +250,13 @@ chart: $(BIN)/helm ## Package the chart into dist/
 
 .PHONY: check
 check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released
-check: check-architecture check-dashboard ## Run all CI checks
+check: check-architecture check-workflows check-dashboard ## Run all CI checks
+
+BASE ?= main
+
+.PHONY: check-changed
+check-changed: $(BIN)/staticcheck ## Check what has changed since BASE (main), and run the quick tests of those packages
+	@$(TEST_ENV) tools/check-changed.sh '$(BASE)' $(SLOW_TAGS) $(BIN)/staticcheck
 
 GO_FILES = $(shell git ls-files -co --exclude-standard -- '*.go' | while read -r f; do [ -f "$$f" ] && echo "$$f"; done)
 
@@ -295,7 +301,18 @@ check-dashboard: web/node_modules/.package-lock.json ## Check the dashboard's ty
 .PHONY: check-scripts
 check-scripts: ## Check the syntax of shell scripts, and of the targets that CI does not run
 	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -n "$$f" || exit 1; done
-	@$(MAKE) --dry-run --old-file=slow-programs long-main long-devcluster long-dashboard long-real-node race fault soak fuzz conformance compat bench test-flux test-realnode release >/dev/null
+	@$(MAKE) --dry-run --old-file=slow-programs long-main long-devcluster long-dashboard long-real-node race fault soak fuzz conformance compat bench test-flux test-realnode release publish cover vulncheck >/dev/null
+
+.PHONY: check-workflows
+check-workflows: ## Check the GitHub workflows with actionlint from conda-forge, if micromamba is available
+	@tools/conda-package.sh $(BIN)/actionlint actionlint 1.7.12
+	@if [ -d $(BIN)/actionlint ]; then $(BIN)/actionlint/bin/actionlint .github/workflows/*.yml; \
+	else echo "NOT CHECKED: the workflows, which need actionlint."; fi
+
+# This is not part of `make check`, because its verdict changes while the code does not.
+.PHONY: vulncheck
+vulncheck: ## Look for known vulnerabilities that the programs can reach (downloads Go's database of them)
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 $(PROGRAMS)
 
 .PHONY: check-size
 check-size: ## Check that no Go file exceeds 800 lines of code (warns above 700)

@@ -45,6 +45,15 @@ testrun:
 test-short: testrun ## Run go test ./..., which starts no cluster and no server, and print its summary
 	@$(TESTRUN) -tags=$(TAGS) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS) && echo "The tests took $$SECONDS seconds."
 
+PACKAGES ?= ./...
+
+.PHONY: cover
+cover: ## Report how much of PACKAGES (./...) their own quick tests run, and write bin/coverage.html
+	@mkdir -p $(BIN)
+	$(TEST_ENV) go test $(GO_TEST_FLAGS) -coverprofile=$(BIN)/coverage.out $(TESTFLAGS) $(PACKAGES)
+	go tool cover -html=$(BIN)/coverage.out -o $(BIN)/coverage.html
+	@go tool cover -func=$(BIN)/coverage.out | awk 'END {print "The tests ran " $$NF " of the statements."}'
+
 .PHONY: test
 test: test-programs ## Run the gate: also PostgreSQL, clusters, the walkthrough and a browser
 	@$(start); $(call run-parts,1,gate-main); $(call run-parts,2,gate-browser gate-dashboard gate-devcluster); $(summary)

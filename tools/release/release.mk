@@ -11,6 +11,15 @@ release: $(BIN)/mkrelease $(BIN)/mkimage $(BIN)/helm ## Write archives, chart an
 	$(BIN)/mkrelease -version '$(call set-by-user,VERSION)' -platforms '$(call set-by-user,PLATFORMS)' \
 	  -base-url '$(call set-by-user,BASE_URL)' -out dist/release
 
+.PHONY: publish
+publish: $(BIN)/helm publishing-tools ## Push the images and the chart in dist/release to REGISTRY, and sign the release (COSIGN_KEY)
+	@PATH="$(BIN)/publishing/bin:$(BIN):$$PATH" tools/release/publish.sh dist/release '$(REGISTRY)'
+
+.PHONY: publishing-tools
+tools: publishing-tools
+publishing-tools:
+	@tools/conda-package.sh $(BIN)/publishing cosign 3.0.4 skopeo 1.22.0
+
 .PHONY: mkrelease
 mkrelease tools: $(BIN)/mkrelease
 

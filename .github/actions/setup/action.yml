@@ -1,0 +1,18 @@
+name: Set up
+description: Installs Go and micromamba. The Makefile builds or installs everything else.
+runs:
+  using: composite
+  steps:
+    # In a container, the checkout belongs to another user.
+    - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      shell: bash
+    - uses: actions/setup-go@v6
+      with:
+        go-version: "1.26"
+        check-latest: true
+        # A release is built from its source alone.
+        cache: ${{ github.ref_type != 'tag' }}
+        cache-dependency-path: "**/go.sum"
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none

@@ -1,0 +1,31 @@
+name: Nightly
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  make:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [race, promises, vulncheck]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      # BuildKit and the real node would be containers within a container.
+      - run: make ${{ matrix.target }} PROMISESTIME=60m CONTAINERS=0
+      - if: failure() && matrix.target == 'promises'
+        uses: actions/upload-artifact@v4
+        with:
+          name: histories
+          path: bin/promises
