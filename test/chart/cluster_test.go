@@ -217,7 +217,8 @@ workers: {separate: true, replicas: 3}
 	available(map[string]int32{"radial-server": 2, "radial-workers": 3, "radial-controller": 2})
 	run("upgrade", "radial", chartDir, "--values", postgres, "--set", "workers.replicas=1,workerServer.maxOperationConcurrency=8")
 	available(map[string]int32{"radial-server": 2, "radial-workers": 1, "radial-controller": 2})
-	run("uninstall", "radial", "--wait")
+	// Helm's default wait can end before its watch has seen the objects, and then fails. The legacy wait reads each one.
+	run("uninstall", "radial", "--wait=legacy")
 	left, err := clients.RbacV1().ClusterRoles().List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/part-of=radial"})
 	if err != nil || len(left.Items) > 0 {
 		t.Errorf("uninstalling leaves %d ClusterRoles (%v)", len(left.Items), err)
