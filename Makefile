@@ -1,7 +1,10 @@
 # Run `make help` to list the targets. Binaries are written to bin/ and are not installed.
 
-BIN     := $(CURDIR)/bin
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+BIN := $(CURDIR)/bin
+
+# A commit without a tag is a prerelease of the chart's version, such as 1.2.3-dev.g1a2b3c4d.
+VERSION ?= $(shell git describe --tags --exact-match --dirty 2>/dev/null || \
+	echo "$$(sed -n 's/^version: //p' charts/radial/Chart.yaml)-dev$$(git describe --always --dirty --exclude='*' 2>/dev/null | sed 's/^/.g/')")
 
 # Radial is one module. The development cluster and the programs that only tests run have their own, so that their
 # dependencies do not become Radial's.

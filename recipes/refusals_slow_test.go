@@ -15,7 +15,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// These are the commits of the last two releases.
+// These are the commits of 0.2.0 and 0.3.0.
 const secondRelease, thirdRelease = "f0b430e3", "6c02c775"
 
 // releasedRecipe writes the folder of a recipe as a release had it, and returns its path.

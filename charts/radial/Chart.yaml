@@ -2,9 +2,9 @@ apiVersion: v2
 name: radial
 description: Radial, an application control plane for Kubernetes
 type: application
-# The chart and the images are released together.
-version: 0.1.0
-appVersion: 0.1.0
+# The chart and the images are released together. Between two releases, this is the number of the next.
+version: 0.5.0
+appVersion: 0.5.0
 kubeVersion: ">=1.32.0-0"
 keywords: [platform, recipes, control-plane]
 sources: [https://github.com/radial-project/radial]

@@ -55,8 +55,8 @@ func wantReleased(t *testing.T, name string, present []string) {
 		}
 	}
 	releases, err := os.ReadDir("testdata/released")
-	if err != nil || len(releases) < 3 {
-		t.Fatalf("found the releases %v, want at least three: %v", releases, err)
+	if err != nil || len(releases) < 4 {
+		t.Fatalf("found the releases %v, want at least four: %v", releases, err)
 	}
 	for _, release := range releases {
 		released, err := os.ReadFile(filepath.Join("testdata/released", release.Name(), name))

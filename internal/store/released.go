@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// The releases up to 6c02c775 store neither the kind nor the plan of an operation. They read the plan from the operation's ID, and the kind
+// The releases up to 0.3.0 store neither the kind nor the plan of an operation. They read the plan from the operation's ID, and the kind
 // from the status of its resource. This file is the only place that does the same, for the operations that they have accepted. Their
 // replicas also run the operations of this release, so this release still writes the plan into the ID and the kind into the status.
 

@@ -2,6 +2,7 @@ package architecture
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -25,5 +26,18 @@ func TestModulesOfTheDemoRequireTheSameVersions(t *testing.T) {
 	}
 	if _, ok := first["k8s.io/client-go"]; !ok {
 		t.Error("k8s.io/client-go was not found, so the go.mod files were not read correctly")
+	}
+}
+
+func TestChartAndServerNameTheSameRelease(t *testing.T) {
+	release := regexp.MustCompile(`const release = "(.+)"`).FindStringSubmatch(readFile(t, "internal/controlplane/server/http.go"))
+	if release == nil {
+		t.Fatal("the server's constant release was not found")
+	}
+
+	for _, field := range []string{"version", "appVersion"} {
+		if want := field + ": " + release[1]; !strings.Contains(readFile(t, "charts/radial/Chart.yaml"), "\n"+want+"\n") {
+			t.Errorf("Chart.yaml lacks the line %q", want)
+		}
 	}
 }

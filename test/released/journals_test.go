@@ -34,7 +34,7 @@ const (
 )
 
 // The journal of a run must mean the same to the replicas of both versions, which share a store during an upgrade.
-func TestReplicasOfTheThirdReleaseAndOfThisTreeContinueEachOthersRuns(t *testing.T) {
+func TestReplicasOfAReleaseAndOfThisTreeContinueEachOthersRuns(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, commit string) {
 		if !(version{commit: commit}).sinceThird() {
 			return // It has no charts.

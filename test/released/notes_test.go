@@ -26,8 +26,10 @@ func wantUpgradeNotes(t *testing.T, now version, url, commit string) {
 		t.Errorf("radial upgrade check takes the server for %q, want %q", report.From, commit)
 	case commit == "" && len(topics) > 0:
 		t.Errorf("radial upgrade check lists %v after the upgrade", topics)
-	case commit != "" && (!has("workloads") || !has("templates") || !has("data") || has("members") || has("builds") || has("services")):
-		t.Errorf("radial upgrade check lists %v, want workloads, templates and data, but no unused topic", topics)
+	case has("members") || has("builds") || has("services"):
+		t.Errorf("radial upgrade check lists %v, want no unused topic", topics)
+	case !(version{commit: commit}).sinceFourth() && (!has("workloads") || !has("templates") || !has("data")):
+		t.Errorf("radial upgrade check lists %v, want workloads, templates and data", topics)
 	case commit == "3303ff6" && (!has("stacks") || !has("roles") || !has("types")):
 		t.Errorf("radial upgrade check lists %v, want stacks, roles and types too", topics)
 	}

@@ -34,7 +34,7 @@ const (
 )
 
 // An operation must mean the same to the replicas of both versions, which share a store during an upgrade.
-func TestReplicasOfTheThirdReleaseAndOfThisTreeRunEachOthersOperations(t *testing.T) {
+func TestReplicasOfAReleaseAndOfThisTreeRunEachOthersOperations(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, commit string) {
 		if !(version{commit: commit}).sinceThird() {
 			return // It has neither plans nor repairs.

@@ -52,7 +52,19 @@ func (d developerMode) start() string {
 	return strings.TrimSpace(string(url))
 }
 
-// hideStorageClass prepares a cluster without a default StorageClass. The releases up to 6c02c775 had none on the
+// startAsReleased starts developer mode with the storage that the release had.
+func (d developerMode) startAsReleased() string {
+	if d.sinceFourth() {
+		return d.start()
+	}
+
+	d.hideStorageClass()
+	url := d.start()
+	d.kubectl("delete", "storageclass/devcluster")
+	return url
+}
+
+// hideStorageClass prepares a cluster without a default StorageClass. The releases up to 0.3.0 had none on the
 // simulated node, but here they run the current devcluster.
 func (d developerMode) hideStorageClass() {
 	state, log := filepath.Join(d.dir, "cluster"), filepath.Join(d.t.TempDir(), "up.log")
@@ -90,10 +102,14 @@ func (d developerMode) objects() string {
 // with the current programs.
 func upgrade(t *testing.T, old, now version) {
 	d := developerMode{old, t, filepath.Join(t.TempDir(), "state")}
-	d.hideStorageClass()
-	url := d.start()
-	d.kubectl("delete", "storageclass/devcluster")
+	url := d.startAsReleased()
 	d.populate()
+
+	var databases string
+	if old.sinceFourth() {
+		databases = d.populateFourth()
+	}
+
 	responses, objects := storedData(t, old, now, url), d.objects()
 	wantUpgradeNotes(t, now, url, old.commit)
 	d.radial("dev", "stop")
@@ -105,7 +121,9 @@ func upgrade(t *testing.T, old, now version) {
 		got := storedData(t, old, now, url)
 		// Developer mode adds recipes for further types, but must leave the registered ones alone.
 		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "recipe ") && responses[key] == "" })
-		takeConnectionSecrets(t, got)
+		if !old.sinceFourth() {
+			takeConnectionSecrets(t, got)
+		}
 		if diff := cmp.Diff(responses, got); diff != "" {
 			t.Errorf("the responses differ (-release +now):\n%s", diff)
 		}
@@ -131,6 +149,9 @@ func upgrade(t *testing.T, old, now version) {
 		if old.sinceThird() {
 			d.useThirdInCluster(url)
 		}
+		if old.sinceFourth() {
+			d.useFourth(databases)
+		}
 		d.radial("stack", "delete", "settings", "--yes")
 		d.kubectl("delete", "-n", "team", "deployment/site", "recipe/cache")
 		left := d.kubectl("get", "-n", "team", "deployments,configmaps", "-o", "name")
@@ -144,7 +165,7 @@ func upgrade(t *testing.T, old, now version) {
 var askingRecipes = regexp.MustCompile(`,\s*"status": \{\s*"connectionSecrets": \[[^\]]+\]\s*\}`)
 
 // takeConnectionSecrets checks that the registrations of a release count as having asked for the secret values of connections, and
-// removes that from the responses, because no release shows it.
+// removes that from the responses, because no release before 0.4.0 shows it.
 func takeConnectionSecrets(t *testing.T, responses map[string]string) {
 	t.Helper()
 	for key, response := range responses {

@@ -49,7 +49,23 @@ func unlessMissing(err error) error {
 
 // findRelease returns the commit of the server's release, or "" if it is newer than all of them.
 func findRelease(ctx context.Context, api *client.Client) (commit string, _ error) {
+	var info struct {
+		Release string `json:"release"`
+	}
+	if err := unlessMissing(api.CallJSON(ctx, http.MethodGet, "/version", nil, nil, &info)); err != nil {
+		return "", err
+	}
+	if info.Release != "" {
+		return CommitOf(info.Release), nil
+	}
+
+	// The servers up to 0.4.0 do not name their release, and differ in their routes.
 	for _, r := range releases() {
+		if r.Lacks == "" {
+			commit = r.Commit
+			continue
+		}
+
 		_, err := api.Raw(ctx, http.MethodGet, r.Lacks, url.Values{"api-version": {setup.CoreVersion}}, nil)
 		if err == nil || unlessMissing(err) != nil {
 			return commit, err

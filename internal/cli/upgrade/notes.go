@@ -39,19 +39,30 @@ var releases = sync.OnceValue(func() (all []release) {
 	return all
 })
 
-// Commits returns the commits of the releases, from the newest to the oldest.
-func Commits() (commits []string) {
+// Versions returns the numbers of the releases, from the newest to the oldest.
+func Versions() (versions []string) {
 	for _, r := range releases() {
-		commits = append(commits, r.Commit)
+		versions = append(versions, r.Name)
 	}
-	return commits
+	return versions
 }
 
-// since returns the release with a commit and the later ones, from the newest to the oldest.
-func since(commit string) ([]release, error) {
-	i := slices.Index(Commits(), strings.ToLower(commit))
+// CommitOf returns the commit of the release with a number or a commit, or "" if there is none.
+func CommitOf(name string) string {
+	for _, r := range releases() {
+		if r.Name == strings.TrimPrefix(name, "v") || strings.EqualFold(r.Commit, name) {
+			return r.Commit
+		}
+	}
+	return ""
+}
+
+// since returns the release with a number or a commit and the later ones, from the newest to the oldest.
+func since(name string) ([]release, error) {
+	commit := CommitOf(name)
+	i := slices.IndexFunc(releases(), func(r release) bool { return r.Commit == commit })
 	if i < 0 {
-		return nil, fmt.Errorf("%q is not a release: choose one of %s", commit, strings.Join(Commits(), ", "))
+		return nil, fmt.Errorf("%q is not a release: choose one of %s", name, strings.Join(Versions(), ", "))
 	}
 	return releases()[:i+1], nil
 }

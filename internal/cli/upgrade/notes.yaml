@@ -1,10 +1,15 @@
 # These are the notes of `radial upgrade check` and of docs/reference/upgrade-notes.md, from the newest release to the oldest.
 #
 #   commit    identifies the release that an installation comes from.
-#   lacks     is a route that the next release has added. Servers are recognized by it, because any build may call itself "dev".
+#   name      is its number. The servers after 0.4.0 report it.
+#   lacks     is a route that the next release has added. The servers before 0.4.0 are recognized by it.
 #   topic     is the name of a row in topics.go.
 #   critical  marks a note on data that can be lost, on a restart, or on a secret to rotate.
 #   text      is Markdown. Links are relative to docs/.
+
+- commit: "02c46e28"
+  name: "0.4.0"
+  notes: []
 
 - commit: "6c02c775"
   name: "0.3.0"

@@ -14,8 +14,10 @@ import (
 // Report lists the notes that apply to an installation.
 type Report struct {
 	// From is the commit of the installation's release. It is empty if the installation is newer than every release with notes.
-	From     string    `json:"from,omitempty"`
-	Sections []Section `json:"sections"`
+	From string `json:"from,omitempty"`
+	// FromVersion is the number of that release.
+	FromVersion string    `json:"fromVersion,omitempty"`
+	Sections    []Section `json:"sections"`
 	// Unknown has the topics that the API does not show and the user has not named.
 	Unknown []Section `json:"unknown"`
 	// Unused counts the notes on features that the installation does not use.
@@ -31,7 +33,7 @@ type Section struct {
 	Notes   []Note `json:"notes"`
 }
 
-// Check reads an installation and selects its notes. It changes nothing. from is the commit of its release, or empty to find that
+// Check reads an installation and selects its notes. It changes nothing. from names its release, or empty to find that
 // out. with names the [HiddenTopics] that apply.
 func Check(ctx context.Context, res *resolve.Resolver, from string, with []string) (Report, error) {
 	err := checkOwner(ctx, res.API)
@@ -53,7 +55,8 @@ func Check(ctx context.Context, res *resolve.Resolver, from string, with []strin
 }
 
 func selectNotes(passed []release, i *installation, with []string) Report {
-	r := Report{From: passed[len(passed)-1].Commit, Sections: []Section{}, Unknown: []Section{}}
+	from := passed[len(passed)-1]
+	r := Report{From: from.Commit, FromVersion: from.Name, Sections: []Section{}, Unknown: []Section{}}
 	for _, t := range topics {
 		s := Section{Topic: t.name, Title: t.title, Notes: notesOf(passed, t.name)}
 		if t.find != nil {
@@ -94,7 +97,7 @@ func (r Report) Text() string {
 		return "The server is as new as this command, so no note applies. To read the notes of a finished upgrade, pass --from.\n"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "Notes for an upgrade from %s. Those marked with ! concern data, restarts or secrets.\n", r.From)
+	fmt.Fprintf(&b, "Notes for an upgrade from %s. Those marked with ! concern data, restarts or secrets.\n", r.FromVersion)
 	for _, s := range r.Sections {
 		b.WriteString("\n" + s.Title)
 		if s.Example != "" {

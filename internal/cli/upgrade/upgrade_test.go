@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -48,7 +49,7 @@ func TestEveryReleaseHasNotes(t *testing.T) {
 		t.Fatalf("found no release: %v", err)
 	}
 	for _, folder := range folders {
-		if !slices.Contains(Commits(), folder.Name()) {
+		if CommitOf(folder.Name()) == "" {
 			t.Errorf("notes.yaml lacks the release %s", folder.Name())
 		}
 	}
@@ -64,11 +65,11 @@ func TestOnlyTheTopicsInUseAreListed(t *testing.T) {
 		"an empty environment": {resource: environment + `{}`, from: "3303ff6", want: "all"},
 		"a named topic":        {resource: environment + `{}`, from: "3303ff6", with: []string{"oidc"}, want: "all oidc"},
 		"a chart in an environment": {
-			resource: environment + `{"recipes": {"A.B/c": {"default": {"templateKind": "Helm"}}}}`, from: "6c02c775", want: "all helm",
+			resource: environment + `{"recipes": {"A.B/c": {"default": {"templateKind": "Helm"}}}}`, from: "0.3.0", want: "all helm",
 		},
 		"a module in a pack": {
 			resource: `"type": "Radius.Core/recipePacks", "properties": {"recipes": {"A.B/c": {"recipeKind": "terraform"}}}`,
-			from:     "f0b430e3", want: "all terraform",
+			from:     "v0.2.0", want: "all terraform",
 		},
 		"approval": {resource: environment + `{"approval": {"require": "all"}}`, from: "6c02c775", want: "all approval"},
 		"a property of that name in another type": {
@@ -107,6 +108,30 @@ func TestOnlyTheTopicsInUseAreListed(t *testing.T) {
 				t.Errorf("the report does not account for %d notes:\n%s", missing, report.Text())
 			}
 		})
+	}
+}
+
+func TestServerIsRecognizedByItsReleaseOrElseByItsRoutes(t *testing.T) {
+	for _, c := range []struct{ release, routes, want string }{
+		{"", "", "3303ff6"},
+		{"", "permissions", "f0b430e3"},
+		{"", "permissions plans", "6c02c775"},
+		{"", "permissions plans recovery", "02c46e28"},
+		{"0.4.0", "", "02c46e28"},
+		{"99.0.0", "permissions plans recovery", ""},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !slices.Contains(strings.Fields("version "+c.routes), path.Base(r.URL.Path)) {
+				http.Error(w, `{"error": {"code": "NotFound", "message": "no such route"}}`, http.StatusNotFound)
+				return
+			}
+			fmt.Fprintf(w, `{"version": "dev", "release": %q}`, c.release)
+		}))
+		defer server.Close()
+
+		if got, err := findRelease(t.Context(), client.New(server.URL, client.Options{})); err != nil || got != c.want {
+			t.Errorf("%+v: got %q and %v", c, got, err)
+		}
 	}
 }
 

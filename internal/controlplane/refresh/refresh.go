@@ -312,7 +312,7 @@ func (s *Service) lastWriteAmong(ctx context.Context, r core.Resource, causes []
 	return source, author
 }
 
-// queue stores an operation and its record. A replica of 6c02c775 takes an operation without that record for a client's write.
+// queue stores an operation and its record. A replica of 0.3.0 takes an operation without that record for a client's write.
 func (s *Service) queue(ctx context.Context, r *resource.Opened, op *core.Operation, next *record) (err error) {
 	if r.Decoded.Refresh, err = json.Marshal(next); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 
 // This file stores each [recipe.HeldPack] in the row of its environment. Package plan decides when a pack is held and released.
 
-// heldSecret names the secret with the opened properties of a held pack. Replicas of 6c02c775 hide it too, because of its prefix.
+// heldSecret names the secret with the opened properties of a held pack. Replicas of 0.3.0 hide it too, because of its prefix.
 func heldSecret(pack core.ID) string { return RolloutSecret + pack.Key() }
 
 // openedPack is the content of that secret.

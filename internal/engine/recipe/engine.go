@@ -68,7 +68,7 @@ type Request struct {
 	Properties map[string]any
 	// Schema is that of the resource's type. It may be nil.
 	Schema *schema.Schema
-	// Legacy makes the run repeat one of 6c02c775, whose values were not merged and which had no managed Secret.
+	// Legacy makes the run repeat one of 0.3.0, whose values were not merged and which had no managed Secret.
 	Legacy bool
 	// Environment and Application are those that the resource belongs to. Application may be nil.
 	Environment core.Resource

@@ -37,7 +37,7 @@ func (r *Request) unchanged(env Environment, run Run) bool {
 		!r.hasGrants()
 }
 
-// laterInputs returns the inputs that 6c02c775 did not have. It is empty if they change nothing, so that its hashes stay valid.
+// laterInputs returns the inputs that 0.3.0 did not have. It is empty if they change nothing, so that its hashes stay valid.
 func (r *Request) laterInputs(def Definition, inherited []map[string]any) (inputs []any) {
 	if len(inherited) > 0 {
 		inputs = append(inputs, inherited)

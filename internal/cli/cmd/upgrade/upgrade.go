@@ -24,7 +24,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 func checkCommand(f *cmdutil.Factory) *cobra.Command {
 	var from string
 	var with []string
-	commits, hidden := strings.Join(upgrade.Commits(), ", "), strings.Join(upgrade.HiddenTopics(), ", ")
+	versions, hidden := strings.Join(upgrade.Versions(), ", "), strings.Join(upgrade.HiddenTopics(), ", ")
 	c := &cobra.Command{
 		Use: "check", Short: "List the upgrade notes that apply to this installation", Args: cobra.NoArgs,
 		Long: `Read an installation, and list what its operator must know before upgrading it to the release of
@@ -32,8 +32,8 @@ this command. Run the new radial against the old server, as an Owner of the plan
 		Example: `  radial upgrade check
   radial upgrade check --with replicas,oidc`,
 		PreRunE: func(*cobra.Command, []string) error {
-			if from != "" && !slices.Contains(upgrade.Commits(), from) {
-				return exit.Usagef("--from %q is not a release: choose one of %s", from, commits)
+			if from != "" && upgrade.CommitOf(from) == "" {
+				return exit.Usagef("--from %q is not a release: choose one of %s", from, versions)
 			}
 			for _, name := range with {
 				if !slices.Contains(upgrade.HiddenTopics(), name) {
@@ -50,9 +50,9 @@ this command. Run the new radial against the old server, as an Owner of the plan
 			return f.Term.Show(ui.View{Data: report, Text: report.Text()})
 		}),
 	}
-	c.Flags().StringVar(&from, "from", "", "the release that you come from: "+commits+" (default: that of the server)")
+	c.Flags().StringVar(&from, "from", "", "the release that you come from: "+versions+" (default: that of the server)")
 	c.Flags().StringSliceVar(&with, "with", nil, "also list the notes on what the server does not show: "+hidden)
-	f.CompleteFlag(c, "from", cmdutil.OneOf(upgrade.Commits()...))
+	f.CompleteFlag(c, "from", cmdutil.OneOf(upgrade.Versions()...))
 	f.CompleteFlag(c, "with", cmdutil.OneOf(upgrade.HiddenTopics()...))
 	return c
 }

@@ -133,7 +133,7 @@ func (r *release) loadState(ctx context.Context) (err error) {
 	return r.locateStored(ctx)
 }
 
-// locateStored finds the generated values of 6c02c775 in the release's Secrets, also if a chart has shortened, hashed or encoded them.
+// locateStored finds the generated values of 0.3.0 in the release's Secrets, also if a chart has shortened, hashed or encoded them.
 func (r *release) locateStored(ctx context.Context) error {
 	var secrets []map[string]any
 	for _, o := range r.recorded() {

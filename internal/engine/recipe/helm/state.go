@@ -31,7 +31,7 @@ type state struct {
 	Upgrade   bool                      `json:"upgrade,omitempty"`
 	Complete  bool                      `json:"complete,omitempty"`
 	Generated map[string]wire.Generated `json:"generated,omitempty"`
-	// Placed is false if 6c02c775 has stored the values, without their places.
+	// Placed is false if 0.3.0 has stored the values, without their places.
 	Placed bool `json:"placed,omitempty"`
 	// Done holds the steps of hooks that the operation Run has finished, so that its next attempt does not repeat them.
 	Run  string          `json:"run,omitempty"`

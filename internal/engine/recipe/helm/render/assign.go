@@ -89,7 +89,7 @@ func movesValues(used, stored map[string]wire.Generated) bool {
 	return false
 }
 
-// suits reports whether a call could have returned a stored value. One from 6c02c775 has no kind, and counts if it is a plain text.
+// suits reports whether a call could have returned a stored value. One from 0.3.0 has no kind, and counts if it is a plain text.
 func suits(call, stored wire.Generated) bool {
 	if stored.Kind != "" {
 		return call.Kind == stored.Kind
@@ -155,7 +155,7 @@ func (a *assignment) extend(r rendering) (changed bool) {
 	return changed
 }
 
-// inferKinds gives a value from 6c02c775 the kind of a call whose key differs from its own in nothing but the position.
+// inferKinds gives a value from 0.3.0 the kind of a call whose key differs from its own in nothing but the position.
 func (a *assignment) inferKinds(r rendering) {
 	kinds := map[string]string{}
 	for key, call := range r.used {

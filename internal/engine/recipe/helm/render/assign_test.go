@@ -108,7 +108,7 @@ func TestRenamedSecretRetainsItsPassword(t *testing.T) {
 	}
 }
 
-// The keys are those under which 6c02c775 has stored the values of this chart.
+// The keys are those under which 0.3.0 has stored the values of this chart.
 func TestValuesOfTheThirdReleaseAreFoundByTheirKeys(t *testing.T) {
 	files := map[string]string{"templates/a.yaml": secret("a", "{{ randAlphaNum 24 }}") + secret("b", "{{ randAlphaNum 24 }}")}
 	stored := map[string]wire.Generated{
