@@ -168,3 +168,15 @@ func TestVariablesAreOrderedUnderAUsersPause(t *testing.T) {
 		}
 	}
 }
+
+func TestDataIsRecalledFromAWorkloadWhoseConnectionIsMisspelt(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	d := s.deployment(connect("redis", "db"))
+	s.create(t, s.recipe("db"), d)
+	s.update(t, s.awaitReady(t, d), connect("redis", "bd"))
+
+	s.server.Stop()
+	s.startControllers(t)
+	s.wantConnected(t, s.applyWorkload(t, jobKind, "", plainPod, radapp.ReasonReady))
+}

@@ -1,27 +1,14 @@
 package adoption
 
 import (
-	"cmp"
-	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
-	"slices"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
-	"sigs.k8s.io/controller-runtime/pkg/handler"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
@@ -49,9 +36,19 @@ type delivery struct {
 	// values is nil if there is no usable data, and revoked means that the server has denied access to it.
 	values  map[string]any
 	revoked bool
+	// fromSecret means that the delivery was read from a Secret, and not from the server.
+	fromSecret bool
 }
 
 func (d delivery) usable() bool { return d.values != nil }
+
+// newerThan ranks an answer of the server to this process above any Secret, whose time may come from another clock.
+func (d delivery) newerThan(other delivery) bool {
+	if d.fromSecret != other.fromSecret {
+		return other.fromSecret
+	}
+	return d.ReadAt.After(other.ReadAt)
+}
 
 // deliveryRecord is the content of [annotationDeliveries]. Whoever can write the Secret can forge it, so it grants nothing.
 type deliveryRecord struct {
@@ -69,6 +66,7 @@ func recordOf(s *corev1.Secret) (record deliveryRecord) {
 	}
 	for name, d := range record.Connections {
 		d.values = valuesIn(s, name, d.Properties)
+		d.fromSecret = true
 		record.Connections[name] = d
 	}
 	return record
@@ -123,157 +121,4 @@ func (p *pass) deliveryRecord() deliveryRecord {
 // isRecordedIn reports whether a Secret already says where the data of this pass came from.
 func (p *pass) isRecordedIn(s *corev1.Secret) bool {
 	return recordOf(s).withoutTimes() == p.deliveryRecord().withoutTimes()
-}
-
-// deliveryCache has the newest delivery of each Recipe to each namespace.
-type deliveryCache struct {
-	mu       sync.Mutex
-	byRecipe map[types.UID]map[string]delivery
-}
-
-func (r *Reconciler) deliveries() *deliveryCache { return &cmp.Or(r.parent, r).deliveryCache }
-
-func (c *deliveryCache) get(recipe types.UID, namespace string) (delivery, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	d, known := c.byRecipe[recipe][namespace]
-	return d, known
-}
-
-// add returns the newest delivery, which is d unless a concurrent reconcile has added a later one.
-func (c *deliveryCache) add(namespace string, d delivery) delivery {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if known := c.byRecipe[d.RecipeUID][namespace]; known.ReadAt.After(d.ReadAt) {
-		return known
-	}
-
-	if c.byRecipe == nil {
-		c.byRecipe = map[types.UID]map[string]delivery{}
-	}
-	if c.byRecipe[d.RecipeUID] == nil {
-		c.byRecipe[d.RecipeUID] = map[string]delivery{}
-	}
-	c.byRecipe[d.RecipeUID][namespace] = d
-	return d
-}
-
-// evictions returns a handler that drops the data of deleted Recipes.
-func (c *deliveryCache) evictions() handler.EventHandler {
-	return handler.Funcs{DeleteFunc: func(_ context.Context, e event.DeleteEvent, _ pairing.Queue) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		delete(c.byRecipe, e.Object.GetUID())
-	}}
-}
-
-// lastDelivery returns the newest data of a Recipe that the workload's namespace has received. It need not be usable.
-func (p *pass) lastDelivery(ctx context.Context, recipe *radapp.Recipe) (delivery, error) {
-	if d, known := p.r.deliveries().get(recipe.UID, p.key.Namespace); known {
-		return d, nil
-	}
-
-	started := p.r.now()
-	secrets, err := p.secretsOfConsumers(ctx, recipe)
-	if err != nil {
-		return delivery{}, err
-	}
-
-	newest := delivery{RecipeUID: recipe.UID}
-	for _, s := range secrets {
-		for _, d := range recordOf(s).Connections {
-			if d.RecipeUID == recipe.UID && d.ReadAt.After(newest.ReadAt) {
-				newest = d
-			}
-		}
-	}
-	if newest.ReadAt.After(started) { // Another clock must not outrank the server's next answer.
-		newest.ReadAt = started
-	}
-	return p.r.deliveries().add(p.key.Namespace, newest), nil
-}
-
-// revokeDeliveries makes sure that no process recalls the data of a Recipe in the workload's namespace. Running pods keep it.
-func (p *pass) revokeDeliveries(ctx context.Context, recipe *radapp.Recipe) error {
-	if d, _ := p.r.deliveries().get(recipe.UID, p.key.Namespace); d.revoked {
-		return nil
-	}
-	denial := delivery{RecipeUID: recipe.UID, Spec: digestOfRecipe(recipe), ReadAt: p.r.now()}
-	p.r.deliveries().add(p.key.Namespace, denial)
-
-	secrets, err := p.secretsOfConsumers(ctx, recipe)
-	if err != nil {
-		return err
-	}
-	for _, s := range secrets {
-		record := recordOf(s)
-		count := len(record.Connections)
-		maps.DeleteFunc(record.Connections, func(_ string, d delivery) bool { return d.RecipeUID == recipe.UID })
-		if len(record.Connections) == count {
-			continue
-		}
-
-		patch := client.MergeFromWithOptions(s.DeepCopy(), client.MergeFromWithOptimisticLock{})
-		s.Annotations[annotationDeliveries] = record.encode()
-		if err := p.r.Client.Patch(ctx, s, patch, client.FieldOwner(FieldManager)); isSuperseded(err) {
-			return errStale
-		} else if err != nil { // A policy's message may quote the data.
-			return fmt.Errorf("cannot record the denial of access in Secret %s: %s", s.Name, apierrors.ReasonForError(err))
-		}
-	}
-
-	denial.revoked = true
-	p.r.deliveries().add(p.key.Namespace, denial)
-	return nil
-}
-
-// lastIdentity returns the cloud identity with which the workload was last connected, or nil.
-func (p *pass) lastIdentity(ctx context.Context) (*arm.WorkloadIdentity, error) {
-	secrets, err := p.secretsOfWorkloads(ctx, p.current)
-	var newest deliveryRecord
-	for _, s := range secrets {
-		if record := recordOf(s); record.Workload == p.current.UID && record.WrittenAt.After(newest.WrittenAt) {
-			newest = record
-		}
-	}
-	return newest.Identity, err
-}
-
-// secretsOfConsumers reads the connection Secrets of a Recipe's workloads in this namespace.
-func (p *pass) secretsOfConsumers(ctx context.Context, recipe *radapp.Recipe) ([]*corev1.Secret, error) {
-	var consumers []*Snapshot
-	for _, kind := range kinds {
-		list := kind.newList() // After a start, the cache may not have every kind yet.
-		if err := p.r.Reader.List(ctx, list, client.InNamespace(p.key.Namespace)); err != nil && !apierrors.IsForbidden(err) {
-			return nil, err
-		}
-		_ = meta.EachListItem(list, func(item runtime.Object) error { // It fails only for an object that is not a list.
-			if o := item.(client.Object); connectsTo(o, recipe) {
-				consumers = append(consumers, observe(o))
-			}
-			return nil
-		})
-	}
-	return p.secretsOfWorkloads(ctx, consumers...)
-}
-
-// secretsOfWorkloads reads the connection Secrets of workloads and of their revisions. After a rollback or a replacement of the
-// pod template, only a revision leads to the newest.
-func (p *pass) secretsOfWorkloads(ctx context.Context, workloads ...*Snapshot) ([]*corev1.Secret, error) {
-	var names []string
-	for _, w := range workloads {
-		if w.kind == jobKind {
-			names = append(names, w.ownJobSecret(w.containers...))
-			continue
-		}
-
-		names = append(names, w.secrets...)
-		err := eachRevision(ctx, p.r.Reader, w, func(s podSource) { names = append(names, s.connectionSecrets()...) })
-		if err != nil && !apierrors.IsForbidden(err) {
-			return nil, err
-		}
-	}
-
-	slices.Sort(names)
-	return p.readSecrets(ctx, slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" }))
 }
