@@ -24,6 +24,9 @@ type RecipeSpec struct {
 	// SecretName names the Secret in the Recipe's namespace that receives the resource's values and secrets,
 	// keyed by property name. If it is empty, no Secret is written.
 	SecretName string `json:"secretName,omitempty"`
+	// SecretKeys is a JSON object that replaces the default keys of that Secret. It maps each key to a text with
+	// placeholders, such as {{password | url}}. It has no type, so that the API server refuses no mistake in it.
+	SecretKeys *runtime.RawExtension `json:"secretKeys,omitempty"`
 	// Application is a name or a resource id. It defaults to the name of the namespace.
 	Application string `json:"application,omitempty"`
 	// Environment is the name of an environment in the group "default", or a resource id. It defaults to
@@ -36,14 +39,32 @@ type RecipeSpec struct {
 	Parameters *runtime.RawExtension `json:"parameters,omitempty"`
 	// AllowedNamespaces lists the other namespaces that may connect to this Recipe. "*" allows all.
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
-	// DeletionPolicy is Delete, the default, or Retain, which preserves the resource when the Recipe is deleted or
-	// requests another one.
+	// DeletionPolicy is Delete or Retain, which preserves the resource when the Recipe is deleted or requests
+	// another one. [EffectiveDeletionPolicy] gives the default.
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Values is a JSON object with the public connection data of something that already exists. With Values or
 	// ValuesFrom, no recipe runs.
 	Values *runtime.RawExtension `json:"values,omitempty"`
 	// ValuesFrom adds secret values, which take precedence over Values.
 	ValuesFrom *ValuesSource `json:"valuesFrom,omitempty"`
+}
+
+// EffectiveDeletionPolicy returns the policy that an object's spec states, or else the default for its annotations. That is
+// Retain for a hook of Helm or Argo CD, which they delete in every release, and Delete for any other object.
+func EffectiveDeletionPolicy(stated string, annotations map[string]string) string {
+	switch {
+	case stated != "":
+		return stated
+	case IsHook(annotations):
+		return DeletionPolicyRetain
+	}
+	return DeletionPolicyDelete
+}
+
+// IsHook reports whether annotations make an object a hook of Helm or Argo CD.
+func IsHook(annotations map[string]string) bool {
+	phases := annotations["argocd.argoproj.io/hook"]
+	return annotations["helm.sh/hook"] != "" || (phases != "" && phases != "Skip")
 }
 
 // ValuesSource selects values from a Secret in the namespace of a Recipe or a DeploymentTemplate.

@@ -60,6 +60,13 @@ spec:
                   type: string
                   maxLength: 253
                   pattern: '^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$'
+                secretKeys:
+                  description: >-
+                    Replaces the default keys of the Secret. It maps each key to a text with placeholders for the
+                    resource's values and secrets. The Ready condition reports mistakes.
+                  # It has no type and no limits, because a forcing Flux deletes an object whose update is invalid.
+                  nullable: true
+                  x-kubernetes-preserve-unknown-fields: true
                 application:
                   description: Name or resource id of the application. Defaults to the name of the namespace.
                   type: string
@@ -88,8 +95,9 @@ spec:
                   items: {type: string, maxLength: 63}
                 deletionPolicy:
                   description: >-
-                    Retain preserves the resource when the Recipe is deleted or requests another one. Delete, the
-                    default, applies only if neither the registered recipe nor the environment has the policy Retain.
+                    Retain preserves the resource when the Recipe is deleted or requests another one. It is the default
+                    for a hook of Helm or Argo CD. Delete, the default otherwise, applies only if neither the registered
+                    recipe nor the environment has the policy Retain.
                   type: string
                   enum: [Delete, Retain]
                 values:

@@ -705,3 +705,60 @@ metadata:
     app.kubernetes.io/part-of: radial
 spec:
   policyName: job-connections.radapp.io
+---
+# A tool that applies its manifest onto a terminating object reports success, and the object then vanishes. This policy refuses
+# such a write. Edits by hand and by controllers pass. It is also installed beside the webhook.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: terminating.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  # A failure would be reported as Invalid, and could keep a finalizer in place.
+  failurePolicy: Ignore
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [radapp.io]
+        apiVersions: ['*']
+        resources: [recipes, deploymenttemplates]
+        operations: [UPDATE]
+        scope: '*'
+  matchConditions:
+    - name: is-terminating
+      expression: has(oldObject.metadata.deletionTimestamp)
+  variables:
+    - name: manager
+      expression: string(dyn(request.options).?fieldManager.orValue(''))
+    # Helm's field manager is the name of its program.
+    - name: appliesManifest
+      expression: >-
+        variables.manager.contains('helm') || variables.manager in ['argocd-controller', 'kubectl-client-side-apply', 'kubectl-replace'] ||
+        object.metadata.?managedFields.orValue([]).exists(m,
+          m.?manager.orValue('') == variables.manager && m.?operation.orValue('') == 'Apply' && !has(m.subresource))
+    - name: removesFinalizer
+      expression: size(object.metadata.?finalizers.orValue([])) < size(oldObject.metadata.?finalizers.orValue([]))
+    - name: retains
+      expression: >-
+        [oldObject, object].map(o, dyn(o).?spec.?deletionPolicy.orValue('') == 'Retain' ||
+          o.metadata.?annotations[?'radapp.io/protect'].orValue('false').lowerAscii() != 'false')
+  validations:
+    - expression: "!variables.appliesManifest || variables.removesFinalizer || variables.retains == [false, true]"
+      # A forcing Flux deletes an object whose update is Invalid.
+      reason: Forbidden
+      message: >-
+        it is being deleted and would vanish from this release; try again when it is gone (kubectl wait --for=delete).
+        To keep what is left of its data, set spec.deletionPolicy to Retain now
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: terminating.radapp.io
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: terminating.radapp.io
+  validationActions: [Deny]

@@ -81,7 +81,7 @@ func tagsOf(recipe *radapp.Recipe) map[string]string {
 	if allowed := recipe.Spec.AllowedNamespaces; len(allowed) > 0 {
 		tags[core.TagAllowedNamespaces] = strings.Join(slices.Sorted(slices.Values(allowed)), ",")
 	}
-	if recipe.Spec.DeletionPolicy == radapp.DeletionPolicyRetain {
+	if hasPolicyRetain(recipe) {
 		tags[radapp.TagDeletionPolicy] = radapp.DeletionPolicyRetain
 	}
 	if isProtected(recipe) {
@@ -96,6 +96,10 @@ func tagsOf(recipe *radapp.Recipe) map[string]string {
 		return nil
 	}
 	return tags
+}
+
+func hasPolicyRetain(recipe *radapp.Recipe) bool {
+	return radapp.EffectiveDeletionPolicy(recipe.Spec.DeletionPolicy, recipe.Annotations) == radapp.DeletionPolicyRetain
 }
 
 // isProtected accepts any value of the annotation but "false", so that a misspelling cannot lose data.

@@ -109,6 +109,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		Named("recipe").
 		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.needsReconcile})).
 		Watches(&radapp.Recipe{}, r.secretConflictHandler()).
+		Watches(&radapp.Recipe{}, handler.Funcs{DeleteFunc: r.noteDeletedHook}).
 		WatchesRawSource(o.Waker.Source(Kind)).
 		WatchesRawSource(r.secrets.Source(r.live)).
 		WatchesRawSource(r.sources.Source(r.live)).
@@ -137,6 +138,8 @@ type reconciler struct {
 	outageRetries sync.Map
 	// histories maps a Recipe's UID to its *secretHistory.
 	histories sync.Map
+	// deletedHooks maps the name of a Recipe that was deleted without a finalizer to its last version.
+	deletedHooks sync.Map
 }
 
 // needsReconcile filters out update events caused by the controller's own last write. The change stream
@@ -223,12 +226,14 @@ func (r *reconciler) recordWrite(uid types.UID, version string) { r.written.Stor
 func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	ctx = client.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	object := pairing.Object{Kind: Kind, Namespace: req.Namespace, Name: req.Name}
+	retryAfter := r.retainDeletedHook(ctx, req.NamespacedName)
+
 	recipe, err := r.fetch(ctx, req.NamespacedName)
 	if apierrors.IsNotFound(err) {
 		r.Waker.Forget(object)
 		r.secrets.Forget(req.NamespacedName)
 		r.sources.Forget(req.NamespacedName)
-		return reconcile.Result{}, nil
+		return reconcile.Result{RequeueAfter: retryAfter}, nil
 	}
 	if err != nil {
 		return reconcile.Result{}, err

@@ -109,6 +109,11 @@ func planSecret(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte)
 // up the previous one.
 func (p *pass) applySecret(ctx context.Context) error {
 	name, old := p.recipe.Spec.SecretName, secretName(p.recipe)
+	chosen, err := parseSecretKeys(p.recipe.Spec)
+	if err != nil {
+		return invalidSecretKeys(err)
+	}
+
 	var wrote *radapp.SecretStatus
 	p.r.secrets.Forget(kube.ObjectKeyFromObject(p.recipe))
 	if name != "" {
@@ -116,9 +121,9 @@ func (p *pass) applySecret(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		data, err := secretData(values)
+		data, err := chosen.data(values)
 		if err != nil {
-			return &stalledError{radapp.ReasonSecretFailed, err.Error()}
+			return err
 		}
 		if err := p.writeSecret(ctx, name, data); err != nil {
 			return err
@@ -145,10 +150,15 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 	}
 	var version string
 	if s != nil {
-		version = s.ResourceVersion
 		if err := p.checkSecretConflict(ctx, s); err != nil {
 			return err
 		}
+		if isRetainedHook(p.recipe) && isOwnedBy(s, p.recipe) {
+			if err := p.detachSecret(ctx, s); err != nil {
+				return p.secretError(name, err)
+			}
+		}
+		version = s.ResourceVersion
 	}
 	w, history := planSecret(s, p.recipe, data), p.historyOf(name)
 	if w.create || w.apply {
@@ -166,17 +176,18 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 			return apierrors.NewConflict(corev1.Resource("secrets"), name, err)
 		}
 	case len(w.drop) > 0 || w.apply:
-		if len(w.drop) > 0 {
-			if version, err = p.removeKeys(ctx, s, w.drop, false); err != nil {
-				break
-			}
-		}
 		// The resourceVersion precondition ensures that when two Recipes race for a Secret, the second sees the
 		// first.
 		apply := corev1ac.Secret(name, p.recipe.Namespace).WithUID(s.UID).WithResourceVersion(version).
 			WithAnnotations(map[string]string{annotationRecipe: p.recipe.Name}).WithData(data)
 		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(fieldManager))
 		version = ptr.Deref(apply.ResourceVersion, "")
+
+		// The old keys go last, so that a refusal of the new ones leaves the Secret as it was.
+		if err == nil && len(w.drop) > 0 {
+			s.ResourceVersion = version
+			version, err = p.removeKeys(ctx, s, w.drop, false)
+		}
 	}
 	if err != nil {
 		return p.secretError(name, err)
@@ -189,14 +200,17 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 }
 
 func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
-	return &corev1.Secret{
+	s := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: name, Namespace: p.recipe.Namespace,
-			Annotations:     map[string]string{annotationRecipe: p.recipe.Name},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(p.recipe, radapp.GroupVersion.WithKind(Kind))},
+			Annotations: map[string]string{annotationRecipe: p.recipe.Name},
 		},
 		Data: data,
 	}
+	if !isRetainedHook(p.recipe) {
+		s.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(p.recipe, radapp.GroupVersion.WithKind(Kind))}
+	}
+	return s
 }
 
 // checkSecretConflict returns a stalledError if another Recipe writes to the Secret.
@@ -235,15 +249,15 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	if from := p.recipe.Spec.ValuesFrom; from != nil && from.SecretName == name {
 		candidate.Keep = deletion.Source
 	}
+	if isRetainedHook(p.recipe) && !p.recipe.DeletionTimestamp.IsZero() {
+		candidate.Keep = deletion.Retained
+	}
 	verdict := deletion.Decide(candidate)
 	switch {
 	case verdict.Action == deletion.Delete:
 		err = p.r.cache.Delete(ctx, s, kube.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
 	case candidate.Keep != "":
-		patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
-		s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == p.recipe.UID })
-		delete(s.Annotations, annotationRecipe)
-		err = p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
+		err = p.detachSecret(ctx, s)
 	default:
 		_, err = p.removeKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
 	}
@@ -251,6 +265,14 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 		p.reportVerdict(verdict, "Secret "+name)
 	}
 	return p.secretError(name, kube.IgnoreNotFound(err))
+}
+
+// detachSecret removes the references to the Recipe from a Secret, which then outlives it.
+func (p *pass) detachSecret(ctx context.Context, s *corev1.Secret) error {
+	patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
+	s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == p.recipe.UID })
+	delete(s.Annotations, annotationRecipe)
+	return p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
 }
 
 // removeKeys removes keys from a Secret, and optionally the Recipe annotation. It returns the new

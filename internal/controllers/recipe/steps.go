@@ -60,8 +60,10 @@ var (
 		{"resource", (*pass).applyResource},
 		{"secret", (*pass).applySecret},
 		{"previous", (*pass).removePrevious},
+		{"hook", (*pass).removeFinalizerOfHook},
 	}
 	deleteSteps = []step{
+		{"release", (*pass).leaveHelmRelease},
 		{"resource", (*pass).removeResource},
 		{"secret", (*pass).removeSecrets},
 		{"finalizer", (*pass).removeFinalizer},
@@ -128,24 +130,27 @@ func hasFinalizer(r *radapp.Recipe) bool {
 
 // addFinalizer runs first, so that everything created later is cleaned up on deletion.
 func (p *pass) addFinalizer(ctx context.Context) error {
-	if hasFinalizer(p.recipe) {
+	if hasFinalizer(p.recipe) || !needsFinalizer(p.recipe) {
 		return nil
 	}
-	return p.patchFinalizers(ctx, append(slices.Clone(p.recipe.Finalizers), radapp.RecipeFinalizer))
+	return p.patchMetadata(ctx, "finalizers", append(slices.Clone(p.recipe.Finalizers), radapp.RecipeFinalizer))
+}
+
+func otherFinalizers(r *radapp.Recipe) []string {
+	return slices.DeleteFunc(slices.Clone(r.Finalizers), func(f string) bool { return f == radapp.RecipeFinalizer })
 }
 
 func (p *pass) removeFinalizer(ctx context.Context) error {
-	remaining := slices.DeleteFunc(slices.Clone(p.recipe.Finalizers), func(f string) bool { return f == radapp.RecipeFinalizer })
-	err := p.patchFinalizers(ctx, remaining)
+	err := p.patchMetadata(ctx, "finalizers", otherFinalizers(p.recipe))
 	p.finalized = err == nil || apierrors.IsNotFound(err)
 	return kube.IgnoreNotFound(err)
 }
 
-// patchFinalizers replaces the finalizers. It fails with a conflict if the Recipe has changed since it was
+// patchMetadata patches a field of the metadata. It fails with a conflict if the Recipe has changed since it was
 // read.
-func (p *pass) patchFinalizers(ctx context.Context, finalizers []string) error {
+func (p *pass) patchMetadata(ctx context.Context, field string, value any) error {
 	raw, err := json.Marshal(map[string]any{"metadata": map[string]any{
-		"resourceVersion": p.recipe.ResourceVersion, "finalizers": finalizers}})
+		"resourceVersion": p.recipe.ResourceVersion, field: value}})
 	if err != nil {
 		return err
 	}
@@ -299,7 +304,7 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 // the policy was set together with a replacement, or just before the deletion.
 func (p *pass) remover() *pairing.Runner {
 	runner := p.r.runner
-	runner.Retain = p.recipe.Spec.DeletionPolicy == radapp.DeletionPolicyRetain || isProtected(p.recipe)
+	runner.Retain = hasPolicyRetain(p.recipe) || isProtected(p.recipe)
 	runner.Interrupt = !runner.Retain
 	return &runner
 }
