@@ -190,6 +190,9 @@ spec:
                         message: {type: string}
                         count: {type: integer}
                         retryAt: {type: string, format: date-time}
+                readySpecHash:
+                  description: Identifies the last spec that was Ready, as long as the resource and the Secret are as it left them.
+                  type: string
                 binding:
                   description: The Secret with the connection data, for implementations of servicebinding.io.
                   type: object

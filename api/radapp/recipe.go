@@ -92,6 +92,8 @@ type RecipeStatus struct {
 	Operation *Operation `json:"operation,omitempty"`
 	// Pairing is the controller's internal record of the resource.
 	Pairing *Pairing `json:"pairing,omitempty"`
+	// ReadySpecHash identifies the last spec that was Ready, as long as the resource and the Secret are as that spec left them.
+	ReadySpecHash string `json:"readySpecHash,omitempty"`
 	// Secret is the Secret that was written last.
 	Secret *SecretStatus `json:"secret,omitempty"`
 	// Binding names the same Secret for implementations of servicebinding.io.

@@ -22,6 +22,7 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -140,6 +141,8 @@ type reconciler struct {
 	histories sync.Map
 	// deletedHooks maps the name of a Recipe that was deleted without a finalizer to its last version.
 	deletedHooks sync.Map
+	// earlierCRD is set once the API server has refused status.readySpecHash.
+	earlierCRD atomic.Bool
 }
 
 // needsReconcile filters out update events caused by the controller's own last write. The change stream

@@ -74,6 +74,8 @@ func (p *pass) setConditions(err error) {
 		set(radapp.ConditionReconciling, true, progress, wait.message)
 		unset(radapp.ConditionStalled)
 	}
+	p.trackReadySpec()
+
 	switch {
 	case wait != nil && wait.reason == radapp.ReasonWaitingForApproval:
 		set(radapp.ConditionWaitingForApproval, true, wait.reason, wait.message)
@@ -132,8 +134,11 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 			// changes.
 			return result, nil
 		}
-		err = &waitingError{reason: radapp.ReasonServerUnavailable, message: core.AsError(err).Message, failed: true}
-		p.setConditions(err)
+		if core.IsCode(err, core.CodeUnavailable) && p.hasReturnedToReadySpec() {
+			p.setConditions(nil)
+		} else {
+			p.setConditions(&waitingError{reason: radapp.ReasonServerUnavailable, message: core.AsError(err).Message, failed: true})
+		}
 		return result, p.writeStatus(ctx)
 	default:
 		if apierrors.IsConflict(err) {
@@ -188,6 +193,11 @@ func (p *pass) writeStatus(ctx context.Context) error {
 	u.SetGroupVersionKind(radapp.GroupVersion.WithKind(Kind))
 	err = p.r.cache.SubResource("status").Apply(ctx, kube.ApplyConfigurationFromUnstructured(u), kube.ForceOwnership,
 		kube.FieldOwner(fieldManager))
+	if p.recipe.Status.ReadySpecHash != "" && isReadySpecUndeclared(err) {
+		p.r.earlierCRD.Store(true)
+		p.recipe.Status.ReadySpecHash = ""
+		return p.writeStatus(ctx)
+	}
 	if err != nil {
 		return kube.IgnoreNotFound(err)
 	}

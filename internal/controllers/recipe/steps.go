@@ -267,6 +267,9 @@ func (p *pass) applyResource(ctx context.Context) error {
 			"the resource changed while the controller was stopped, or a backup was restored; the recipe runs again to match the cluster")
 	}
 	if err != nil {
+		if !p.hasReturnedToReadySpec() {
+			p.recipe.Status.ReadySpecHash = "" // The server may have accepted a change without answering.
+		}
 		return err
 	}
 	switch out.State {
