@@ -20,12 +20,13 @@ var errFinalized = errors.New("the template is deleted")
 // isLeaving reports whether the template was deleted, or has lost its entry.
 func (p *pass) isLeaving() bool { return p.unlisted || !p.template.DeletionTimestamp.IsZero() }
 
-// action returns what the stack does with the resources that it no longer manages.
+// action returns what the stack does with the resources of a template that is leaving.
 func (p *pass) action() string {
-	if p.template.Spec.Suspend {
+	t := p.template
+	if t.Spec.Suspend || radapp.EffectiveDeletionPolicy(t.Spec.DeletionPolicy, t.Annotations) == radapp.DeletionPolicyRetain {
 		return detach
 	}
-	return actionOf(p.template)
+	return actionOf(t)
 }
 
 // deleteIfUnlisted deletes the stack and then the template if the repository's configuration no longer lists the template. It does so only
