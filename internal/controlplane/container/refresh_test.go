@@ -59,3 +59,15 @@ func TestChangesReachARenderedContainer(t *testing.T) {
 		t.Errorf("pod labels = %v, want the environment's label", labels)
 	}
 }
+
+func TestCallerGetsNoDefinitionOfARenderedContainer(t *testing.T) {
+	s := newFixture(t)
+	api := s.id(containers, "api")
+	s.put(api, s.containerProperties(`{"container":{"image":"registry.example.com/api:1","env":{"KEY":{"value":"only-for-the-api"}}}}`))
+	s.put(s.id(containers, "web"), s.containerProperties(`{"connections":{"api":{"source":"`+api.String()+`"}},
+		"container":{"image":"registry.example.com/web:1"}}`))
+
+	if env := s.deployment("web").Spec.Template.Spec.Containers[0].Env; len(env) > 0 {
+		t.Errorf("got the variables %v, want none", env)
+	}
+}

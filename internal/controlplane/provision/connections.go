@@ -17,8 +17,10 @@ import (
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
-// addDependencies adds the connected and referenced resources to a request.
-func (c *Controller) addDependencies(ctx context.Context, kind resource.Kind, props map[string]any, req *recipe.Request) error {
+// addDependencies adds the connected and referenced resources to a request. last has the inputs of the last run, and is nil for a write.
+func (c *Controller) addDependencies(
+	ctx context.Context, kind resource.Kind, props map[string]any, req *recipe.Request, last *resource.Inputs,
+) error {
 	driver := kind.Driver
 	if driver.ConnectionData {
 		if err := c.addUses(ctx, kind, props, req); err != nil {
@@ -34,7 +36,7 @@ func (c *Controller) addDependencies(ctx context.Context, kind resource.Kind, pr
 		id, err := reference.ParseSource(source)
 		var r connectedResource
 		if err == nil && !id.IsZero() {
-			if r, err = c.loadConnected(ctx, req.Resource, c.provider.CanonicalID(id)); err != nil {
+			if r, err = c.loadSource(ctx, kind, req.Resource, c.provider.CanonicalID(id), recordedHash(last, name)); err != nil {
 				return core.Errorf(core.CodeOf(err), "connection %s: %w", name, err).WithTarget(reference.ConnectionPath(name))
 			}
 		}
@@ -116,6 +118,44 @@ func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id c
 	if err != nil {
 		return connectedResource{}, err
 	}
+	return c.viewConnected(ctx, from, r, live)
+}
+
+// loadSource reads the source of a connection. A container gets no definition of a container that it calls. Earlier releases passed
+// that on, so it stays while it has the recorded hash. Otherwise an upgrade would restart the caller.
+func (c *Controller) loadSource(
+	ctx context.Context, kind resource.Kind, from core.Resource, id core.ID, recorded string,
+) (connectedResource, error) {
+	r, live, err := c.provider.Store.Get(ctx, id)
+	if err != nil {
+		return connectedResource{}, err
+	}
+	whole, err := c.viewConnected(ctx, from, r, live)
+	if err != nil || !connection.IsContainer(from.ID.Type()) || !connection.IsContainer(id.Type()) {
+		return whole, err
+	}
+
+	var input any = whole.Properties
+	if kind.Driver.ConnectionData {
+		input = whole.data
+	}
+	key, _ := c.provider.OpenRandom(from, resource.HashKeySecret) // Without the key, no hash is the recorded one.
+	if hash, err := hashInput(key, input); err == nil && hash == recorded {
+		return whole, nil
+	}
+
+	props, err := jsonvalue.Decode(r.Properties)
+	if err != nil {
+		return connectedResource{}, err
+	}
+	if r.Properties, err = jsonvalue.Encode(connection.WithoutDefinition(id.Type(), props)); err != nil {
+		return connectedResource{}, err
+	}
+	return c.viewConnected(ctx, from, r, live)
+}
+
+// viewConnected is [Controller.loadConnected] for a resource that has been read with its live operation.
+func (c *Controller) viewConnected(ctx context.Context, from, r core.Resource, live *core.Operation) (connectedResource, error) {
 	out := connectedResource{Resource: r, sharesSecrets: canReadSecrets(from, r)}
 	tv := c.provider.StoredVersion(r, nil)
 	status, err := resource.ReadStatus(r)
@@ -139,7 +179,7 @@ func (c *Controller) loadConnected(ctx context.Context, from core.Resource, id c
 		if props, err = c.openConnected(ctx, &out, status, tv, public); err != nil {
 			return out, err
 		}
-		hasRecipe := tv != nil && !c.provider.DriverOf(id).Stateless && resource.RunsRecipe(tv, props) &&
+		hasRecipe := tv != nil && !c.provider.DriverOf(r.ID).Stateless && resource.RunsRecipe(tv, props) &&
 			!resource.HasOptionalRecipe(tv.Type, props)
 		out.provisioned = !hasRecipe || r.State == core.StateSucceeded || live != nil && live.Kind.Yields()
 	}

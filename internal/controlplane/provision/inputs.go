@@ -100,13 +100,33 @@ func (c *Controller) hashInputs(ctx context.Context, kind resource.Kind, req rec
 		}
 	}
 	for key, v := range data {
-		h := hmac.New(sha256.New, req.HashKey)
-		if err := json.NewEncoder(h).Encode(v); err != nil {
+		if inputs.Hashes[key], err = hashInput(req.HashKey, v); err != nil {
 			return nil, core.Errorf(core.CodeInternal, "cannot encode the inputs of %s", req.Resource.ID)
 		}
-		inputs.Hashes[key] = hex.EncodeToString(h.Sum(nil)[:16])
 	}
 	return inputs, nil
+}
+
+func hashInput(key []byte, v any) (string, error) {
+	h := hmac.New(sha256.New, key)
+	err := json.NewEncoder(h).Encode(v)
+	return hex.EncodeToString(h.Sum(nil)[:16]), err
+}
+
+// recordedHash returns the hash of a connection in inputs, which may be nil.
+func recordedHash(inputs *resource.Inputs, connection string) string {
+	if inputs == nil {
+		return ""
+	}
+	return inputs.Hashes[inputConnection+connection]
+}
+
+// repeatedInputs returns the inputs of the last run for an operation that no client has asked for, and nil for a write.
+func repeatedInputs(job *worker.Job, status *resource.Status) *resource.Inputs {
+	if job.Operation.Kind == core.KindWrite {
+		return nil
+	}
+	return status.Inputs
 }
 
 // CheckLocation refuses to move a recipe's outputs, because the data in them would be lost.
@@ -123,11 +143,7 @@ func CheckLocation(last, next *resource.Inputs) error {
 func (c *Controller) recordInputs(
 	ctx context.Context, job *worker.Job, kind resource.Kind, req *recipe.Request, status *resource.Status,
 ) error {
-	repeated := status.Inputs
-	if job.Operation.Kind == core.KindWrite {
-		repeated = nil
-	}
-	inputs, err := c.inputsAfter(ctx, kind, req, repeated)
+	inputs, err := c.inputsAfter(ctx, kind, req, repeatedInputs(job, status))
 	if err == nil {
 		if err := c.CheckAzureScope(ctx, job.Resource.ID, *status, inputs); err != nil {
 			return err

@@ -28,7 +28,7 @@ func (c *Controller) BuildRequest(
 	req.Conflicts = conflictsOf(job.Operation.Kind, req, *status)
 	kind := c.provider.KindOf(tv)
 	req.Schema = tv.Schema
-	if err := c.addDependencies(ctx, kind, props, &req); err != nil {
+	if err := c.addDependencies(ctx, kind, props, &req, repeatedInputs(job, status)); err != nil {
 		return req, err
 	}
 	if !kind.Driver.BuiltIn {
@@ -106,7 +106,7 @@ func (c *Controller) InputsWith(
 	if err := c.addParents(ctx, &req, false); err != nil {
 		return nil, req, err
 	}
-	if err := c.addDependencies(ctx, kind, r.Plaintext, &req); err != nil {
+	if err := c.addDependencies(ctx, kind, r.Plaintext, &req, r.Decoded.Inputs); err != nil {
 		return nil, req, err
 	}
 	inputs, err := c.inputsAfter(ctx, kind, &req, r.Decoded.Inputs)
