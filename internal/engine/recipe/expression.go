@@ -26,7 +26,7 @@ func ExpandParameters(params map[string]any, c Context, literal ...string) (map[
 }
 
 // ExpandValid is like [ExpandParameters] for a recipe that receives the context too. Such a recipe may have placeholders of its
-// own, so whatever is not a valid reference to the context remains text.
+// own, so an invalid one is an error only if it names a part of Radial's context.
 func ExpandValid(params map[string]any, c Context, literal ...string) (map[string]any, error) {
 	return (&expansion{values: map[string]any{"context": c.toMap()}, lenient: true}).expand(params, literal)
 }
@@ -58,7 +58,7 @@ const maxExpansion = 4 << 20
 type expansion struct {
 	values map[string]any
 	read   int // bytes
-	// lenient leaves invalid placeholders as text.
+	// lenient leaves invalid placeholders as text, unless they name a part of the context.
 	lenient bool
 }
 
@@ -112,6 +112,10 @@ func expandValue(v any, root *expansion) (any, error) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
 		for k, inner := range v {
+			if _, rest, found := strings.Cut(k, "{{"); found && namesContext(rest) {
+				return nil, fmt.Errorf("the name %.80q has a placeholder, but only values can have one", k)
+			}
+
 			var err error
 			if out[k], err = expandValue(inner, root); err != nil {
 				return nil, err
@@ -136,6 +140,27 @@ func expandValue(v any, root *expansion) (any, error) {
 // placeholderStart matches the start of what is meant to be a placeholder, also with a mistake in its first word.
 var placeholderStart = lazyregexp.New(`^(?i:context)(\W|$)|^\w+\.(resource|application|environment|runtime|azure|aws)\.\w`)
 
+// contextParts are the fields of a [Context], and pathStart matches the first two steps of a path.
+var (
+	contextParts = []string{"resource", "application", "environment", "runtime", "azure", "aws"}
+	pathStart    = lazyregexp.New(`^\s*(\w+)\.(\w+)(\.?)`)
+)
+
+// namesContext reports whether a text starts with a path into Radial's context. A longer path may have a spelling mistake.
+func namesContext(text string) bool {
+	m := pathStart().FindStringSubmatch(text[:min(len(text), 64)])
+	switch {
+	case m == nil:
+		return false
+	case m[3] == "":
+		return m[1] == "context" && slices.Contains(contextParts, m[2])
+	}
+	return core.Misspelt(m[1], []string{"context"}) != "" && core.Misspelt(m[2], contextParts) != ""
+}
+
+// escapedBraces is the placeholder for two opening braces.
+const escapedBraces = `{{"{{"}}`
+
 // errText means that a pair of braces belongs to another language, such as Helm's.
 var errText = errors.New("the braces are no placeholder")
 
@@ -149,8 +174,17 @@ func expandString(text string, root *expansion) (any, error) {
 			break
 		}
 		start := at + i
+		if rest, escaped := strings.CutPrefix(text[start:], escapedBraces); escaped && namesContext(rest) {
+			out.WriteString(text[done:start] + "{{") // A lenient expansion knows no other escape.
+			at = start + len(escapedBraces)
+			done = at
+			continue
+		}
 		if end < start+2 {
-			if i = strings.Index(text[start+2:], "}}"); i < 0 {
+			i = strings.Index(text[start+2:], "}}")
+			if i < 0 && namesContext(text[start+2:]) {
+				return nil, errors.New("a placeholder of the context lacks its closing braces")
+			} else if i < 0 {
 				break
 			}
 			end = start + 2 + i
@@ -186,7 +220,8 @@ func (x *expansion) placeholder(expression string, alone bool) (any, error) {
 	if err == nil && v == nil && !alone {
 		err = errors.New("cannot interpolate a null value into a string")
 	}
-	if err != nil && x.read <= maxExpansion && (x.lenient || !readsContext) {
+	foreign := !readsContext || (x.lenient && !namesContext(expression))
+	if err != nil && x.read <= maxExpansion && foreign {
 		return nil, errText
 	}
 	return v, err

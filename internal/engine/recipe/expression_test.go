@@ -137,3 +137,24 @@ func TestExpandRejectsOversizedResults(t *testing.T) {
 		t.Errorf("got %v, want an invalid recipe error", err)
 	}
 }
+
+func TestMistakesInPlaceholdersOfTheContextAreNeverPassedOn(t *testing.T) {
+	for name, expand := range map[string]func(map[string]any, Context, ...string) (map[string]any, error){
+		"without a context parameter": ExpandParameters, "with one": ExpandValid,
+	} {
+		for _, v := range []any{
+			"{{context.resource.nmae}}", "{{context.resouce.name}}", "{{contxt.resource.name}}", "{{context.aws.region}}",
+			"db-{{context.resource.properties.missing}}", "{{context.resource.name | upper}}", "{{context.resource.name}",
+			map[string]any{"{{context.resource.name}}": "a"},
+		} {
+			if got, err := expand(map[string]any{"p": v}, Context{}); !core.IsCode(err, core.CodeRecipeInvalid) {
+				t.Errorf("%s: %v became %v and %v, want a refusal", name, v, got, err)
+			}
+		}
+
+		got, err := expand(map[string]any{"p": `a{{"{{"}}context.resource.own}}`}, Context{})
+		if want := "a{{context.resource.own}}"; err != nil || got["p"] != want {
+			t.Errorf("%s: got %v and %v, want %s", name, got, err, want)
+		}
+	}
+}

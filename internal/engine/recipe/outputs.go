@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -121,6 +122,19 @@ type Mapping struct {
 	Secret     bool
 	// Grant means that Name is a role, and the output its scope.
 	Grant bool
+	// Entry is From as it was written. That of a chart need not be a text.
+	Entry any
+}
+
+// Section returns the field of the outputs that contains the entry, or "" for a value.
+func (m Mapping) Section() string {
+	switch {
+	case m.Secret:
+		return "secrets"
+	case m.Grant:
+		return "grants"
+	}
+	return ""
 }
 
 // Mappings returns the entries of the definition's output mapping.
@@ -128,11 +142,13 @@ func (d Definition) Mappings() (all []Mapping) {
 	for _, name := range slices.Sorted(maps.Keys(d.Outputs)) {
 		entries, nested := d.Outputs[name].(map[string]any)
 		if !nested || name != "secrets" && name != "grants" {
-			all = append(all, Mapping{Name: name, From: fmt.Sprint(d.Outputs[name])})
+			all = append(all, Mapping{Name: name, From: fmt.Sprint(d.Outputs[name]), Entry: d.Outputs[name]})
 			continue
 		}
 		for _, key := range slices.Sorted(maps.Keys(entries)) {
-			all = append(all, Mapping{Name: key, From: fmt.Sprint(entries[key]), Secret: name == "secrets", Grant: name == "grants"})
+			all = append(all, Mapping{
+				Name: key, From: fmt.Sprint(entries[key]), Entry: entries[key], Secret: name == "secrets", Grant: name == "grants",
+			})
 		}
 	}
 	return all
@@ -224,4 +240,20 @@ func field(v any, path string) (_ any, found bool) {
 		}
 	}
 	return nil, false
+}
+
+// MappedNames returns the names of the values and secrets in the definition's output mapping.
+func (d Definition) MappedNames() ResultNames {
+	names := NamesOf()
+	for _, m := range d.Mappings() {
+		if !m.Grant {
+			names.Always[m.Name] = true
+		}
+	}
+	return names
+}
+
+// Names returns the names of the values and secrets that are not null.
+func (r *Result) Names() ResultNames {
+	return NamesOf(slices.Collect(maps.Keys(connection.Values(nil, r.Values, r.Secrets)))...)
 }

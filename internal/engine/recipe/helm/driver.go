@@ -208,6 +208,9 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	if err := checkOutputs(def.Outputs); err != nil {
 		return invalid("%w", err)
 	}
+	if err := refuseOutputPlaceholders(def.Parameters, nil, def.Parameters); err != nil {
+		return err
+	}
 	constant := maps.Clone(def.Parameters)
 	maps.DeleteFunc(constant, func(_ string, v any) bool {
 		text, _ := json.Marshal(v)
@@ -226,11 +229,5 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 // ResultNames implements [recipe.Driver] for a definition without outputs of its own.
 func (d *Driver) ResultNames(ctx context.Context, def recipe.Definition) (recipe.ResultNames, error) {
 	r, err := d.describe(ctx, def, wire.Request{})
-	names := recipe.NamesOf()
-	for _, m := range withDeclaredOutputs(def, r.Outputs).Mappings() {
-		if !m.Grant {
-			names.Always[m.Name] = true
-		}
-	}
-	return names, err
+	return withDeclaredOutputs(def, r.Outputs).MappedNames(), err
 }

@@ -45,6 +45,12 @@ func TestOutputsAreReferencesOrTexts(t *testing.T) {
 		"a{{Service}}":           "error",
 		"service:metadata.name":  "error",
 		"a{{svc/*-a:spec.type}}": "error",
+		"{{release.namespace}}":  "error",
+		"{{values.a | b64enc}}":  "error",
+		"{{value.a}}":            "error",
+		"{{values.a}":            "error",
+		"{{ .Values.a }}":        "error",
+		"{{user.name}}":          "{{user.name}}",
 		"db:5432":                "db:5432",
 	} {
 		parts, err := parseOutput(text)
@@ -75,7 +81,8 @@ func checkParts(t *testing.T, text string) {
 }
 
 func TestPartsOfAnOutputAreItsText(t *testing.T) {
-	pieces, numbers := []string{"{{", "}}", "Secret", "/", ":", "a.b", " ", "{{Secret:a}}", "*"}, rand.New(rand.NewPCG(1, 2))
+	pieces := []string{"{{", "}}", "Secret", "/", ":", "a.b", " ", "{{Secret:a}}", "*", "{{values.a}}"}
+	numbers := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
 		text := ""
 		for range numbers.IntN(7) {
@@ -137,6 +144,23 @@ func TestDeleteHooksRunOnlyWhenTheWholeReleaseEnds(t *testing.T) {
 	} {
 		if got := endsRelease(c.q, &state{Objects: []string{a.Key(), b.Key()}}); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestParametersCannotHaveThePlaceholdersOfOutputs(t *testing.T) {
+	for text, refused := range map[string]bool{
+		"{{release.name}}-a": true, "{{values.user}}": true, "{{Secret:data.password}}": true,
+		"{{values.cluster}}": false, "{{ .Release.Name }}": false, `{{"{{"}}release.name}}`: false,
+	} {
+		run := recipe.Run{Parameters: map[string]any{"user": "app", "p": []any{text}}}
+		if _, err := mergedValues(run); (err != nil) != refused {
+			t.Errorf("%s: got %v, want a refusal: %t", text, err, refused)
+		}
+
+		run.Supplied = []string{"p"}
+		if _, err := mergedValues(run); err != nil {
+			t.Errorf("%s: got %v, want the text of a resource to stay text", text, err)
 		}
 	}
 }

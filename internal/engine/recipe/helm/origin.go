@@ -78,7 +78,7 @@ func (r *reading) noteIndependent(ctx context.Context, result recipe.Result) {
 		if !public || m.Secret || m.Grant || !known.RevealsField(m.Name, v) {
 			continue
 		}
-		parts, _ := parseOutput(m.From) // The rendering has checked it.
+		parts, _ := partsOf(m) // The rendering has checked it.
 		explained := false
 		for _, p := range parts {
 			piece, _, _ := r.valueOf(ctx, p) // The result has read it.

@@ -33,7 +33,7 @@ func withDeclaredOutputs(def recipe.Definition, declared json.RawMessage) recipe
 // checkOutputs checks the syntax of a mapping.
 func checkOutputs(outputs map[string]any) error {
 	for _, m := range (recipe.Definition{Outputs: outputs}).Mappings() {
-		if _, err := parseOutput(m.From); err != nil {
+		if _, err := partsOf(m); err != nil {
 			return outputError(m.Name, err)
 		}
 	}
@@ -43,7 +43,7 @@ func checkOutputs(outputs map[string]any) error {
 // references calls visit for each reference of the release's outputs, with the results of [release.find].
 func (r *release) references(visit func(p part, own *object, others []*object) error) error {
 	for _, m := range r.mapped.Mappings() {
-		parts, _ := parseOutput(m.From) // The rendering has checked it.
+		parts, _ := partsOf(m) // The rendering has checked it.
 		for _, p := range parts {
 			if p.kind == "" {
 				continue
@@ -62,6 +62,9 @@ func (r *release) references(visit func(p part, own *object, others []*object) e
 
 // checkReferences fails before anything is written if an output can never be read.
 func (r *release) checkReferences(ctx context.Context) error {
+	if err := r.checkPlaceholders(ctx); err != nil {
+		return err
+	}
 	return r.references(func(p part, own *object, others []*object) error {
 		for _, o := range others {
 			if _, err := r.lookup(ctx, o); err != nil {
@@ -167,18 +170,19 @@ func (r *release) result(ctx context.Context, applied map[string]extension.State
 	def.Outputs = map[string]any{"secrets": secrets, "grants": grants}
 	var outputs []recipe.OutputValue
 	for i, m := range r.mapped.Mappings() {
-		written, mapping := r.mapped.Outputs, def.Outputs
+		mapping := def.Outputs
 		if m.Secret {
-			written, mapping = written["secrets"].(map[string]any), secrets
+			mapping = secrets
 		} else if m.Grant {
-			written, mapping = written["grants"].(map[string]any), grants
+			mapping = grants
 		}
-		o := recipe.OutputValue{Name: strconv.Itoa(i), Value: written[m.Name]}
-		if text, ok := o.Value.(string); ok {
-			if err := read.evaluate(ctx, text, &o); err != nil {
-				return recipe.Result{}, outputError(m.Name, err)
-			}
+
+		o := recipe.OutputValue{Name: strconv.Itoa(i)}
+		value, err := mapTexts(m.Entry, func(parts []part) (any, error) { return read.evaluate(ctx, parts, &o.Secure) })
+		if err != nil {
+			return recipe.Result{}, outputError(m.Name, err)
 		}
+		o.Value = value
 		outputs, mapping[m.Name] = append(outputs, o), o.Name
 	}
 	result, err := recipe.ResultFromOutputs(outputs, def)
@@ -189,35 +193,31 @@ func (r *release) result(ctx context.Context, applied map[string]extension.State
 	return result, err
 }
 
-// evaluate sets the value of an output. A single reference or placeholder retains its type.
-func (r *reading) evaluate(ctx context.Context, text string, into *recipe.OutputValue) error {
-	parts, _ := parseOutput(text) // The rendering has checked it.
+// evaluate returns the value of a text, and sets secure if it reads a secret. A single reference or placeholder retains its type.
+func (r *reading) evaluate(ctx context.Context, parts []part, secure *bool) (any, error) {
 	joined := ""
 	for _, p := range parts {
 		v, secret, err := r.valueOf(ctx, p)
-		if err != nil {
-			return err
+		*secure = *secure || secret
+		if err != nil || len(parts) == 1 {
+			return v, err
 		}
-		if into.Value, into.Secure = v, into.Secure || secret; len(parts) == 1 {
-			break
-		}
+
 		piece, isText := v.(string)
 		if v == nil {
-			return fmt.Errorf("%s has no value", p.text)
+			return nil, fmt.Errorf("%s has no value", p.text)
 		} else if !isText {
 			raw, _ := json.Marshal(v) // It was decoded from JSON.
 			piece = string(raw)
 		}
 		joined += piece
-		into.Value = joined
 	}
-	return nil
+	return joined, nil
 }
 
 func (r *reading) valueOf(ctx context.Context, p part) (v any, secret bool, _ error) {
 	if p.kind == "" {
-		expanded, err := recipe.ExpandParameters(map[string]any{"outputs": r.withRelease(p.text)}, r.run.Context)
-		return expanded["outputs"], false, err
+		return r.expand(ctx, p)
 	}
 	own, candidates, err := r.find(p)
 	if err != nil {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/text/document"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -33,8 +32,11 @@ var (
 	misspeltWhole  = lazyregexp.New(`^[A-Z][a-z]\w*([/:]|\.(metadata|spec|data|status)\b)|^` + lowerCaseKind)
 )
 
-// part is a piece of an entry: a reference if it has a kind, and otherwise a text that may have placeholders of the context.
+// part is a piece of an entry: a reference if it has a kind, one of the chart's values if it has only a field, and otherwise a text
+// that may have placeholders of the release and the context.
 type part struct{ text, kind, name, field string }
+
+func (p part) isValue() bool { return p.kind == "" && p.field != "" }
 
 func parseOutput(text string) (parts []part, _ error) {
 	if m := wholeReference().FindStringSubmatch(text); m != nil {
@@ -49,9 +51,11 @@ func parseOutput(text string) (parts []part, _ error) {
 		if misspeltBraced().MatchString(plain) || whole && misspeltWhole().MatchString(plain) {
 			return nil, fmt.Errorf("%.80q is no reference to an object: write KIND/NAME:FIELD, as in Service/*-primary:spec.ports.0.port", plain)
 		}
-		if plain != "" {
-			parts = append(parts, part{text: plain})
+		between, err := parsePlain(plain)
+		if err != nil {
+			return nil, err
 		}
+		parts = append(parts, between...)
 		if m := bracedReference().FindStringSubmatch(text[at[0]:at[1]]); m != nil {
 			parts = append(parts, part{m[0], m[1], m[2], m[3]})
 		}
@@ -81,8 +85,7 @@ func (r *release) nameOf(p part) (_ string, err error) {
 			var v any
 			switch root, path, _ := strings.Cut(placeholder().FindStringSubmatch(text)[1], "."); root {
 			case "values":
-				_ = document.Unmarshal(r.values, &v) // The rendering has read them.
-				v, _ = field(v, path)
+				v = r.valueAt(path)
 			case "context":
 				expanded, refusal := recipe.ExpandParameters(map[string]any{"outputs": text}, r.run.Context)
 				v, err = expanded["outputs"], cmp.Or(err, refusal)

@@ -116,6 +116,9 @@ func mergedValues(run recipe.Run) (values map[string]any, _ error) {
 			}
 		}
 		values = jsonvalue.MergeDeeply(values, expanded)
+		if err := refuseOutputPlaceholders(layer, literal, values); err != nil {
+			return nil, err
+		}
 	}
 	return values, nil
 }
