@@ -125,6 +125,8 @@ type Registration struct {
 	Template
 	// Unlock names the current locks that registering again removes.
 	Unlock []string `json:"-"`
+	// UnsetResults names the current results of a chart that registering again removes. "*" stands for all.
+	UnsetResults []string `json:"-"`
 
 	storage bool // whether this is a local recipe that claims a volume by default
 }
@@ -241,6 +243,7 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	if r.Rules == nil {
 		r.Rules = current.Rules
 	}
+	r.Outputs, _ = ResultsAfter(current, r)
 	if exists && (!replace || reflect.DeepEqual(current, TemplateOf(r.entry()))) {
 		return false
 	}

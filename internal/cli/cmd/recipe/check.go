@@ -102,9 +102,9 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, environments []reso
 	for i, env := range environments {
 		var warnings []string
 		err := setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {
-			dropped := droppedParameters(env, r)
+			warnings = append(droppedParameters(env, r), keptResults(env, r)...)
 			changed := setup.Register(env, r, true)
-			warnings = append(dropped, remainingLocks(env, r)...)
+			warnings = append(warnings, remainingLocks(env, r)...)
 			return changed
 		})
 		if err != nil && i > 0 {
@@ -132,6 +132,16 @@ func droppedParameters(env *arm.Resource, r setup.Registration) []string {
 	}
 	return []string{fmt.Sprintf("Warning: the recipe in environment %q no longer has the parameters %s, because a registration replaces "+
 		"them all. To keep one, register the recipe again with -p NAME=VALUE.", env.Name, strings.Join(names, ", "))}
+}
+
+// keptResults returns a note if a registration keeps results that it does not name.
+func keptResults(env *arm.Resource, r setup.Registration) []string {
+	_, kept := setup.ResultsAfter(setup.TemplateOf(entryOf(env, r)), r)
+	if len(kept) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("The recipe in environment %q keeps the results %s. To remove one, use --unset-result NAME.",
+		env.Name, strings.Join(kept, ", "))}
 }
 
 // entryOf returns the entry that an environment has for the type and the name of a registration, or nil.

@@ -200,7 +200,7 @@ oci://HOST/REPOSITORY:TAG.
 With --template-kind helm, the path is oci://HOST/REPOSITORY/CHART or https://HOST/REPOSITORY/CHART,
 and --template-version is a version or a range. The parameters are the chart's values: -f and -p read
 them as Helm's --values and --set do. --result reads a value, or with secrets.NAME a secret, from a
-field of the chart's objects.`
+field of the chart's objects. Registering a chart again keeps its other results.`
 
 const registerExample = `  radial recipe register default --resource-type Radius.Data/redisCaches \
     --template-path redis.bicep --publish registry.example.com/recipes/redis:1.0 -e staging -e production
@@ -244,6 +244,8 @@ func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	r.constraints.addTo(f, c)
 	f.DeletionPolicyFlag(c, &r.template.DeletionPolicy)
 	c.Flags().StringArrayVar(&r.results, "result", nil, "result of a Helm chart as name=KIND/NAME:FIELD (may be repeated)")
+	c.Flags().StringSliceVar(&r.unsetResults, "unset-result", nil, "`names` of registered results to remove, or * for all")
+	f.CompleteFlag(c, "unset-result", nil)
 	f.LockedFlag(c)
 	cmdutil.RequireFlags(c, "resource-type", "template-path")
 	return c
@@ -256,13 +258,14 @@ type registerOptions struct {
 	template         setup.Template
 	parameters       parameterFlags
 	results          []string
+	unsetResults     []string
 	pin              bool
 	constraints      constraintFlags
 }
 
 func (o *registerOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, name string) error {
 	known, err := cp.Names.FindType(ctx, o.typeName)
-	r := setup.Registration{ResourceType: known.Name, Name: name, Template: o.template}
+	r := setup.Registration{ResourceType: known.Name, Name: name, Template: o.template, UnsetResults: o.unsetResults}
 	if err == nil {
 		err = locateRecipe(ctx, f, &r.Template, o.target != "")
 	}

@@ -111,10 +111,14 @@ in the environment replaces that of the pack.`,
 				return err
 			}
 			all := setup.Object(body.Properties, "recipes")
-			if err := addPackRecipes(ctx, f, cp.Names, all, recipes, common); err != nil {
+			id := resolve.GroupOrDefault(*group).Resource(resolve.PackType, args[0])
+			replaced, err := replacedCharts(ctx, cp, id, t.Version(), common.Kind)
+			if err == nil {
+				err = addPackRecipes(ctx, f, cp.Names, all, recipes, common, replaced)
+			}
+			if err != nil {
 				return err
 			}
-			id := resolve.GroupOrDefault(*group).Resource(resolve.PackType, args[0])
 			checked, err := recipe.CheckRecipes(ctx, cp, id, t.Version(), all)
 			if err != nil {
 				return err
@@ -138,9 +142,31 @@ in the environment replaces that of the pack.`,
 	return c
 }
 
-// addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack.
+// replacedCharts returns the current templates of a pack by their lower-case types, if kind is that of charts.
+func replacedCharts(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, version, kind string) (map[string]setup.Template, error) {
+	if !strings.EqualFold(kind, "helm") {
+		return nil, nil
+	}
+
+	pack, _, err := cp.API.Get(ctx, id, version)
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+
+	templates := map[string]setup.Template{}
+	for _, r := range recipe.PackRecipes(resolve.Resource{Resource: pack, ParsedID: id}) {
+		templates[strings.ToLower(r.ResourceType)] = r.Template
+	}
+	return templates, nil
+}
+
+// addPackRecipes adds the TYPE=TEMPLATE values of --recipe to the recipes of a pack. The flag cannot state results, so a chart keeps
+// those of the chart that it replaces.
 func addPackRecipes(
 	ctx context.Context, f *cmdutil.Factory, res *resolve.Resolver, all map[string]any, recipes []string, common setup.Template,
+	replaced map[string]setup.Template,
 ) error {
 	for _, one := range recipes {
 		typeName, template, ok := strings.Cut(one, "=")
@@ -167,6 +193,9 @@ func addPackRecipes(
 		}
 		if common.ConnectionSecrets != nil {
 			entry["connectionSecrets"] = *common.ConnectionSecrets
+		}
+		if outputs, _ := setup.ResultsAfter(replaced[strings.ToLower(known.Name)], setup.Registration{Template: t}); outputs != nil {
+			entry["outputs"] = outputs
 		}
 		all[known.Name] = entry
 	}
