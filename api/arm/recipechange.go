@@ -35,7 +35,7 @@ type RecipeForecast struct {
 }
 
 // ResourceForecast is the predicted effect on one resource. If the caller may not read the resource, it has only
-// Effect and DataLoss.
+// what [ResourceForecast.Hidden] leaves.
 type ResourceForecast struct {
 	ID     string `json:"id,omitempty"`
 	Effect string `json:"effect"`
@@ -48,9 +48,20 @@ type ResourceForecast struct {
 	Objects []ObjectForecast `json:"objects,omitempty"`
 	// Outputs names the values and secrets that change.
 	Outputs []string `json:"outputs,omitempty"`
+	// Withdrawn names the connection data that workloads receive now, and that the resource would no longer have.
+	Withdrawn []string `json:"withdrawn,omitempty"`
 	// Dependents lists, in a [RecipeForecast], the effects on the resources that are refreshed because those outputs change.
 	// DataLoss and Effect include their deletions.
 	Dependents []ResourceForecast `json:"dependents,omitempty"`
+}
+
+// Hidden returns the forecast for a caller who may not read its resource. It says how severe the effect is, and names nothing.
+func (f ResourceForecast) Hidden() ResourceForecast {
+	hidden := ResourceForecast{Effect: f.Effect, DataLoss: f.DataLoss}
+	if len(f.Withdrawn) > 0 {
+		hidden.Withdrawn = []string{"(hidden)"}
+	}
+	return hidden
 }
 
 // The values of [ResourceForecast].Effect.

@@ -33,6 +33,11 @@ func objectText(o arm.ObjectForecast, name string) string {
 	return ui.OneLine(text)
 }
 
+// WithdrawalText names the connection data that workloads lose.
+func WithdrawalText(f arm.ResourceForecast) string {
+	return "withdraws values that workloads receive: " + ui.OneLine(strings.Join(f.Withdrawn, ", "))
+}
+
 // objectActions lists the actions on objects in the order of their totals.
 var objectActions = []string{"create", "update", "replace", "delete", "retain", "unknown"}
 
@@ -55,6 +60,9 @@ func (e *Effects) Write(b *strings.Builder, effects []arm.ResourceForecast) {
 		}
 		if len(f.Outputs) > 0 {
 			ui.Layoutf(b, "      ~ outputs change: %s\n", ui.OneLine(strings.Join(f.Outputs, ", ")))
+		}
+		if len(f.Withdrawn) > 0 {
+			ui.Layoutf(b, "      - %s\n", WithdrawalText(f))
 		}
 		if action, text := remainder(f); text != "" {
 			e.counts[action]++

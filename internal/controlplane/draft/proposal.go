@@ -41,6 +41,8 @@ type RefreshPreview struct {
 	Changes []change.Change
 	// Outputs names the values and secrets that would change.
 	Outputs []string
+	// Withdrawn names the connection data that workloads would lose.
+	Withdrawn []string
 	// Rows, if the outputs may change, holds the resource after the refresh and its recipe set after the proposal, for a [Draft].
 	// They contain secrets.
 	Rows []Row
@@ -84,6 +86,10 @@ func PreviewRefresh(
 		return out, err
 	}
 	out = summarize(c.Provider(), r, preview)
+	if out.Withdrawn, err = New(c, nil).withdrawnByRun(ctx, r.Resource, preview); err != nil {
+		return out, err
+	}
+
 	changes := func(c change.Change) bool { return c.Action != change.None }
 	if len(out.Outputs) > 0 || preview.Result == nil && slices.ContainsFunc(out.Changes, changes) {
 		if out.Rows, err = v.rowsAfter(ctx, r, preview.Result); err != nil {

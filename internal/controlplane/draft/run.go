@@ -128,7 +128,7 @@ func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 	}
 	switch {
 	case r == nil && !slices.ContainsFunc(v.job.Outputs, resource.IsManaged):
-		return v.clearResults()
+		return v.clearResults(ctx)
 	case !ok:
 		return errNoPreviews
 	case r == nil:
@@ -142,7 +142,7 @@ func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 	}
 	if err := v.predictRecipe(ctx, engine, r, stale); err != nil {
 		if provision.SkipReason(&v.job, r.Plaintext, err) != "" {
-			return v.clearResults()
+			return v.clearResults(ctx)
 		}
 		return errors.New(cmp.Or(doubt, "its recipe cannot be previewed: "+err.Error()))
 	}
@@ -211,6 +211,10 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resou
 		return err
 	}
 	v.out.RefreshPreview = summarize(c.Provider(), r, preview)
+	if v.out.Withdrawn, err = v.withdrawnByRun(ctx, r.Resource, preview); err != nil {
+		return err
+	}
+
 	row.Estimated = slices.ContainsFunc(preview.Changes, func(c change.Change) bool { return c.Action == change.Create })
 	if row.Unknown = preview.Result == nil; row.Unknown {
 		return nil
@@ -249,18 +253,25 @@ func (v *draftRun) predictDeletion(ctx context.Context, engine previewer, stale 
 	v.out.Changes = slices.DeleteFunc(changes, func(c change.Change) bool {
 		return stale.Reason != "" && slices.Contains(status.RetainedOutputs, c.ID.String())
 	})
-	return v.clearResults()
+	return v.clearResults(ctx)
 }
 
-// clearResults removes what an earlier recipe has returned from a resource that now has none.
-func (v *draftRun) clearResults() error {
+// clearResults removes what an earlier recipe has returned from a resource that now has none, and notes what workloads lose.
+func (v *draftRun) clearResults(ctx context.Context) error {
 	r := &v.out.Row.Resource
 	status, err := resource.ReadStatus(*r)
-	if err != nil || status.Existing || v.out.Row.Deleted {
+	if err != nil || v.out.Row.Deleted {
 		return err
 	}
-	r.Secrets = nil
-	r.Status, err = resource.Status{Authorship: status.Authorship}.Encode()
+
+	if !status.Existing {
+		r.Secrets = nil
+		if r.Status, err = (resource.Status{Authorship: status.Authorship}).Encode(); err != nil {
+			return err
+		}
+	}
+
+	v.out.Withdrawn, err = v.withdrawn(ctx, *r, resultNamesOf(*r))
 	return err
 }
 

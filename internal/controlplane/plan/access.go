@@ -133,7 +133,7 @@ func (s *Service) show(ctx context.Context, r *record) (out arm.Plan, err error)
 		c.Effects = slices.Clone(c.Effects)
 		for j, f := range c.Effects {
 			if id, err := core.ParseID(f.ID); err != nil || !visible(id) {
-				c.Effects[j] = arm.ResourceForecast{Effect: f.Effect, DataLoss: f.DataLoss}
+				c.Effects[j] = f.Hidden()
 			}
 		}
 		changes[i], out.Changes = c, append(out.Changes, c.WhatIfChange)

@@ -42,15 +42,22 @@ func (r row) destructionOf(f arm.ResourceForecast) string {
 			return fmt.Sprintf("may delete or replace %s of %s", objectName(o), nameOf(r.ID))
 		}
 	}
+	if len(f.Withdrawn) > 0 {
+		return r.describeWithdrawal(f.Withdrawn)
+	}
 	if isIncomplete(f) && r.Before != nil && !r.Stateless {
 		return "may delete or replace objects of " + nameOf(r.ID)
 	}
 	return ""
 }
 
+func (r row) describeWithdrawal(names []string) string {
+	return fmt.Sprintf("withdraws %s of %s from workloads", core.Truncate(strings.Join(names, ", "), 200), nameOf(r.ID))
+}
+
 // changesObjects reports whether a forecast has any change.
 func changesObjects(f arm.ResourceForecast) bool {
-	return len(f.Objects) > 0 || len(f.Outputs) > 0 || isIncomplete(f)
+	return len(f.Objects) > 0 || len(f.Outputs) > 0 || len(f.Withdrawn) > 0 || isIncomplete(f)
 }
 
 // changes reports whether the row itself is known to change.

@@ -213,7 +213,16 @@ func (r row) compareObjects(then, now arm.ResourceForecast) (found []difference)
 		return []difference{differs(r.ID, "the changes of %s are known now, but were unknown when the plan was made (%s)",
 			nameOf(r.ID), then.Reason)}
 	}
-	return found
+	return append(found, r.unplannedWithdrawals(then, now)...)
+}
+
+// unplannedWithdrawals reports the values that workloads would lose, unless the plan lists them or says that it cannot know.
+func (r row) unplannedWithdrawals(planned, now arm.ResourceForecast) []difference {
+	names := slices.DeleteFunc(slices.Clone(now.Withdrawn), func(name string) bool { return slices.Contains(planned.Withdrawn, name) })
+	if len(names) == 0 || isIncomplete(planned) {
+		return nil
+	}
+	return []difference{differs(r.ID, "the change now also %s", r.describeWithdrawal(names))}
 }
 
 // taskKind returns the type of a Job or a Pod, and "" for any other object.
@@ -270,7 +279,7 @@ func (r row) exceeding(planned, now arm.ResourceForecast, resumed bool) []differ
 	if r.takesAll(planned) {
 		return nil
 	}
-	found := r.compareDigest(planned.Digest, now.Digest)
+	found := append(r.compareDigest(planned.Digest, now.Digest), r.unplannedWithdrawals(planned, now)...)
 	exact := !resumed && !r.Estimated && !isIncomplete(planned)
 	if exact && isIncomplete(now) {
 		return append(found, r.unpredictable(now))

@@ -100,6 +100,9 @@ func (s *Service) previewResource(
 		s.ExplainUndo(ctx, o.Row.Resource.ID, o.Changes)
 		nested = append(nested, ForecastOf(ctx, o))
 		preview.Changes = append(preview.Changes, changesInside(o)...)
+		for _, name := range o.Withdrawn {
+			preview.Withdrawn = append(preview.Withdrawn, o.Row.Resource.ID.Name()+"/"+name)
+		}
 	}
 	out := forecast(ctx, preview)
 	if err == nil && len(preview.Rows) > 0 {
@@ -174,6 +177,7 @@ func forecast(ctx context.Context, preview draft.RefreshPreview) arm.ResourceFor
 		return out
 	}
 	out := arm.ResourceForecast{Effect: arm.EffectNone, Digest: preview.Digest, Outputs: redactAll(preview.Outputs)}
+	out.Withdrawn = redactAll(preview.Withdrawn)
 	has := map[change.Action]bool{}
 	var spent []arm.ObjectForecast // They come last, so that the first deletion in the list is one that loses something.
 	for _, c := range preview.Changes {
@@ -199,7 +203,7 @@ func forecast(ctx context.Context, preview draft.RefreshPreview) arm.ResourceFor
 		out.Effect = arm.EffectReplace
 	case has[change.Unknown]:
 		out.Effect = arm.EffectUnknown
-	case has[change.Create], has[change.Update], len(spent) > 0, len(preview.Outputs) > 0:
+	case has[change.Create], has[change.Update], len(spent) > 0, len(preview.Outputs) > 0, len(preview.Withdrawn) > 0:
 		out.Effect = arm.EffectUpdate
 	}
 	return out

@@ -167,7 +167,7 @@ func (s recipeChangeAPI) preview(w http.ResponseWriter, r *armhttp.Request) erro
 func hideForecasts(list []wire.ResourceForecast, visible func(core.ID) bool) {
 	for i, f := range list {
 		if id, err := core.ParseID(f.ID); err != nil || !visible(id) {
-			list[i] = wire.ResourceForecast{Effect: f.Effect, DataLoss: f.DataLoss}
+			list[i] = f.Hidden()
 		}
 		hideForecasts(list[i].Dependents, visible)
 	}

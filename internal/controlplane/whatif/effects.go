@@ -51,7 +51,7 @@ func (p *Prediction) effects(ctx context.Context, visible func(core.ID) bool) Ef
 		switch {
 		case f.Effect == arm.EffectNone, own && f.Effect == arm.EffectDelete && len(f.Objects) == 0 && f.Reason == "":
 		case !visible(e.id):
-			byCause[cause] = append(byCause[cause], arm.ResourceForecast{Effect: f.Effect, DataLoss: f.DataLoss})
+			byCause[cause] = append(byCause[cause], f.Hidden())
 		case own:
 			byCause[cause] = slices.Insert(byCause[cause], 0, f)
 		default:

@@ -78,10 +78,7 @@ func (e *Engine) Describe(ctx context.Context, environment core.Resource, resour
 	}
 	driver, _ := e.driver(def.Kind, resourceType)
 	if len(def.Outputs) > 0 {
-		d.Results = NamesOf()
-		for _, m := range def.Mappings() {
-			d.Results.Always[m.Name] = true
-		}
+		d.Results = def.MappedNames()
 	} else {
 		d.Results, err = reading(ctx, def, driver.ResultNames)
 	}

@@ -58,6 +58,8 @@ type Preview struct {
 	Digest string
 	// Result holds the values and secrets that the run would return. It is nil if they are not known.
 	Result *Result
+	// Names has, if Result is nil, the names that the result can have. It is nil if not even those are known.
+	Names *ResultNames
 	// Drift is set by a driver that keeps a state of its own.
 	Drift []Drifted
 }

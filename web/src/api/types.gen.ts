@@ -446,6 +446,7 @@ export interface ResourceForecast {
   digest?: string;
   objects?: ObjectForecast[];
   outputs?: string[];
+  withdrawn?: string[];
   dependents?: ResourceForecast[];
 }
 

@@ -280,15 +280,16 @@ registered.`,
 	preview.ExitCodeFlag(c, &exitCode)
 	cmdutil.SavePlanFlag(c, &save)
 	addStageFlags(c, &start)
-	c.Flags().BoolVar(&check, "check", false, "fail if a resource would fail, be replaced, or cannot be predicted")
+	c.Flags().BoolVar(&check, "check", false, "fail if a resource would fail, be replaced, withdraw values, or cannot be predicted")
 	return c
 }
 
-// risk returns an error unless every resource stays as it is or changes in place.
+// risk returns an error unless every resource stays as it is or changes in place, and keeps its connection data.
 func (f changePreview) risk() error {
 	var risky []arm.ResourceForecast
 	for _, r := range f.resources {
-		if r.Effect != arm.EffectNone && r.Effect != arm.EffectUpdate && r.Effect != arm.EffectSkip {
+		inPlace := r.Effect == arm.EffectNone || r.Effect == arm.EffectUpdate || r.Effect == arm.EffectSkip
+		if !inPlace || withdraws(r) {
 			risky = append(risky, r)
 		}
 	}
@@ -298,9 +299,17 @@ func (f changePreview) risk() error {
 	return fmt.Errorf("the change is not safe for %s", countEffects(risky))
 }
 
+// withdraws reports whether workloads lose values of a resource, or of one that is refreshed after it.
+func withdraws(r arm.ResourceForecast) bool {
+	return len(r.Withdrawn) > 0 || slices.ContainsFunc(r.Dependents, withdraws)
+}
+
 func effectText(r arm.ResourceForecast) string {
 	if r.DataLoss {
 		return "replaced (data lost)"
+	}
+	if r.Effect == arm.EffectUpdate && withdraws(r) {
+		return "changed (values withdrawn)"
 	}
 	return cmp.Or(map[string]string{
 		arm.EffectNone: "unchanged", arm.EffectUpdate: "changed in place", arm.EffectReplace: "replaced (old objects retained)",
@@ -352,6 +361,9 @@ func (f changePreview) String() string {
 		if len(r.Outputs) > 0 {
 			ui.Layoutf(&b, "  outputs change: %s\n", strings.Join(r.Outputs, ", "))
 		}
+		if len(r.Withdrawn) > 0 {
+			ui.Layoutf(&b, "  %s\n", preview.WithdrawalText(r))
+		}
 		new(preview.Effects).Write(&b, r.Dependents)
 	}
 	return b.String() + "\n" + countEffects(f.resources) + "."
@@ -364,7 +376,7 @@ func previewChanges(r arm.ResourceForecast) (string, bool) {
 // previewColor returns the color of a line of [changePreview.String] that states the effect on a resource.
 func previewColor(line string) ui.Color {
 	switch _, effect, _ := strings.Cut(line, ": "); effect {
-	case "would fail", "replaced (data lost)":
+	case "would fail", "replaced (data lost)", "changed (values withdrawn)":
 		return ui.Red
 	case "changed in place", "replaced (old objects retained)", "unknown":
 		return ui.Yellow

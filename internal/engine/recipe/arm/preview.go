@@ -22,6 +22,11 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 		return recipe.Preview{}, deploymentError(deployed, err, def)
 	}
 	if deployed == nil {
+		if len(def.Outputs) > 0 {
+			preview.Names = new(def.MappedNames())
+		} else if names, err := d.ResultNames(ctx, def); err == nil {
+			preview.Names = &names
+		}
 		return preview, nil
 	}
 	outputs := outputValues(deployed)

@@ -166,7 +166,12 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 	}
 	r.previewHooks(ctx, &preview, before, after)
 	// An output may read a value that the run generates anew, or a field that only the cluster or a hook sets.
-	if result, err := r.result(ctx, predicted); err == nil && !r.fresh && r.isPredictable(preview.Changes) {
+	switch result, err := r.result(ctx, predicted); {
+	case err != nil:
+		preview.Names = new(r.mapped.MappedNames())
+	case r.fresh || !r.isPredictable(preview.Changes):
+		preview.Names = new(result.Names())
+	default:
 		preview.Result = &result
 	}
 	return preview, nil

@@ -186,3 +186,32 @@ spec:
 		}
 	}
 }
+
+func TestOutputsReadValuesAtAnyDepthAndSealTheSecretOnes(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, map[string]string{"templates/a.yaml": generatedSecret("login", "")})
+	f.registration["outputs"] = map[string]any{
+		"port":   "{{values.auth.port}}",
+		"text":   `{{"{{"}}values.auth.port}} {{ values.auth.note }}`,
+		"nested": map[string]any{"zone": "Europe/Berlin", "all": []any{"{{values.auth.port}}", "Secret:metadata.name"}},
+		"url":    "db://{{values.auth.password}}@{{Secret:metadata.name}}",
+		"whole":  "{{values.auth}}",
+		"login":  map[string]any{"key": "{{Secret:data.password}}"},
+	}
+	_, err := f.execute()
+	f.wantError(err, core.CodeRecipeOutputs, "{{values.auth.port}} has no value")
+	f.wantObjects("after the refusal")
+
+	f.set("auth", map[string]any{"port": 5432, "password": "hunter2-long", "note": `{{"{{"}}context.resource.name}}`})
+	ctx, engine, request := f.request()
+	preview := must(engine.Preview(ctx, request))
+	f.want("the names of results that only the run knows", slices.Sorted(maps.Keys(preview.Names.Always)),
+		"login", "nested", "port", "text", "url", "whole")
+
+	got := f.deploy()
+	f.want("the values", []string{string(must(json.Marshal(got.Values)))},
+		`{"nested":{"all":[5432,"login"],"zone":"Europe/Berlin"},"port":5432,"text":"{{values.auth.port}} {{context.resource.name}}"}`)
+	if got.Secrets["url"] != "db://hunter2-long@login" || core.StringAt(got.Secrets, "login", "key") != f.password("login") {
+		t.Errorf("got the secrets %v, want both passwords", got.Secrets)
+	}
+}

@@ -95,6 +95,11 @@ func TestPreviewKnowsTheOutputsOrCallsThemUnknown(t *testing.T) {
 	wantJSON(t, []any{preview.Result.Values, preview.Result.Secrets}, []any{object{"host": "a"}, object{"key": "b"}})
 	f.write("main.tf", `output "result" { value = { values = { host = "a", time = timestamp() } } }`)
 	wantJSON(t, f.preview()["outputs"].Action, change.Unknown)
+
+	d, run = f.next()
+	preview, err = d.Preview(f.ctx, run)
+	check(t, err)
+	wantJSON(t, preview.Names.Always, object{"host": true, "time": true})
 }
 
 func TestDeadEndsNameTheWayOut(t *testing.T) {

@@ -180,6 +180,9 @@ func previewOutputs(preview *recipe.Preview, raw []byte, m *module.Module, def r
 		preview.Result = &result
 		return nil
 	}
+	if err == nil {
+		preview.Names = new(result.Names())
+	}
 	preview.Changes = append(preview.Changes, change.Change{
 		Address: recipe.OutputsAddress, Paths: unknown,
 		Action: change.Unknown, Certainty: change.Potential, Reason: change.UnknownValue, Detail: "only the run computes them",

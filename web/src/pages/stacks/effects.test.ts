@@ -23,6 +23,9 @@ test('several items of one list are named once', () => {
 });
 
 test('the loss of data is shown even for a resource that the user may not read', () => {
+  expect(effectLines({ id: 'db', effect: 'Update', withdrawn: ['host'] })).toMatchObject([
+    { action: 'Delete', tone: 'bad' },
+  ]);
   expect(effectLines({ effect: 'Replace', dataLoss: true })).toMatchObject([{ action: 'Delete', tone: 'bad' }]);
 });
 

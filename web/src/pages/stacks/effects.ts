@@ -46,9 +46,18 @@ function objectLine({ id, address = '', action, paths, reason, undo }: ObjectFor
 }
 
 /** Returns a line for each object of an effect, and for the part of the effect that no object shows. */
-export function effectLines({ id, effect, objects = [], outputs, reason, dataLoss }: ResourceForecast): EffectLine[] {
+export function effectLines({
+  id,
+  effect,
+  objects = [],
+  outputs,
+  withdrawn,
+  reason,
+  dataLoss,
+}: ResourceForecast): EffectLine[] {
   const lines = objects.map(objectLine);
   if (outputs?.length) lines.push(line('Update', `the outputs ${outputs.join(', ')}`));
+  if (withdrawn?.length) lines.push(line('Delete', `values that workloads receive: ${withdrawn.join(', ')}`));
   if (reason) lines.push(line(effect === 'Fail' ? 'Fail' : 'Unknown', reason));
   else if (!id) lines.push(line(dataLoss ? 'Delete' : effect, dataLoss ? 'or replace objects' : 'objects'));
   return lines;
