@@ -28,7 +28,9 @@ func (p *pass) belongsToChange(ctx context.Context, recipe *radapp.Recipe, deliv
 		return false, err
 	}
 
-	if id := helmReleaseOf(p.current); id.name != "" && id == helmReleaseOf(recipe) {
+	id := helmReleaseOf(p.current)
+	mayShareRelease := id == helmReleaseOf(recipe) || radapp.IsHook(recipe.Annotations)
+	if id.name != "" && mayShareRelease {
 		history := p.r.helmHistory(id)
 		latest, err := history.latest(ctx, p.r.now())
 		if err != nil || !p.current.rewrittenAt().IsZero() {
@@ -58,7 +60,7 @@ func changedTogether(records iter.Seq2[helmRecord, error], w *Snapshot, recipe c
 			return false, err
 		}
 		fields := rolloutFields(record.workload(w))
-		spec := digestOf(record.recipes()[recipe], recipe.Namespace)
+		spec := digestOf(record.withHooks().recipes()[recipe], recipe.Namespace)
 
 		changes := newerWorkload.differences(fields)
 		written := slices.ContainsFunc(changes, func(pointer string) bool { return !live.sameAt(pointer, fields) })

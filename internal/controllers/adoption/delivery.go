@@ -7,8 +7,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core/connection"
 )
 
@@ -26,8 +28,9 @@ const maxDeliveriesBytes = 128 << 10
 
 // delivery is the data of one Recipe as the server has returned it. It is immutable.
 type delivery struct {
-	Recipe     string      `json:"recipe"`
-	RecipeUID  types.UID   `json:"uid"`
+	Recipe string `json:"recipe"`
+	// RecipeUID is left out of the record of a retained hook, whose successor takes its resource over in every release.
+	RecipeUID  types.UID   `json:"uid,omitempty"`
 	Spec       specDigest  `json:"spec"`
 	ReadAt     time.Time   `json:"readAt"`
 	Properties []string    `json:"properties,omitempty"`
@@ -41,6 +44,14 @@ type delivery struct {
 }
 
 func (d delivery) usable() bool { return d.values != nil }
+
+// isOf reports whether the data is that of a Recipe, or of a hook that it has succeeded.
+func (d delivery) isOf(recipe *radapp.Recipe) bool {
+	if d.RecipeUID == "" {
+		return isRetainedHook(recipe) && d.Recipe == client.ObjectKeyFromObject(recipe).String()
+	}
+	return d.RecipeUID == recipe.UID
+}
 
 // newerThan ranks an answer of the server to this process above any Secret, whose time may come from another clock.
 func (d delivery) newerThan(other delivery) bool {
@@ -107,6 +118,9 @@ func (r deliveryRecord) withoutTimes() string {
 func (p *pass) deliveryRecord() deliveryRecord {
 	record := deliveryRecord{Connections: map[string]delivery{}}
 	for _, v := range p.recipes {
+		if v.source != kept && isRetainedHook(v.recipe) {
+			v.data.RecipeUID = ""
+		}
 		record.Connections[v.Name] = v.data
 	}
 

@@ -26,7 +26,7 @@ import (
 type deliveryCache struct {
 	mu       sync.Mutex
 	byRecipe map[types.UID]map[string]delivery
-	// loaded is the set of namespaces whose Secrets have been read, which a process does at most once.
+	// loaded is the set of namespaces whose Secrets have been read. Only the records of hooks need another look.
 	loaded sync.Map
 }
 
@@ -69,7 +69,8 @@ func (c *deliveryCache) evictions() handler.EventHandler {
 func (p *pass) lastDelivery(ctx context.Context, recipe *radapp.Recipe) (delivery, error) {
 	cache, namespace := p.r.deliveries(), p.key.Namespace
 	_, loaded := cache.loaded.Load(namespace)
-	if d, known := cache.get(recipe.UID, namespace); loaded || (known && !d.fromSecret) {
+	complete := loaded && !isRetainedHook(recipe)
+	if d, known := cache.get(recipe.UID, namespace); complete || (known && !d.fromSecret) {
 		return d, nil
 	}
 
@@ -79,7 +80,12 @@ func (p *pass) lastDelivery(ctx context.Context, recipe *radapp.Recipe) (deliver
 	}
 	for _, s := range secrets {
 		for _, d := range recordOf(s).Connections {
-			cache.add(namespace, d)
+			if d.isOf(recipe) {
+				d.RecipeUID = recipe.UID
+			}
+			if d.RecipeUID != "" {
+				cache.add(namespace, d)
+			}
 		}
 	}
 	cache.loaded.Store(namespace, true)
@@ -103,7 +109,7 @@ func (p *pass) revokeDeliveries(ctx context.Context, recipe *radapp.Recipe) erro
 	for _, s := range secrets {
 		record := recordOf(s)
 		count := len(record.Connections)
-		maps.DeleteFunc(record.Connections, func(_ string, d delivery) bool { return d.RecipeUID == recipe.UID })
+		maps.DeleteFunc(record.Connections, func(_ string, d delivery) bool { return d.isOf(recipe) })
 		if len(record.Connections) == count {
 			continue
 		}

@@ -84,3 +84,28 @@ func TestGitOpsAbandonedFirstHookDoesNotStartWhenALaterReleaseBringsItsRecipe(t 
 		t.Errorf("the hook has run: %+v", ended.Status)
 	}
 }
+
+func TestGitOpsRecipeThatIsAHookKeepsItsDataThroughAnOutage(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	helm := helmWaiters["Helm 4"](t, s)
+	release := func(version int, size string) []string {
+		recipe := "apiVersion: radapp.io/v1\nkind: Recipe\n" +
+			"metadata: {name: db, annotations: {helm.sh/hook: 'pre-install,pre-upgrade', helm.sh/hook-weight: '-1'}}\n" +
+			"spec: {type: Applications.Datastores/redisCaches, parameters: {size: " + size + "}}\n"
+		return []string{recipe, deploymentKind.manifest("", podOfVersion(version))}
+	}
+	web, hook := deploymentKind.parse(t, s.ns, "", plainPod), helmHook("pre-install,pre-upgrade")
+	helm.sync(t, append(release(1, "S"), hook))
+
+	s.server.Stop()
+	helm.sync(t, append(release(2, "S"), hook))
+
+	withoutWait := helmRelease{system: s, program: helm.program}
+	withoutWait.sync(t, release(3, "M"))
+	if w := s.awaitWorkload(t, web, radapp.ReasonServerUnavailable); !w.held() {
+		t.Errorf("the rollout has not waited for the change of its release: %s", marshal(w.object))
+	}
+	helm.run(t, "rollback", "app", "--wait")
+	s.wantConnected(t, s.awaitWorkload(t, web, radapp.ReasonReady))
+}

@@ -51,6 +51,10 @@ func (h hook) specAfterRelease(recipe *radapp.Recipe) specDigest {
 
 // followsChange reports whether the hook runs after its release has changed a Recipe since the last deployed revision.
 func (h hook) followsChange(recipe *radapp.Recipe) bool {
+	if radapp.IsHook(recipe.Annotations) {
+		return !recipe.CreationTimestamp.Before(&h.revision.CreationTimestamp)
+	}
+
 	change := h.changes[client.ObjectKeyFromObject(recipe)]
 	if !h.runsAt("post") || change.desired == nil || change.missingFrom(fieldsOf(recipe.Spec)) {
 		return false
@@ -258,15 +262,26 @@ func (h *helmHistory) created(ctx context.Context, job *Snapshot, now time.Time)
 
 // helmHookRecord is a hook in a revision. Helm stores the phase Running before it creates the hook's object.
 type helmHookRecord struct {
-	Kind    string   `json:"kind"`
-	Name    string   `json:"name"`
-	Events  []string `json:"events"`
-	LastRun struct {
+	Kind     string   `json:"kind"`
+	Name     string   `json:"name"`
+	Events   []string `json:"events"`
+	Manifest string   `json:"manifest"`
+	LastRun  struct {
 		Phase string `json:"phase"`
 	} `json:"last_run"`
 }
 
 func (k helmHookRecord) isJob(name string) bool { return k.Kind == jobKind.Kind && k.Name == name }
+
+// withHooks returns the record with its hooks among the objects of its manifest.
+func (r helmRecord) withHooks() helmRecord {
+	documents := []string{r.Manifest}
+	for _, k := range r.Hooks {
+		documents = append(documents, k.Manifest)
+	}
+	r.Manifest = strings.Join(documents, "\n---\n")
+	return r
+}
 
 // awaits reports whether a revision with the given status waits for a hook Job. A rollback copies the phases of its target, so the
 // hook's events must fit the status too.

@@ -196,6 +196,8 @@ func runDelay(r *radapp.Recipe, now time.Time) time.Duration {
 		return 0
 	case ready == nil, r.Status.ObservedGeneration != r.Generation:
 		return maxRunDelay
+	case isRetainedHook(r): // It may be making a new resource, which the data of its predecessor does not fit.
+		return maxRunDelay
 	case r.Status.Operation != nil:
 		return maxRunDelay - now.Sub(r.Status.Operation.Started.Time)
 	}
@@ -219,7 +221,11 @@ func recipeDenied(r *radapp.Recipe) bool {
 func resourceRemains(r *radapp.Recipe) bool {
 	reason := recipeReason(r)
 	unapproved := reason == radapp.ReasonWaitingForApproval || reason == radapp.ReasonPlanRejected
-	isHook := r.Annotations[annotationHelmHook] != "" || r.Annotations[annotationArgoHook] != ""
-	retained := r.Spec.DeletionPolicy == radapp.DeletionPolicyRetain || (isHook && r.Spec.DeletionPolicy == "")
-	return r.DeletionTimestamp == nil || retained || unapproved
+	return r.DeletionTimestamp == nil || isRetained(r) || unapproved
 }
+
+func isRetained(r *radapp.Recipe) bool {
+	return radapp.EffectiveDeletionPolicy(r.Spec.DeletionPolicy, r.Annotations) == radapp.DeletionPolicyRetain
+}
+
+func isRetainedHook(r *radapp.Recipe) bool { return radapp.IsHook(r.Annotations) && isRetained(r) }
