@@ -9,7 +9,39 @@
 
 - commit: "02c46e28"
   name: "0.4.0"
-  notes: []
+  notes:
+    - topic: workloads
+      text: >-
+        Upgrade the chart or run `radial init`, in member clusters too. The controller needs to patch ReplicaSets and the status of
+        Deployments and Jobs, and there are two new admission policies. With Argo CD, add `installation/gitops/argocd.yaml` again.
+    - topic: workloads
+      text: >-
+        Rollouts [go ahead without the server](guides/outages.md) once the new controller has confirmed a workload's data. A workload that
+        has its earlier data is Ready while a change of its Recipe stays refused, so let scripts wait for the Recipe too.
+    - topic: workloads
+      text: >-
+        A held hook Job whose Helm release has ended [now fails](guides/migrations.md#when-radial-fails-a-hook). So does a `pre-upgrade`
+        hook whose release points its Recipe at another database, which used to migrate the old one.
+    - topic: workloads
+      text: >-
+        A Recipe or a DeploymentTemplate that is a hook of Helm or Argo CD is retained by default. Set `deletionPolicy: Delete` if each
+        release should get an empty database. Installing over one that is being deleted is refused until it is gone.
+    - topic: approval
+      text: >-
+        A run that withdraws a value which workloads receive counts as destructive. A new image of an adopted workload is [not held for
+        approval](reference/holding.md#earlier-data) while the server is down.
+    - topic: containers
+      critical: true
+      text: >-
+        A container received the definition of each container that it calls, including its variables. That ends with the caller's next
+        deployment, which replaces its pods. Rotate secrets that were in such variables.
+    - topic: helm
+      text: >-
+        Registering a chart again keeps its results; remove one with `--unset-result`. `{{values.PATH}}` in a result is now expanded.
+    - topic: all
+      text: >-
+        A misspelt or misplaced placeholder in Radial's syntax now fails the run instead of being delivered as text. To pass the braces
+        on, write `{{"{{"}}`.
 
 - commit: "6c02c775"
   name: "0.3.0"
