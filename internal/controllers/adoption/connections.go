@@ -217,11 +217,7 @@ func (p *pass) planInjection(ctx context.Context) error {
 		p.retryLater(radapp.ReasonConnectionFailed, core.AsError(err).Message)
 		return nil
 	}
-	variables, collisions := connection.Merge(p.data.values)
-	for _, c := range collisions {
-		p.report.warn(radapp.ConditionVariableCollision, c.String())
-	}
-	p.variables = variables
+
 	scope := p.key.String()
 	if p.r.kind != deploymentKind { // Workloads of different kinds may have the same name, but must not share a Secret.
 		scope += "/" + p.r.kind.Kind
@@ -231,11 +227,41 @@ func (p *pass) planInjection(ctx context.Context) error {
 		scope += "/" + id.ID // Some clouds bind an identity only when a pod starts.
 	}
 	azure := id != nil && id.Kind == arm.GrantAzure
-	if azure { // The variable selects this workload's identity even if its ServiceAccount is bound to another's.
-		variables[identity.ClientIDVariable] = id.ClientID
+	merge := func() (map[string]string, []connection.Collision) {
+		variables, collisions := connection.Merge(p.data.values)
+		if azure { // The variable selects this workload's identity even if its ServiceAccount is bound to another's.
+			variables[identity.ClientIDVariable] = id.ClientID
+		}
+		return variables, collisions
 	}
+
+	// Earlier releases injected the definitions of containers. They stay until the next rollout, so that an upgrade restarts nothing.
+	variables, collisions := merge()
+	if p.current.held() || p.current.dataHash != connection.Hash(key, scope, variables) {
+		p.dropDefinitions()
+		variables, collisions = merge()
+	}
+
+	for _, c := range collisions {
+		p.report.warn(radapp.ConditionVariableCollision, c.String())
+	}
+	p.variables = variables
 	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, scope, variables))
 	p.injection.Label = azure
 	p.report.addInjectionProblems(p.injection)
 	return nil
+}
+
+// dropDefinitions removes the definitions of the containers that the workload calls from its connection data.
+func (p *pass) dropDefinitions() {
+	for i := range p.recipes {
+		v := &p.recipes[i]
+		if v.recipe == nil {
+			continue
+		}
+
+		v.data.values = connection.WithoutDefinition(v.recipe.Spec.Type, v.data.values)
+		v.data.Properties = slices.Sorted(maps.Keys(v.data.values))
+		p.data.values[v.Name] = v.data.values
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -51,4 +52,20 @@ func TestWithdrawnConsentHoldsARolloutWhileTheServerIsDown(t *testing.T) {
 	s.merge(t, db, `{"spec":{"allowedNamespaces":null}}`)
 	s.startControllers(t, db.Namespace)
 	s.awaitStillHeld(t, s.update(t, d, image("3")), radapp.ReasonServerUnavailable)
+}
+
+func TestWorkloadGetsNoDefinitionOfAContainerThatItCalls(t *testing.T) {
+	t.Parallel()
+	s := prepare(t)
+	s.startControllers(t)
+	api := s.recipe("api")
+	api.Spec.Type = "Radius.Compute/containers"
+	api.Spec.Parameters = &runtime.RawExtension{Raw: []byte(`{"containers":{"api":{"image":"api:1","env":{"KEY":{"value":"own"}}}}}`)}
+	d := s.deployment(connect("api", "api"))
+	s.create(t, api, d)
+
+	got := s.env(t, s.awaitReady(t, d).Spec.Template.Spec.Containers[0])
+	if got["CONNECTION_API_HOST"] == "" || got["CONNECTION_API_CONTAINERS"] != "" {
+		t.Errorf("got %v, want the host and no definition", got)
+	}
 }
