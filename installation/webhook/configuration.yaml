@@ -43,8 +43,9 @@ webhooks:
         expression: >-
           !(oldObject != null &&
           request.kind.kind != 'Job' && object.metadata.?labels[?'radapp.io/bypass-hold'].orValue('') == 'true' &&
-          (request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template
-          .?metadata.?annotations[?'radapp.io/connections-hash'].hasValue())
+          [(request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template.spec].exists(pod,
+            (pod.containers + pod.?initContainers.orValue([])).exists(c, c.?env.orValue([]).exists(e,
+              e.?valueFrom.?secretKeyRef.?name.orValue('').matches('-connections-[0-9a-f]{32}$')))))
       # A Job's pod template is immutable, so its injected envFrom entry must be restored even after it has opted out.
       - name: has-or-had-a-connection
         expression: >-

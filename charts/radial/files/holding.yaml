@@ -126,8 +126,9 @@ spec:
       expression: >-
         !(oldObject != null &&
         request.kind.kind != 'Job' && object.metadata.?labels[?'radapp.io/bypass-hold'].orValue('') == 'true' &&
-        (request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template
-        .?metadata.?annotations[?'radapp.io/connections-hash'].hasValue())
+        [(request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template.spec].exists(pod,
+          (pod.containers + pod.?initContainers.orValue([])).exists(c, c.?env.orValue([]).exists(e,
+            e.?valueFrom.?secretKeyRef.?name.orValue('').matches('-connections-[0-9a-f]{32}$')))))
     # The old object matters too, so that removing the last connection and its variables is a single rollout.
     - name: has-or-had-a-connection
       expression: >-
@@ -345,8 +346,9 @@ spec:
     - name: has-the-label-and-its-variables
       expression: >-
         object.metadata.?labels[?'radapp.io/bypass-hold'].orValue('') == 'true' &&
-        (request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template
-        .?metadata.?annotations[?'radapp.io/connections-hash'].hasValue()
+        [(request.kind.kind == 'CronJob' ? object.spec.jobTemplate : object).spec.template.spec].exists(pod,
+          (pod.containers + pod.?initContainers.orValue([])).exists(c, c.?env.orValue([]).exists(e,
+            e.?valueFrom.?secretKeyRef.?name.orValue('').matches('-connections-[0-9a-f]{32}$'))))
   variables:
     - name: kind
       expression: request.kind.kind
@@ -359,10 +361,21 @@ spec:
       expression: >-
         variables.revisionMark.endsWith('-Recreate') && object.spec.?strategy.?rollingUpdate.?maxSurge.orValue('') == '25%' &&
         object.spec.?strategy.?rollingUpdate.?maxUnavailable.orValue('') == '25%'
+    # Helm 3 removes the hash with a chart's last pod annotation. Without it, the controller's return would replace the pods again.
+    - name: lostHashes
+      expression: >-
+        variables.kind == 'CronJob' || object.spec.template.?metadata.?annotations[?'radapp.io/connections-hash'].hasValue() ? [] :
+        object.spec.template.spec.containers.map(c, c.?env.orValue([]).map(e, string(e.?valueFrom.?secretKeyRef.?name.orValue(''))))
+        .flatten().filter(name, name.matches('-connections-[0-9a-f]{32}$')).map(name, name.substring(name.size() - 32))
   mutations:
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
+          (size(variables.lostHashes) == 0 ? [] : [has(object.spec.template.metadata.annotations) ?
+            JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/' + jsonpatch.escapeKey('radapp.io/connections-hash'),
+              value: variables.lostHashes[0]} :
+            JSONPatch{op: 'add', path: '/spec/template/metadata/annotations',
+              value: {'radapp.io/connections-hash': variables.lostHashes[0]}}]) +
           (variables.mark == '' ? [] :
             variables.kind == 'Deployment' ? [JSONPatch{op: 'add', path: '/spec/paused', value: false}] :
             variables.kind == 'CronJob' ? [JSONPatch{op: 'add', path: '/spec/suspend', value: false}] :

@@ -7,9 +7,9 @@ import (
 )
 
 // bypassesHold mirrors the match condition of the policy bypass-hold.radapp.io, which lets a workload roll out while the controller is
-// down. A pod template that has never had its variables is held regardless.
+// down. A pod template without its variables is held regardless.
 func (w *Snapshot) bypassesHold() bool {
-	return w.Labels[radapp.LabelBypassHold] == "true" && w.dataHash != ""
+	return w.Labels[radapp.LabelBypassHold] == "true" && len(w.secrets) > 0
 }
 
 // endBypass removes the label, so that later rollouts are held again.

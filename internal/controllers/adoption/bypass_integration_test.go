@@ -38,7 +38,10 @@ func TestBypassLabelEndsTheHoldOfEveryKindAndKeepsItsVariables(t *testing.T) {
 
 	const all = "deployments,statefulsets,daemonsets,cronjobs"
 	s.mustKubectl(t, "", "-n", s.ns, "set", "image", all, "--all", "web=app:2")
+	const asHelm3 = `{"spec":{"template":{"metadata":{"annotations":null}}}}`
+	s.merge(t, cases[1].object(s.ns), asHelm3)
 	s.mustKubectl(t, "", "-n", s.ns, "label", all, "--all", radapp.LabelBypassHold+"=true")
+	s.merge(t, cases[0].object(s.ns), asHelm3)
 	s.mustKubectl(t, "", "-n", s.ns, "set", "image", all, "--all", "web=app:3")
 	for _, c := range cases {
 		o := c.object(s.ns)

@@ -176,7 +176,9 @@ func TestBypassLabelLetsARolloutPassDuringAnOutage(t *testing.T) {
 	stop := f.serve()
 	d := workload("web", "radapp.io/connection-db")
 	d.Annotations["meta.helm.sh/release-name"] = "app"
-	d.Spec.Template.Annotations = map[string]string{"radapp.io/connections-hash": "0123"}
+	ref := &corev1.SecretKeySelector{Key: "CONNECTION_DB_HOST"}
+	ref.Name = "web-connections-" + strings.Repeat("0", 32)
+	d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: ref.Key, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: ref}}}
 	_, err := f.deployments.Create(ctx, d, metav1.CreateOptions{})
 	must(t, err)
 	stop()
@@ -190,7 +192,7 @@ func TestBypassLabelLetsARolloutPassDuringAnOutage(t *testing.T) {
 	for _, patch := range []string{documented, `{"spec":{"template":{"spec":{"containers":[{"name":"web","image":"app:2"}]}}}}`} {
 		d, err = f.deployments.Patch(ctx, "web", types.StrategicMergePatchType, []byte(patch), metav1.PatchOptions{})
 		must(t, err)
-		if d.Spec.Paused || d.Annotations["radapp.io/held"] != "" || len(d.Spec.Template.Annotations) != 1 {
+		if d.Spec.Paused || d.Annotations["radapp.io/held"] != "" || len(d.Spec.Template.Annotations) > 0 {
 			t.Errorf("the patch %s leaves a hold: %v", patch, d)
 		}
 	}
