@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 
@@ -108,7 +109,8 @@ func (e *examination) checkEnvironments(ctx context.Context) error {
 
 // checkVersions compares the versions of the command line, the server and the controller.
 func (e *examination) checkVersions() {
-	if skewed(core.Version, e.serverVersion) || skewed(cmp.Or(e.serverVersion, core.Version), e.controllerVersion) {
+	numbered := !strings.HasPrefix(core.Version, "0.0.0-") // A plain go build does not know its version.
+	if (numbered && skewed(core.Version, e.serverVersion)) || skewed(cmp.Or(e.serverVersion, core.Version), e.controllerVersion) {
 		e.add(Finding{Severity: Warning, Reason: "VersionSkew", Object: Object{Kind: "Installation"}, breaks: needsVersion,
 			Cause: fmt.Sprintf("the versions differ: command line %s, server %s, controller %s",
 				core.Version, cmp.Or(e.serverVersion, "unknown"), cmp.Or(e.controllerVersion, "unknown")),
