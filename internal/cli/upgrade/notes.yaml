@@ -28,7 +28,9 @@
         release should get an empty database. Installing over one that is being deleted is refused until it is gone.
     - topic: approval
       text: >-
-        A run that withdraws a value which workloads receive counts as destructive. A new image of an adopted workload is [not held for
+        A run that withdraws a value which workloads receive counts as destructive. It also fails `recipe what-if --check`,
+        and `recipe rollout` needs `--force` for it.
+        A new image of an adopted workload is [not held for
         approval](reference/holding.md#earlier-data) while the server is down.
     - topic: containers
       critical: true
