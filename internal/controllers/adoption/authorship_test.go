@@ -89,6 +89,8 @@ func TestDigestTellsAChangeFromAnotherDatabase(t *testing.T) {
 		{"parameters: {users: [{name: a}, {name: b}]}", "parameters: {users: [{name: b}, {name: a}]}", false, true},
 		{"values: {host: a}", "values: {host: a, tls: true, userName: b}", false, true},
 		{"values: {host: a}, valuesFrom: {secretName: a}", "values: {host: a}, valuesFrom: {secretName: b}", false, true},
+		{"values: {host: a, note: b}", "values: {host: a}", false, true},
+		{"values: {bucketName: a}", "values: {bucketName: b}", false, false},
 		{"valuesFrom: {secretName: a}", "valuesFrom: {secretName: b}", false, false},
 		{"values: {host: a}", "values: {host: b}", false, false},
 		{"values: {poolerHost: a}", "values: {poolerHost: b}", false, false},

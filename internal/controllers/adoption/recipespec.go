@@ -91,9 +91,18 @@ type specDigest struct {
 var (
 	// databaseParameters choose a database on the server that a recipe provides.
 	databaseParameters = []string{"database", "databasename", "dbname"}
-	// clientSettings end the names of values that say how to connect. Any other value may say where.
-	clientSettings = []string{"user", "username", "password", "tls", "ssl", "mode", "cert", "certificate", "timeout", "size", "version"}
+	// addressNames end the names of the values that say where to connect, also in the plural or before "name".
+	addressNames = []string{
+		"host", "server", "address", "addr", "port", "url", "uri", "dsn", "endpoint", "connectionstring", "broker", "instance", "account",
+		"database", "db", "schema", "keyspace", "bucket",
+	}
 )
+
+func isAddress(name string) bool {
+	return slices.ContainsFunc(addressNames, func(end string) bool {
+		return strings.HasSuffix(name, end) || strings.HasSuffix(name, end+"s") || strings.HasSuffix(name, end+"name")
+	})
+}
 
 func digestOfRecipe(r *radapp.Recipe) specDigest { return digestOf(fieldsOf(r.Spec), r.Namespace) }
 
@@ -116,9 +125,9 @@ func digestOf(spec specFields, namespace string) (d specDigest) {
 		case "parameters":
 			isTarget = slices.Contains(databaseParameters, name)
 		case "values":
-			isTarget = !slices.ContainsFunc(clientSettings, func(end string) bool { return strings.HasSuffix(name, end) })
+			isTarget = isAddress(name)
 		case "valuesfrom":
-			isTarget = spec["/values/host"] == nil
+			isTarget = isAddress(name) || (name == "secretname" && spec["/values/host"] == nil)
 		default:
 			continue
 		}
