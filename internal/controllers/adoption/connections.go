@@ -101,6 +101,13 @@ func (p *pass) recallData(ctx context.Context, v *recipeView, live delivery) err
 		return p.revokeDeliveries(ctx, v.recipe)
 	}
 
+	// A Recipe that fails only at its own Secret still brings its resource up to date, such as with a new password.
+	if live.usable() && v.etag != "" && !moved {
+		live.Spec = last.Spec
+		last = live
+		p.r.deliveries().add(p.key.Namespace, last)
+	}
+
 	wanted := p.hook.specAfterRelease(v.recipe)
 	lost := core.IsCode(v.err, core.CodeNotFound) && !moved
 	if !last.usable() || last.Spec.Target != wanted.Target || lost || !resourceRemains(v.recipe) {

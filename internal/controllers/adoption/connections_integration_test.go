@@ -180,3 +180,15 @@ func TestDataIsRecalledFromAWorkloadWhoseConnectionIsMisspelt(t *testing.T) {
 	s.startControllers(t)
 	s.wantConnected(t, s.applyWorkload(t, jobKind, "", plainPod, radapp.ReasonReady))
 }
+
+func TestMistakeInSecretKeysDoesNotStopTheRecipesOwnPassword(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	db, d := s.recipe("db"), s.deployment(connect("redis", "db"))
+	s.create(t, db, d)
+	s.awaitRolledOut(t, s.awaitReady(t, d))
+
+	s.merge(t, db, `{"spec":{"secretName":"db","secretKeys":{"password":"{{pasword}}"}}}`)
+	s.rotate(t, db, "second")
+	s.awaitVariable(t, d, "CONNECTION_REDIS_PASSWORD", "second")
+}
