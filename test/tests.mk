@@ -13,6 +13,7 @@ TEST_TIMEOUT ?= $(if $(filter race fault,$@),90m,$(if $(filter ci-main,$@),40m,2
 FUZZTIME     ?= 30s
 SOAKTIME     ?= 20m
 PROMISESTIME ?= 10m
+HISTORIES    ?= 100
 
 # Many tests wait for servers, so more packages run at once than there are cores. `make check` runs go vet.
 # The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
@@ -170,9 +171,10 @@ test-realnode: realnode ## Test real pods on this machine (needs root; modifies 
 	RADIAL_REAL_NODE=1 $(TESTRUN) $(REAL_NODE_TESTS)
 
 .PHONY: test-flux
+test-flux: core-programs $(BIN)/helm postgresql
 test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
 	@tools/install.sh iproute2
-	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/controllers/adoption ./internal/controllers/deploymenttemplate -- \
+	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/controllers/adoption ./internal/controllers/deploymenttemplate ./test/promises/twin -- \
 	  $(GO_TEST_FLAGS) -count=1 -run='^TestFlux$$' $(TESTFLAGS)
 
 .PHONY: test-dashboard
@@ -219,15 +221,25 @@ fault: slow-programs ## Run the crash and race tests at every fault injection po
 PROMISES_ENV = RADIAL_PROMISES=$(PROMISESTIME) RADIAL_PROGRAMS=$(abspath $(PROGRAMS_DIR)) RADIAL_HISTORY=$(abspath $(HISTORY)) \
 	RADIAL_WITHOUT='$(WITHOUT)' $(if $(SEED),RADIAL_SEED=$(SEED))
 
+other-manifests = if [ -n "$(PROGRAMS_DIR)" ] && git cat-file -e "$(notdir $(abspath $(PROGRAMS_DIR)))^{commit}" 2>/dev/null; then \
+	git archive $(notdir $(abspath $(PROGRAMS_DIR))) ':(glob)installation/*.yaml' | tar -x -C $(BIN)/$@; \
+	export RADIAL_MANIFESTS=$(BIN)/$@/installation; fi
+
 .PHONY: promises
 promises: $(if $(PROGRAMS_DIR),,core-programs) $(BIN)/devcluster $(BIN)/registry postgresql
 promises: opentofu ## Check the promises with generated histories for PROMISESTIME (10m); also SEED, WITHOUT, HISTORY and PROGRAMS_DIR
 	rm -rf $(BIN)/promises && mkdir $(BIN)/promises
-	@if [ -n "$(PROGRAMS_DIR)" ] && git cat-file -e "$(notdir $(abspath $(PROGRAMS_DIR)))^{commit}" 2>/dev/null; then \
-	  git archive $(notdir $(abspath $(PROGRAMS_DIR))) ':(glob)installation/*.yaml' | tar -x -C $(BIN)/promises; \
-	  export RADIAL_MANIFESTS=$(BIN)/promises/installation; fi; \
+	@$(other-manifests); \
 	$(TEST_ENV) $(PROMISES_ENV) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/promises \
 	  -run='^TestGeneratedHistoriesKeepThePromises$$' ./test/promises
+
+.PHONY: twins
+twins: $(if $(PROGRAMS_DIR),,core-programs) $(BIN)/devcluster $(BIN)/helm $(BIN)/registry postgresql
+twins: helm3 ## Compare bad days with and without Radial in HISTORIES (100) histories; also SEED, HISTORY and PROGRAMS_DIR
+	rm -rf $(BIN)/twins && mkdir $(BIN)/twins
+	@$(other-manifests); \
+	$(TEST_ENV) $(PROMISES_ENV) RADIAL_TWINS=$(HISTORIES) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 \
+	  -artifacts -outputdir=$(BIN)/twins -run='^TestBadDaysAreNoWorseWithRadial$$' ./test/promises/twin
 
 .PHONY: soak
 soak: core-programs $(BIN)/devcluster $(BIN)/registry postgresql

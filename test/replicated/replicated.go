@@ -67,6 +67,8 @@ type Program struct {
 	*proctest.Process
 	// Name is that of its log. URL is the address of a server's API, and Metrics that of the program's metrics.
 	Name, URL, Metrics string
+
+	readyFile string
 }
 
 // Start runs an installation until the test ends.
@@ -129,8 +131,8 @@ func (i *Installation) Token(t *testing.T, namespace, account string, audiences 
 	return token.Status.Token
 }
 
-// start runs a program until the test ends. It returns when the program is ready, with the content of its ready file.
-func (i *Installation) start(t *testing.T, role string, env []string, args ...string) (*Program, string) {
+// start runs a program until the test ends.
+func (i *Installation) start(t *testing.T, role string, env []string, args ...string) *Program {
 	t.Helper()
 	port, err := process.FreePort()
 	if err != nil {
@@ -147,29 +149,42 @@ func (i *Installation) start(t *testing.T, role string, env []string, args ...st
 		t.Fatal(err)
 	}
 	t.Cleanup(p.Kill)
-	content, err := p.WaitFor(ready, `(.+)`)
+	return &Program{Process: p, Name: name, Metrics: "http://" + metrics + "/metrics", readyFile: ready}
+}
+
+// AwaitReady returns when the program has been ready, with the content of its ready file.
+func (p *Program) AwaitReady(t *testing.T) string {
+	t.Helper()
+	content, err := p.WaitFor(p.readyFile, `(.+)`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Program{Process: p, Name: name, Metrics: "http://" + metrics + "/metrics"}, content
+	return content
 }
 
 // StartController starts a controller. The caller has ended the previous one.
 func (i *Installation) StartController(t *testing.T) {
 	t.Helper()
-	i.Controller, _ = i.start(t, "controller", nil, "--kubeconfig", i.File(installation.ControllerAccount), "--server", i.URL,
+	i.LaunchController(t)
+	i.Controller.AwaitReady(t)
+}
+
+// LaunchController is like StartController, but does not wait until the controller is ready, for which it needs a server.
+func (i *Installation) LaunchController(t *testing.T) {
+	t.Helper()
+	i.Controller = i.start(t, "controller", nil, "--kubeconfig", i.File(installation.ControllerAccount), "--server", i.URL,
 		"--server-ca-file", i.CAFile(), "--server-token-file", i.File("token"), "--health-listen", "127.0.0.1:0")
 }
 
 // AddReplica starts a server, which gets connections as soon as it is ready.
 func (i *Installation) AddReplica(t *testing.T) {
 	t.Helper()
-	p, url := i.start(t, "server", i.options.Env, slices.Concat(i.options.Flags, []string{
+	p := i.start(t, "server", i.options.Env, slices.Concat(i.options.Flags, []string{
 		"--listen", "127.0.0.1:0", "--store", pgtest.URL(i.Address.DSN("radial")), "--key-file", i.File("key"),
 		"--tls-self-made", i.File("tls"), "--kubeconfig", i.File(installation.ServerAccount),
 		"--controllers", "local=serviceAccount:" + installation.Namespace + "/" + installation.ControllerAccount,
 	})...)
-	p.URL = url
+	p.URL = p.AwaitReady(t)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.replicas = append(i.replicas, p)

@@ -71,6 +71,7 @@ type ApplicationStatus struct {
 	OperationState struct {
 		Phase, Message string
 		Operation      struct{ Info []struct{ Value string } }
+		SyncResult     struct{ Revision string }
 	}
 }
 
@@ -105,12 +106,24 @@ func (a *ArgoCD) commit(t *testing.T, repository string, manifests []string) (re
 	return a.git(t, repository, "rev-parse", "HEAD")
 }
 
+// Automate makes Argo CD sync every commit by itself, with pruning and self-heal. It retries a failed sync once.
+func (a *Application) Automate(t *testing.T) {
+	t.Helper()
+	a.merge(t, a.object, "spec: {syncPolicy: {automated: {prune: true, selfHeal: true}, retry: {limit: 1}}}")
+}
+
+// Commit commits the manifests, and returns the revision. Argo CD sees it at the next refresh.
+func (a *Application) Commit(t *testing.T, manifests []string) string {
+	t.Helper()
+	return a.commit(t, a.object.GetName(), manifests)
+}
+
 // StartSync commits the manifests and starts a sync that prunes. The previous sync must have ended.
 func (a *Application) StartSync(t *testing.T, manifests []string) {
 	t.Helper()
 	a.syncs++
 	a.merge(t, a.object, `operation: {info: [{name: number, value: "%d"}], sync: {revision: %q, prune: true, syncOptions: [%s]}}`,
-		a.syncs, a.commit(t, a.object.GetName(), manifests), a.syncOptions)
+		a.syncs, a.Commit(t, manifests), a.syncOptions)
 }
 
 // AwaitSync waits for the end of the last sync, and returns its phase and its message.

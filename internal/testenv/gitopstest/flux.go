@@ -71,6 +71,22 @@ func (f *Flux) HelmRelease(t *testing.T, namespace string) *Release {
 // AddHealthChecks loads installation/gitops/flux.yaml.
 func (r *Release) AddHealthChecks(t *testing.T) { r.addHealthChecks(t, r.object, "flux.yaml") }
 
+// Configure merges fields, written as in a YAML flow mapping, into the spec. It suspends the release until the next sync.
+func (r *Release) Configure(t *testing.T, fields string) {
+	t.Helper()
+	r.merge(t, r.object, "spec: {suspend: true, %s}", fields)
+}
+
+// AwaitStalled waits until Flux has remediated a failure and given up.
+func (r *Release) AwaitStalled(t *testing.T) {
+	t.Helper()
+	wait.For(t, "the end of the remediation", func() error {
+		var status struct{ Conditions []metav1.Condition }
+		r.read(t, r.object, &status)
+		return wait.Unless(meta.IsStatusConditionTrue(status.Conditions, "Stalled"), "%+v", status)
+	})
+}
+
 // Sync publishes the manifests as a new source, and returns the Ready condition after Flux has processed them.
 // waits turns on the health checks.
 func (r *Release) Sync(t *testing.T, manifests []string, waits bool) metav1.Condition {

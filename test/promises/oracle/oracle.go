@@ -21,6 +21,7 @@ const (
 	WayOn       Promise = "A way on"
 	Secrecy     Promise = "Secrecy"
 	Cleanliness Promise = "Cleanliness"
+	BadDays     Promise = "Bad days"
 )
 
 // Exception is the name of an exception on the page.
@@ -40,6 +41,9 @@ const (
 	Retained        Exception = "Retained"
 	Detached        Exception = "Detached"
 	PlainDeployment Exception = "Plain deployments"
+	MissingData     Exception = "Missing connection data"
+	NoController    Exception = "No controller"
+	NoUndo          Exception = "No undo"
 )
 
 // Violation is a broken promise.

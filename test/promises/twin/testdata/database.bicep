@@ -1,0 +1,28 @@
+// A ConfigMap stands for the database. The size XS fails, and L takes a while to start.
+param context object
+
+extension kubernetes with {
+  namespace: context.runtime.kubernetes.namespace
+  kubeConfig: ''
+}
+
+var size = context.resource.properties.size
+
+resource database 'core/ConfigMap@v1' = {
+  metadata: { name: 'database', labels: { size: size == 'XS' ? 'too small' : size } }
+}
+
+resource server 'apps/Deployment@v1' = if (size == 'L') {
+  metadata: { name: 'database' }
+  spec: {
+    selector: { matchLabels: { server: 'database' } }
+    template: {
+      metadata: { labels: { server: 'database' }, annotations: { 'fakenode/ready-after': '15s' } }
+      spec: { containers: [{ name: 'database', image: 'database:1' }] }
+    }
+  }
+}
+
+output result object = {
+  values: { host: 'database.example.test', capacity: size }
+}

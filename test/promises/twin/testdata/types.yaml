@@ -1,0 +1,12 @@
+namespace: Twin.Tests
+types:
+  databases:
+    apiVersions:
+      2023-10-01-preview:
+        schema:
+          type: object
+          properties:
+            size: {type: string, enum: [XS, S, M, L]}
+            host: {type: string, readOnly: true}
+            capacity: {type: string, readOnly: true}
+          required: [environment]
