@@ -49,6 +49,8 @@ type Side struct {
 	// Requested is the size in the database's Recipe, and Provisioned is set if that Recipe is Ready with it.
 	Requested   string
 	Provisioned bool
+	// Declared is the size in the last release. After a failed one, Helm 3 may not write it to the Recipe.
+	Declared string
 	// Database identifies what the recipe has created. A replacement has another identity.
 	Database string
 }
@@ -147,7 +149,8 @@ func (d *Day) ExcuseForUndo() Exception {
 func (d *Day) Wrote(now Side) {
 	waited := d.Excuse() != ""
 	newTemplate := !now.Template.sameCode(d.last.Template)
-	newRecipe := now.Requested != d.last.Requested
+	unwritten := now.Declared != d.last.Declared && now.Declared != now.Requested && now.Declared != d.delivered.Size
+	newRecipe := now.Requested != d.last.Requested || unwritten
 
 	if newTemplate || newRecipe {
 		d.awaitsData = newRecipe && (newTemplate || waited)

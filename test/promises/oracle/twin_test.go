@@ -23,7 +23,7 @@ func installed() *Day {
 func TestOnlyWhatDependsOnMissingDataMayWait(t *testing.T) {
 	for name, c := range map[string]struct {
 		down string
-		// releases has the image and the size of each.
+		// releases has the image and the size of each, and then the Recipe's size if Helm has left another.
 		releases []string
 		want     Exception
 	}{
@@ -34,14 +34,16 @@ func TestOnlyWhatDependsOnMissingDataMayWait(t *testing.T) {
 		"its unchanged retry":                {"", []string{"new XL", "new XL"}, MissingData},
 		"a new image after a refused size":   {"", []string{"old XL", "new XL"}, ""},
 		"a return to the last delivered one": {"server", []string{"new M", "new S"}, ""},
+		"an unwritten size without data":     {"", []string{"old M", "old XL", "new S XL"}, MissingData},
+		"an unwritten size with data":        {"", []string{"old XL", "new S XL"}, ""},
 		"a new image without a controller":   {"controller", []string{"new S"}, NoController},
 	} {
 		d := installed()
 		d.ServerDown = c.down == "server"
 		d.ControllerDown = c.down == "controller"
 		for _, release := range c.releases {
-			var now Side
-			now.Template.Image, now.Requested, _ = strings.Cut(release, " ")
+			words := strings.Fields(release)
+			now := Side{Template: Version{Image: words[0]}, Declared: words[1], Requested: words[len(words)-1]}
 			d.Wrote(now)
 			d.Rest(now)
 		}

@@ -169,6 +169,7 @@ func (r *run) look(s *side) oracle.Side {
 		}
 	}
 	r.must(json.Unmarshal(raw, &recipe))
+	seen.Declared = r.values.size
 	seen.Requested = recipe.Spec.Parameters.Size
 	seen.Provisioned = recipe.Status.ObservedGeneration == recipe.Metadata.Generation &&
 		meta.IsStatusConditionTrue(recipe.Status.Conditions, "Ready")
