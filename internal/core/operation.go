@@ -37,24 +37,46 @@ const (
 	KindUndelete OperationKind = "Undelete"
 )
 
+// Recovery says what is done for the data of a resource before and after an operation.
+type Recovery int
+
+const (
+	// RecoveryRenew gives the run the passwords of the data that it takes over, and records the new state if it succeeds.
+	RecoveryRenew Recovery = iota
+	// RecoveryProtectFirst protects every volume beforehand, because the operation deletes the claims.
+	RecoveryProtectFirst
+	// RecoveryProtectOnly protects new volumes, and leaves the recorded passwords as they are.
+	RecoveryProtectOnly
+	// RecoveryNone is for an operation that is itself a recovery.
+	RecoveryNone
+)
+
 // kinds says how the operations of each kind are treated. A kind that is not listed is treated like a client's write.
 var kinds = map[OperationKind]struct {
-	exempt, yields, hidden bool
-	grace                  time.Duration
+	exempt, noPlanCheck, yields, hidden bool
+	recovery                            Recovery
+	grace                               time.Duration
 }{
 	KindWrite:      {},
-	KindDelete:     {},
-	KindUndelete:   {},
+	KindDelete:     {recovery: RecoveryProtectFirst},
+	KindUndelete:   {noPlanCheck: true, recovery: RecoveryNone},
 	KindRefresh:    {yields: true},
 	KindRetry:      {yields: true},
 	KindRevoke:     {exempt: true, yields: true},
 	KindRevokeOnly: {exempt: true, yields: true},
-	KindRepair:     {exempt: true, yields: true, hidden: true, grace: 10 * time.Second},
+	KindRepair:     {exempt: true, noPlanCheck: true, recovery: RecoveryProtectOnly, yields: true, hidden: true, grace: 10 * time.Second},
 }
 
 // NeedsApproval reports whether an operation is subject to plans and approval. A revocation must not wait, and a repair restores
 // only what has been admitted before.
 func (k OperationKind) NeedsApproval() bool { return !kinds[k].exempt }
+
+// GetsPlanCheck reports whether a worker gives the operation a plan check, which allows everything if the kind needs no approval.
+// No engine runs without one, so the controller of any other kind must say itself what it may change.
+func (k OperationKind) GetsPlanCheck() bool { return !kinds[k].noPlanCheck }
+
+// Recovery returns what a worker does for the data of the operation's resource.
+func (k OperationKind) Recovery() Recovery { return kinds[k].recovery }
 
 // Yields reports whether a client's write or deletion cancels the operation instead of conflicting with it. That holds for the
 // operations that the server starts by itself, because clients cannot foresee them.

@@ -22,6 +22,8 @@ const (
 	Interrupted  Cause = "an interrupted run created it, and no state tracks it"
 	Untracked    Cause = "the state of its module no longer tracks it"
 	HookPolicy   Cause = "it is a hook that has run or must run again"
+	Displaced    Cause = "it makes way for recovered data"
+	Unused       Cause = "it was restored for a run that has not used it"
 )
 
 // Keep says how a user or a tool keeps an object on purpose. The zero value means that nothing does.
