@@ -1,5 +1,5 @@
 // Package changefeed distributes the store's committed changes within a process: to the API's change stream, to
-// long polls on operations, and to the workers.
+// long polls on operations, to the workers, and to each [Cache].
 //
 // [Broker.Publish] is the store's listener. It never waits for a reader. Changes go into one ring buffer that
 // each subscription reads at its own pace, and a reader that falls too far behind gets a Reset.
@@ -59,6 +59,8 @@ type Broker struct {
 	finished *recent.Map[bool]
 	// canceled contains the operations with the most recent cancellation requests.
 	canceled *recent.Map[struct{}]
+	// caches has an entry for each [Cache]. It is only appended to.
+	caches []*ownWrites
 }
 
 // New returns an empty Broker.
@@ -218,8 +220,10 @@ func completesOperation(c store.Change) bool {
 }
 
 // Hint wakes workers and the waiters for operations and calls early for changes that are committed but not yet published.
-// Subscriptions see these changes only when they are published.
+// Caches see these changes at once, and subscriptions only when they are published.
 func (b *Broker) Hint(changes []store.Change) {
+	b.notifyCaches(changes)
+
 	work := false
 	b.mu.Lock()
 	for _, c := range changes {

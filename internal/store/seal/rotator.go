@@ -319,11 +319,9 @@ func (k *KeyRotator) retire(ctx context.Context, versions []store.Keyset, primar
 // any remain. It skips rows with an active operation, because their worker relies on the copy that it has read
 // and will finish soon.
 func (k *KeyRotator) Reseal(ctx context.Context, primary int64) (remaining bool, err error) {
-	q := store.Query{SealedBefore: primary, Limit: pageSize}
 	done := 0
-	for {
-		start := time.Now()
-		page, err := k.opts.Store.List(ctx, q)
+	start := time.Now()
+	for page, err := range store.Pages(ctx, k.opts.Store, store.Query{SealedBefore: primary, Limit: pageSize}) {
 		if err != nil {
 			return true, err
 		}
@@ -336,11 +334,12 @@ func (k *KeyRotator) Reseal(ctx context.Context, primary int64) (remaining bool,
 		if page.Next == "" {
 			break
 		}
-		q.After = page.Next
+
 		pace := time.Duration(len(page.Resources)) * time.Second / time.Duration(k.opts.Rate)
 		if core.Sleep(ctx, pace-time.Since(start)) != nil {
 			return true, ctx.Err()
 		}
+		start = time.Now()
 	}
 	if done > 0 {
 		k.opts.Log.Info("resealed resources", "version", primary, "resources", done, "left", remaining)
