@@ -21,6 +21,7 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/internal/controllers/flux"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -195,9 +196,9 @@ func visitVault(t *testing.T, url string, p *httpclient.Policy) error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	vault, _ := extension.AzureID(id)
-	_, err = target.Invoke(t.Context(), extension.Ref{ID: vault, APIVersion: "1"}, extension.GetSecret,
-		map[string]any{extension.SecretName: "a"})
+	vault, _ := azureid.Parse(id)
+	_, err = target.Invoke(t.Context(), extension.Ref{ID: vault, APIVersion: "1"}, azureid.GetSecret,
+		map[string]any{azureid.SecretName: "a"})
 	return err
 }
 

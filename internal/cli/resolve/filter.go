@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/stack"
-	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // Filter has the values of --group, --environment, --application and --namespace. Environment and Application are names or ids,
@@ -132,15 +132,15 @@ func LocateStack(s arm.Stack) Resource {
 	}
 	r.applications = nonEmpty(parameters["application"])
 	for _, managed := range s.Properties.Resources {
-		declared, err := template.ParseExtensionID(managed.ID)
-		if err != nil || !core.IsApplication(declared.Get(template.KeyType)) {
+		declared, err := extensionid.Parse(managed.ID)
+		if err != nil || !core.IsApplication(declared.Get(extensionid.KeyType)) {
 			continue
 		}
 		group := id.Group()
 		if managed.Extension != nil {
 			group = cmp.Or(ui.GroupFromID(managed.Extension.ConfigID), group)
 		}
-		application := core.GroupID(group).Resource(declared.Get(template.KeyType), declared.Get("properties.name"))
+		application := core.GroupID(group).Resource(declared.Get(extensionid.KeyType), declared.Get("properties.name"))
 		r.applications = append(r.applications, application.String())
 	}
 	return r

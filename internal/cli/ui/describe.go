@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -17,8 +17,8 @@ func Describe(id, group string) string {
 	if text, ok := describeExtensionID(id); ok {
 		return text
 	}
-	p, err := extension.ParsePublicID(id)
-	_, inAzure := extension.ARMID(p)
+	p, err := azureid.ParsePublicID(id)
+	_, inAzure := azureid.ARMID(p)
 	switch {
 	case inAzure && p.IsResource() && p.Group() != "":
 		return NameAndType(id) + " in Azure group " + p.Group()
@@ -36,17 +36,17 @@ func Describe(id, group string) string {
 
 // describeExtensionID formats the id by which a template knows a resource of an extension.
 func describeExtensionID(text string) (string, bool) {
-	id, err := template.ParseExtensionID(text)
+	id, err := extensionid.Parse(text)
 	if err != nil {
 		return "", false
 	}
 	var names []string
 	for _, part := range id.Parts {
-		if !strings.EqualFold(part.Key, template.KeyType) {
+		if !strings.EqualFold(part.Key, extensionid.KeyType) {
 			names = append(names, IDOrGroupName(part.Value))
 		}
 	}
-	return strings.TrimSpace(fmt.Sprintf("%s (%s)", strings.Join(names, "/"), id.Get(template.KeyType))), true
+	return strings.TrimSpace(fmt.Sprintf("%s (%s)", strings.Join(names, "/"), id.Get(extensionid.KeyType))), true
 }
 
 // idInText matches an id without the punctuation that follows it in a sentence.

@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -214,9 +214,9 @@ func NameFromID(id string) string {
 
 // NameAndType formats an id as "name (type)". It returns an invalid id unchanged.
 func NameAndType(id string) string {
-	if p, err := extension.ParsePublicID(id); err == nil {
-		if armID, ok := extension.ARMID(p); ok {
-			kind, name := extension.AzureName(armID)
+	if p, err := azureid.ParsePublicID(id); err == nil {
+		if armID, ok := azureid.ARMID(p); ok {
+			kind, name := azureid.Name(armID)
 			return fmt.Sprintf("%s (%s)", name, kind)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/identity"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -359,7 +359,7 @@ func (b *builder) connectionVariables(userDefined map[string]bool) []string {
 	data := map[string]map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(b.props.Connections)) {
 		c := b.props.Connections[name]
-		if c.DisableDefaultEnvVars || extension.IsARMID(c.Source) {
+		if c.DisableDefaultEnvVars || azureid.IsARMID(c.Source) {
 			continue
 		}
 		if !strings.HasPrefix(c.Source, "/") {

@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -190,7 +190,7 @@ func checkAzureMove(record stack.Record, from, to azureSpec) error {
 		return nil
 	}
 	for _, m := range record.Resources {
-		if extension.IsARMID(m.ID) {
+		if azureid.IsARMID(m.ID) {
 			return core.Errorf(core.CodeMoveRefused, "stack %s deploys to %s in Azure, and this request would move it to %s, which can delete "+
 				"its resources and their data. To keep both, use a stack of another name. To move it, use --move (in the API, ?move=true)",
 				record.ID.Name(), from.Scope, cmp.Or(to.Scope, "an environment without an Azure scope")).WithTarget(record.ID.String())

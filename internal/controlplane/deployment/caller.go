@@ -10,6 +10,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -116,10 +118,10 @@ func (s *Service) authority(actor Actor) authority.Authority {
 		case strings.EqualFold(scope.Type, template.ScopeUserOwned):
 			return scope.WithGuard(extension.Unrestricted), nil
 		case s.o.Clouds != nil:
-			scope = scope.WithClouds(s.o.Clouds(actor.Caller))
+			scope = cloudauth.Attach(scope, s.o.Clouds(actor.Caller))
 		}
 		switch {
-		case extension.IsAzure(scope): // The source of the identity checks the caller's right to it.
+		case azureid.IsScope(scope): // The source of the identity checks the caller's right to it.
 			return scope, nil
 		case strings.EqualFold(scope.Type, template.ScopeRadial):
 			id, err := core.ParseID(scope.ID)

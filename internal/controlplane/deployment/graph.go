@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // graph serves getGraph. The graph has the deployment, with its extension objects as output resources, and the
@@ -66,8 +66,8 @@ func graphNode(r core.Resource) arm.GraphResource {
 }
 
 func graphOutput(id core.ID) arm.GraphOutput {
-	if armID, ok := extension.ARMID(id); ok {
-		kind, _ := extension.AzureName(armID)
+	if armID, ok := azureid.ARMID(id); ok {
+		kind, _ := azureid.Name(armID)
 		return arm.GraphOutput{ID: armID, Type: kind, Name: id.Name()}
 	}
 	return arm.GraphOutput{ID: id.String(), Type: id.Type(), Name: id.Name()}

@@ -13,9 +13,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -150,7 +150,7 @@ func (x *holders) of(ctx context.Context, c change.Change) (none core.ID, _ erro
 func (x *holders) candidates(ctx context.Context, c change.Change) (_ []core.ID, err error) {
 	s, id := x.h.s, c.Resource()
 	switch {
-	case extension.IsARMID(c.Affected.ID) && x.inAzure == nil:
+	case azureid.IsARMID(c.Affected.ID) && x.inAzure == nil:
 		x.inAzure = []core.ID{}
 		err = s.eachRow(ctx, stack.Type, func(r core.Resource) error {
 			if f, err := readSpec(r); err == nil && f.Azure.Environment.Equal(x.h.azure) {
@@ -159,7 +159,7 @@ func (x *holders) candidates(ctx context.Context, c change.Change) (_ []core.ID,
 			return nil
 		})
 		return x.inAzure, err
-	case extension.IsARMID(c.Affected.ID):
+	case azureid.IsARMID(c.Affected.ID):
 		return x.inAzure, nil
 	case id.IsZero():
 		owner, _ := core.ParseID(c.Owner) // The mark may be empty, or name no owner.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
@@ -29,7 +30,7 @@ func Inventories(rows store.Reader) extension.Inventories {
 					continue
 				}
 				// An entry that is only planned shows nothing, because anybody can declare any ID.
-				if h, err := deploy.ReadHandle(o); err == nil && extension.IsAzure(h.Scope) && h.Ref.UID != "" {
+				if h, err := deploy.ReadHandle(o); err == nil && azureid.IsScope(h.Scope) && h.Ref.UID != "" {
 					refs = append(refs, h.Ref)
 				}
 			}
@@ -43,8 +44,8 @@ func ownersByParent(ctx context.Context, rows store.Reader) (owners map[string][
 	owners = map[string][]core.ID{}
 	visit := func(r core.Resource, outputs []core.Output) error {
 		for _, o := range outputs {
-			armID, _ := extension.ARMID(o.ID)
-			for _, parent := range extension.AzureParents(armID) {
+			armID, _ := azureid.ARMID(o.ID)
+			for _, parent := range azureid.Parents(armID) {
 				if key := parent.Key(); o.Managed && !slices.ContainsFunc(owners[key], r.ID.Equal) {
 					owners[key] = append(owners[key], r.ID)
 				}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -29,11 +30,11 @@ func (p *plane) preview(name, body string) (map[string]map[string]any, response)
 		}
 		kind := id[strings.LastIndex(id[:strings.LastIndex(id, "/")], "/")+1:]
 		if strings.HasPrefix(id, "/planes/Kubernetes/") {
-			x, err := template.ParseExtensionID(id)
+			x, err := extensionid.Parse(id)
 			if err != nil {
 				p.Fatal(err)
 			}
-			kind = x.Get(template.KeyType) + "/" + x.Get(template.KeyName)
+			kind = x.Get(extensionid.KeyType) + "/" + x.Get(extensionid.KeyName)
 		}
 		out[kind] = c.(map[string]any)
 	}

@@ -35,11 +35,11 @@ import (
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/bicep/typeindex"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -263,8 +263,8 @@ func encodeJSON(v any) string {
 // objectKey converts any id of a what-if to the form "configmap namespace/name", or "extenders /name".
 func objectKey(id string) string {
 	kind, namespace, name := "", "", ""
-	if x, err := template.ParseExtensionID(id); err == nil && x.Get(template.KeyType) != "" {
-		kind, namespace, name = x.Get(template.KeyType), x.Get(template.KeyNamespace), x.Get(template.KeyName)
+	if x, err := extensionid.Parse(id); err == nil && x.Get(extensionid.KeyType) != "" {
+		kind, namespace, name = x.Get(extensionid.KeyType), x.Get(extensionid.KeyNamespace), x.Get(extensionid.KeyName)
 		if name == "" {
 			name = id[strings.LastIndexByte(id, '/')+1:]
 		}

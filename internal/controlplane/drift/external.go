@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -78,11 +79,11 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 		f.Unrepairable = deployAgain
 	case gone && !f.HoldsData && in.owner.failed: // It may be a role that the failed run was to withdraw.
 		f.Unrepairable = deployAgain
-	case !gone && extension.IsAzure(it.handle.Scope) && tagsIn(drifted) != nil:
+	case !gone && azureid.IsScope(it.handle.Scope) && tagsIn(drifted) != nil:
 		f.repair = in.tagRepair(it, q, tagsIn(drifted))
 	case !q.complete:
 		f.Unrepairable = secretUnknown
-	case ignores && !extension.IsAzure(it.handle.Scope): // Only that target keeps ignored values.
+	case ignores && !azureid.IsScope(it.handle.Scope): // Only that target keeps ignored values.
 		f.Unrepairable = sharesIgnored
 	default:
 		f.repair = in.externalRepair(it, q, gone)
@@ -230,7 +231,7 @@ func inWriteOrder(items []item) (ordered []item) {
 			return
 		}
 		delete(pending, id.Key())
-		for _, earlier := range slices.Concat(extension.AzureLineage(it.publicID()), it.DependsOn) {
+		for _, earlier := range slices.Concat(azureid.Lineage(it.publicID()), it.DependsOn) {
 			visit(earlier)
 		}
 		ordered = append(ordered, it)

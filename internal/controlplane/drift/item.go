@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift/policy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -64,7 +65,7 @@ func itemsOf(r core.Resource, outputs []core.Output) (items []item) {
 
 // isInManaged reports whether an output is a part of a managed resource, such as a setting that existed before it was first written.
 func isInManaged(o core.Output, managed map[string]bool) bool {
-	return slices.ContainsFunc(extension.AzureParents(extension.PublicID(o.ID)), func(id core.ID) bool { return managed[id.Key()] })
+	return slices.ContainsFunc(azureid.Parents(azureid.PublicID(o.ID)), func(id core.ID) bool { return managed[id.Key()] })
 }
 
 // formerItem returns as much of the item of a Kubernetes object as its [core.KubernetesID] tells. The ID may be zero.
@@ -103,7 +104,7 @@ func (e expectation) isMet(s kubernetes.Observation) bool {
 func (it item) isChild() bool { return !it.planned && it.handle.InControlPlane() }
 
 // publicID returns the item's ID in reports.
-func (it item) publicID() string { return extension.PublicID(it.ID) }
+func (it item) publicID() string { return azureid.PublicID(it.ID) }
 
 // target returns the item as rules see it.
 func (it item) target() policy.Target {
@@ -115,7 +116,7 @@ func (it item) target() policy.Target {
 
 // contains reports whether another item is a child or an extension resource of this one, at any depth.
 func (it item) contains(other item) bool {
-	return extension.AzureContains(it.publicID(), other.publicID())
+	return azureid.Contains(it.publicID(), other.publicID())
 }
 
 func (it item) isIn(other item) bool { return other.contains(it) }
@@ -132,7 +133,7 @@ func (o *owner) resource(it item, properties map[string]any) extension.Resource 
 		Type: ref.Type, APIVersion: ref.APIVersion, Properties: properties, Owner: o.ID, UID: ref.UID, Recorded: ref,
 		Conflicts: o.policy.Conflicts(o.state.Scaled),
 	}
-	if extension.IsAzure(it.handle.Scope) {
+	if azureid.IsScope(it.handle.Scope) {
 		r.ID, r.Conflicts.KeepAdded = it.ID, true
 	}
 	return r

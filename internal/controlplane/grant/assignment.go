@@ -6,7 +6,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // The inventory is the only record that survives a kill, so a role assignment's entry must say what the policy needs to judge
@@ -33,7 +33,7 @@ func roleOf(o core.Output) (r role, ok bool) {
 	if !o.Managed || len(parts) != 4 || parts[0] != symbolRole {
 		return r, false
 	}
-	id, _ := extension.ARMID(o.ID)
+	id, _ := azureid.ARMID(o.ID)
 	at := strings.LastIndex(id, assignments)
 	return role{Grant: arm.Grant{Kind: arm.GrantAzure, Role: parts[3], Scope: id[:max(at, 0)]}, own: parts[1] == basisOwn}, at > 0
 }
@@ -74,7 +74,7 @@ func DeletionOrder(outputs []core.Output) (groups [3][]core.Output) {
 		i := 0
 		if _, ok := roleOf(o); ok {
 			i = 1
-		} else if _, ok := extension.ARMID(o.ID); ok {
+		} else if _, ok := azureid.ARMID(o.ID); ok {
 			i = 2
 		}
 		groups[i] = append(groups[i], o)
@@ -86,7 +86,7 @@ func DeletionOrder(outputs []core.Output) (groups [3][]core.Output) {
 // is not, or if id is nil.
 func Remaining(id *arm.WorkloadIdentity, inventory []core.Output) *arm.WorkloadIdentity {
 	gone := func(output string) bool {
-		return !slices.ContainsFunc(inventory, func(o core.Output) bool { return strings.EqualFold(extension.PublicID(o.ID), output) })
+		return !slices.ContainsFunc(inventory, func(o core.Output) bool { return strings.EqualFold(azureid.PublicID(o.ID), output) })
 	}
 	if id == nil || id.Output != "" && gone(id.Output) {
 		return nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -137,7 +138,7 @@ func (j *job) assignRoles(ctx context.Context, definitions []string) error {
 	var items []deploy.Item
 	for i, r := range j.desired.roles {
 		name := uuid.NewSHA1(uuid.NameSpaceURL, []byte(strings.ToLower(id.PrincipalID+"\n"+r.Scope+"\n"+path.Base(definitions[i])))).String()
-		output, err := extension.AzureID(r.Scope + assignments + name)
+		output, err := azureid.Parse(r.Scope + assignments + name)
 		if err != nil {
 			return err
 		}
@@ -161,7 +162,7 @@ func (j *job) assignRoles(ctx context.Context, definitions []string) error {
 	for _, o := range j.out.Outputs {
 		if !o.Managed { // Nothing would delete it when the role is withdrawn.
 			return core.Errorf(core.CodeConflict, "%s exists, and nothing shows that Radial has made it: delete it, and try again",
-				extension.PublicID(o.ID))
+				azureid.PublicID(o.ID))
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/core/reference"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -109,7 +109,7 @@ func (p planner) rolesOf(name string) (roles []role, _ error) {
 
 // scopeOf returns the one Azure resource that a connection leads to, or "".
 func scopeOf(id string, source recipe.GrantSource) string {
-	if extension.IsARMID(id) {
+	if azureid.IsARMID(id) {
 		return id
 	}
 	if all := recipe.Outermost(slices.Concat(source.Created, source.Listed)); len(all) == 1 {
@@ -121,7 +121,7 @@ func scopeOf(id string, source recipe.GrantSource) string {
 // check returns the refusal of a role, or nil if it may be granted.
 func (p planner) check(r role) error {
 	source := p.run.Request.GrantSources[r.connection]
-	if !source.Shared && !extension.IsARMID(r.source) {
+	if !source.Shared && !azureid.IsARMID(r.source) {
 		return refused("%s is in another application and environment, or does not allow this namespace, so it grants no role: "+
 			"have its owner allow the connection, or remove iam", r.source)
 	}
@@ -220,5 +220,5 @@ func (p Desired) newIdentity(run recipe.Run) *arm.WorkloadIdentity {
 
 // granted returns the status of a role that an output provides.
 func (r role) granted(output core.ID) arm.ConnectionGrant {
-	return arm.ConnectionGrant{Connection: r.connection, Source: r.source, Role: r.Role, Scope: r.Scope, Output: extension.PublicID(output)}
+	return arm.ConnectionGrant{Connection: r.connection, Source: r.source, Role: r.Role, Scope: r.Scope, Output: azureid.PublicID(output)}
 }

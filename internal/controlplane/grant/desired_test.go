@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -233,7 +234,7 @@ func TestPolicyJudgesAnAssignmentByItsInventoryEntry(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			const guid = "11111111-2222-3333-4444-555555555555"
 			r := role{Grant: arm.Grant{Role: "Reader: all", Scope: mine}, own: c.own}
-			id, err := extension.AzureID(mine + assignments + guid)
+			id, err := azureid.Parse(mine + assignments + guid)
 			if err != nil {
 				t.Fatal(err)
 			}

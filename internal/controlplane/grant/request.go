@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/core/reference"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // maxRoles limits the roles of one workload, because a subscription has a quota of role assignments.
@@ -81,7 +81,7 @@ func checkIAM(source, kind string, roles []string) (path, problem string) {
 		return "iam.roles", "each must be the name or the ID of a role, such as Storage Blob Data Reader"
 	case slices.ContainsFunc(roles, func(role string) bool { return identity.KindOfRole(role) != kind }):
 		return "iam.roles", `the kind "provider" has the one role "secret-access", and the kind "azure" all others`
-	case id.IsZero() && (kind == arm.GrantProvider || !extension.IsARMID(source)):
+	case id.IsZero() && (kind == arm.GrantProvider || !azureid.IsARMID(source)):
 		return "source", "a role needs a connection to a resource: use its ID, or remove iam"
 	case id.IsZero() && !identity.IsResource(source):
 		return "source", "a role is granted on one resource, not on a resource group or a subscription: use the ID of the resource"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
@@ -65,7 +65,7 @@ func createdInAzure(ctx context.Context, from store.Reader, id core.ID, status R
 	outputs, err := from.Outputs(ctx, id)
 	ids := slices.Clone(status.AzureResources)
 	for _, o := range outputs {
-		if armID, ok := extension.ARMID(o.ID); ok && o.Managed && o.State == core.OutputCreated {
+		if armID, ok := azureid.ARMID(o.ID); ok && o.Managed && o.State == core.OutputCreated {
 			ids = append(ids, armID)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -217,14 +217,14 @@ func armIDOf(id string) (string, bool) {
 		return "", false
 	}
 	parsed, _ := core.ParseID(id) // The zero ID is not in Azure.
-	return extension.ARMID(parsed)
+	return azureid.ARMID(parsed)
 }
 
 // NameAndType returns the same name and type for a stored ID as [core.ID], or as a template has them if it is in Azure. It does
 // not allocate in the common case of an ID that ends in /providers/<namespace>/<type>/<name>.
 func NameAndType(id string) (name, kind string, err error) {
 	if armID, ok := armIDOf(id); ok {
-		kind, name = extension.AzureName(armID)
+		kind, name = azureid.Name(armID)
 		return name, kind, nil
 	}
 	const providers = "/providers/"

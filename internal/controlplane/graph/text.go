@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // Format returns the nodes of root in the format "mermaid" or "dot", or else as text.
@@ -92,8 +92,8 @@ func outputLines(r arm.GraphResource) (outputs, grants []string) {
 		switch {
 		case o.Role == "":
 			outputs = append(outputs, fmt.Sprintf("%s (%s)%s", o.Name, o.Type, clusterSuffix(o.ID)))
-		case extension.IsARMID(o.ID):
-			kind, name := extension.AzureName(extension.AzureParent(o.ID))
+		case azureid.IsARMID(o.ID):
+			kind, name := azureid.Name(azureid.Parent(o.ID))
 			grants = append(grants, fmt.Sprintf("%s on %s (%s)", o.Role, name, kind))
 		default:
 			grants = append(grants, fmt.Sprintf("%s by %s (%s)", o.Role, o.Name, o.Type))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/secrecy"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -100,7 +101,7 @@ func extensionLabel(name string) string {
 	switch name {
 	case "Kubernetes", "kubernetes", "":
 		return "kubernetes"
-	case extension.Azure:
+	case azureid.Extension:
 		return "azure"
 	}
 	return "other"
@@ -126,6 +127,14 @@ func (t *target) startSpan(ctx context.Context, call, kind string) (context.Cont
 		}
 		t.m.ObserveTargetCall(t.extension, call, err, time.Since(start))
 	}
+}
+
+// Identify implements [extension.Target]. The metrics count it as a preview.
+func (t *target) Identify(ctx context.Context, r extension.Resource) (extension.State, error) {
+	ctx, done := t.startSpan(ctx, "preview", r.Type)
+	s, err := t.Target.Identify(ctx, r)
+	done(err)
+	return s, err
 }
 
 // Preview implements [extension.Target].

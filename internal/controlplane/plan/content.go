@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/document"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -383,9 +383,9 @@ func (e entry) name() string {
 
 // readable abbreviates the id of a Kubernetes object of a template. It returns any other text as it is.
 func readable(text string) string {
-	id, err := template.ParseExtensionID(text)
-	if name := id.Get(template.KeyName); err == nil && name != "" {
-		return id.Get(template.KeyType) + " " + path.Join(cmp.Or(id.Get("properties.metadata.namespace"), id.Get(template.KeyNamespace)), name)
+	id, err := extensionid.Parse(text)
+	if name := id.Get(extensionid.KeyName); err == nil && name != "" {
+		return id.Get(extensionid.KeyType) + " " + path.Join(cmp.Or(id.Get("properties.metadata.namespace"), id.Get(extensionid.KeyNamespace)), name)
 	}
 	return text
 }

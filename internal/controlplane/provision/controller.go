@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/reference"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -362,8 +362,8 @@ func (c *Controller) updateInventory(ctx context.Context, inventory *worker.Inve
 		seen[o.ID.Key()] = true
 	}
 	for _, s := range result.Resources {
-		id, err := extension.ParsePublicID(s)
-		if err != nil || !id.IsResource() && !extension.IsARMID(s) {
+		id, err := azureid.ParsePublicID(s)
+		if err != nil || !id.IsResource() && !azureid.IsARMID(s) {
 			return core.Errorf(core.CodeRecipeOutputs, "the recipe's result.resources contains %q, which is not a resource ID", s)
 		}
 		if id = c.provider.CanonicalID(id); !seen[id.Key()] {

@@ -16,7 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -184,7 +184,7 @@ func (c *Controller) CheckAzureScope(ctx context.Context, id core.ID, status res
 	}
 	outputs, err := c.provider.Store.Outputs(ctx, id)
 	if err != nil || len(status.AzureResources) == 0 && !slices.ContainsFunc(outputs, func(o core.Output) bool {
-		_, inAzure := extension.ARMID(o.ID)
+		_, inAzure := azureid.ARMID(o.ID)
 		return inAzure && o.Managed && o.State == core.OutputCreated && !recipe.IsGrant(o)
 	}) {
 		return err

@@ -17,8 +17,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/recovery/window"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -217,7 +217,7 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 		switch {
 		case !output.Managed:
 		case undo != nil:
-			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: extension.PublicID(output.ID), Undo: undo})
+			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: azureid.PublicID(output.ID), Undo: undo})
 		case strings.EqualFold(output.ID.Plane.Type, "radius"):
 			o.queue = append(o.queue, output.ID)
 		}

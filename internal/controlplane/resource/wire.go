@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
@@ -215,11 +215,11 @@ func recipeToWire(specified any, s Status) map[string]any {
 func outputsToWire(outputs []core.Output) []any {
 	list := make([]any, len(outputs))
 	for i, o := range outputs {
-		fields := map[string]any{"id": extension.PublicID(o.ID), "localID": o.LocalID, "radiusManaged": o.Managed}
+		fields := map[string]any{"id": azureid.PublicID(o.ID), "localID": o.LocalID, "radiusManaged": o.Managed}
 		if uid := configMapUID(o); uid != "" {
 			fields["uid"] = uid
 		}
-		if _, inAzure := extension.ARMID(o.ID); inAzure && o.State == core.OutputPlanned { // Nobody else can look it up.
+		if _, inAzure := azureid.ARMID(o.ID); inAzure && o.State == core.OutputPlanned { // Nobody else can look it up.
 			fields["planned"] = true
 		}
 		list[i] = fields

@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // identityPart describes an output that is a workload's cloud identity or one of its grants.
@@ -32,7 +32,7 @@ func (r *record) addIdentity(identity *arm.WorkloadIdentity) {
 			continue
 		}
 		holder.edges = append(holder.edges, arm.TopologyEdge{To: r.linkTo(g.Output).id, Kind: arm.EdgeOutput})
-		if scope, err := extension.AzureID(g.Scope); err == nil {
+		if scope, err := azureid.Parse(g.Scope); err == nil {
 			grant.edges = []arm.TopologyEdge{{To: scope.String(), Kind: string(core.EdgeDependency)}}
 			if r.linkTo(g.Scope) == nil {
 				r.links = append(r.links, link{id: scope.String(), key: scope.Key(), relation: listed})
@@ -53,7 +53,7 @@ func (r *record) describeLink(publicID string, part *identityPart) bool {
 
 // linkTo returns the link to an id as the API shows it, or nil.
 func (r *record) linkTo(publicID string) *link {
-	id, err := extension.ParsePublicID(publicID)
+	id, err := azureid.ParsePublicID(publicID)
 	if err != nil {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (l link) isGrant() bool { return l.part != nil && l.part.layer == arm.Layer
 
 // describeCloud completes the node of a cloud resource, an identity or a grant, and returns its detail. It leaves other nodes alone.
 func describeCloud(n *arm.TopologyNode, id core.ID, l *link) (detail string) {
-	if extension.InCloud(id) {
+	if azureid.InCloud(id) {
 		n.Layer, detail = arm.LayerCloud, id.Group()
 		n.Name, n.Type, _ = graph.NameAndType(l.id) // The id has been parsed.
 	}

@@ -3,6 +3,7 @@ package authority
 import (
 	"context"
 
+	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -36,7 +37,7 @@ func (r resolver) Resolve(
 		return nil, extension.NoResolverError(s)
 	case extension.IsControlPlane(s): // Its API authorizes each call.
 	case a.admit == nil:
-		s = s.WithGuard(a.guard).WithClouds(a.Clouds())
+		s = cloudauth.Attach(s.WithGuard(a.guard), a.Clouds())
 	default:
 		if s, err = a.admit(ctx, s); err != nil {
 			return nil, err

@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // Affected is a resource that a deployment created or deleted, in the form that deployments and stacks report
@@ -15,7 +15,7 @@ import (
 type Affected struct {
 	// Scope is the scope of an extension resource. It is nil for those of the control plane and of Azure.
 	Scope *Scope `json:"scope,omitempty"`
-	// ID is the resource ID or, for an extension resource, its [template.ExtensionID].
+	// ID is the resource ID or, for an extension resource, its [extensionid.ID].
 	ID string `json:"id"`
 	// Extension and Version come from the resource's import.
 	Extension string `json:"extension,omitempty"`
@@ -51,7 +51,7 @@ func (a Affected) Key() string {
 	if id, ok := a.ExternalKey(); ok {
 		return id
 	}
-	id, ok := template.ExtensionKey(a.ID)
+	id, ok := extensionid.Key(a.ID)
 	if !ok {
 		id = a.ID
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // WithConsequences returns the change of the object with an ID, followed by the deletions that Kubernetes makes because of it. The
@@ -30,15 +30,15 @@ func (c Change) WithConsequences(id core.ID, before, after map[string]any) []Cha
 
 // sibling describes another object of the core group in the scope and the namespace of a Kubernetes object.
 func (a Affected) sibling(id core.ID) Affected {
-	name, err := template.ParseExtensionID(a.ID)
+	name, err := extensionid.Parse(a.ID)
 	if err != nil { // The changes of recipes have only the IDs of the graph.
 		return Affected{}
 	}
 	for i, part := range name.Parts {
 		switch {
-		case strings.EqualFold(part.Key, template.KeyType):
+		case strings.EqualFold(part.Key, extensionid.KeyType):
 			name.Parts[i].Value = id.Type()
-		case strings.EqualFold(part.Key, template.KeyName):
+		case strings.EqualFold(part.Key, extensionid.KeyName):
 			name.Parts[i].Value = id.Name()
 		}
 	}

@@ -2,7 +2,7 @@ package deploy
 
 import (
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -22,8 +22,8 @@ func JournalAffected(journal []core.Output) []Affected {
 		if !h.Ref.ID.IsZero() {
 			a.Output = h.Ref.ID.String()
 		}
-		if h.isControlPlane() || extension.IsAzure(h.Scope) {
-			a.ID, a.Identifiers = extension.PublicID(h.Ref.ID), nil
+		if h.isControlPlane() || azureid.IsScope(h.Scope) {
+			a.ID, a.Identifiers = azureid.PublicID(h.Ref.ID), nil
 		} else {
 			a.Scope, a.Extension, a.Version = toResultScope(h.Scope), h.Scope.Extension, h.Scope.Version
 			a.Config = configOf(h)

@@ -137,7 +137,7 @@ func digitsAsZero(text string) string {
 // CompareApplied returns the applied fields of a resource of Azure or of a third-party extension that have other values now, or a
 // NotFound error. For a target that cannot compare, it previews applying the resource again.
 func CompareApplied(ctx context.Context, t extension.Target, r extension.Resource) ([]extension.Difference, error) {
-	r.Properties, r.PreviewOnly = maps.Clone(r.Properties), true
+	r.Properties, r.Mode = maps.Clone(r.Properties), extension.WhatIf
 	if differences, err := t.Compare(ctx, r); !errors.Is(err, errors.ErrUnsupported) {
 		return differences, err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -49,7 +50,7 @@ func (e *Engine) ResolveSecrets(ctx context.Context, q Request) error {
 // changesSecret reports whether a preview has predicted a write of the secret that a query reads.
 func (r *run) changesSecret(q template.Query) bool {
 	args, _ := itemAt(q.Args, 0).(map[string]any)
-	id := r.azureIDOf(q) + "/secrets/" + core.StringAt(args, extension.SecretName)
+	id := r.azureIDOf(q) + "/secrets/" + core.StringAt(args, azureid.SecretName)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, n := range r.previewState.written {
@@ -84,7 +85,7 @@ func (r *run) describeSubscription(ctx context.Context, q template.Query) (any, 
 		if err != nil {
 			return nil, err
 		}
-		return extension.DescribeSubscription(ctx, p.target, extension.Ref{ID: id, APIVersion: "2022-12-01"}, q.Function, q.Args)
+		return azureid.DescribeSubscription(ctx, p.target, extension.Ref{ID: id, APIVersion: "2022-12-01"}, q.Function, q.Args)
 	})
 }
 
@@ -134,7 +135,7 @@ func (r *run) describeAzureScope(ctx context.Context, id string) (map[string]any
 // azureIDOf returns the ARM ID of the resource that a query names, or "" if that is not in Azure.
 func (r *run) azureIDOf(q template.Query) string {
 	id := template.Azure{Scope: r.req.Azure.Scope, Registered: r.req.Azure.Registered}.Locate(q.ID, r.req.Scope.Group())
-	if !extension.IsARMID(id) || q.Resource != nil && q.Resource.Extension != nil {
+	if !azureid.IsARMID(id) || q.Resource != nil && q.Resource.Extension != nil {
 		return ""
 	}
 	return id
@@ -142,7 +143,7 @@ func (r *run) azureIDOf(q template.Query) string {
 
 // fullReference returns a live resource with the fields that ARM adds for reference(…, 'Full'), if it has an ARM ID.
 func fullReference(id string, live map[string]any, version string) map[string]any {
-	if !extension.IsARMID(id) {
+	if !azureid.IsARMID(id) {
 		return live
 	}
 	full := map[string]any{"apiVersion": version}

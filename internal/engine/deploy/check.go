@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -27,7 +28,7 @@ func (n *node) check(ctx context.Context) error {
 	}
 	ignored, err := n.res.CheckBodyFields(fields)
 	switch {
-	case extension.IsARMID(n.publicID) && !n.res.Deployment: // Only Azure knows the fields of its types.
+	case azureid.IsARMID(n.publicID) && !n.res.Deployment: // Only Azure knows the fields of its types.
 		if n.res.Patch {
 			return n.res.Errorf("%s: PATCH is only supported for control plane resources: declare the whole resource", n.res.Symbol)
 		}

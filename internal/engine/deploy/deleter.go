@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -44,7 +45,7 @@ type removal struct {
 
 // locate notes the outcome of resolving the resource's scope. A scope that is gone is not an error.
 func (m *removal) locate(p *destination, err error) {
-	switch _, hasARMID := extension.ARMID(m.ref.ID); {
+	switch _, hasARMID := azureid.ARMID(m.ref.ID); {
 	case err != nil && m.keep != "" && hasARMID: // An owner can give it up even without an identity in Azure.
 		m.withoutTarget = true
 	case err != nil && !core.IsCode(err, extension.CodeScopeGone):
@@ -182,7 +183,7 @@ func (d *deleter) noteSurvivor(m *removal, v deletion.Verdict) {
 		add(m.relations.Containers, m.relations.Name)
 	}
 	if v.Action == deletion.Leave && v.Keep != deletion.Collected {
-		add(extension.AzureLineage(m.scopeID), fmt.Sprintf("%s %q", kindName(m.ref.Type), cmp.Or(m.ref.ID.Name(), m.name)))
+		add(azureid.Lineage(m.scopeID), fmt.Sprintf("%s %q", kindName(m.ref.Type), cmp.Or(m.ref.ID.Name(), m.name)))
 	}
 }
 

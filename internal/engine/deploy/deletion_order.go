@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // deletionOrder returns for each removal the indexes of those that must be deleted before it. The order of a template's own
@@ -41,7 +41,7 @@ func orderByContainment(list []*removal, dependencies [][]int) {
 		dependencies[i] = slices.DeleteFunc(dependencies[i], func(j int) bool {
 			return list[j].relations.Lock || slices.ContainsFunc(list[j].relations.Containers, m.ref.ID.Equal)
 		})
-		for _, id := range slices.Concat(m.relations.Containers, extension.AzureLineage(m.scopeID)) {
+		for _, id := range slices.Concat(m.relations.Containers, azureid.Lineage(m.scopeID)) {
 			if j, ok := index[id.Key()]; ok {
 				dependencies[i] = append(dependencies[i], j)
 			}

@@ -157,9 +157,14 @@ func (t *fakeTarget) key(ref extension.Ref) string {
 	return t.configID + "/" + ids.Metadata.Namespace + "/" + ids.Metadata.Name
 }
 
+func (t *fakeTarget) Identify(_ context.Context, r extension.Resource) (extension.State, error) {
+	ref, _, err := t.ref(r)
+	return extension.State{Ref: ref}, err
+}
+
 func (t *fakeTarget) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
 	ref, key, err := t.ref(r)
-	if err == nil && len(r.Unevaluated) == 0 {
+	if err == nil {
 		var done func(error) error
 		if done, err = t.w.call("preview %s", key); err == nil {
 			err = done(nil)
@@ -167,7 +172,7 @@ func (t *fakeTarget) Preview(ctx context.Context, r extension.Resource) (extensi
 	}
 	t.w.mu.Lock()
 	defer t.w.mu.Unlock()
-	if o := t.w.objects[key]; o != nil && r.PreviewOnly && len(r.Unevaluated) == 0 {
+	if o := t.w.objects[key]; o != nil && r.Mode == extension.WhatIf {
 		ref.UID = o.uid
 	}
 	return extension.State{Ref: ref, Properties: r.Properties}, err

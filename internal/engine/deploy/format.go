@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // EventText formats an event as one human-readable line.
@@ -42,7 +42,7 @@ func EventText(e Event) string {
 
 // withoutAzureType removes the type from the symbol of a resource in Azure, which has it in a template without symbolic names.
 func withoutAzureType(symbol, resourceType, id string) string {
-	if !extension.IsARMID(id) {
+	if !azureid.IsARMID(id) {
 		return symbol
 	}
 	return strings.Replace(symbol, resourceType+"/", "", 1)

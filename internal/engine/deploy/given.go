@@ -9,7 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
@@ -134,15 +134,16 @@ func (g *givenItem) identify(ctx context.Context, dryRun bool) error {
 		return nil
 	}
 	_, config := g.dest.snapshot()
-	id, err := template.NewExtensionID(g.provider, g.given.Type, config, g.given.Body, g.dest.namespace)
+	id, err := extensionid.New(g.provider, g.given.Type, config, g.given.Body, g.dest.namespace)
 	if err != nil {
 		return err
 	}
-	res := g.resource(g.given.Body)
-	if !dryRun {
-		res.Unevaluated = []string{"/"}
+
+	ask := g.dest.target.Identify
+	if dryRun && !g.given.Existing {
+		ask = g.dest.target.Preview
 	}
-	s, err := g.dest.target.Preview(ctx, res)
+	s, err := ask(ctx, g.resource(g.given.Body))
 	if err == nil {
 		g.bindRef(g.dest, id, s.Ref)
 	}

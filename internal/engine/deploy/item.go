@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
@@ -53,7 +53,7 @@ type item struct {
 	// bound reports whether dest, id and ref have been determined. Only an item with an import has an id.
 	bound bool
 	dest  *destination
-	id    template.ExtensionID
+	id    extensionid.ID
 	ref   extension.Ref
 	// relations is set for an item that is bound by its ID.
 	relations extension.Relations
@@ -101,7 +101,7 @@ func (it *item) update(reason step.Reason, text string) Event {
 }
 
 // bindRef binds the item to the reference that its target has returned.
-func (it *item) bindRef(dest *destination, id template.ExtensionID, ref extension.Ref) {
+func (it *item) bindRef(dest *destination, id extensionid.ID, ref extension.Ref) {
 	it.dest, it.id, it.ref, it.bound = dest, id, ref, true
 	it.ref.ConfigID = cmp.Or(ref.ConfigID, dest.configID)
 	if len(ref.Identifiers) == 0 {
@@ -138,10 +138,19 @@ func (it *item) reference() extension.Ref {
 // resource returns the request to the target for a body.
 func (it *item) resource(body map[string]any) extension.Resource {
 	res := it.declared
-	res.Properties, res.Owner, res.HashKey, res.PreviewOnly = body, it.r.req.Owner, it.r.req.Azure.HashKey, it.r.partial
-	res.Batch, res.Reconstruct = it.r.req.Batch, it.r.req.Estimate && it.r.req.Applied != nil
+	res.Properties = body
+	res.Owner = it.r.req.Owner
+	res.HashKey = it.r.req.Azure.HashKey
+	res.Batch = it.r.req.Batch
 	res.Conflicts = it.r.req.Conflicts
 	res.Conflicts.LastApplied = it.r.lastApplied
+
+	switch {
+	case it.r.partial:
+		res.Mode = extension.WhatIf
+	case it.r.req.Estimate && it.r.req.Applied != nil:
+		res.Mode = extension.Reconstruct
+	}
 	return res
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -45,12 +46,12 @@ type Handle struct {
 }
 
 // MayExistInAzure reports whether the handle describes a resource of Azure that its owner may have created.
-func (h Handle) MayExistInAzure() bool { return extension.IsAzure(h.Scope) && h.Ref.MayBeMade() }
+func (h Handle) MayExistInAzure() bool { return azureid.IsScope(h.Scope) && h.Ref.MayBeMade() }
 
 // key returns the resource's [Affected.Key].
 func (h Handle) key() string {
-	if extension.IsAzure(h.Scope) {
-		return Affected{ID: extension.PublicID(h.Ref.ID)}.Key()
+	if azureid.IsScope(h.Scope) {
+		return Affected{ID: azureid.PublicID(h.Ref.ID)}.Key()
 	}
 	return Affected{ID: h.ID, Scope: toResultScope(h.Scope)}.Key()
 }
@@ -138,7 +139,7 @@ func (r *run) planEntry(id core.ID, localID string, h Handle) *journalEntry {
 		return w // The entry is about an object of the same name in another cluster.
 	}
 	sameRun := r.req.Run != "" && old.Run == r.req.Run
-	if sameRun && old.Done || extension.IsAzure(h.Scope) && !r.req.Owner.IsZero() { // A resource that was found stays so.
+	if sameRun && old.Done || azureid.IsScope(h.Scope) && !r.req.Owner.IsZero() { // A resource that was found stays so.
 		w.out.Managed = before.Managed
 	}
 	if before.Managed == w.out.Managed { // Otherwise the resource was only found or patched.
@@ -153,7 +154,7 @@ func (r *run) planEntry(id core.ID, localID string, h Handle) *journalEntry {
 	if sameRun {
 		w.handle.Done, w.handle.Error, w.handle.Operation = old.Done, old.Error, old.Operation
 		w.handle.Warning, w.resumedAt = old.Warning, before.LocalID
-		if extension.IsAzure(h.Scope) { // Another declaration of the resource may have been the last.
+		if azureid.IsScope(h.Scope) { // Another declaration of the resource may have been the last.
 			w.handle.Ref.APIVersion = old.Ref.APIVersion
 		}
 		if old.Ref.ConfigID != "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -134,7 +135,7 @@ func (r *run) noteRead(id core.ID) {
 	r.existing.add(r.namesOf(extension.Ref{ID: id}))
 	o, ok := r.previous[id.Key()]
 	h, err := readHandle(o)
-	if !ok || !o.Managed || err != nil || !h.inControlPlane() && !extension.IsAzure(h.Scope) || r.rec == nil ||
+	if !ok || !o.Managed || err != nil || !h.inControlPlane() && !azureid.IsScope(h.Scope) || r.rec == nil ||
 		r.claimed[id.Key()] != nil || h.ReadBy == r.req.Run {
 		return
 	}
@@ -168,7 +169,7 @@ func (r *run) kept() map[string]deletion.Keep {
 			kept[stale[i].ID.Key()] = deletion.Declared
 		case r.existing.has(names) || used.has(names) || h.ReadBy != "" && h.ReadBy == r.req.Run:
 			kept[stale[i].ID.Key()] = deletion.Existing
-		case r.detached.has(names) || slices.ContainsFunc(extension.AzureParents(a.ID), func(id core.ID) bool { return r.detached[id.Key()] }):
+		case r.detached.has(names) || slices.ContainsFunc(azureid.Parents(a.ID), func(id core.ID) bool { return r.detached[id.Key()] }):
 			kept[stale[i].ID.Key()] = deletion.Detached
 		}
 	}
@@ -182,9 +183,9 @@ func (n *node) lineage() []core.ID {
 		return nil
 	case n.res.Extension != nil && n.dest != nil:
 		scope, _ := n.dest.snapshot()
-		return extension.AzureLineage(scope.ID)
+		return azureid.Lineage(scope.ID)
 	}
-	return extension.AzureLineage(n.publicID)
+	return azureid.Lineage(n.publicID)
 }
 
 func wrapNodeError(n *node, err error) error {

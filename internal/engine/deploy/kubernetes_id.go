@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // providerKubernetes is the name of the Kubernetes extension.
@@ -18,26 +18,26 @@ const providerKubernetes = "Kubernetes"
 //
 // cluster is only used to build the second form. An id in neither form is an error.
 func translateID(id, cluster string) (string, error) {
-	if x, err := template.ParseExtensionID(id); err == nil && strings.EqualFold(x.Provider, providerKubernetes) &&
-		x.Get(template.KeyName) != "" {
-		group, kind, _ := strings.Cut(x.Get(template.KeyType), "/")
+	if x, err := extensionid.Parse(id); err == nil && strings.EqualFold(x.Provider, providerKubernetes) &&
+		x.Get(extensionid.KeyName) != "" {
+		group, kind, _ := strings.Cut(x.Get(extensionid.KeyType), "/")
 		if kind == "" {
 			group, kind = "core", group
 		}
 		if strings.EqualFold(group, "core") {
 			group = ""
 		}
-		return core.KubernetesID(cluster, x.Get(template.KeyNamespace), group, kind, x.Get(template.KeyName)).String(), nil
+		return core.KubernetesID(cluster, x.Get(extensionid.KeyNamespace), group, kind, x.Get(extensionid.KeyName)).String(), nil
 	}
 	o, err := core.ParseID(id)
 	if err != nil || !strings.EqualFold(o.Plane.Type, "kubernetes") || len(o.Types) != 1 || !o.IsResource() || len(o.Scopes) > 1 {
 		return "", core.Errorf(core.CodeBadRequest, "%q is not the ID of a Kubernetes object", id)
 	}
-	x := template.ExtensionID{Provider: providerKubernetes}
+	x := extensionid.ID{Provider: providerKubernetes}
 	if len(o.Scopes) == 1 {
-		x.Parts = append(x.Parts, template.IDPart{Key: template.KeyNamespace, Value: o.Scopes[0].Name})
+		x.Parts = append(x.Parts, extensionid.Part{Key: extensionid.KeyNamespace, Value: o.Scopes[0].Name})
 	}
-	x.Parts = append(x.Parts, template.IDPart{Key: template.KeyType, Value: o.Provider + "/" + o.Types[0].Type},
-		template.IDPart{Key: template.KeyName, Value: o.Types[0].Name})
+	x.Parts = append(x.Parts, extensionid.Part{Key: extensionid.KeyType, Value: o.Provider + "/" + o.Types[0].Type},
+		extensionid.Part{Key: extensionid.KeyName, Value: o.Types[0].Name})
 	return x.String(), nil
 }

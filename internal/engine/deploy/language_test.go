@@ -121,6 +121,10 @@ type lateIDTarget struct {
 	created map[string]bool
 }
 
+func (o *lateIDTarget) Identify(ctx context.Context, r extension.Resource) (extension.State, error) {
+	return o.Preview(ctx, r)
+}
+
 func (o *lateIDTarget) Preview(context.Context, extension.Resource) (extension.State, error) {
 	return extension.State{}, core.Errorf(extension.CodePreviewNotSupported, "previews are not supported")
 }

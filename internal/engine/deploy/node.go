@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -136,7 +137,7 @@ func (n *node) bind(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var id template.ExtensionID
+	var id extensionid.ID
 	props, err := evaluate(ctx, n.f, func(rt template.Runtime) (_ map[string]any, err error) {
 		if id, _, err = n.f.expansion.ExtensionIDIn(n.res, rt, dest.namespace); err != nil {
 			return nil, err
@@ -150,7 +151,7 @@ func (n *node) bind(ctx context.Context) error {
 }
 
 // identify binds a resource whose properties are all known, without a dry run.
-func (n *node) identify(ctx context.Context, dest *destination, id template.ExtensionID, props map[string]any) (err error) {
+func (n *node) identify(ctx context.Context, dest *destination, id extensionid.ID, props map[string]any) (err error) {
 	if n.res.Existing && !strings.EqualFold(id.Provider, providerKubernetes) {
 		// An existing resource needs no preview: the properties in the template are its identifiers.
 		n.dest, n.id, n.bound = dest, id, true
@@ -161,13 +162,13 @@ func (n *node) identify(ctx context.Context, dest *destination, id template.Exte
 		}
 		return err
 	}
-	return n.bindTo(ctx, dest, id, props, nil, false)
+	return n.bindTo(ctx, dest, id, props, nil, !n.isKubernetes())
 }
 
-// bindTo obtains the resource's reference from its target and, if preview is set, performs a dry run. unknown
+// bindTo obtains the resource's reference from its target and, with dryRun, has it validate a complete body. unknown
 // lists the JSON pointers of properties that have not been evaluated yet.
 func (n *node) bindTo(
-	ctx context.Context, p *destination, id template.ExtensionID, props map[string]any, unknown []string, preview bool,
+	ctx context.Context, p *destination, id extensionid.ID, props map[string]any, unknown []string, dryRun bool,
 ) error {
 	if _, ok := p.target.(extension.ControlPlane); ok {
 		if err := n.checkImportedFields(props, unknown); err != nil {
@@ -175,14 +176,15 @@ func (n *node) bindTo(
 		}
 	}
 	r := n.f.r
-	onlyNamed := (!preview || r.partial) && strings.EqualFold(p.scope.Extension, providerKubernetes) ||
-		r.req.IdentifyOnly && extension.IsControlPlane(p.scope)
-	if onlyNamed && len(unknown) == 0 {
-		unknown = []string{"/"} // This skips the dry run; only the name is needed.
+	dryRun = dryRun && len(unknown) == 0
+	ask := p.target.Identify
+	if dryRun {
+		ask = p.target.Preview
 	}
+
 	res := n.resource(props)
 	res.Unevaluated = unknown
-	s, err := p.target.Preview(ctx, res)
+	s, err := ask(ctx, res)
 	p.dropSecretConfig(s.Secret)
 	switch {
 	case core.IsCode(err, extension.CodePreviewNotSupported):
@@ -194,7 +196,7 @@ func (n *node) bindTo(
 	case n.isStaleRefusal(err): // The control plane has returned the reference all the same.
 	case err != nil:
 		return err
-	case len(unknown) == 0:
+	case dryRun:
 		n.previewed = s.Properties != nil
 	}
 	n.bindRef(p, id, s.Ref)

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -57,7 +58,7 @@ func (e *Engine) deleterOf(ctx context.Context, q DeleteRequest) (*deleter, erro
 	err := r.forEach(ctx, len(list), func(i int) error {
 		o := q.Outputs[i]
 		h, err := readHandle(o)
-		m := &removal{ref: h.Ref, name: extension.PublicID(o.ID), keep: q.Keep[o.ID.Key()], stored: h, scopeID: h.Scope.ID, err: err}
+		m := &removal{ref: h.Ref, name: azureid.PublicID(o.ID), keep: q.Keep[o.ID.Key()], stored: h, scopeID: h.Scope.ID, err: err}
 		list[i], m.planned = m, plancheck.Object{Key: o.ID.Key(), Name: m.name}
 		for _, id := range o.DependsOn {
 			if j, ok := index[id.Key()]; ok {

@@ -21,7 +21,7 @@ func (it *item) checkPlanned(ctx context.Context, res extension.Resource) error 
 	}
 	c := &change.Change{Affected: it.describePlanned()}
 	return b.CheckWrite(c.Affected.Key(), func() (plancheck.Object, error) {
-		res.PreviewOnly, res.UID = true, ""
+		res.Mode, res.UID = extension.WhatIf, ""
 		s, err := it.dest.target.Preview(ctx, res)
 		o := plancheck.Object{Name: c.Affected.ID, UID: s.Ref.UID, Missing: s.Ref.UID == ""}
 		if err != nil || o.Missing || s.Properties == nil {

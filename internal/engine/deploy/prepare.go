@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -37,7 +38,7 @@ func (f *frame) prepare(ctx context.Context) error {
 
 // bindAll checks the nodes and binds those whose IDs are known in advance.
 func (f *frame) bindAll(ctx context.Context) error {
-	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err == nil && n.writesResource() && extension.IsARMID(n.publicID) }) {
+	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err == nil && n.writesResource() && azureid.IsARMID(n.publicID) }) {
 		if _, err := f.r.azureDestination(ctx); err != nil { // All resources of Azure would report it.
 			return err
 		}
@@ -61,12 +62,12 @@ func (n *node) checkSupported() error {
 
 // checkDestination rejects a resource without an import whose ID leads to no target of the run.
 func (n *node) checkDestination() error {
-	a, hasARMID := n.r.req.Azure, extension.IsARMID(n.publicID)
+	a, hasARMID := n.r.req.Azure, azureid.IsARMID(n.publicID)
 	ofAzure := hasARMID || template.Azure{Registered: a.Registered}.Has(n.res.Type)
 	switch {
 	case ofAzure && a.Environment.IsZero():
 		return n.errorf("%s is a resource of Azure, which is deployed with the subscription and the identity of an environment: %s",
-			n.title(), template.NameAnEnvironment)
+			n.title(), azureid.NameAnEnvironment)
 	case hasARMID:
 		return nil
 	case ofAzure && !n.res.Uncertain:
@@ -211,7 +212,15 @@ func (n *node) bindEarly(ctx context.Context) error {
 			n.desired = props
 		}
 	}
-	return n.bindTo(ctx, p, id, props, unknown, n.f.r.needsPreflight())
+	return n.bindTo(ctx, p, id, props, unknown, n.validatesEarly(p))
+}
+
+// validatesEarly reports whether a resource of an import gets a dry run before the deployment starts.
+func (n *node) validatesEarly(p *destination) bool {
+	if n.isKubernetes() { // A what-if identifies all objects before the first dry run.
+		return n.r.needsPreflight() && !n.r.partial
+	}
+	return !n.r.req.IdentifyOnly || !extension.IsControlPlane(p.scope)
 }
 
 // bindEarlyByID is [node.bindEarly] for a resource without an import.
@@ -221,9 +230,10 @@ func (n *node) bindEarlyByID(ctx context.Context) error {
 		return err
 	}
 	res := n.resource(nil)
-	res.Unevaluated = []string{"/"}
+	ask := n.dest.target.Identify
+
 	// Evaluating the body also registers the secrets that an earlier attempt has computed. Its write reports an error.
-	if group := strings.EqualFold(n.res.Type, extension.AzureGroupType); group || r.resumed || r.req.Preflight {
+	if group := strings.EqualFold(n.res.Type, azureid.GroupType); group || r.resumed || r.req.Preflight {
 		body, unknown, err := n.f.expansion.KnownBody(n.res)
 		if err != nil && !r.resumed {
 			return err
@@ -234,10 +244,12 @@ func (n *node) bindEarlyByID(ctx context.Context) error {
 			r.mu.Unlock()
 		}
 		if r.needsPreflight() {
-			res.Properties, res.Unevaluated, res.Preflight = body, unknown, true
+			res.Properties, res.Unevaluated = body, unknown
+			res.Mode = extension.Preflight
+			ask = n.dest.target.Preview
 		}
 	}
-	s, err := n.dest.target.Preview(ctx, res)
+	s, err := ask(ctx, res)
 	if n.previewed = s.Properties != nil; n.isStaleRefusal(err) {
 		return nil
 	}

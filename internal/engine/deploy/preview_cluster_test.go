@@ -82,7 +82,7 @@ func (a alwaysDryRun) Resolve(
 type dryRunTarget struct{ extension.Target }
 
 func (d dryRunTarget) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	r.PreviewOnly = false
+	r.Mode = extension.DryRun
 	s, err := d.Target.Preview(ctx, r)
 	s.Before = nil
 	return s, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -40,7 +41,7 @@ func (it *item) excuse(err error) error {
 // the targets know of all objects before the first dry run, and can read them together.
 func (f *frame) bindAllPartly(ctx context.Context) error {
 	f.expansion.Assume(func(q template.Query) (any, bool) {
-		if q.Function != extension.GetSecret { // A module may read a secret without depending on anything.
+		if q.Function != azureid.GetSecret { // A module may read a secret without depending on anything.
 			return nil, false
 		}
 		return f.answer(ctx, q)
@@ -110,14 +111,12 @@ func (n *node) bindPartly(ctx context.Context) error {
 	}
 	n.id = id
 	registerSecretData(ctx, n.res.Type, props)
-	switch _, own := dest.target.(extension.ControlPlane); {
+	switch {
 	case dest.target == nil: // The scope does not exist yet.
 		n.predicted.stated, n.predicted.change = props, &change.Change{Action: change.Create, After: props, Unknown: unknown}
 		return errPredicted
 	case n.res.Existing:
 		return n.identify(ctx, dest, id, props)
-	case own && len(unknown) == 0:
-		unknown = []string{"/"} // The draft previews it.
 	}
 	if err := n.bindTo(ctx, dest, id, props, unknown, false); err != nil {
 		n.bindRef(dest, id, extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion})

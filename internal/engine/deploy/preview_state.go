@@ -8,8 +8,10 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -24,9 +26,9 @@ func (f *frame) answer(ctx context.Context, q template.Query) (value any, known 
 	}
 	function := strings.ToLower(q.Function)
 	switch {
-	case function == "target", n != nil && state == nil, q.Function == extension.GetSecret && r.changesSecret(q):
+	case function == "target", n != nil && state == nil, q.Function == azureid.GetSecret && r.changesSecret(q):
 		return nil, false
-	case r.azureIDOf(q) != "" && (n == nil || function != "reference" && extension.IsARMID(n.publicID) && n.child == nil):
+	case r.azureIDOf(q) != "" && (n == nil || function != "reference" && azureid.IsARMID(n.publicID) && n.child == nil):
 		value, err := r.query(ctx, nil, q) // If it fails, the deployment may create the resource first.
 		return value, err == nil
 	case n == nil:
@@ -80,7 +82,7 @@ func (n *node) predictState(ctx context.Context) (func() any, error) {
 	case n.child != nil:
 		return n.predictOutputs()
 	case n.res.Deployment && !n.res.Existing:
-	case n.bound && extension.IsARMID(n.publicID):
+	case n.bound && azureid.IsARMID(n.publicID):
 		return sync.OnceValue(func() any { return n.azureState(ctx) }), nil
 	case n.inControlPlane() && !n.ref.ID.IsZero():
 		return sync.OnceValue(func() any { return n.resourceState(ctx) }), nil
@@ -203,8 +205,8 @@ func (n *node) objectState() any {
 	}
 	metadata := template.Incomplete{}
 	maps.Copy(metadata, fieldsOf(state["metadata"]))
-	if metadata["name"] = n.id.Get(template.KeyName); n.id.Get(template.KeyNamespace) != "" {
-		metadata["namespace"] = n.id.Get(template.KeyNamespace)
+	if metadata["name"] = n.id.Get(extensionid.KeyName); n.id.Get(extensionid.KeyNamespace) != "" {
+		metadata["namespace"] = n.id.Get(extensionid.KeyNamespace)
 	}
 	if c.Affected.Identity != nil && c.Action != change.Create {
 		metadata["uid"] = c.Affected.Identity.UID

@@ -9,7 +9,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/redact"
 )
@@ -41,15 +43,15 @@ func newRemoval(a Affected, owner core.ID) *reportedRemoval {
 	m.out.Error = nil
 	m.ref = extension.Ref{Type: a.Type, APIVersion: a.APIVersion, Owner: owner}
 	if a.Extension == "" {
-		m.ref.ID, m.err = extension.ParsePublicID(a.ID)
-		if m.name = m.ref.ID.Name(); extension.IsARMID(a.ID) {
-			_, m.name = extension.AzureName(a.ID)
+		m.ref.ID, m.err = azureid.ParsePublicID(a.ID)
+		if m.name = m.ref.ID.Name(); azureid.IsARMID(a.ID) {
+			_, m.name = azureid.Name(a.ID)
 		}
 		return m
 	}
-	id, err := template.ParseExtensionID(a.ID)
-	m.ref.Type, _, _ = strings.Cut(id.Get(template.KeyType), "@")
-	m.name, m.err = cmp.Or(id.Get(template.KeyName), m.ref.Type), err
+	id, err := extensionid.Parse(a.ID)
+	m.ref.Type, _, _ = strings.Cut(id.Get(extensionid.KeyType), "@")
+	m.name, m.err = cmp.Or(id.Get(extensionid.KeyName), m.ref.Type), err
 	if m.ref.Identifiers = a.Identifiers; len(a.Identifiers) == 0 {
 		m.ref.Identifiers = identifiersOf(id)
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
@@ -57,8 +57,8 @@ type failures struct {
 
 func (f *failures) add(target, prefix string, err error) {
 	e := *core.AsError(err)
-	if extension.IsARMID(e.Target) {
-		e.Info = append(slices.Clip(e.Info), core.ErrorInfo{Type: extension.InfoAzureResource, Info: map[string]any{"id": e.Target}})
+	if azureid.IsARMID(e.Target) {
+		e.Info = append(slices.Clip(e.Info), core.ErrorInfo{Type: azureid.InfoResource, Info: map[string]any{"id": e.Target}})
 	}
 	e.Target, e.Message = target, prefix+e.Message
 	f.details, f.causes = append(f.details, e), append(f.causes, err)
@@ -214,10 +214,10 @@ func (it *item) describePlanned() Affected {
 }
 
 // identifiersOf extracts the identifying properties from an extension ID.
-func identifiersOf(id template.ExtensionID) json.RawMessage {
+func identifiersOf(id extensionid.ID) json.RawMessage {
 	if strings.EqualFold(id.Provider, providerKubernetes) {
-		meta := map[string]string{"name": id.Get(template.KeyName)}
-		if ns := id.Get(template.KeyNamespace); ns != "" {
+		meta := map[string]string{"name": id.Get(extensionid.KeyName)}
+		if ns := id.Get(extensionid.KeyNamespace); ns != "" {
 			meta["namespace"] = ns
 		}
 		return mustJSON(map[string]any{"metadata": meta})

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -233,8 +234,8 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 // query reads a resource of Azure or of the control plane by its ID, or invokes one of its actions.
 func (r *run) query(ctx context.Context, api ResourceAPI, q template.Query) (any, error) {
 	publicID := r.azureIDOf(q)
-	read := extension.AzureLineage(publicID)
-	if publicID == "" && q.Function == extension.GetSecret {
+	read := azureid.Lineage(publicID)
+	if publicID == "" && q.Function == azureid.GetSecret {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "cannot read a secret of %.300q, which is no key vault in Azure: deploy through a "+
 			"Radial server with an --environment that has providers.azure, or pass the value itself", q.ID)
 	}

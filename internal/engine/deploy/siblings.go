@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -96,7 +96,7 @@ func evaluatePatiently[T any](ctx context.Context, f *frame, do func(template.Ru
 			return v, err
 		}
 		count := seen[last.missing]
-		if !f.r.awaitSibling(ctx, extension.AzureLineage(last.missing), &count) {
+		if !f.r.awaitSibling(ctx, azureid.Lineage(last.missing), &count) {
 			return v, err
 		}
 		if seen[last.missing] = count; last.reader != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -121,7 +122,7 @@ func (it *item) dryRun(ctx context.Context, res extension.Resource) (s extension
 	s.Ref = it.ref
 	switch {
 	case it.r.req.IdentifyOnly:
-	case extension.IsARMID(it.publicID): // Azure's target reads the resource itself, and accepts unknown values.
+	case azureid.IsARMID(it.publicID): // Azure's target reads the resource itself, and accepts unknown values.
 		return it.dest.target.Preview(ctx, res)
 	case it.predicted.preflight != nil:
 		s = *it.predicted.preflight
@@ -186,7 +187,7 @@ func (it *item) writeDraft(ctx context.Context, res extension.Resource) (map[str
 
 // compare returns the change that the result of a dry run describes. Without a result, it merges the known values into the live ones.
 func (it *item) compare(s extension.State) change.Change {
-	p, azure := &it.predicted, extension.IsARMID(it.publicID)
+	p, azure := &it.predicted, azureid.IsARMID(it.publicID)
 	c := change.Change{Unknown: p.unknown, Found: s.Found}
 	if it.r.req.IdentifyOnly {
 		c.Found, c.Owner = it.declared.Patch, s.Owner
@@ -232,7 +233,7 @@ func (it *item) compare(s extension.State) change.Change {
 // comparableFields returns the part of the item's resource that a write determines.
 func (it *item) comparableFields(object map[string]any, metadata *extension.PreviewMetadata) map[string]any {
 	switch {
-	case extension.IsARMID(it.publicID):
+	case azureid.IsARMID(it.publicID):
 		return omitPaths(object, "/systemData")
 	case !it.inControlPlane():
 		return predictableFields(object, metadata)

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/document"
@@ -260,11 +261,11 @@ func checkKubeConfig(q *Request, x *template.Extension, s *template.Scope) error
 // locate returns the destination and the recorded ID of a resource that is named by its public ID, without an import. api is the
 // control plane, and may be nil.
 func (r *run) locate(ctx context.Context, api ResourceAPI, publicID string) (*destination, core.ID, error) {
-	id, err := extension.ParsePublicID(publicID)
+	id, err := azureid.ParsePublicID(publicID)
 	switch {
 	case err != nil:
 		return nil, id, err
-	case extension.IsARMID(publicID):
+	case azureid.IsARMID(publicID):
 		p, err := r.azureDestination(ctx)
 		return p, id, err
 	case api == nil:
@@ -277,9 +278,9 @@ func (r *run) locate(ctx context.Context, api ResourceAPI, publicID string) (*de
 func (r *run) azureDestination(ctx context.Context) (*destination, error) {
 	if r.req.Azure.Environment.IsZero() {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "this run reaches Azure with the identity of an environment, but has none: %s",
-			template.NameAnEnvironment)
+			azureid.NameAnEnvironment)
 	}
-	p := &destination{scope: extension.AzureScope(r.req.Azure.Environment)}
+	p := &destination{scope: azureid.Scope(r.req.Azure.Environment)}
 	p.scope.Config = r.req.Azure.Config
 	return p, r.targets.resolve(ctx, p)
 }

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // maxCloudFacts limits the entries of [arm.Explanation.Cloud].
@@ -33,14 +33,14 @@ func cloudFacts(r *arm.Resource) (facts []arm.Cause) {
 		for _, g := range identity.Grants {
 			message := "for connection " + g.Connection
 			if g.Scope != "" {
-				message = "on " + extension.DescribeAzure(g.Scope) + ", " + message
+				message = "on " + azureid.Describe(g.Scope) + ", " + message
 			}
 			facts, described[g.Output] = append(facts, arm.Cause{ID: nodeID(g.Output), Kind: "Grant", Name: g.Role, Message: message}), true
 		}
 	}
 	for _, o := range status.OutputResources {
 		fact, inCloud := cloudCause(o.ID)
-		if !inCloud || described[o.ID] || status.Identity != nil && extension.AzureContains(status.Identity.ID, o.ID) {
+		if !inCloud || described[o.ID] || status.Identity != nil && azureid.Contains(status.Identity.ID, o.ID) {
 			continue
 		}
 		switch {
@@ -58,11 +58,11 @@ func cloudFacts(r *arm.Resource) (facts []arm.Cause) {
 
 // cloudCause names an output in Azure, AWS or Google Cloud. It reports false for any other.
 func cloudCause(publicID string) (_ arm.Cause, ok bool) {
-	if extension.IsARMID(publicID) {
+	if azureid.IsARMID(publicID) {
 		return azureCause(publicID), true
 	}
-	id, err := extension.ParsePublicID(publicID)
-	if err != nil || !extension.InCloud(id) {
+	id, err := azureid.ParsePublicID(publicID)
+	if err != nil || !azureid.InCloud(id) {
 		return arm.Cause{}, false
 	}
 	return arm.Cause{ID: id.String(), Kind: id.Type(), Name: id.Name()}, true
@@ -70,16 +70,16 @@ func cloudCause(publicID string) (_ arm.Cause, ok bool) {
 
 // azureCause names the resource with an ARM ID. Any other text becomes the name.
 func azureCause(id string) arm.Cause {
-	if !extension.IsARMID(id) {
+	if !azureid.IsARMID(id) {
 		return arm.Cause{Name: id}
 	}
-	kind, name := extension.AzureName(id)
+	kind, name := azureid.Name(id)
 	return arm.Cause{ID: nodeID(id), Kind: kind, Name: name}
 }
 
 // nodeID returns the id that an output has in the topology, or "".
 func nodeID(publicID string) string {
-	id, err := extension.ParsePublicID(publicID)
+	id, err := azureid.ParsePublicID(publicID)
 	if err != nil {
 		return ""
 	}
@@ -90,11 +90,11 @@ func nodeID(publicID string) string {
 func azureSubject(e *arm.Error) string {
 	for _, info := range e.AdditionalInfo {
 		var subject struct{ ID string }
-		if info.Type == extension.InfoAzureResource && json.Unmarshal(info.Info, &subject) == nil {
+		if info.Type == azureid.InfoResource && json.Unmarshal(info.Info, &subject) == nil {
 			return subject.ID
 		}
 	}
-	if extension.IsARMID(e.Target) {
+	if azureid.IsARMID(e.Target) {
 		return e.Target
 	}
 	return ""

@@ -7,7 +7,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/testenv/workloadtest"
 )
 
@@ -79,7 +79,7 @@ func TestFailedDeletionIsNotSaidToBeRetriedForAWorkload(t *testing.T) {
 
 func TestRefusalByAzureIsTheRootCause(t *testing.T) {
 	refusal := arm.Error{Code: "Conflict", Message: "the name is taken: choose another", Target: "account",
-		AdditionalInfo: []arm.ErrorInfo{{Type: extension.InfoAzureResource, Info: []byte(`{"id":"` + azureAccount + `"}`)}},
+		AdditionalInfo: []arm.ErrorInfo{{Type: azureid.InfoResource, Info: []byte(`{"id":"` + azureAccount + `"}`)}},
 		Details:        []arm.Error{{Code: "StorageAccountAlreadyTaken", Message: "StorageAccountAlreadyTaken"}}}
 	operations := failedWith(core.CodeRecipeDeployment, "", refusal)
 	wantRoot(t, sourcesOf(nil, plane{"db": {state: core.StateFailed, operations: operations}}), extender("db"), workloadtest.Root{

@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/runtime/share"
@@ -58,3 +59,6 @@ func (x Context) Enter(ctx context.Context) (context.Context, error) {
 	}
 	return budget.Into(share.WithTenant(redact.Into(ctx, x.secrets), x.tenant), x.budget), nil
 }
+
+// Cloud returns the cloud whose resources a run may name by their IDs.
+func (Context) Cloud() extension.Cloud { return azureid.Cloud{} }

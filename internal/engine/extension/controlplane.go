@@ -103,11 +103,17 @@ func (t ControlPlane) existing(ref Ref, id core.ID) Ref {
 	return ref
 }
 
+// Identify implements [Target].
+func (t ControlPlane) Identify(_ context.Context, r Resource) (State, error) {
+	id, _, err := t.Address(r)
+	return State{Ref: t.ref(r, id)}, err
+}
+
 // Preview implements [Target].
 func (t ControlPlane) Preview(ctx context.Context, r Resource) (State, error) {
 	id, body, err := t.Address(r)
 	if err != nil || len(r.Unevaluated) > 0 || r.Patch {
-		if r.Preflight && !r.ID.IsZero() {
+		if r.Mode == Preflight && !r.ID.IsZero() {
 			err = t.CheckType(ctx, id, r.APIVersion)
 		}
 		return State{Ref: t.ref(r, id)}, err

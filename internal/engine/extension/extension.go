@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/cloudauth"
 )
 
 // Resource is the desired state of a resource.
@@ -28,15 +27,15 @@ type Resource struct {
 	// Patch merges Properties into the live resource. The control plane supports it, and Azure for tags alone.
 	Patch bool
 	// Unevaluated lists the JSON pointers of properties that are not known yet and are absent from Properties.
-	// It is set only for Preview, which then identifies the resource without validating it.
+	// It is set for Identify, and for the Preview of a resource that is declared by its ID.
 	Unevaluated []string
 	// Owner is the control plane resource that this resource is created for. Targets record it on the resource
 	// where they can.
 	Owner core.ID
-	// Existing marks a resource that is only read, never created. Preview only identifies it.
+	// Existing marks a resource that is only read, never created. It is identified, and never previewed.
 	Existing bool
-	// Preflight marks a preview that only asks whether Apply would be refused. A target that validates nothing sends no request.
-	Preflight bool
+	// Mode says what the caller of Identify or Preview does with the result.
+	Mode Mode
 	// UID is the UID that an earlier run recorded, if any. It saves the target a request to check ownership.
 	UID string
 	// Recorded is the whole reference that an earlier run recorded, for targets that keep evidence in it.
@@ -55,10 +54,6 @@ type Resource struct {
 	Hooks WaitHooks
 	// Batch, if set, is shared by the previews of many owners, so that a target can combine their requests.
 	Batch *RunCache
-	// PreviewOnly marks the previews of a run that applies nothing. Such a run first identifies all its resources, with
-	// Unevaluated set, so that a target can read them together. The target may then omit the dry run of a resource that
-	// Apply would not write.
-	PreviewOnly bool
 	// Conflicts applies to the write of a Kubernetes object, and to its preview.
 	Conflicts Conflicts
 	// Inherited reports that the resource is the owner's if it exists, because the owner has declared it inline in its parent, or has
@@ -67,9 +62,22 @@ type Resource struct {
 	// Elsewhere, if set, tells how else the run declares a child that this resource no longer declares inline. Without it, a write
 	// deletes no child.
 	Elsewhere func(child core.ID) (Declaration, error)
-	// Reconstruct makes the preview of a Kubernetes object show what an earlier run has applied, whatever others have changed since.
-	Reconstruct bool
 }
+
+// Mode is the purpose of a preview.
+type Mode int
+
+const (
+	// DryRun asks for the state that Apply would return.
+	DryRun Mode = iota
+	// Preflight only asks whether Apply would be refused. A target that validates nothing sends no request.
+	Preflight
+	// WhatIf asks for the states before and after, for a run that applies nothing. Such a run first identifies all its resources, so
+	// that a target can read them together. The target may omit the dry run of a resource that Apply would not write.
+	WhatIf
+	// Reconstruct asks for what an earlier run has applied to a Kubernetes object, whatever others have changed since.
+	Reconstruct
+)
 
 // Declaration says how a run declares a child.
 type Declaration int
@@ -179,9 +187,12 @@ type PreviewMetadata struct {
 // Target manages resources in one location, such as a cluster or a cloud account. Implementations are safe for
 // concurrent use, and every call returns when its context is done.
 type Target interface {
-	// Preview validates a resource and returns the state that Apply would produce, without changing anything.
-	// The returned Ref is deterministic; its ID is zero if the target cannot know the name yet. A target that
-	// cannot preview returns CodePreviewNotSupported, which does not fail a deployment.
+	// Identify returns the reference of a resource, without changing anything. The reference is deterministic; its ID is zero if
+	// the target cannot know the name yet. A target that cannot tell returns CodePreviewNotSupported. Of the state, callers use
+	// only Ref and Secret.
+	Identify(ctx context.Context, r Resource) (State, error)
+	// Preview validates a resource and returns the state that Apply would produce, with the reference of Identify. It changes
+	// nothing. A target that cannot preview returns CodePreviewNotSupported, which does not fail a deployment.
 	Preview(ctx context.Context, r Resource) (State, error)
 	// Apply creates or updates a resource and waits until it is ready. It is idempotent. If it may not take
 	// a field of another manager, the error names both. Apply does not take over a resource that has
@@ -273,6 +284,15 @@ type Relations struct {
 	// Repeatable reports that several nested deployments of one run may declare the resource. The last declaration counts, or all
 	// of them if Additive is set.
 	Repeatable, Additive bool
+	// Predicted reports that the target has no dry run. Its Preview reads the resource and accepts unknown values, and
+	// [State].Unchanged says whether Apply would write, because the target does not show every value.
+	Predicted bool
+	// MayBeFound reports that Apply also writes a resource that is not the owner's; see [State].Found.
+	MayBeFound bool
+	// GrantsRole reports that the resource only assigns a role, so that deleting it withdraws the role.
+	GrantsRole bool
+	// ContentWarning says what else is deleted if a template names the resource for deletion.
+	ContentWarning string
 }
 
 // Pending is the error of a write or a deletion that has started an operation. See [Target.AwaitOperation].
@@ -303,7 +323,7 @@ const (
 // that can fetch new credentials does so and retries once.
 var ErrCredentials = errors.New("the credentials were refused")
 
-// ErrNotServed is wrapped by Preview's error when the target does not know the type. Another resource in the
+// ErrNotServed is wrapped by the error of Identify or Preview when the target does not know the type. Another resource in the
 // same run, such as a CustomResourceDefinition, may define it, so callers retry after previewing all other
 // resources.
 var ErrNotServed = errors.New("the type is not served")
@@ -373,6 +393,30 @@ type Scope struct {
 	// Environment is the ID of the environment whose cloud identity the target uses, if it needs one. With it, a later
 	// deletion needs no stored credential, and is authorized again.
 	Environment string `json:"environment,omitempty"`
-	// Clouds has the cloud identities that the run may use. It is set by [Scope.WithClouds] and never stored.
-	Clouds cloudauth.Source `json:"-"`
+	// Clouds has the cloud identities that the run may use. Only package cloudauth sets and reads it, and it is never stored.
+	Clouds any `json:"-"`
+}
+
+// These are the types of scopes: a cluster that a cloud manages, one whose kubeconfig the user supplies, and that of an environment.
+const (
+	ScopeCloud     = "AzureResourceManager"
+	ScopeUserOwned = "UserOwned"
+	ScopeRadial    = "Radial"
+)
+
+// DeclaredScope is the evaluated scope of an import, which determines where its resources are deployed. Only its ID may
+// be stored.
+type DeclaredScope struct {
+	Type string
+	// ID is the resource ID of the owning cluster or environment.
+	ID string
+	// KubeConfig is the kubeconfig of a UserOwned scope. It is a secret.
+	KubeConfig string
+	// Secure is true if KubeConfig comes from a secure parameter rather than a literal in the template.
+	Secure bool
+	// Fingerprint identifies the cluster of a UserOwned scope. A template may set it instead of or in addition
+	// to kubeConfig. Stacks record the scope in this form.
+	Fingerprint string
+	// CredentialType is Admin, User, or empty if unspecified.
+	CredentialType string
 }

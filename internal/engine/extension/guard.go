@@ -58,13 +58,14 @@ var noGuard = Refuse(core.Errorf(core.CodeForbidden, "the run has no authority i
 // Check checks an access with g. A nil guard refuses it.
 func Check(ctx context.Context, g Guard, a Access) error { return cmp.Or(g, noGuard).Check(ctx, a) }
 
-func (s Scope) isCluster() bool {
+// IsCluster reports whether the scope is that of a Kubernetes cluster.
+func (s Scope) IsCluster() bool {
 	return s.Extension == "" || strings.EqualFold(s.Extension, "Kubernetes")
 }
 
 // WithGuard returns the scope with a guard, if it is that of a cluster. A nil guard allows nothing.
 func (s Scope) WithGuard(g Guard) Scope {
-	if s.isCluster() {
+	if s.IsCluster() {
 		s.Guard = cmp.Or(g, noGuard)
 	}
 	return s

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -76,15 +77,15 @@ func (d Deletion) admit(ctx context.Context, s extension.Scope) (extension.Scope
 		return s, nil
 	}
 	record := authority.Record{Environment: environment, Assumed: true}
-	if stored := (authority.Record{}); extension.IsAzure(s) && json.Unmarshal([]byte(s.Config), &stored) == nil {
+	if stored := (authority.Record{}); azureid.IsScope(s) && json.Unmarshal([]byte(s.Config), &stored) == nil {
 		record = stored
 	}
 	a, err := d.AuthorityOf(ctx, record)
-	if err == nil && a.Clouds() == nil && extension.IsAzure(s) {
+	if err == nil && a.Clouds() == nil && azureid.IsScope(s) {
 		_, err = cloudauth.AzureOf(ctx, nil, environment)
 		err = core.Errorf(core.CodeForbidden, "it was created with the identity of environment %s, which must still exist: %w", environment, err)
 	}
-	return s.WithClouds(a.Clouds()), err
+	return cloudauth.Attach(s, a.Clouds()), err
 }
 
 // Attempt returns what the control plane has stored about the run, for the deletions that are a part of it.
@@ -134,7 +135,7 @@ func (g *outputGuard) Check(ctx context.Context, a extension.Access) error {
 // keepListed keeps the previous outputs that the recipe no longer creates but lists in result.resources.
 func (r *Result) keepListed(previous []core.Output) {
 	for _, text := range r.Resources {
-		id, err := extension.ParsePublicID(text)
+		id, err := azureid.ParsePublicID(text)
 		isListed := func(o core.Output) bool { return o.Managed && o.ID.Equal(id) }
 		if err != nil || !slices.ContainsFunc(previous, isListed) || slices.ContainsFunc(r.Outputs, isListed) {
 			continue

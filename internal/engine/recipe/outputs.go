@@ -9,7 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // resultOutput is the output that contains a recipe's values, secrets and resources.
@@ -89,7 +89,7 @@ func readResult(res *Result, o OutputValue, def Definition) (err error) {
 				if !ok {
 					return invalid("has resources that are not all strings")
 				}
-				if _, err := extension.ParsePublicID(text); err != nil {
+				if _, err := azureid.ParsePublicID(text); err != nil {
 					return invalid("has an entry in resources that is not a resource ID")
 				}
 				res.Resources = append(res.Resources, text)

@@ -96,6 +96,11 @@ func (t *target) Unwrap(ctx context.Context) (extension.Target, error) {
 	return withRenewal(ctx, t, func(_ context.Context, k *kubernetes.Target) (extension.Target, error) { return k, nil })
 }
 
+// Identify implements [extension.Target].
+func (t *target) Identify(ctx context.Context, r extension.Resource) (extension.State, error) {
+	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Identify(ctx, r) })
+}
+
 // Preview implements extension.Target.
 func (t *target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
 	return withRenewal(ctx, t, func(ctx context.Context, k *kubernetes.Target) (extension.State, error) { return k.Preview(ctx, r) })

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/azure"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -102,7 +103,7 @@ func (r *Resolver) Type(name string, f Finder) {
 func (r *Resolver) Resolve(
 	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
 ) (extension.Target, error) {
-	if extension.IsAzure(s) {
+	if azureid.IsScope(s) {
 		return azure.Resolve(ctx, cache, s, r.Inventories)
 	}
 	if !strings.EqualFold(s.Extension, Kubernetes) {

@@ -15,8 +15,9 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -310,8 +311,8 @@ func plannedPolicies(id core.ID, clusters []cluster) []Managed {
 		for _, name := range names {
 			var before string
 			for _, kind := range []string{typePolicy, typeBinding} {
-				x := template.ExtensionID{
-					Provider: kubernetes, Parts: []template.IDPart{{Key: template.KeyType, Value: kind}, {Key: template.KeyName, Value: name}},
+				x := extensionid.ID{
+					Provider: kubernetes, Parts: []extensionid.Part{{Key: extensionid.KeyType, Value: kind}, {Key: extensionid.KeyName, Value: name}},
 				}
 				m := Managed{Status: StatusManaged, Affected: deploy.Affected{
 					Scope: c.sample.Scope, ID: x.String(), Extension: c.sample.Extension, Version: c.sample.Version,
@@ -461,7 +462,7 @@ func (r *run) warnOfUnprotected() {
 		if m.DenyStatus == denyNotSupported {
 			unprotected++
 		}
-		if extension.IsARMID(m.ID) {
+		if azureid.IsARMID(m.ID) {
 			advice = ": in Azure, declare a Microsoft.Authorization/locks"
 		}
 	}

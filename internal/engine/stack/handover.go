@@ -9,9 +9,9 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // A stack that declares a resource of another stack is its successor, and waits for it. When the resource leaves its stack, it is
@@ -136,11 +136,11 @@ func (r *run) awaitedBy(m Managed) deletion.Keep {
 	if i, ok := r.awaited.find(m.Affected); ok {
 		return deletion.AwaitedBy(r.successors[i].Stack.String())
 	}
-	for _, id := range extension.AzureParents(m.ID) {
-		parent := deploy.Affected{ID: extension.PublicID(id)}
+	for _, id := range azureid.Parents(m.ID) {
+		parent := deploy.Affected{ID: azureid.PublicID(id)}
 		_, leaves := r.leaving.find(parent)
 		if i, ok := r.awaited.find(parent); ok && leaves {
-			return extension.KeptWith(parent.ID, deletion.AwaitedBy(r.successors[i].Stack.String()))
+			return azureid.KeptWith(parent.ID, deletion.AwaitedBy(r.successors[i].Stack.String()))
 		}
 	}
 	return ""

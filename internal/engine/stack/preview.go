@@ -9,9 +9,9 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Preview predicts an update without applying it. It returns the deployment's changes and the managed resources
@@ -47,7 +47,7 @@ func (m *Manager) newPreview(record Record, journal []core.Output, q deploy.Requ
 	r.base.Owner, r.next.Resources = record.ID, knownResources(record, journal)
 	// The deletion of a resource in Azure takes its identity and the evidence of its creation from the journal.
 	r.base.Previous = slices.DeleteFunc(slices.Clone(journal), func(o core.Output) bool {
-		_, hasARMID := extension.ARMID(o.ID)
+		_, hasARMID := azureid.ARMID(o.ID)
 		return !hasARMID
 	})
 	return r

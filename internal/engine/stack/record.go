@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/redact"
 )
@@ -111,7 +112,7 @@ func idKey(a deploy.Affected) string {
 		return key
 	}
 	if a.Scope != nil {
-		if key, ok := template.ExtensionKey(a.ID); ok {
+		if key, ok := extensionid.Key(a.ID); ok {
 			return key
 		}
 	}

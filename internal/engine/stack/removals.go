@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // removalOf returns the request that deletes or detaches resources, from their records alone.
@@ -19,7 +19,7 @@ func (r *run) removalOf(obsolete []Managed, action Action) deploy.Request {
 	q.Cause = r.cause
 	for i, dependencies := range dependenciesOf(obsolete) {
 		m := deploy.Removal{Affected: obsolete[i].Affected, Dependencies: dependencies, Keep: r.awaitedBy(obsolete[i])}
-		if action == Detach || q.Azure.KeepGroups && strings.EqualFold(m.Type, extension.AzureGroupType) {
+		if action == Detach || q.Azure.KeepGroups && strings.EqualFold(m.Type, azureid.GroupType) {
 			m.Keep = cmp.Or(r.keep, m.Keep, deletion.Detached)
 		}
 		q.Remove = append(q.Remove, m)
@@ -37,8 +37,8 @@ func dependenciesOf(list []Managed) [][]int {
 		byID[strings.ToLower(m.ID)] = append(byID[strings.ToLower(m.ID)], i)
 		if m.Scope == nil {
 			owners[strings.ToLower(m.ID)] = i
-		} else if id, err := template.ParseExtensionID(m.ID); err == nil && strings.EqualFold(id.Get(template.KeyType), "core/Namespace") {
-			namespaces[scopeKey(m.Affected)+"|"+id.Get(template.KeyName)] = i
+		} else if id, err := extensionid.Parse(m.ID); err == nil && strings.EqualFold(id.Get(extensionid.KeyType), "core/Namespace") {
+			namespaces[scopeKey(m.Affected)+"|"+id.Get(extensionid.KeyName)] = i
 		}
 	}
 	deps := make([][]int, len(list))
@@ -63,8 +63,8 @@ func dependenciesOf(list []Managed) [][]int {
 		if j, ok := owners[strings.ToLower(m.Scope.ID)]; ok {
 			add(i, j)
 		}
-		if id, err := template.ParseExtensionID(m.ID); err == nil {
-			if j, ok := namespaces[scopeKey(m.Affected)+"|"+id.Get(template.KeyNamespace)]; ok && id.Get(template.KeyNamespace) != "" {
+		if id, err := extensionid.Parse(m.ID); err == nil {
+			if j, ok := namespaces[scopeKey(m.Affected)+"|"+id.Get(extensionid.KeyNamespace)]; ok && id.Get(extensionid.KeyNamespace) != "" {
 				add(i, j)
 			}
 		}

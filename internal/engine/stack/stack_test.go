@@ -91,6 +91,10 @@ func (t target) call(verb, name string) error {
 	return nil
 }
 
+func (t target) Identify(ctx context.Context, r extension.Resource) (extension.State, error) {
+	return t.Preview(ctx, r)
+}
+
 func (t target) Preview(_ context.Context, r extension.Resource) (extension.State, error) {
 	ref := t.ref(r)
 	t.w.mu.Lock()

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // subresources lists the managed objects that can be changed or deleted through a subresource. Such requests
@@ -38,11 +38,11 @@ func objectName(m Managed) (namespace, name string) {
 	if json.Unmarshal(m.Identifiers, &ids) == nil && ids.Metadata.Namespace != "" {
 		return ids.Metadata.Namespace, ids.Metadata.Name
 	}
-	id, err := template.ParseExtensionID(m.ID)
+	id, err := extensionid.Parse(m.ID)
 	if err != nil {
 		return "", ""
 	}
-	return id.Get(template.KeyNamespace), id.Get(template.KeyName)
+	return id.Get(extensionid.KeyNamespace), id.Get(extensionid.KeyName)
 }
 
 func isCore(group string) bool { return group == "" || strings.EqualFold(group, "core") }

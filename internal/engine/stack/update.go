@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -237,7 +238,7 @@ func (r *run) finishUpdate(ctx context.Context, u Update, res *deploy.Result) (O
 	}
 	r.found = map[string]bool{}
 	for _, o := range res.Journal {
-		_, r.found[o.ID.Key()] = extension.ARMID(o.ID)
+		_, r.found[o.ID.Key()] = azureid.ARMID(o.ID)
 	}
 	obsolete, existing := r.adopt(res)
 	if err := r.save(ctx, StateUnmanage); err != nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -56,7 +56,7 @@ func MentionsAzure(text []byte) bool {
 // resource of Azure. group is the deployment's resource group in the plane. Any other ID is returned unchanged.
 func (a Azure) Locate(id, group string) string {
 	at := strings.Index(strings.ToLower(id), "/providers/")
-	if kind, _ := extension.AzureName(id[max(at, 0):]); a.Scope == "" || at < 0 || extension.IsARMID(id) || !a.Has(kind) {
+	if kind, _ := azureid.Name(id[max(at, 0):]); a.Scope == "" || at < 0 || azureid.IsARMID(id) || !a.Has(kind) {
 		return id
 	}
 	if other := scopeID(id).group(); !strings.EqualFold(other, group) {
@@ -91,7 +91,7 @@ func (p *Expansion) needsAzure(r *Resource) bool {
 	if r.Deployment {
 		return p.moduleNeedsAzure(r)
 	}
-	return r.Extension == nil && p.options.Azure.Has(r.Type) && (!r.Existing || !extension.IsARMID(r.ResourceID))
+	return r.Extension == nil && p.options.Azure.Has(r.Type) && (!r.Existing || !azureid.IsARMID(r.ResourceID))
 }
 
 // moduleNeedsAzure is [Expansion.needsAzure] for a nested deployment. If conditions decide that, it expands the module with the values that
@@ -137,7 +137,7 @@ func declares(root *node, matches func(resource *node) bool) bool {
 
 // azureScope returns the scope in Azure that belongs to the expansion, or "" if there is none.
 func (p *Expansion) azureScope() scopeID {
-	if extension.IsARMID(string(p.scope)) {
+	if azureid.IsARMID(string(p.scope)) {
 		return p.scope
 	}
 	return scopeID(p.options.Azure.Scope)
@@ -155,7 +155,7 @@ func (p *Expansion) scopeFor(resourceType string) scopeID {
 // stored, and one in Azure. It leaves the plane with another group, unless it has resources of the control plane.
 func (p *Expansion) locate(e *evaluator, r *Resource) error {
 	at, err := p.resourceScope(e, r, p.scopeFor(r.Type))
-	if r.At = string(at); err != nil || !r.Deployment || r.Existing || p.azureScope() == "" && !extension.IsARMID(r.At) {
+	if r.At = string(at); err != nil || !r.Deployment || r.Existing || p.azureScope() == "" && !azureid.IsARMID(r.At) {
 		return err
 	}
 	if r.azureAt, err = p.resourceScope(e, r, p.azureScope()); err != nil {
@@ -214,7 +214,7 @@ func (e *evaluator) queryAzure(function string, args []any) (any, error) {
 
 // resourceIDIn returns the ID of a resource in a scope. That of an Azure resource group does not name its provider.
 func resourceIDIn(scope string, types, names []string) string {
-	if at := scopeID(scope); at.subscription() != "" && strings.EqualFold(strings.Join(types, "/"), extension.AzureGroupType) {
+	if at := scopeID(scope); at.subscription() != "" && strings.EqualFold(strings.Join(types, "/"), azureid.GroupType) {
 		return string(at.withGroup(names[0]))
 	}
 	return scope + "/providers/" + resourcePath(types, names)

@@ -4,7 +4,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // Deletion is one entry of deletedResources:
@@ -19,7 +20,7 @@ import (
 type Deletion struct {
 	// Extension is nil for a control plane resource.
 	Extension *Extension
-	ID        ExtensionID
+	ID        extensionid.ID
 	// Resource is the ID of a control plane resource, or the recorded ID of a resource of Azure.
 	Resource core.ID
 	// Type, Name and Namespace come from the ID; Namespace is empty for a cluster-scoped resource. APIVersion
@@ -40,7 +41,7 @@ type Deletion struct {
 // Text returns the ID as written in the template.
 func (d *Deletion) Text() string {
 	if d.Extension == nil {
-		return extension.PublicID(d.Resource)
+		return azureid.PublicID(d.Resource)
 	}
 	return d.ID.String()
 }
@@ -92,12 +93,12 @@ func (p *Expansion) readDeletion(e *evaluator, n *node) (*Deletion, error) {
 		if d.ID, err = d.Extension.parseID(n.get("id"), text); err != nil {
 			return nil, err
 		}
-		d.Type, d.Namespace, d.Name = d.ID.Get(KeyType), d.ID.Get(KeyNamespace), d.ID.Get(KeyName)
-	} else if extension.IsARMID(text) {
-		if d.Resource, err = extension.AzureID(text); err != nil {
+		d.Type, d.Namespace, d.Name = d.ID.Get(extensionid.KeyType), d.ID.Get(extensionid.KeyNamespace), d.ID.Get(extensionid.KeyName)
+	} else if azureid.IsARMID(text) {
+		if d.Resource, err = azureid.Parse(text); err != nil {
 			return nil, n.get("id").errorf("%v", err)
 		}
-		d.Type, d.Name = extension.AzureName(text)
+		d.Type, d.Name = azureid.Name(text)
 	} else {
 		if d.Resource, err = core.ParseID(text); err != nil || !d.Resource.IsResource() {
 			return nil, n.get("id").errorf("%q is not a control plane resource ID: set import for a resource of an extension", text)
@@ -183,12 +184,12 @@ func (d *Deletion) key() string {
 
 func deletionKey(alias, id string) string {
 	if alias != "" {
-		if x, err := ParseExtensionID(id); err == nil {
+		if x, err := extensionid.Parse(id); err == nil {
 			return strings.ToLower(alias) + "|" + x.Key()
 		}
 		return ""
 	}
-	if r, err := extension.ParsePublicID(id); err == nil {
+	if r, err := azureid.ParsePublicID(id); err == nil {
 		return "|" + r.Key()
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // expand adds the resource that n declares to the expansion, once per iteration if it has a loop.
@@ -179,7 +180,7 @@ func (p *Expansion) inferTypeFromID(e *evaluator, r *Resource) error {
 	if err != nil {
 		return err
 	}
-	r.Type = id.Get(KeyType)
+	r.Type = id.Get(extensionid.KeyType)
 	if t, v, ok := strings.Cut(r.Type, "@"); ok {
 		r.Type, r.APIVersion = t, v
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 	"github.com/radial-project/radial/internal/text/redact"
 )
 
@@ -278,7 +279,7 @@ func (p *Expansion) checkDeleted() error {
 		if r.Extension == nil || r.Existing {
 			continue
 		}
-		if s, err := r.Extension.Scope(r.Extension.Config); err == nil && s != nil && lookup(r.Extension.Config, "namespace") == nil {
+		if s, err := r.Extension.Scope(r.Extension.Config); err == nil && s != nil && jsonvalue.Lookup(r.Extension.Config, "namespace") == nil {
 			continue // The scope's target may provide the namespace.
 		}
 		if _, _, err := p.ExtensionID(r, nil); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // mustParse parses a language version 2.0 template with the given top-level fields.
@@ -371,8 +372,8 @@ func FuzzTemplate(f *testing.F) {
 			_, _ = p.Properties(r, fakeRuntime{})
 			if r.Extension != nil {
 				if id, known, err := p.ExtensionID(r, nil); known && err == nil {
-					if back, err := ParseExtensionID(id.String()); err != nil || !back.Equal(id) {
-						t.Fatalf("ParseExtensionID(%s) = %s, %v; want the same ID", id, back, err)
+					if back, err := extensionid.Parse(id.String()); err != nil || !back.Equal(id) {
+						t.Fatalf("extensionid.Parse(%s) = %s, %v; want the same ID", id, back, err)
 					}
 				}
 			}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 func encodingFunctions() []function {
@@ -23,7 +25,7 @@ func encodingFunctions() []function {
 		{name: "json", min: 1, max: 1, eval: oneArg(fromJSON)},
 		{name: "uniqueString", min: 1, max: -1, eval: hashFunction(uniqueString)},
 		{name: "guid", min: 1, max: -1, eval: hashFunction(nameGUID)},
-		{name: "uriComponent", min: 1, max: 1, eval: onString(escapeURI)},
+		{name: "uriComponent", min: 1, max: 1, eval: onString(extensionid.Escape)},
 		{name: "uriComponentToString", min: 1, max: 1, eval: onString(decodeURIComponent)},
 		{name: "uri", min: 2, max: 2, eval: twoArgs(resolveURI)},
 		{name: "parseUri", min: 1, max: 1, eval: oneArg(parseURI)},

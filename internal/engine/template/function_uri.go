@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // resolveURI implements uri(). Its result is normalized as in .NET: see RFC 3986, sections 6.2.2 and 6.2.3.
@@ -37,7 +39,7 @@ func normalizeEscapes(uri string) string {
 		inPath = inPath && c != '?' && c != '#'
 		escaped, isEscape := hexAfter(uri[i:], "%", 2)
 		switch {
-		case isEscape && isUnreserved(byte(escaped)):
+		case isEscape && extensionid.IsUnreserved(byte(escaped)):
 			b.WriteByte(byte(escaped))
 			i += 2
 		case c == '\\' && inPath:
@@ -45,7 +47,7 @@ func normalizeEscapes(uri string) string {
 		case isEscape || strings.IndexByte(":/?#[]@!$&'()*+,;=", c) >= 0:
 			b.WriteByte(c)
 		default:
-			b.WriteString(escapeURI(uri[i : i+1]))
+			b.WriteString(extensionid.Escape(uri[i : i+1]))
 		}
 	}
 	return b.String()
@@ -78,33 +80,6 @@ func hexAfter(s, prefix string, digits int) (rune, bool) {
 	}
 	n, err := strconv.ParseUint(rest[:digits], 16, 16)
 	return rune(n), err == nil
-}
-
-// escapeURI escapes everything but letters, digits and - . _ ~.
-func escapeURI(s string) string {
-	var b strings.Builder
-	b.Grow(len(s))
-	for i := range len(s) {
-		if c := s[i]; isUnreserved(c) {
-			b.WriteByte(c)
-		} else {
-			b.Write([]byte{'%', upperHex[c>>4], upperHex[c&15]})
-		}
-	}
-	return b.String()
-}
-
-const upperHex = "0123456789ABCDEF"
-
-// isUnreserved reports whether a byte needs no escaping in a URI.
-func isUnreserved(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '.' || c == '_' || c == '~'
-}
-
-// unescapeURI undoes escapeURI.
-func unescapeURI(s string) (string, bool) {
-	v, err := url.PathUnescape(s)
-	return v, err == nil
 }
 
 var defaultPorts = map[string]int64{"http": 80, "https": 443, "ftp": 21, "ws": 80, "wss": 443}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // importDecl is one entry of imports or extensions.
@@ -119,27 +121,13 @@ func (x *Extension) Errorf(format string, args ...any) *core.Error {
 
 // These are the values of [Scope.Type].
 const (
-	ScopeAzure     = "AzureResourceManager"
-	ScopeUserOwned = "UserOwned"
-	ScopeRadial    = "Radial"
+	ScopeAzure     = extension.ScopeCloud
+	ScopeUserOwned = extension.ScopeUserOwned
+	ScopeRadial    = extension.ScopeRadial
 )
 
-// Scope is the evaluated scope of an import, which determines where its resources are deployed. Only its ID may
-// be stored.
-type Scope struct {
-	Type string
-	// ID is the resource ID of the owning cluster or environment.
-	ID string
-	// KubeConfig is the kubeconfig of a UserOwned scope. It is a secret.
-	KubeConfig string
-	// Secure is true if KubeConfig comes from a secure parameter rather than a literal in the template.
-	Secure bool
-	// Fingerprint identifies the cluster of a UserOwned scope. A template may set it instead of or in addition
-	// to kubeConfig. Stacks record the scope in this form.
-	Fingerprint string
-	// CredentialType is Admin, User, or empty if unspecified.
-	CredentialType string
-}
+// Scope is the evaluated scope of an import.
+type Scope = extension.DeclaredScope
 
 // Scope returns the scope in a configuration, or nil if there is none. config is the result of
 // [Expansion.Configuration] or, before the deployment, x.Config. The scope's ID is empty if it is not known yet.
@@ -168,7 +156,7 @@ func (x *Extension) Scope(config map[string]any) (*Scope, error) {
 	default:
 		return nil, x.configErrorf("credentialType", "credentialType of the import %q must be Admin or User", x.Alias)
 	}
-	if given := lookup(config, "scope"); given != nil {
+	if given := jsonvalue.Lookup(config, "scope"); given != nil {
 		m, ok := given.(map[string]any)
 		if !ok {
 			return nil, x.configErrorf("scope", "the scope of the import %q must be an object with type, got %s", x.Alias, typeName(given))

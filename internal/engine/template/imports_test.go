@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // scopedImportTemplate has an import with a scope and a namespace. The placeholder is the field that names the
@@ -50,7 +52,7 @@ func TestImportProvidesScopeAndNamespace(t *testing.T) {
 		id, known, err := p.ExtensionID(p.Resources[0], nil)
 		if err != nil || !known ||
 			id.String() != "/planes/Kubernetes/import.namespace/default/type/apps%2FDeployment/properties.metadata.name/web" {
-			t.Errorf("ExtensionID = %s, %v, %v; want Deployment web in namespace default", id, known, err)
+			t.Errorf("extensionid.ID = %s, %v, %v; want Deployment web in namespace default", id, known, err)
 		}
 	}
 }
@@ -66,8 +68,8 @@ func TestUnknownImportAliasIsRejected(t *testing.T) {
 
 func TestExtensionIDsRoundTripAndAreUnique(t *testing.T) {
 	for _, name := range []string{"web", "a/b", "a%2Fb", "100%", "x.y.z", "ü ß", "a b", "(*)", ".", ".."} {
-		id := ExtensionID{"Kubernetes", []IDPart{{KeyNamespace, "n." + name}, {KeyType, "apps/Deployment"}, {KeyName, name}}}
-		back, err := ParseExtensionID(id.String())
+		id := extensionid.ID{"Kubernetes", []extensionid.Part{{extensionid.KeyNamespace, "n." + name}, {extensionid.KeyType, "apps/Deployment"}, {extensionid.KeyName, name}}}
+		back, err := extensionid.Parse(id.String())
 		if err != nil {
 			t.Errorf("%s: unexpected error: %v", id, err)
 			continue
@@ -76,9 +78,9 @@ func TestExtensionIDsRoundTripAndAreUnique(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", id, diff)
 		}
 	}
-	a, _ := ParseExtensionID("/planes/kubernetes/type/apps%2Fdeployment/import.namespace/n/properties.metadata.name/web")
-	b, _ := ParseExtensionID("/Planes/Kubernetes/Import.Namespace/n/TYPE/apps%2FDeployment/properties.metadata.name/web")
-	c, _ := ParseExtensionID("/planes/Kubernetes/import.namespace/n/type/apps%2FDeployment/properties.metadata.name/Web")
+	a, _ := extensionid.Parse("/planes/kubernetes/type/apps%2Fdeployment/import.namespace/n/properties.metadata.name/web")
+	b, _ := extensionid.Parse("/Planes/Kubernetes/Import.Namespace/n/TYPE/apps%2FDeployment/properties.metadata.name/web")
+	c, _ := extensionid.Parse("/planes/Kubernetes/import.namespace/n/type/apps%2FDeployment/properties.metadata.name/Web")
 	if !a.Equal(b) || a.Equal(c) {
 		t.Error("wrong result of Equal: want case ignored in the provider, keys and type, but not in names")
 	}
@@ -86,8 +88,8 @@ func TestExtensionIDsRoundTripAndAreUnique(t *testing.T) {
 		"", "/planes/K", "/planes/K/type", "planes/K/type/t", "/planes/K/type/t/type/u", "/planes/K/type/%zz",
 		"/planes/K/name/x", "/planes/K/type//name/x",
 	} {
-		if id, err := ParseExtensionID(bad); err == nil {
-			t.Errorf("ParseExtensionID(%q) = %v, want an error", bad, id)
+		if id, err := extensionid.Parse(bad); err == nil {
+			t.Errorf("extensionid.Parse(%q) = %v, want an error", bad, id)
 		}
 	}
 	// The IDs of random resources are equal if and only if their provider, namespace, type and name are equal.
@@ -102,11 +104,11 @@ func TestExtensionIDsRoundTripAndAreUnique(t *testing.T) {
 		if rnd.IntN(2) == 0 { // Set the same namespace in the body instead.
 			body["metadata"].(map[string]any)["namespace"], config["namespace"] = ns, "other"
 		}
-		id, err := NewExtensionID(provider, typ, config, body, "")
+		id, err := extensionid.New(provider, typ, config, body, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		tuple := strings.Join([]string{provider, ns, kubernetesType(typ), name}, "\x00")
+		tuple := strings.Join([]string{provider, ns, extensionid.KubernetesType(typ), name}, "\x00")
 		if other, ok := byID[id.Key()]; ok && other != tuple {
 			t.Fatalf("%q and %q have the same ID, want different IDs", other, tuple)
 		}
@@ -128,7 +130,7 @@ func TestNamespaceComesFromBodyThenImport(t *testing.T) {
 		"neither":        {"core/Secret", "", "", ""},
 		"cluster-scoped": {"core/Namespace", "c", "", "/planes/Kubernetes/type/core%2FNamespace/properties.metadata.name/x"},
 	} {
-		id, err := NewExtensionID("Kubernetes", c.typ, map[string]any{"namespace": c.config},
+		id, err := extensionid.New("Kubernetes", c.typ, map[string]any{"namespace": c.config},
 			map[string]any{"metadata": map[string]any{"name": "x", "namespace": c.body}}, "")
 		if c.want == "" {
 			if err == nil || !strings.Contains(err.Error(), "metadata.namespace") || !strings.Contains(err.Error(), "config.namespace") {
@@ -149,10 +151,10 @@ func TestExtensionKeyFastPathMatchesParsing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		segments := rapid.SliceOfN(pieces, 0, 9).Draw(t, "segments")
 		text := rapid.SampledFrom([]string{"/planes/", "/Planes/", "/plane/", "planes/"}).Draw(t, "prefix") + strings.Join(segments, "/")
-		got, ok := ExtensionKey(text)
-		id, err := ParseExtensionID(text)
+		got, ok := extensionid.Key(text)
+		id, err := extensionid.Parse(text)
 		if ok != (err == nil) || ok && got != id.Key() {
-			t.Fatalf("ExtensionKey(%q) = %q, %t; want the result of parsing: %q, %v", text, got, ok, id.Key(), err)
+			t.Fatalf("extensionid.Key(%q) = %q, %t; want the result of parsing: %q, %v", text, got, ok, id.Key(), err)
 		}
 	})
 }
@@ -177,7 +179,7 @@ func TestExtensionIDIsTheSameBeforeAndDuringDeployment(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.Symbol == "n" {
-			if known || after.Get(KeyName) != "late" {
+			if known || after.Get(extensionid.KeyName) != "late" {
 				t.Errorf("%s: known = %v, final ID %s; want unknown at first and then the name late", r.Symbol, known, after)
 			}
 			continue

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // SecretReference identifies a secret in a key vault. Its JSON is that of a parameter's "reference". As the value of a parameter,
@@ -37,8 +37,8 @@ func ReadSecretReference(v any, target string) (ref SecretReference, _ error) {
 // Query returns the query that reads the secret.
 func (r SecretReference) Query() Query {
 	return Query{
-		Function: extension.GetSecret, ID: r.KeyVault.ID, APIVersion: "2023-07-01",
-		Args: []any{map[string]any{extension.SecretName: r.Name, extension.SecretVersion: r.Version}},
+		Function: azureid.GetSecret, ID: r.KeyVault.ID, APIVersion: "2023-07-01",
+		Args: []any{map[string]any{azureid.SecretName: r.Name, azureid.SecretVersion: r.Version}},
 	}
 }
 
@@ -133,14 +133,10 @@ func resolveConfig(alias string, config map[string]any, read func(Query) (any, e
 	return nil
 }
 
-// NameAnEnvironment is the advice for a request that needs the identity of an environment. A DeploymentTemplate has only the parameter.
-const NameAnEnvironment = "deploy through a Radial server with --environment, or pass the environment's id in the parameter " +
-	"environment, whose default value does not choose an identity"
-
 // unresolvedSecretError is the error for a reference that reaches an expansion, which cannot read a key vault.
 func unresolvedSecretError(target string) error {
 	return core.Errorf(core.CodeRecipeInvalid, "%s refers to a key vault, which is read with the identity of an environment: "+
-		"pass the value itself, or %s", target, NameAnEnvironment).WithTarget(target)
+		"pass the value itself, or %s", target, azureid.NameAnEnvironment).WithTarget(target)
 }
 
 // readSecret reads a secret for a nested deployment, when that is about to run.

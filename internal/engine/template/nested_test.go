@@ -57,7 +57,7 @@ func TestNestedTemplatesUseInnerOrOuterScope(t *testing.T) {
 	id, known, err := n.ExtensionID(n.Resources[1], nil)
 	if err != nil || !known ||
 		id.String() != "/planes/Kubernetes/import.namespace/inner/type/core%2FConfigMap/properties.metadata.name/now-1" {
-		t.Errorf("ExtensionID = %s, %v, %v; want ConfigMap now-1 in namespace inner", id, known, err)
+		t.Errorf("extensionid.ID = %s, %v, %v; want ConfigMap now-1 in namespace inner", id, known, err)
 	}
 	props, err := n.Properties(n.Resources[0], rt)
 	if err != nil || props["v"] != "of the nested" {

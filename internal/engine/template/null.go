@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // nullRule says which nulls in the properties of an import's resource are values. A template has no other way to
@@ -32,7 +33,7 @@ func omitNulls(r *Resource, props map[string]any, unknown *[]string) {
 	}
 	if strings.EqualFold(r.Extension.Provider, "Kubernetes") {
 		// Kubernetes' own kinds would read a null as "" or 0. A custom resource may hold any JSON, such as the values of a chart.
-		group, _, _ := strings.Cut(kubernetesType(r.Type), "/")
+		group, _, _ := strings.Cut(extensionid.KubernetesType(r.Type), "/")
 		custom := strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io")
 		rule.written, rule.items = custom, custom
 		nullRule{unknown: rule.unknown}.apply(props["metadata"], nil, "/metadata")

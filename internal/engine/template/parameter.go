@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -158,7 +159,7 @@ func (t *Template) referencedType(def *node) *node {
 		if def == nil {
 			return nil
 		}
-		if decoded, ok := unescapeURI(part); ok && def.get(core.UnescapePointer(part)) == nil {
+		if decoded, ok := extensionid.Unescape(part); ok && def.get(core.UnescapePointer(part)) == nil {
 			part = decoded
 		}
 		if i, err := strconv.Atoi(part); err == nil && i >= 0 && i < len(def.items) {

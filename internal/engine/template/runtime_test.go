@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // If an import's configuration refers to a resource, every resource of the import depends on that resource.
@@ -29,8 +31,8 @@ func TestImportWaitsForResourcesInItsConfiguration(t *testing.T) {
 	if s, err := x.Extension.Scope(x.Extension.Config); err != nil || s.Type != ScopeAzure || s.ID != "" {
 		t.Errorf("scope before the deployment = %+v, %v; want an Azure scope without an ID", s, err)
 	}
-	if id, known, err := p.ExtensionID(x, nil); err != nil || !known || id.Get(KeyName) != "x" {
-		t.Errorf("ExtensionID = %s, %v, %v; want a known ID with the name x before owner is deployed", id, known, err)
+	if id, known, err := p.ExtensionID(x, nil); err != nil || !known || id.Get(extensionid.KeyName) != "x" {
+		t.Errorf("extensionid.ID = %s, %v, %v; want a known ID with the name x before owner is deployed", id, known, err)
 	}
 	config, err := p.Configuration(x.Extension, fakeRuntime{"owner": {"id": "/subscriptions/s/c"}})
 	if err != nil {

@@ -58,7 +58,9 @@ func (p guarded) ForSecret(context.Context, core.Resource, core.Resource) (exten
 // InClouds returns a run with its user's own credentials in clusters, and the cloud identities of a source.
 func InClouds(source cloudauth.Source) execution.Context {
 	x := execution.Local
-	x.Authority = authority.ForCaller(func(_ context.Context, s extension.Scope) (extension.Scope, error) { return s.WithClouds(source), nil })
+	x.Authority = authority.ForCaller(func(_ context.Context, s extension.Scope) (extension.Scope, error) {
+		return cloudauth.Attach(s, source), nil
+	})
 	return x
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -42,10 +43,10 @@ func (p Policy) Conflicts(scaled []string) extension.Conflicts {
 	return c
 }
 
-// ObjectOf returns the object that a [core.KubernetesID] or an [extension.AzureID] names.
+// ObjectOf returns the object that a [core.KubernetesID] or an [azureid.Parse] names.
 func ObjectOf(id core.ID) Target {
-	if armID, ok := extension.ARMID(id); ok {
-		kind, _ := extension.AzureName(armID)
+	if armID, ok := azureid.ARMID(id); ok {
+		kind, _ := azureid.Name(armID)
 		return Target{Kind: kind, Name: id.Name()}
 	}
 	t := Target{Group: id.APIGroup(), Kind: id.Types[0].Type, Name: id.Name()}

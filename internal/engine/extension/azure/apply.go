@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -49,16 +48,27 @@ func (t *Target) newWrite(r extension.Resource) (w *write, err error) {
 	return w, err
 }
 
-// Preview implements [extension.Target]. If the whole resource is unevaluated, it only identifies it. Otherwise it reads the
-// resource and predicts its state from the known values, but has Azure validate nothing.
-func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
+// Identify implements [extension.Target].
+func (t *Target) Identify(_ context.Context, r extension.Resource) (extension.State, error) {
 	w, err := t.newWrite(r)
 	if err != nil {
 		return extension.State{}, err
 	}
-	if r.Existing || r.Preflight || slices.Contains(r.Unevaluated, "/") {
-		t.expect(w.address)
-		return w.state, nil
+
+	t.expect(w.address)
+	return w.state, nil
+}
+
+// Preview implements [extension.Target]. It reads the resource and predicts its state from the known values. Azure
+// validates nothing, so a preflight sends no request.
+func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
+	if r.Mode == extension.Preflight {
+		return t.Identify(ctx, r)
+	}
+
+	w, err := t.newWrite(r)
+	if err != nil {
+		return extension.State{}, err
 	}
 	live, err := w.readBy(ctx, t.readExpected)
 	if err != nil {

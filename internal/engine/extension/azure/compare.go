@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // This file compares the body of a request with a live resource, which also has read-only and default values, lacks
@@ -84,7 +84,7 @@ func sameScalar(name string, live, declared any) bool {
 	case strings.EqualFold(name, "location"), strings.EqualFold(name, "locationName"):
 		return strings.EqualFold(strings.ReplaceAll(a, " ", ""), strings.ReplaceAll(b, " ", ""))
 	case liveText && declaredText:
-		return extension.IsARMID(a) && strings.EqualFold(a, b)
+		return azureid.IsARMID(a) && strings.EqualFold(a, b)
 	}
 	x, errX := strconv.ParseFloat(a, 64)
 	y, errY := strconv.ParseFloat(b, 64)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -91,7 +92,7 @@ func (t *Target) foreignContent(ctx context.Context, a address, live map[string]
 		facts := address{id: id}.facts()
 		awaitsParent := facts.has(noDelete) && isOwned(tagOf(item, OwnerTag)) && tagOf(item, OwnerTag) == tagOf(live, OwnerTag)
 		if !goes(id) && !goes(core.StringAt(item, "managedBy")) && !facts.has(alwaysExists) && !awaitsParent && !isAutomaticRecord(item) {
-			names = append(names, extension.DescribeAzure(id))
+			names = append(names, azureid.Describe(id))
 		}
 	}
 	return names, nil
@@ -100,8 +101,8 @@ func (t *Target) foreignContent(ctx context.Context, a address, live map[string]
 // isDeletedIn reports whether a request deletes the resource armID, or a resource between it and parent. A setting such as blobServices
 // does not count: it is never deleted on its own, so nothing else examines its content.
 func isDeletedIn(parent address, armID string, q extension.Inquiry) bool {
-	for inner := armID; extension.AzureContains(parent.id, inner); inner = extension.AzureParent(inner) {
-		id, err := extension.AzureID(inner)
+	for inner := armID; azureid.Contains(parent.id, inner); inner = azureid.Parent(inner) {
+		id, err := azureid.Parse(inner)
 		if err == nil && q.With[id.Key()] && (inner == armID || !(address{id: inner}).facts().isIntegral()) {
 			return true
 		}
@@ -128,9 +129,9 @@ func (t *Target) othersIn(
 	var lost []string
 	for _, child := range recorded {
 		if a.isScopeOf(child) {
-			lost = append(lost, extension.DescribeAzure(child.id))
+			lost = append(lost, azureid.Describe(child.id))
 		} else {
-			holds = append(holds, extension.DescribeAzure(child.id))
+			holds = append(holds, azureid.Describe(child.id))
 		}
 	}
 	for _, list := range a.facts().inline {

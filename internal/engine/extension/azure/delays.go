@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -155,8 +156,8 @@ func (t *Target) isLockedByDeleted(ctx context.Context, a address) bool {
 	deleted := slices.Collect(maps.Keys(t.unlocked))
 	t.mu.Unlock()
 	concerns := func(lock string) bool {
-		scope := extension.AzureParent(lock)
-		return strings.EqualFold(scope, a.id) || extension.AzureContains(scope, a.id) || extension.AzureContains(a.id, scope)
+		scope := azureid.Parent(lock)
+		return strings.EqualFold(scope, a.id) || azureid.Contains(scope, a.id) || azureid.Contains(a.id, scope)
 	}
 	if !slices.ContainsFunc(deleted, concerns) {
 		return false

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/azure"
@@ -24,8 +25,8 @@ func (w *world) impatientTarget(id string, body map[string]any) (*azure.Target, 
 	}
 	target.SkipPauses()
 	r := extension.Resource{APIVersion: "2022-04-01", Properties: body, Owner: w.record.ID}
-	r.ID, _ = extension.AzureID(id)
-	r.Type, _ = extension.AzureName(id)
+	r.ID, _ = azureid.Parse(id)
+	r.Type, _ = azureid.Name(id)
 	return target, r
 }
 
@@ -88,7 +89,7 @@ func TestDeletionOutlastsItsOwnLock(t *testing.T) {
 	w.SetDelays(armtest.Delays{DeletedLock: 12})
 	target, r := w.impatientTarget(w.Resources("Microsoft.Authorization/locks")[0], nil)
 	w.want("deleting the lock", target.Delete(t.Context(), extension.Ref{ID: r.ID, APIVersion: r.APIVersion}), nil)
-	r.ID, _ = extension.AzureID(accountID)
+	r.ID, _ = azureid.Parse(accountID)
 	w.want("deleting the account", target.Delete(t.Context(), extension.Ref{ID: r.ID, APIVersion: r.APIVersion}), nil)
 	w.want("left", w.Resources(), "[]")
 }

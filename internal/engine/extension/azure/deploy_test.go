@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -56,7 +57,7 @@ output key string = account.listKeys().keys[0].value`
 	calls := w.Writes()
 	for i, c := range calls {
 		for _, later := range calls[i:] {
-			w.want(c.Path+" is deleted before its content", extension.AzureContains(c.Path, later.Path), false)
+			w.want(c.Path+" is deleted before its content", azureid.Contains(c.Path, later.Path), false)
 		}
 		w.want("a role assignment has its own version", c.APIVersion == "2022-04-01", strings.Contains(c.Path, "roleAssignments"))
 	}
@@ -246,7 +247,7 @@ func TestTokenGoesToNoOtherHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	body := map[string]any{"location": armtest.Location, "kind": "StorageV2", "sku": map[string]any{"name": "Standard_LRS"}}
-	id, _ := extension.AzureID(accountID)
+	id, _ := azureid.Parse(accountID)
 	s, err := target.Apply(t.Context(),
 		extension.Resource{ID: id, Type: accountType, APIVersion: "2023-05-01", Properties: body, Owner: w.record.ID})
 	w.wantError(err, "another host")

@@ -10,7 +10,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // This file evaluates the template functions that describe Azure. They are invoked as actions of a subscription.
@@ -190,8 +190,8 @@ func (t *Target) convertZones(ctx context.Context, args arguments, from, to stri
 	return converted, nil
 }
 
-// isDescription reports whether a call of [Target.Invoke] is one of [extension.DescribeSubscription].
+// isDescription reports whether a call of [Target.Invoke] is one of [azureid.DescribeSubscription].
 func isDescription(a address, args map[string]any) (arguments, bool) {
-	list, ok := args[extension.FunctionArguments].([]any)
+	list, ok := args[azureid.FunctionArguments].([]any)
 	return list, ok && a.kind() == "microsoft.resources/subscriptions"
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -79,18 +80,18 @@ func (l inlineList) counterparts(live, declared map[string]any) map[string]any {
 // items has the list of its parent.
 func (a address) lists() (lists []inlineList, parent string) {
 	if list, ok := a.inlineIn(); ok && a.facts().has(isAction) && !strings.HasSuffix(strings.ToLower(a.id), "/remove") {
-		return []inlineList{list}, extension.AzureParent(a.id)
+		return []inlineList{list}, azureid.Parent(a.id)
 	}
 	return a.facts().inline, a.id
 }
 
 // Inline implements [extension.Target].
 func (*Target) Inline(r extension.Resource) (children []core.ID) {
-	id, _ := extension.ARMID(r.ID)
+	id, _ := azureid.ARMID(r.ID)
 	lists, parent := address{id: id}.lists()
 	for _, list := range lists {
 		for _, path := range list.paths(r.Properties) {
-			if child, err := extension.AzureID(parent + "/" + path); err == nil {
+			if child, err := azureid.Parse(parent + "/" + path); err == nil {
 				children = append(children, child)
 			}
 		}
@@ -155,7 +156,7 @@ func (w *write) stays(path string, live map[string]any) (bool, error) {
 		return true, nil
 	}
 	how := extension.DeclaredInline
-	child, err := extension.AzureID(w.id + "/" + path)
+	child, err := azureid.Parse(w.id + "/" + path)
 	if err == nil && w.r.Elsewhere != nil {
 		how, err = w.r.Elsewhere(child)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -25,7 +25,7 @@ var vaultWord = lazyregexp.New(`^[0-9A-Za-z-]{1,127}$`)
 
 // getSecret returns the value of a secret, and registers it for redaction.
 func (t *Target) getSecret(ctx context.Context, vault address, args map[string]any) (string, error) {
-	name, version := core.StringAt(args, extension.SecretName), core.StringAt(args, extension.SecretVersion)
+	name, version := core.StringAt(args, azureid.SecretName), core.StringAt(args, azureid.SecretVersion)
 	switch {
 	case vault.kind() != "microsoft.keyvault/vaults":
 		return "", core.Errorf(core.CodeInvalidTemplate, "%s is not a key vault, so it has no secrets", vault)
@@ -88,7 +88,7 @@ func (t *Target) vaultAddress(vault address, uri string) (*url.URL, policy.Trans
 	if httpclient.SameOrigin(t.endpoint, given) == nil {
 		return t.endpoint.ResolveReference(&url.URL{Path: given.Path}), t.identity.Transport
 	}
-	_, name := extension.AzureName(vault.id)
+	_, name := azureid.Name(vault.id)
 	own := &url.URL{Scheme: "https", Host: strings.ToLower(name) + "." + t.vaultDomain(), Path: "/"}
 	if !vaultWord().MatchString(name) || httpclient.SameOrigin(own, given) != nil {
 		return nil, nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -137,7 +138,7 @@ const keepMaybeReplaced deletion.Keep = "Azure reports another time of creation 
 
 // originOf weighs the mark of a live resource and the evidence in its reference.
 func (t *Target) originOf(live map[string]any, ref extension.Ref) origin {
-	id, _ := extension.ARMID(ref.ID)
+	id, _ := azureid.ARMID(ref.ID)
 	facts, mark := address{id: id}.facts(), tagOf(live, OwnerTag)
 	// Earlier releases have recorded the mark of a parent, which some children without tags show.
 	hadMark := strings.HasPrefix(ref.UID, uidMarked) && !facts.has(noTags)

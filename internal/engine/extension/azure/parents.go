@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -19,9 +20,9 @@ func (t *Target) inherit(
 	if q.Cause == deletion.Withdrawn { // Nothing keeps a role in force that a workload may no longer have.
 		return "", "", nil
 	}
-	for _, id := range extension.AzureLineage(extension.AzureParent(a.id)) {
+	for _, id := range azureid.Lineage(azureid.Parent(a.id)) {
 		ref, leaves := q.Recorded[id.Key()], q.With[id.Key()]
-		parent := address{extension.PublicID(id), cmp.Or(ref.APIVersion, a.version)}
+		parent := address{azureid.PublicID(id), cmp.Or(ref.APIVersion, a.version)}
 		// A group and the scope of an extension resource protect only what leaves the template together with them. Otherwise
 		// no lock and no role on a retained resource could be removed.
 		protects := leaves || id.IsResource() && !parent.isScopeOf(a)
@@ -53,7 +54,7 @@ func (t *Target) inherit(
 			keep = deletion.Retained
 		}
 		if keep != "" {
-			return extension.KeptWith(parent.id, keep), "", nil
+			return azureid.KeptWith(parent.id, keep), "", nil
 		}
 	}
 	return "", "", nil

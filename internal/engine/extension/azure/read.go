@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // This file reads resources, also those that have no GET or that hide their values.
@@ -25,7 +25,7 @@ func propertiesOf(resource map[string]any) map[string]any {
 
 // identify returns an object with the fields that the ID of a resource determines.
 func (a address) identify() map[string]any {
-	kind, _ := extension.AzureName(a.id)
+	kind, _ := azureid.Name(a.id)
 	return map[string]any{"id": a.id, "name": path.Base(a.id), "type": kind, "properties": map[string]any{}}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/text/redact"
@@ -44,13 +45,13 @@ func New(identity cloudauth.Azure) (*Target, error) {
 	return &Target{client: c, collections: map[string]*collection{}, created: map[string]bool{}, unlocked: map[string]bool{}}, nil
 }
 
-// Resolve returns the target of an [extension.AzureScope], if the run may use the identity of its environment.
+// Resolve returns the target of an [azureid.Scope], if the run may use the identity of its environment.
 // inventories may be nil.
 func Resolve(
 	ctx context.Context, cache *extension.RunCache, s extension.Scope, inventories extension.Inventories,
 ) (extension.Target, error) {
 	return extension.Once(ctx, cache, s, func() (extension.Target, error) {
-		identity, err := s.AzureIdentity(ctx)
+		identity, err := cloudauth.AzureOfScope(ctx, s)
 		if err != nil {
 			return nil, err
 		}
@@ -67,7 +68,7 @@ func Resolve(
 type address struct{ id, version string }
 
 func addressOf(ref extension.Ref) (address, error) {
-	id, ok := extension.ARMID(ref.ID)
+	id, ok := azureid.ARMID(ref.ID)
 	if !ok {
 		return address{}, core.Errorf(core.CodeInvalidTemplate, "%s is not the ID of an Azure resource", ref.ID)
 	}
@@ -80,15 +81,15 @@ func addressOf(ref extension.Ref) (address, error) {
 
 // String names the resource for a message.
 func (a address) String() string {
-	text := extension.DescribeAzure(a.id)
+	text := azureid.Describe(a.id)
 	if group := a.group(); group != "" && group != a.id {
-		text += " in " + extension.DescribeAzure(group)
+		text += " in " + azureid.Describe(group)
 	}
 	return text
 }
 
 func (a address) kind() string {
-	kind, _ := extension.AzureName(a.id)
+	kind, _ := azureid.Name(a.id)
 	return strings.ToLower(kind)
 }
 
@@ -106,7 +107,7 @@ func (a address) group() string { return a.prefix(2) }
 func (a address) root() string  { return a.prefix(4) }
 
 // parent returns what contains the resource, with the same API version.
-func (a address) parent() address { return address{extension.AzureParent(a.id), a.version} }
+func (a address) parent() address { return address{azureid.Parent(a.id), a.version} }
 
 // isTopLevel reports whether the resource is a group, or lies directly in one.
 func (a address) isTopLevel() bool { return a.id == a.root() || a.id == a.group() }
@@ -147,7 +148,7 @@ func (t *Target) Invoke(ctx context.Context, ref extension.Ref, action string, a
 	if list, ok := isDescription(a, args); ok {
 		return t.describe(ctx, a, action, list)
 	}
-	if action == extension.GetSecret {
+	if action == azureid.GetSecret {
 		return t.getSecret(ctx, a, args)
 	}
 	if !strings.HasPrefix(strings.ToLower(action), "list") || strings.Contains(action, "/") {
@@ -174,13 +175,19 @@ func (*Target) ConfigID(context.Context) (string, error) { return "", nil }
 // Relations implements [extension.Target]. Azure deletes a resource with its parent, with the resource that it extends, and with
 // its group.
 func (*Target) Relations(ref extension.Ref) (r extension.Relations) {
-	id, ok := extension.ARMID(ref.ID)
+	id, ok := azureid.ARMID(ref.ID)
 	if !ok {
 		return r
 	}
-	r.Containers, r.Name = extension.AzureLineage(extension.AzureParent(id)), extension.DescribeAzure(id)
+	r.Containers, r.Name = azureid.Lineage(azureid.Parent(id)), azureid.Describe(id)
 	r.Lock = address{id: id}.isLock()
 	r.Repeatable, r.Additive = true, address{id: id}.facts().has(isAction)
+	r.Predicted, r.MayBeFound = true, true
+	r.GrantsRole = strings.EqualFold(ref.Type, "Microsoft.Authorization/roleAssignments")
+
+	if strings.EqualFold(ref.Type, azureid.GroupType) {
+		r.ContentWarning = "every resource in the group is deleted with it"
+	}
 	if ref.MayBeMade() {
 		r.Key = ref.ID.Key()
 	}

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
-	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/testenv/armtest"
@@ -204,7 +204,7 @@ func (w *world) preview(source string) string {
 	}
 	var lines []string
 	for i, c := range stack.WireChanges(changes) {
-		_, name := extension.AzureName(c.ID)
+		_, name := azureid.Name(c.ID)
 		line := c.ChangeType + " " + name
 		for _, p := range changes[i].Delta {
 			line += " " + p.Path
@@ -218,7 +218,7 @@ func (w *world) preview(source string) string {
 func (w *world) writes() string {
 	var lines []string
 	for _, c := range w.Writes() {
-		_, name := extension.AzureName(c.Path)
+		_, name := azureid.Name(c.Path)
 		lines = append(lines, c.Method+" "+name)
 	}
 	return strings.Join(lines, "; ")

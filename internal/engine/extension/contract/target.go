@@ -106,23 +106,26 @@ func (t *Target) redactLogs(ctx context.Context) func() {
 	return t.o.RedactLogs(&t.secrets, redact.From(ctx))
 }
 
+// Identify implements [extension.Target]. An extension tells the identifiers of a new resource only in its preview.
+func (t *Target) Identify(ctx context.Context, r extension.Resource) (extension.State, error) {
+	if r.Existing {
+		return t.identifyExisting(r)
+	}
+	return t.Preview(ctx, r)
+}
+
 // Preview implements extension.Target.
 func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	if r.Existing {
-		return t.previewExisting(r)
-	}
 	defer t.redactLogs(ctx)()
 	s := t.specification(r)
-	// The pointer "/" requests only the name; it does not mean that a property is missing.
-	unevaluated := slices.DeleteFunc(slices.Clone(r.Unevaluated), func(p string) bool { return p == "/" })
-	if len(unevaluated) > 0 {
+	if len(r.Unevaluated) > 0 {
 		if !t.o.PartialPreview {
 			return extension.State{}, core.Errorf(extension.CodePreviewNotSupported,
-				"%s cannot preview a %s with properties that are not known yet: %s", t, r.Type, strings.Join(unevaluated, ", "))
+				"%s cannot preview a %s with properties that are not known yet: %s", t, r.Type, strings.Join(r.Unevaluated, ", "))
 		}
 		s.Properties = deepCopy(s.Properties).(map[string]any)
 		s.Metadata = &sdk.SpecificationMetadata{}
-		for _, pointer := range unevaluated {
+		for _, pointer := range r.Unevaluated {
 			setPlaceholder(s.Properties, strings.Split(pointer, "/")[1:])
 			s.Metadata.Unevaluated = append(s.Metadata.Unevaluated, "/properties"+pointer)
 		}
@@ -149,8 +152,8 @@ func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.S
 	return state, nil
 }
 
-// previewExisting identifies a resource that is only read. Its declared properties are its identifiers.
-func (t *Target) previewExisting(r extension.Resource) (extension.State, error) {
+// identifyExisting identifies a resource that is only read. Its declared properties are its identifiers.
+func (t *Target) identifyExisting(r extension.Resource) (extension.State, error) {
 	raw, err := json.Marshal(r.Properties)
 	if err != nil {
 		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "cannot encode the properties of a %s as JSON: %w", r.Type, err)

@@ -179,7 +179,7 @@ func TestPreviewUsesPlaceholdersForUnevaluatedValues(t *testing.T) {
 	}
 	properties := map[string]any{"a": "b", "list": []any{map[string]any{"x": int64(1)}, nil}}
 	state, err := s.target(nil, nil).Preview(t.Context(), extension.Resource{Type: "Box", Properties: properties,
-		Unevaluated: []string{"/c/d~1e", "/list/0/y", "/list/1", "/list/9", "/a/no", "/"}})
+		Unevaluated: []string{"/c/d~1e", "/list/0/y", "/list/1", "/list/9", "/a/no"}})
 	if err != nil {
 		t.Fatal(err)
 	}

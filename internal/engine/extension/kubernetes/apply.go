@@ -24,7 +24,6 @@ var retryBackoff = core.Backoff{Initial: 100 * time.Millisecond, Max: 5 * time.S
 // Updating an object that an earlier run of the same owner recorded takes one request, or none if a prefetched
 // copy is up to date. In all other cases, Apply reads the object and checks its ownership first.
 func (t *Target) Apply(ctx context.Context, r extension.Resource) (extension.State, error) {
-	r.Existing, r.Unevaluated = false, nil // Only a preview may be checked by its name alone.
 	for attempt := 1; ; attempt++ {
 		a, err := t.handleForResource(ctx, r, true)
 		if err != nil {

@@ -123,7 +123,7 @@ func TestWritesUseMinimalRequests(t *testing.T) {
 	step("previewing only the name", nil, func() error {
 		r := configMap("c", nil)
 		r.Unevaluated = []string{"/data"}
-		_, err := target.Preview(t.Context(), r)
+		_, err := target.Identify(t.Context(), r)
 		return err
 	})
 	step("creating", []string{"PATCH" + path}, apply(configMap("c", map[string]any{"a": "1"})))
@@ -467,7 +467,7 @@ func TestApplyWaitsForNamespacesAndKindsOfSameRun(t *testing.T) {
 	badNS := object("core/Namespace", "v1", `{"metadata":{"name":"`+ns+`-bad","labels":{"x":"not a label!"}}}`)
 	nameOnly := badNS
 	nameOnly.Unevaluated = []string{"/metadata/labels"}
-	if _, err := target.Preview(ctx, nameOnly); err != nil {
+	if _, err := target.Identify(ctx, nameOnly); err != nil {
 		t.Fatal(err)
 	}
 	go func() {
@@ -478,12 +478,12 @@ func TestApplyWaitsForNamespacesAndKindsOfSameRun(t *testing.T) {
 		t.Error("Apply accepted an invalid namespace")
 	}
 	wantError(t, <-waiting, core.CodeNotFound, "has no namespace")
-	if _, err := target.Preview(ctx, nameOnly); err != nil {
+	if _, err := target.Identify(ctx, nameOnly); err != nil {
 		t.Fatal(err)
 	}
 	read := target.ForRun(&extension.RunCache{}, extension.Unrestricted)
 	nameOnly.Existing = true // The run only reads the namespace.
-	if _, err := read.Preview(t.Context(), nameOnly); err != nil {
+	if _, err := read.Identify(t.Context(), nameOnly); err != nil {
 		t.Fatal(err)
 	}
 	_, err = read.Apply(t.Context(), lost)

@@ -69,7 +69,7 @@ func TestKindThatDeclaresReadyWaitsForItsOperator(t *testing.T) {
 	wantReady(foreign, true)
 
 	// An object that an earlier release has applied has not drifted.
-	chart.NoWait, chart.Reconstruct = false, true
+	chart.NoWait, chart.Mode = false, extension.Reconstruct
 	if s, err := b.target.Preview(t.Context(), chart); err != nil ||
 		core.StringAt(s.Sent, "metadata", "annotations", radapp.AnnotationReadyCondition) != "" {
 		t.Errorf("got %v and %v as what was applied, want no annotation", s.Sent, err)

@@ -60,6 +60,11 @@ type offlineTarget struct {
 	target *Target
 }
 
+// Identify implements [extension.Target].
+func (t offlineTarget) Identify(ctx context.Context, r extension.Resource) (extension.State, error) {
+	return t.Preview(ctx, r)
+}
+
 // Preview implements [extension.Target].
 func (t offlineTarget) Preview(_ context.Context, r extension.Resource) (extension.State, error) {
 	gvk, err := groupVersionKind(r.Type, r.APIVersion)
@@ -118,9 +123,9 @@ func (offlineTarget) Examine(_ context.Context, ref extension.Ref, _ extension.I
 // Capabilities implements [ReleaseTarget].
 func (offlineTarget) Capabilities(context.Context) (Capabilities, error) { return Capabilities{}, nil }
 
-// Identify implements [ReleaseTarget].
-func (t offlineTarget) Identify(ctx context.Context, o *unstructured.Unstructured, owner core.ID) (extension.Ref, error) {
-	return t.target.Identify(ctx, o, owner)
+// Reference implements [ReleaseTarget].
+func (t offlineTarget) Reference(ctx context.Context, o *unstructured.Unstructured, owner core.ID) (extension.Ref, error) {
+	return t.target.Reference(ctx, o, owner)
 }
 
 // Lookup implements [ReleaseTarget].

@@ -39,9 +39,7 @@ func TestReapplyListsOnceAndWritesOnlyChanges(t *testing.T) {
 		resources := make([]extension.Resource, many)
 		for i := range many {
 			resources[i] = value(i)
-			nameOnly := resources[i]
-			nameOnly.Unevaluated = []string{"/"}
-			if _, err := target.Preview(ctx, nameOnly); err != nil {
+			if _, err := target.Identify(ctx, resources[i]); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -12,13 +12,39 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Preview implements [extension.Target]. It performs a server-side dry run if all properties are known, and
-// otherwise only identifies the object.
+// Identify implements [extension.Target]. The object is never sent, so the guard checks only its name.
+func (t *Target) Identify(ctx context.Context, r extension.Resource) (extension.State, error) {
+	t = t.inBatch(r.Batch)
+	a, err := t.buildHandle(ctx, r, false)
+	if err != nil {
+		return extension.State{}, err
+	}
+	if err := t.admit(ctx, a, extension.Access{Write: !r.Existing}); err != nil {
+		return extension.State{}, err
+	}
+
+	if !r.Existing {
+		t.expect(ctx, a)
+	}
+	return t.state(a, a.object, nil), nil
+}
+
+// inBatch returns the target for the previews of a batch, which may be nil.
+func (t *Target) inBatch(batch *extension.RunCache) *Target {
+	return &Target{c: t.c, namespace: t.namespace, guard: t.guard, cache: t.cache, batch: batch}
+}
+
+// expect notes that the run is going to apply an object.
+func (t *Target) expect(ctx context.Context, a objectHandle) {
+	t.markPending(a.object)
+	t.countForPrefetch(ctx, a)
+}
+
+// Preview implements [extension.Target]. It performs a server-side dry run.
 func (t *Target) Preview(ctx context.Context, r extension.Resource) (extension.State, error) {
 	s, err := t.preview(ctx, r)
 	if r.Tolerant && mayLackDependency(r.Type, err) {
-		r.Unevaluated = []string{"/"}
-		return t.preview(ctx, r)
+		return t.Identify(ctx, r)
 	}
 	return s, err
 }
@@ -35,26 +61,26 @@ func mayLackDependency(resourceType string, err error) bool {
 }
 
 func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.State, error) {
-	t = &Target{c: t.c, namespace: t.namespace, guard: t.guard, cache: t.cache, batch: r.Batch}
+	t = t.inBatch(r.Batch)
 	a, err := t.handleForResource(ctx, r, false)
 	if err != nil {
 		return extension.State{}, err
 	}
-	a.force = r.Reconstruct
-	partial := len(r.Unevaluated) > 0
-	if !r.Existing && (partial || !r.PreviewOnly) { // A run that only previews has identified the object before.
-		t.markPending(a.object)
-		t.countForPrefetch(ctx, a)
+
+	reconstruct := r.Mode == extension.Reconstruct
+	a.force = reconstruct
+	if r.Mode != extension.WhatIf { // A what-if has identified the object before.
+		t.expect(ctx, a)
 	}
-	if r.Existing || partial || a.kind.resource == "" { // A pending kind has no resource name yet.
+	if a.kind.resource == "" { // A pending kind has no resource name yet.
 		return t.state(a, a.object, nil), nil
 	}
-	if !r.Reconstruct {
+	if !reconstruct {
 		if _, err := t.requireDeclared(ctx, a, r); err != nil {
 			return extension.State{}, err
 		}
 	}
-	if r.PreviewOnly {
+	if r.Mode == extension.WhatIf {
 		return t.previewAsApplied(ctx, a)
 	}
 	live, err := t.readForPreview(ctx, a)
@@ -62,11 +88,11 @@ func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.S
 		return extension.State{}, err
 	}
 	// An earlier run may not have required a condition.
-	if r.Reconstruct && live != nil && readiness.Required(a.object) == "" && readiness.Required(live) == readiness.Ready {
+	if reconstruct && live != nil && readiness.Required(a.object) == "" && readiness.Required(live) == readiness.Ready {
 		r.Properties = a.require(readiness.Ready, r.Properties)
 	}
 	s, err := t.previewApply(ctx, a, live, false)
-	if r.Reconstruct {
+	if reconstruct {
 		s.Sent = r.Properties
 	}
 	return s, err

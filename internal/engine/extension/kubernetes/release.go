@@ -25,9 +25,9 @@ type ReleaseTarget interface {
 	extension.Target
 	// Capabilities returns what the cluster serves.
 	Capabilities(ctx context.Context) (Capabilities, error)
-	// Identify returns the reference of an object that the guard allows writing. Its kind need not be served yet, and it has a
+	// Reference returns the reference of an object that the guard allows writing. Its kind need not be served yet, and it has a
 	// namespace unless it is cluster-scoped.
-	Identify(ctx context.Context, o *unstructured.Unstructured, owner core.ID) (extension.Ref, error)
+	Reference(ctx context.Context, o *unstructured.Unstructured, owner core.ID) (extension.Ref, error)
 	// Lookup returns an object, or a list if the name is empty. It returns nil if the object or its kind does not exist.
 	Lookup(ctx context.Context, apiVersion, kind, namespace, name string) (map[string]any, error)
 	// CheckCreation returns the error with which an object would be refused if its owner deleted and created it. It changes nothing.
@@ -54,8 +54,8 @@ func ResolveForRelease(ctx context.Context, resolver extension.Resolver, scope e
 	return resolveAs[ReleaseTarget](ctx, resolver, nil, scope)
 }
 
-// Identify implements [ReleaseTarget].
-func (t *Target) Identify(ctx context.Context, o *unstructured.Unstructured, owner core.ID) (extension.Ref, error) {
+// Reference implements [ReleaseTarget].
+func (t *Target) Reference(ctx context.Context, o *unstructured.Unstructured, owner core.ID) (extension.Ref, error) {
 	gvk := o.GroupVersionKind()
 	a := objectHandle{gvk: gvk, object: o, description: describe(gvk, o.GetNamespace(), o.GetName())}
 	return t.c.ref(o, owner), t.authorize(ctx, a, extension.Access{Write: true, Object: o.Object})

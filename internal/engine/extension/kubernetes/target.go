@@ -68,9 +68,9 @@ func (a objectHandle) manager() string {
 	return fieldManager
 }
 
-// handleForResource builds the desired object, without owner metadata. If the same run defines its kind, it
+// buildHandle builds the desired object, without owner metadata. If the same run defines its kind, it
 // waits for the kind if wait is set, and otherwise uses the pending definition.
-func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wait bool) (objectHandle, error) {
+func (t *Target) buildHandle(ctx context.Context, r extension.Resource, wait bool) (objectHandle, error) {
 	gvk, err := groupVersionKind(r.Type, r.APIVersion)
 	if err == nil && gvk.Version == "" {
 		err = core.Errorf(core.CodeInvalidTemplate, "the type %q has no version: use %s@v1, or set apiVersion", r.Type, r.Type)
@@ -78,7 +78,7 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 	if err != nil {
 		return objectHandle{}, err
 	}
-	gvk, k, err := t.lookupKind(ctx, gvk, r.PreviewOnly)
+	gvk, k, err := t.lookupKind(ctx, gvk, r.Mode == extension.WhatIf)
 	if isNotServed(err) {
 		if pending, ok := t.pendingKind(gvk); ok && wait {
 			gvk, k, err = t.awaitKind(ctx, gvk, r.Hooks)
@@ -95,17 +95,30 @@ func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wa
 	}
 	a := t.newHandle(gvk, k, o)
 	a.owner, a.hooks, a.conflicts, a.hashKey = r.Owner, r.Hooks, r.Conflicts, r.HashKey
-	access := extension.Access{Write: !r.Existing}
-	if len(r.Unevaluated) == 0 { // An incomplete object is only named, never sent.
-		access.Object = o.Object
-	}
-	if err := t.authorize(ctx, a, access); err != nil {
+	return a, nil
+}
+
+// handleForResource is [Target.buildHandle] for an object that is sent to the cluster, so the guard checks its content too.
+func (t *Target) handleForResource(ctx context.Context, r extension.Resource, wait bool) (objectHandle, error) {
+	a, err := t.buildHandle(ctx, r, wait)
+	if err != nil {
 		return objectHandle{}, err
 	}
-	if _, err := t.c.ConfigID(ctx); err != nil { // References need the cached config ID.
-		return objectHandle{}, fmt.Errorf("%s: %w", a.description, err)
+	if err := t.admit(ctx, a, extension.Access{Write: true, Object: a.object.Object}); err != nil {
+		return objectHandle{}, err
 	}
 	return a, nil
+}
+
+// admit authorizes an access to a desired object, and caches the config ID that its reference needs.
+func (t *Target) admit(ctx context.Context, a objectHandle, access extension.Access) error {
+	if err := t.authorize(ctx, a, access); err != nil {
+		return err
+	}
+	if _, err := t.c.ConfigID(ctx); err != nil {
+		return fmt.Errorf("%s: %w", a.description, err)
+	}
+	return nil
 }
 
 // lookupKind resolves a kind. A run that only previews installs no kinds, so it remembers those that the cluster does not serve.

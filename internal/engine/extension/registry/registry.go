@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/contract"
 	"github.com/radial-project/radial/internal/engine/extension/local"
@@ -204,7 +205,7 @@ func (x *Registry) Process(name string) *local.Process {
 func (x *Registry) Resolve(
 	ctx context.Context, cache *extension.RunCache, s extension.Scope, secrets extension.Secrets,
 ) (extension.Target, error) {
-	if s.Extension == "" || strings.EqualFold(s.Extension, builtinExtension) || extension.IsAzure(s) {
+	if s.Extension == "" || strings.EqualFold(s.Extension, builtinExtension) || azureid.IsScope(s) {
 		if x.o.Base == nil {
 			return nil, core.Errorf(core.CodeTarget, "no cluster is configured: the extension %s cannot be used", builtinExtension).
 				WithTarget(builtinExtension)

@@ -155,7 +155,7 @@ func (r *reader) read(ctx context.Context, manifests []wire.Manifest, symbolPref
 		if err != nil {
 			return nil, err
 		}
-		if o.ref, err = r.cluster.Identify(ctx, o.Unstructured, r.owner); err != nil {
+		if o.ref, err = r.cluster.Reference(ctx, o.Unstructured, r.owner); err != nil {
 			return nil, core.Errorf(core.CodeOf(err), "%s: %w", m.Source, err)
 		}
 		redact.From(ctx).Name(o.ref.ID.String())

@@ -127,7 +127,7 @@ func (r *release) loadState(ctx context.Context) (err error) {
 	secret := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Secret"}}
 	secret.SetNamespace(r.run.Scope.Namespace)
 	secret.SetName(r.options.Name)
-	if _, err = r.cluster.Identify(ctx, secret, r.run.Owner); err != nil || r.state.Placed {
+	if _, err = r.cluster.Reference(ctx, secret, r.run.Owner); err != nil || r.state.Placed {
 		return err
 	}
 	return r.locateStored(ctx)

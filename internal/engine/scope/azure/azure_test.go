@@ -82,7 +82,7 @@ func TestScopeUsesEnvironmentsIdentityBeforeServers(t *testing.T) {
 		if c.environment != "" {
 			s.Environment = environment(c.environment).String()
 		}
-		_, err := b.newResolver(c.server).Resolve(t.Context(), nil, s.WithClouds(source), nil)
+		_, err := b.newResolver(c.server).Resolve(t.Context(), nil, cloudauth.Attach(s, source), nil)
 		caller := ""
 		for _, call := range arm.Calls() {
 			caller += call.Client

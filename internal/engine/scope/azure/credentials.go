@@ -34,7 +34,7 @@ func (i identity) String() string {
 func (f *Finder) identity(ctx context.Context, s extension.Scope) (identity, error) {
 	missing := errors.New("the run has no environment")
 	if s.Environment != "" {
-		a, err := s.AzureIdentity(ctx)
+		a, err := cloudauth.AzureOfScope(ctx, s)
 		if !core.IsCode(err, core.CodeForbidden) && !core.IsCode(err, core.CodeNotFound) {
 			return identity{a}, err
 		}

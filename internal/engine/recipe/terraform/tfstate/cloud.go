@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // These limit the number and the length of the IDs that [Content.CloudResources] returns.
@@ -52,7 +52,7 @@ func isAzureResource(resourceType string, a cloudAttributes) bool {
 func (c Content) CloudResources(isSecret func(string) bool) (ids []string) {
 	c.eachManaged([]string{"azurerm", "azapi", "aws", "google"}, func(resourceType string, a cloudAttributes) {
 		id := cloudID(resourceType, a)
-		if _, err := extension.ParsePublicID(id); err == nil && len(ids) < maxCloudResources && len(id) <= maxCloudID &&
+		if _, err := azureid.ParsePublicID(id); err == nil && len(ids) < maxCloudResources && len(id) <= maxCloudID &&
 			!isSecret(a.ID) && !isSecret(a.Name) && !isSecret(a.ARN) && !isSecret(a.Project) {
 			ids = append(ids, id)
 		}
@@ -64,7 +64,7 @@ func (c Content) CloudResources(isSecret func(string) bool) (ids []string) {
 func cloudID(resourceType string, a cloudAttributes) string {
 	arn := strings.SplitN(a.ARN, ":", 6) // arn:partition:service:region:account:resource
 	switch {
-	case isAzureResource(resourceType, a) && extension.IsARMID(a.ID):
+	case isAzureResource(resourceType, a) && azureid.IsARMID(a.ID):
 		return a.ID
 	case strings.HasPrefix(resourceType, "aws_") && len(arn) == 6 && a.ID != "":
 		return fmt.Sprintf("/planes/aws/%s/accounts/%s/regions/%s/providers/Terraform.AWS/%s/%s",

@@ -1,4 +1,5 @@
-package extension
+// Package azureid has the IDs and the scopes of the resources of Azure. It has no client of Azure.
+package azureid
 
 import (
 	"context"
@@ -8,22 +9,24 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Azure is the extension of the target for Azure Resource Manager (ARM). Templates do not import it: they declare its
-// resources with their own types. A [Resource] has the [AzureID] as its ID, and the body of its PUT request as its properties.
-const Azure = "Azure"
+// Extension is the extension of the target for Azure Resource Manager (ARM). Templates do not import it: they declare its
+// resources with their own types. A [extension.Resource] has the result of [Parse] as its ID, and the body of its PUT request
+// as its properties.
+const Extension = "Azure"
 
-// InfoAzureResource is the type of the additional information whose id names the Azure resource that an error is about.
-const InfoAzureResource = "azureResource"
+// InfoResource is the type of the additional information whose id names the Azure resource that an error is about.
+const InfoResource = "azureResource"
 
-// AzureScope returns the scope of the Azure resources that are managed with the identity of an environment.
-func AzureScope(environment core.ID) Scope {
-	return Scope{Extension: Azure, Environment: environment.String()}
+// Scope returns the scope of the Azure resources that are managed with the identity of an environment.
+func Scope(environment core.ID) extension.Scope {
+	return extension.Scope{Extension: Extension, Environment: environment.String()}
 }
 
-// IsAzure reports whether a scope is a result of [AzureScope]. A third-party extension of the same name has no environment.
-func IsAzure(s Scope) bool { return s.Extension == Azure && s.Environment != "" }
+// IsScope reports whether a scope is a result of [Scope]. A third-party extension of the same name has no environment.
+func IsScope(s extension.Scope) bool { return s.Extension == Extension && s.Environment != "" }
 
 // azurePlane precedes an ARM ID in inventories and references, whose IDs are all in a plane. Radius has the same form.
 const azurePlane = "/planes/azure/azurecloud"
@@ -34,8 +37,8 @@ func IsARMID(id string) bool {
 	return strings.HasPrefix(lower, "/subscriptions/") || strings.HasPrefix(lower, "/providers/")
 }
 
-// AzureID returns the ID under which the resource with an ARM ID is recorded.
-func AzureID(armID string) (core.ID, error) {
+// Parse returns the ID under which the resource with an ARM ID is recorded.
+func Parse(armID string) (core.ID, error) {
 	id, err := core.ParseID(azurePlane + armID)
 	if err != nil || !IsARMID(armID) || id.IsCollection() || strings.Contains(armID+"/", "/../") || strings.Contains(armID+"/", "/./") {
 		return core.ID{}, core.Errorf(core.CodeInvalidTemplate, "%.300q is not the ID of an Azure resource", armID)
@@ -43,7 +46,7 @@ func AzureID(armID string) (core.ID, error) {
 	return id, nil
 }
 
-// ARMID is the inverse of [AzureID]. It reports false for the ID of any other resource.
+// ARMID is the inverse of [Parse]. It reports false for the ID of any other resource.
 func ARMID(id core.ID) (armID string, ok bool) {
 	if id.Plane != (core.Segment{Type: "azure", Name: "azurecloud"}) {
 		return "", false
@@ -68,14 +71,14 @@ func PublicID(id core.ID) string {
 // ParsePublicID is the inverse of [PublicID].
 func ParsePublicID(text string) (core.ID, error) {
 	if IsARMID(text) {
-		return AzureID(text)
+		return Parse(text)
 	}
 	return core.ParseID(text)
 }
 
-// AzureParent returns the ARM ID of what contains a resource: its parent, the resource that it extends, its group or its
+// Parent returns the ARM ID of what contains a resource: its parent, the resource that it extends, its group or its
 // subscription. It returns "" if there is none.
-func AzureParent(armID string) string {
+func Parent(armID string) string {
 	parts := strings.Split(armID, "/") // Types and names come in pairs after the first, empty part.
 	if len(parts) < 5 {
 		return ""
@@ -86,40 +89,40 @@ func AzureParent(armID string) string {
 	return strings.Join(parts, "/")
 }
 
-// AzureLineage returns the recorded IDs of the resource with an ARM ID and of all that contains it, innermost first. It returns
+// Lineage returns the recorded IDs of the resource with an ARM ID and of all that contains it, innermost first. It returns
 // nil for any other text.
-func AzureLineage(armID string) (ids []core.ID) {
-	for ; IsARMID(armID); armID = AzureParent(armID) {
-		if id, err := AzureID(armID); err == nil {
+func Lineage(armID string) (ids []core.ID) {
+	for ; IsARMID(armID); armID = Parent(armID) {
+		if id, err := Parse(armID); err == nil {
 			ids = append(ids, id)
 		}
 	}
 	return ids
 }
 
-// AzureParents is [AzureLineage] without the resource itself, its group and its subscription.
-func AzureParents(armID string) (ids []core.ID) {
-	return slices.DeleteFunc(AzureLineage(AzureParent(armID)), func(id core.ID) bool { return !id.IsResource() })
+// Parents is [Lineage] without the resource itself, its group and its subscription.
+func Parents(armID string) (ids []core.ID) {
+	return slices.DeleteFunc(Lineage(Parent(armID)), func(id core.ID) bool { return !id.IsResource() })
 }
 
-// AzureContains reports whether the resource with one ARM ID is deleted together with that of another.
-func AzureContains(outer, inner string) bool {
+// Contains reports whether the resource with one ARM ID is deleted together with that of another.
+func Contains(outer, inner string) bool {
 	return strings.HasPrefix(strings.ToLower(inner), strings.ToLower(outer)+"/")
 }
 
-// AzureGroupType is the type of Azure's resource groups, whose IDs do not name it.
-const AzureGroupType = "Microsoft.Resources/resourceGroups"
+// GroupType is the type of Azure's resource groups, whose IDs do not name it.
+const GroupType = "Microsoft.Resources/resourceGroups"
 
-// AzureName returns the type and the name in an ARM ID as a template writes them, such as Microsoft.Sql/servers/databases and
+// Name returns the type and the name in an ARM ID as a template writes them, such as Microsoft.Sql/servers/databases and
 // shop/orders.
-func AzureName(armID string) (resourceType, name string) {
+func Name(armID string) (resourceType, name string) {
 	var types, names []string
 	parts := strings.Split(armID, "/")
 	for i := 1; i+1 < len(parts); i += 2 {
 		switch {
 		case strings.EqualFold(parts[i], "providers"):
 			types, names = []string{parts[i+1]}, nil
-		case i == 1 || i == 3 && strings.EqualFold(parts[1], "subscriptions"):
+		case i == 1 || (i == 3 && strings.EqualFold(parts[1], "subscriptions")):
 			types, names = []string{"Microsoft.Resources", parts[i]}, []string{parts[i+1]}
 		default:
 			types, names = append(types, parts[i]), append(names, parts[i+1])
@@ -128,10 +131,10 @@ func AzureName(armID string) (resourceType, name string) {
 	return strings.Join(types, "/"), strings.Join(names, "/")
 }
 
-// DescribeAzure names the resource with an ARM ID for a message.
-func DescribeAzure(armID string) string {
-	resourceType, name := AzureName(armID)
-	if strings.EqualFold(resourceType, AzureGroupType) {
+// Describe names the resource with an ARM ID for a message.
+func Describe(armID string) string {
+	resourceType, name := Name(armID)
+	if strings.EqualFold(resourceType, GroupType) {
 		return "resource group " + strconv.Quote(name)
 	}
 	return resourceType + " " + strconv.Quote(name)
@@ -146,7 +149,7 @@ const (
 
 // KeptWith returns the way in which a resource is kept whose parent, which has an ARM ID, is kept.
 func KeptWith(parent string, keep deletion.Keep) deletion.Keep {
-	return deletion.Keep("it stays with " + DescribeAzure(parent) + ", which is left because " + string(keep))
+	return deletion.Keep("it stays with " + Describe(parent) + ", which is left because " + string(keep))
 }
 
 // FunctionArguments is the entry of an action's arguments that holds those of a template function.
@@ -154,6 +157,6 @@ const FunctionArguments = "functionArguments"
 
 // DescribeSubscription evaluates a template function that describes Azure, such as pickZones, in the subscription of a reference.
 // The result is no secret.
-func DescribeSubscription(ctx context.Context, t Target, subscription Ref, function string, args []any) (any, error) {
+func DescribeSubscription(ctx context.Context, t extension.Target, subscription extension.Ref, function string, args []any) (any, error) {
 	return t.Invoke(ctx, subscription, function, map[string]any{FunctionArguments: append([]any{}, args...)})
 }
