@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -95,76 +94,46 @@ func Kinds() map[string]resource.Kind {
 	}}}
 }
 
-// Lister is the part of the store that [Assignments] needs.
-type Lister interface {
-	List(ctx context.Context, q store.Query) (store.Page, error)
-}
-
-// Assignments caches the role assignments of a store. It checks the change feed on every request and reloads
-// them when one has changed, so that a decision never uses data that the process already knows to be stale.
+// Assignments caches the role assignments of a store. It reloads them when one has changed, so that a decision never uses
+// data that the process already knows to be stale.
 type Assignments struct {
-	store     Lister
+	store     store.Lister
 	static    []Assignment
 	onInvalid func(core.ID, error)
-
-	mu     sync.Mutex
-	feed   *changefeed.Subscription
-	grants *Grants // nil until loaded, and after a change
+	grants    *changefeed.Cache[*Grants]
 }
 
 // NewAssignments returns a cache of the assignments in s, whose changes must be published to b. The static
 // assignments come from the server's configuration and always apply. A stored assignment that cannot be parsed
 // grants nothing and is reported to onInvalid, which may be nil.
-func NewAssignments(s Lister, b *changefeed.Broker, onInvalid func(core.ID, error), static ...Assignment) *Assignments {
+func NewAssignments(s store.Lister, b *changefeed.Broker, onInvalid func(core.ID, error), static ...Assignment) *Assignments {
 	if onInvalid == nil {
 		onInvalid = func(core.ID, error) {}
 	}
-	return &Assignments{store: s, feed: b.Subscribe(0), onInvalid: onInvalid, static: static}
+
+	a := &Assignments{store: s, onInvalid: onInvalid, static: static}
+	a.grants = changefeed.NewCache(b, changefeed.Source[*Grants]{Concerns: changesAssignment, Load: a.load})
+	return a
 }
 
-var canceledContext = func() context.Context {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return ctx
-}()
-
 // Grants returns a snapshot of the current assignments.
-func (a *Assignments) Grants(ctx context.Context) (*Grants, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for {
-		batch, err := a.feed.Next(canceledContext) // The canceled context keeps Next from blocking.
-		if err != nil {
-			break
-		}
-		if batch.Reset || slices.ContainsFunc(batch.Changes, changesAssignment) {
-			a.grants = nil
-		}
-	}
-	if a.grants != nil {
-		return a.grants, nil
-	}
+func (a *Assignments) Grants(ctx context.Context) (*Grants, error) { return a.grants.Get(ctx) }
+
+func (a *Assignments) load(ctx context.Context) (*Grants, error) {
 	all := slices.Clone(a.static)
-	for q := (store.Query{Type: TypeRoleAssignment, Limit: 500}); ; {
-		page, err := a.store.List(ctx, q)
+	for r, err := range store.All(ctx, a.store, store.Query{Type: TypeRoleAssignment}) {
 		if err != nil {
 			return nil, core.Errorf(core.CodeUnavailable, "cannot read the role assignments to authorize the request: %w", err)
 		}
-		for _, r := range page.Resources {
-			as, err := parseAssignment(r.ID, r.Properties)
-			if err != nil {
-				a.onInvalid(r.ID, err)
-				continue
-			}
-			all = append(all, as)
+
+		assignment, err := parseAssignment(r.ID, r.Properties)
+		if err != nil {
+			a.onInvalid(r.ID, err)
+			continue
 		}
-		if page.Next == "" {
-			break
-		}
-		q.After = page.Next
+		all = append(all, assignment)
 	}
-	a.grants = newGrants(all)
-	return a.grants, nil
+	return newGrants(all), nil
 }
 
 func changesAssignment(c store.Change) bool {

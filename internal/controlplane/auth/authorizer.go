@@ -9,11 +9,12 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/audit"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // Store is the part of the store that an [Authorizer] needs.
 type Store interface {
-	Lister
+	store.Lister
 	Get(ctx context.Context, id core.ID) (core.Resource, *core.Operation, error)
 	Operation(ctx context.Context, id string) (core.Operation, error)
 }

@@ -28,11 +28,13 @@ const minListPause = 50 * time.Millisecond
 
 // index holds what is known about every owner. The first use reads all of them, and each later one only those that have changed.
 type index struct {
+	// mu is held while the owners are used, because they are too many to copy for each change.
 	mu extension.Mutex
-	// changes is nil while all owners must be read.
-	changes *changefeed.Subscription
-	owners  map[string]indexed
+	// owners is nil until the first use.
+	owners *changefeed.Cache[ownersByKey]
 }
+
+type ownersByKey map[string]indexed
 
 // indexed is an owner in the index. It is small, because most owners have nothing to report.
 type indexed struct {
@@ -48,7 +50,7 @@ type indexed struct {
 	unchecked string
 }
 
-func (x *index) put(r core.Resource) {
+func (owners ownersByKey) put(r core.Resource) {
 	state := baseline.StateOf(r)
 	report := storedReport(r, state)
 	e := indexed{
@@ -65,7 +67,7 @@ func (x *index) put(r core.Resource) {
 	} else if state.Unreachable {
 		e.unchecked = "the credentials for some of its objects are not stored"
 	}
-	x.owners[r.ID.Key()] = e
+	owners[r.ID.Key()] = e
 }
 
 // Question selects the content of an [arm.DriftList].
@@ -105,13 +107,6 @@ func (s *Service) List(ctx context.Context, q Question) (arm.DriftList, error) {
 			return list, nil
 		}
 	}
-}
-
-// expired returns a context with which a subscription does not block.
-func expired() context.Context {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return ctx
 }
 
 // reports returns the present answer to a question.
@@ -165,18 +160,24 @@ func (s *Service) membersOf(ctx context.Context, subject core.ID, wanted func(in
 		return nil, err
 	}
 	defer x.mu.Unlock()
-	if err := s.catchUp(context.WithoutCancel(ctx)); err != nil { // A caller who gives up must not waste the work.
-		x.changes = nil
+
+	if x.owners == nil {
+		source := changefeed.Source[ownersByKey]{Concerns: changesResource, Load: s.loadOwners, Update: s.updateOwners}
+		x.owners = changefeed.NewCache(s.o.Feed, source)
+	}
+	owners, err := x.owners.Get(context.WithoutCancel(ctx)) // A caller who gives up must not waste the work.
+	if err != nil {
 		return nil, err
 	}
+
 	subjectKey := subject.Key()
-	for key, e := range x.owners {
+	for key, e := range owners {
 		if !wanted(e) {
 			continue
 		}
 		found := subject.IsZero()
 		for depth := 0; !found && key != "" && depth <= resource.MaxRecipeDepth; depth++ {
-			found, key = named[key] || slices.Contains(x.owners[key].within, subjectKey), x.owners[key].parent
+			found, key = named[key] || slices.Contains(owners[key].within, subjectKey), owners[key].parent
 		}
 		if found {
 			all = append(all, e)
@@ -204,56 +205,38 @@ func (s *Service) namedBy(ctx context.Context, subject core.ID) (map[string]bool
 	return named, err
 }
 
-func (s *Service) catchUp(ctx context.Context) error {
-	x, changed := &s.index, map[string]core.ID{}
-	for x.changes != nil {
-		batch, err := x.changes.Next(expired())
-		if err != nil {
-			break
-		}
-		if batch.Reset {
-			x.changes = nil
-		}
-		for _, c := range batch.Changes {
-			if _, listed := x.owners[c.ID.Key()]; c.Kind == store.ChangeState && (listed || s.owns(c.ID)) {
-				changed[c.ID.Key()] = c.ID
+func changesResource(c store.Change) bool { return c.Kind == store.ChangeState && c.ID.IsResource() }
+
+func (s *Service) loadOwners(ctx context.Context) (ownersByKey, error) {
+	owners := ownersByKey{}
+	for _, name := range s.ownerTypes() {
+		for r, err := range store.All(ctx, s.o.Store, store.Query{Type: name}) {
+			if err != nil {
+				return nil, err
 			}
+			owners.put(r)
 		}
 	}
-	if x.changes == nil {
-		return s.readAll(ctx)
-	}
-	for key, id := range changed {
-		r, _, err := s.o.Store.Get(ctx, id)
-		if core.IsCode(err, core.CodeNotFound) {
-			delete(x.owners, key)
-		} else if err != nil {
-			return err
-		} else {
-			x.put(r)
-		}
-	}
-	return nil
+	return owners, nil
 }
 
-func (s *Service) readAll(ctx context.Context) error {
-	x := &s.index
-	x.changes, x.owners = s.o.Feed.SubscribeFromNow(), map[string]indexed{}
-	for _, name := range s.ownerTypes() {
-		for q := (store.Query{Type: name, Limit: 500}); ; {
-			page, err := s.o.Store.List(ctx, q)
-			if err != nil {
-				return err
-			}
-			for _, r := range page.Resources {
-				x.put(r)
-			}
-			if q.After = page.Next; q.After == "" {
-				break
-			}
+func (s *Service) updateOwners(ctx context.Context, owners ownersByKey, changed []core.ID) (ownersByKey, error) {
+	for _, id := range changed {
+		if _, listed := owners[id.Key()]; !listed && !s.owns(id) {
+			continue
+		}
+
+		r, _, err := s.o.Store.Get(ctx, id)
+		switch {
+		case core.IsCode(err, core.CodeNotFound):
+			delete(owners, id.Key())
+		case err != nil:
+			return nil, err
+		default:
+			owners.put(r)
 		}
 	}
-	return nil
+	return owners, nil
 }
 
 // awaitRepair returns the report of an owner when the repair in the given one has ended, or when ctx is done.

@@ -66,7 +66,7 @@ func (a Admission) Bind(op *core.Operation) {
 // A plan stays used if the process ends in between, or if it is unknown whether accept has committed.
 func (a Admission) Commit(ctx context.Context, op *core.Operation, accept func() error) error {
 	if !a.environment.IsZero() {
-		defer a.s.policies.note(a.environment)
+		defer a.s.o.Feed.Invalidate(a.environment)
 	}
 	r := a.plan
 	if r == nil {
@@ -91,7 +91,7 @@ func (a Admission) Commit(ctx context.Context, op *core.Operation, accept func()
 		return err
 	}
 	undoErr := a.s.update(ctx, r, func() error {
-		r.summary, r.row.Secrets = before.summary, before.row.Secrets
+		r.summary, r.row.Sealed = before.summary, before.row.Sealed
 		return nil
 	})
 	if undoErr != nil {

@@ -30,6 +30,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/records"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
@@ -51,8 +52,6 @@ const (
 	server    = "radial"
 )
 
-var localPlane = core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
-
 // Options configures a [Service]. All fields but AuthorsGovern are required.
 type Options struct {
 	Store  store.Store
@@ -72,14 +71,22 @@ type Options struct {
 // Service keeps the plans of a control plane. It is safe for concurrent use, also by several processes.
 type Service struct {
 	o        Options
-	policies *policyCache
+	table    records.Table[summary]
+	policies *changefeed.Cache[Policies]
 	// running is the applied plan that an operation has read last. The operations of one plan follow each other.
 	running atomic.Pointer[record]
 }
 
 // New returns a Service.
 func New(o Options) *Service {
-	return &Service{o: o, policies: &policyCache{o: o, feed: o.Feed.Subscribe(0), stale: true}}
+	s := &Service{o: o}
+	s.table = records.Table[summary]{Type: Type, Noun: "stored plan", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
+	s.policies = changefeed.NewCache(o.Feed, changefeed.Source[Policies]{
+		Concerns: changesPolicies,
+		Load:     s.loadPolicies,
+		Update:   s.updatePolicies,
+	})
+	return s
 }
 
 // IsPlan reports whether id is that of a plan.

@@ -5,14 +5,12 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/store/changefeed"
 )
 
 // level is the value of an environment's property approval. Higher levels demand more.
@@ -56,6 +54,8 @@ func (p policy) demands(changes, destroys bool) bool { return destroys || change
 // Policies is an immutable view of the environments that demand approval.
 type Policies struct {
 	byKey map[string]policy
+	// packs holds the recipe packs of every environment that has some, by its key.
+	packs map[string][]core.ID
 	// packUsers counts the environments that use a recipe pack, by its key.
 	packUsers map[string]int
 	// plansExist is false if no plan has been stored.
@@ -140,128 +140,114 @@ func (s *Service) policiesOf(ctx context.Context, policies Policies, resources .
 	return policies.of(ids...), err
 }
 
-// policyCache follows the change feed as the role assignments do, so that a write reads nothing to learn that it needs no plan.
-type policyCache struct {
-	o Options
+// Policies returns the current policies. They are cached, so that a write reads nothing to learn that it needs no plan.
+func (s *Service) Policies(ctx context.Context) (Policies, error) { return s.policies.Get(ctx) }
 
-	mu      sync.Mutex
-	feed    *changefeed.Subscription
-	current Policies
-	// packs holds the recipe packs of every environment that has some, by its key.
-	packs map[string][]core.ID
-	// stale means that everything must be read again, and changed holds the environments that must.
-	stale   bool
-	changed []core.ID
-}
+func changesPolicies(c store.Change) bool { return core.IsEnvironment(c.ID.Type()) || IsPlan(c.ID) }
 
-// Policies returns the current policies.
-func (s *Service) Policies(ctx context.Context) (Policies, error) { return s.policies.get(ctx) }
-
-var canceled = func() context.Context {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return ctx
-}()
-
-func (c *policyCache) get(ctx context.Context) (Policies, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for batch, err := c.feed.Next(canceled); err == nil; batch, err = c.feed.Next(canceled) { // Next does not block.
-		c.stale = c.stale || batch.Reset
-		for _, change := range batch.Changes {
-			c.noteLocked(change.ID)
-		}
-	}
-	if c.stale {
-		if err := c.readAll(ctx); err != nil {
-			return Policies{}, err
-		}
-	}
-	for ; len(c.changed) > 0; c.changed = c.changed[1:] {
-		r, _, err := c.o.Store.Get(ctx, c.changed[0])
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
-			return Policies{}, err
-		}
-		next := Policies{maps.Clone(c.current.byKey), maps.Clone(c.current.packUsers), c.current.plansExist}
-		if err := c.set(ctx, next, c.changed[0], r); err != nil {
-			return Policies{}, err
-		}
-		c.current = next
-	}
-	return c.current, nil
-}
-
-// note records a write of this process, which the feed of a shared store reports only later.
-func (c *policyCache) note(id core.ID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.noteLocked(id)
-}
-
-func (c *policyCache) noteLocked(id core.ID) {
-	if core.IsEnvironment(id.Type()) && !slices.ContainsFunc(c.changed, id.Equal) {
-		c.changed = append(c.changed, id)
-	}
-	c.current.plansExist = c.current.plansExist || IsPlan(id)
-}
-
-func (c *policyCache) readAll(ctx context.Context) error {
-	found := Policies{byKey: map[string]policy{}, packUsers: map[string]int{}}
-	c.packs = map[string][]core.ID{}
+func (s *Service) loadPolicies(ctx context.Context) (Policies, error) {
+	found := Policies{byKey: map[string]policy{}, packs: map[string][]core.ID{}, packUsers: map[string]int{}}
 	for _, name := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
-		for q := (store.Query{Type: name, Limit: 500}); ; {
-			page, err := c.o.Store.List(ctx, q)
+		for environment, err := range store.All(ctx, s.o.Store, store.Query{Type: name}) {
 			if err != nil {
-				return err
+				return Policies{}, err
 			}
-			for _, r := range page.Resources {
-				if err := c.set(ctx, found, r.ID, r); err != nil {
-					return err
-				}
+
+			p, err := s.readPolicy(ctx, environment)
+			if err != nil {
+				return Policies{}, err
 			}
-			if q.After = page.Next; q.After == "" {
-				break
-			}
+			found.add(p)
 		}
 	}
-	plans, err := c.o.Store.List(ctx, store.Query{Type: Type, Limit: 1, Fields: store.OnlyID})
-	if err == nil {
-		found.plansExist = len(plans.Resources) > 0
-		c.current, c.stale, c.changed = found, false, nil
-	}
-	return err
+
+	plans, err := s.o.Store.List(ctx, store.Query{Type: Type, Limit: 1, Fields: store.OnlyID})
+	found.plansExist = len(plans.Resources) > 0
+	return found, err
 }
 
-// set records the environment with an id, which is zero if it was deleted. It changes nothing if it fails.
-func (c *policyCache) set(ctx context.Context, in Policies, id core.ID, environment core.Resource) (err error) {
-	key, p := id.Key(), policy{environment: environment.ID, level: levelOf(environment), uses: usesOf(c.o, environment)}
+// updatePolicies returns the policies after some environments and plans have changed.
+func (s *Service) updatePolicies(ctx context.Context, before Policies, changed []core.ID) (Policies, error) {
+	next := before
+	next.plansExist = before.plansExist || slices.ContainsFunc(changed, IsPlan)
+
+	environments := slices.DeleteFunc(changed, IsPlan)
+	if len(environments) == 0 {
+		return next, nil
+	}
+
+	next.byKey = maps.Clone(before.byKey)
+	next.packs = maps.Clone(before.packs)
+	next.packUsers = maps.Clone(before.packUsers)
+	for _, id := range environments {
+		next.remove(id)
+
+		environment, _, err := s.o.Store.Get(ctx, id)
+		if core.IsCode(err, core.CodeNotFound) {
+			continue
+		}
+		if err != nil {
+			return Policies{}, err
+		}
+
+		p, err := s.readPolicy(ctx, environment)
+		if err != nil {
+			return Policies{}, err
+		}
+		next.add(p)
+	}
+	return next, nil
+}
+
+// readPolicy returns the policy of an environment, whose level may be none.
+func (s *Service) readPolicy(ctx context.Context, environment core.Resource) (_ policy, err error) {
+	p := policy{environment: environment.ID, level: levelOf(environment), uses: usesOf(s.o, environment)}
+	if p.level == none {
+		return p, nil
+	}
+
 	for _, used := range p.uses {
-		governs := p.level != none && used.Scope().Equal(id.Scope()) && !recipe.HoldsPack(environment, used)
-		if governs && c.o.AuthorsGovern != nil {
-			if governs, err = c.o.AuthorsGovern(ctx, environment, used); err != nil {
-				return err
+		inSameGroup := used.Scope().Equal(environment.ID.Scope())
+		governs := inSameGroup && !recipe.HoldsPack(environment, used)
+		if governs && s.o.AuthorsGovern != nil {
+			if governs, err = s.o.AuthorsGovern(ctx, environment, used); err != nil {
+				return policy{}, err
 			}
 		}
 		if governs {
 			p.governs = append(p.governs, used)
 		}
 	}
-	if delete(in.byKey, key); p.level != none {
-		in.byKey[key] = p
+	return p, nil
+}
+
+// add enters an environment into a view that is not shared yet.
+func (p Policies) add(e policy) {
+	key := e.environment.Key()
+	if e.level != none {
+		p.byKey[key] = e
 	}
-	for _, pack := range c.packs[key] {
-		if in.packUsers[pack.Key()]--; in.packUsers[pack.Key()] == 0 {
-			delete(in.packUsers, pack.Key())
+
+	for _, used := range e.uses {
+		if recipe.IsPack(used.Type()) && !slices.ContainsFunc(p.packs[key], used.Equal) {
+			p.packs[key] = append(p.packs[key], used)
+			p.packUsers[used.Key()]++
 		}
 	}
-	delete(c.packs, key)
-	for _, used := range p.uses {
-		if recipe.IsPack(used.Type()) && !slices.ContainsFunc(c.packs[key], used.Equal) {
-			c.packs[key] = append(c.packs[key], used)
-			in.packUsers[used.Key()]++
+}
+
+// remove undoes [Policies.add].
+func (p Policies) remove(environment core.ID) {
+	key := environment.Key()
+	for _, pack := range p.packs[key] {
+		p.packUsers[pack.Key()]--
+		if p.packUsers[pack.Key()] == 0 {
+			delete(p.packUsers, pack.Key())
 		}
 	}
-	return nil
+
+	delete(p.packs, key)
+	delete(p.byKey, key)
 }
 
 // usesOf returns the targets of a resource's edges.

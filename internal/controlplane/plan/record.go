@@ -2,10 +2,8 @@ package plan
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
@@ -13,18 +11,20 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/store/records"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
-// A plan is a row of the plane. Its properties are its summary, and its content and its request are sealed. Edges to ids that
-// stand for no resource index the plans: an open plan by its target, and an applied one by the resources that it may refresh.
-
+// These are the sealed parts of a plan's record.
 const (
 	secretContent = "content"
 	secretRequest = "request"
-	indexOpen     = "System.Resources/planTargets"
-	indexApplied  = "System.Resources/planRefreshes"
+)
+
+// indexOpen finds an open plan by its target, and indexApplied an applied one by the resources that it may refresh.
+const (
+	indexOpen    records.Index = "System.Resources/planTargets"
+	indexApplied records.Index = "System.Resources/planRefreshes"
 )
 
 // summary is the part of a plan that lists show, and that changes with its state.
@@ -41,13 +41,9 @@ type summary struct {
 // record is a plan at one version of its row.
 type record struct {
 	summary
-	row core.Resource
+	row records.Row
 	// content is nil until [Service.open] is called.
 	content *content
-}
-
-func indexID(index string, id core.ID) core.ID {
-	return localPlane.Resource(index, fmt.Sprintf("%.16x", sha256.Sum256([]byte(id.Key()))))
 }
 
 func (r *record) target() core.ID {
@@ -57,7 +53,7 @@ func (r *record) target() core.ID {
 
 // owner returns whose the plan is. That of a plan from a released version follows from its summary.
 func (r *record) owner() store.RecordOwner {
-	if owner, ok := store.OwnerOfRecord(r.row); ok {
+	if owner, ok := r.row.Owner(); ok {
 		return owner
 	}
 	owner := store.RecordOwner{Resource: r.target(), Time: r.CreatedAt}
@@ -72,15 +68,12 @@ func (r *record) isOpen() bool {
 	return r.State == arm.PlanReady || r.State == arm.PlanWaiting || r.State == arm.PlanApproved || r.State == arm.PlanRejected
 }
 
-func (s *Service) recordOf(row core.Resource) (*record, error) {
-	r := &record{row: row}
-	if err := json.Unmarshal(row.Properties, &r.summary); err != nil {
-		return nil, core.Errorf(core.CodeInternal, "cannot decode the stored plan %s", row.ID.Name())
-	}
+func (s *Service) recordOf(stored records.Record[summary]) *record {
+	r := &record{summary: stored.Summary, row: stored.Row}
 	if r.isOpen() && !s.o.Now().Before(r.ExpiresAt) {
 		r.State = arm.PlanExpired
 	}
-	return r, nil
+	return r
 }
 
 func notFound(name string) error {
@@ -91,33 +84,22 @@ func (s *Service) read(ctx context.Context, name string) (*record, error) {
 	if len(name) != 2*nameBytes || strings.Trim(name, "0123456789abcdef") != "" {
 		return nil, notFound(name)
 	}
-	row, _, err := s.o.Store.Get(ctx, localPlane.Resource(Type, name))
+	stored, err := s.table.Get(ctx, name)
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil, notFound(name)
 	} else if err != nil {
 		return nil, err
 	}
-	return s.recordOf(row)
+	return s.recordOf(stored), nil
 }
 
 // find returns the plans that an index has for a resource.
-func (s *Service) find(ctx context.Context, index string, id core.ID) (found []*record, _ error) {
-	plans, err := s.o.Store.Dependents(ctx, store.DependentsQuery{Of: indexID(index, id)})
-	if err != nil {
-		return nil, err
+func (s *Service) find(ctx context.Context, index records.Index, id core.ID) (found []*record, _ error) {
+	plans, err := s.table.Find(ctx, index.Key(id))
+	for _, stored := range plans {
+		found = append(found, s.recordOf(stored))
 	}
-	for _, plan := range plans.IDs {
-		if !IsPlan(plan) { // Any resource can have an edge to any id.
-			continue
-		}
-		switch r, err := s.read(ctx, plan.Name()); {
-		case err == nil:
-			found = append(found, r)
-		case !core.IsCode(err, core.CodeNotFound):
-			return nil, err
-		}
-	}
-	return found, nil
+	return found, err
 }
 
 // open reads the content of a plan, and refuses one that does not have the plan's name.
@@ -127,7 +109,7 @@ func (s *Service) open(r *record) error {
 	}
 	var c content
 	text, err := s.unseal(r, secretContent, &c)
-	if err != nil || c.name(text) != r.Name || !r.row.ID.Equal(localPlane.Resource(Type, r.Name)) || c.Subject != r.subject() {
+	if err != nil || c.name(text) != r.Name || !r.row.ID.Equal(s.table.ID(r.Name)) || c.Subject != r.subject() {
 		return core.Errorf(core.CodePlanRefused, "plan %s was edited after it was saved, or its key is lost: delete it and make a new one",
 			r.row.ID.Name())
 	}
@@ -140,12 +122,11 @@ func (s summary) subject() string {
 	return fmt.Sprintf("%q %q %q %q %t %d", s.Kind, s.Target, s.Author, s.Environments, s.Destructive, s.ExpiresAt.Unix())
 }
 
-func (s *Service) unseal(r *record, name string, into any) (text string, _ error) {
-	v, err := s.o.Sealer.Open(r.row.ID, seal.SecretPath(name), r.row.Secrets[name])
+func (s *Service) unseal(r *record, name string, into any) (string, error) {
+	text, err := s.table.Open(r.row, name)
 	if err != nil {
 		return "", err
 	}
-	text, _ = v.(string)
 	return text, document.Unmarshal([]byte(text), into)
 }
 
@@ -156,12 +137,12 @@ func (s *Service) create(ctx context.Context, r *record, request *Request) error
 	if err != nil {
 		return err
 	}
+
+	owner := r.owner()
 	r.Name = r.content.name(string(text))
-	id := localPlane.Resource(Type, r.Name)
-	r.ID, r.row = id.String(), core.Resource{
-		ID: id, APIVersion: "2023-10-01-preview", Location: "global", State: core.StateSucceeded, Secrets: map[string]json.RawMessage{},
-		SystemData: core.SystemData{CreatedAt: r.CreatedAt},
-	}
+	r.row = s.table.NewRow(r.Name, owner)
+	r.ID = r.row.ID.String()
+
 	texts := map[string][]byte{secretContent: text}
 	if request != nil {
 		if texts[secretRequest], err = json.Marshal(request); err != nil {
@@ -169,45 +150,44 @@ func (s *Service) create(ctx context.Context, r *record, request *Request) error
 		}
 	}
 	for name, text := range texts {
-		if r.row.Secrets[name], err = s.o.Sealer.Seal(id, seal.SecretPath(name), string(text)); err != nil {
+		if err := s.table.Seal(&r.row, name, string(text)); err != nil {
 			return err
 		}
 	}
-	owner := r.owner()
-	r.row.Status = owner.Status()
+
 	return s.write(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Of(ctx, owner.Namespace)}), r)
 }
 
 // write stores a plan, or fails with [store.CodeChanged] if its row has changed since it was read.
-func (s *Service) write(ctx context.Context, r *record) (err error) {
-	w := store.Write{Resource: r.row, Expect: r.row.ETag, Now: s.o.Now()}
-	if w.Resource.Properties, err = json.Marshal(r.summary); err != nil {
+func (s *Service) write(ctx context.Context, r *record) error {
+	row := r.row
+	mayStillBeApplied := r.isOpen() && r.State != arm.PlanRejected
+	if !mayStillBeApplied { // Nobody needs its secrets anymore.
+		row = row.Without(secretRequest)
+	}
+
+	row, err := s.table.Put(context.WithoutCancel(ctx), row, r.summary, r.indexKeys()...)
+	if err != nil {
 		return err
 	}
-	edge := func(index string, id core.ID) {
-		w.Edges = append(w.Edges, core.Edge{From: r.row.ID, To: indexID(index, id), Kind: core.EdgeReference})
-	}
+
+	r.row = row
+	return nil
+}
+
+// indexKeys returns the keys by which a plan is found in its present state.
+func (r *record) indexKeys() (keys []records.Key) {
 	switch {
 	case r.isOpen():
-		edge(indexOpen, r.target())
+		keys = append(keys, indexOpen.Key(r.target()))
 	case r.State == arm.PlanApplied:
-		for key := range r.content.Forecasts {
-			if id, err := core.ParseID(key); err == nil {
-				edge(indexApplied, id)
+		for resource := range r.content.Forecasts {
+			if id, err := core.ParseID(resource); err == nil {
+				keys = append(keys, indexApplied.Key(id))
 			}
 		}
 	}
-	if !r.isOpen() || r.State == arm.PlanRejected { // Nobody needs its secrets anymore.
-		w.Resource.Secrets = maps.Clone(r.row.Secrets)
-		delete(w.Resource.Secrets, secretRequest)
-	}
-	s.o.Sealer.Stamp(&w.Resource)
-	row, err := s.o.Sealer.Accept(context.WithoutCancel(ctx), s.o.Store, w)
-	if err == nil {
-		r.row.ETag, r.row.Tenant = row.ETag, row.Tenant
-		s.policies.note(r.row.ID)
-	}
-	return err
+	return keys
 }
 
 // update changes the state of a plan, and calls edit again if it changes concurrently. The plan stays in the quota of its author.
@@ -247,29 +227,8 @@ func (s *Service) end(ctx context.Context, r *record, state, reason string) erro
 // Sweep deletes old plans until ctx is done.
 func (s *Service) Sweep(ctx context.Context) {
 	for core.Sleep(ctx, time.Hour) == nil {
-		if err := s.sweep(ctx); err != nil && ctx.Err() == nil {
+		if err := s.table.Expire(ctx, 2*lifetime); err != nil && ctx.Err() == nil {
 			s.o.Log.Warn("cannot delete old plans; will retry", "error", err.Error())
-		}
-	}
-}
-
-func (s *Service) sweep(ctx context.Context) error {
-	for q := (store.Query{Type: Type, Limit: 100}); ; {
-		page, err := s.o.Store.List(ctx, q)
-		if err != nil {
-			return err
-		}
-		for _, row := range page.Resources {
-			if s.o.Now().Sub(row.SystemData.CreatedAt) < 2*lifetime {
-				continue
-			}
-			_, err := s.o.Store.AcceptDelete(ctx, store.Delete{ID: row.ID, Expect: "*", Now: s.o.Now()})
-			if err != nil && !core.IsCode(err, core.CodeNotFound) {
-				return err
-			}
-		}
-		if q.After = page.Next; q.After == "" {
-			return nil
 		}
 	}
 }

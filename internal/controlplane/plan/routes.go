@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/records"
 )
 
 // maxComment limits the comment of a decision, in bytes.
@@ -73,17 +74,17 @@ func (s API) list(w http.ResponseWriter, r *armhttp.Request) error {
 	err = s.poll(r, func() (bool, error) {
 		out = arm.PlanList{Value: []arm.Plan{}}
 		revision, visible := sha256.New(), visibleTo(r.Context())
-		q := store.Query{Type: Type, Limit: page.Limit, After: page.After}
-		next, err := store.VisitPage(r.Context(), s.o.Store, q, func(row core.Resource, _ []core.Output) error {
-			p, err := s.recordOf(row)
-			if err == nil && (state == "" || strings.EqualFold(state, p.State)) && (target == "" || keyOf(target) == keyOf(p.Target)) && visible(p) {
+		next, err := s.table.VisitPage(r.Context(), page.Limit, page.After, func(stored records.Record[summary]) {
+			p := s.recordOf(stored)
+			hasState := state == "" || strings.EqualFold(state, p.State)
+			hasTarget := target == "" || keyOf(target) == keyOf(p.Target)
+			if hasState && hasTarget && visible(p) {
 				if affected && p.State == arm.PlanWaiting {
 					p.Affected = p.affected(r.Context())
 				}
 				out.Value = append(out.Value, p.Plan)
 				fmt.Fprintln(revision, p.Name, p.State)
 			}
-			return err
 		})
 		out.NextLink, out.Revision = r.NextLink(next), fmt.Sprintf("%.8x", revision.Sum(nil))
 		return out.Revision != r.Query("revision"), err
@@ -101,7 +102,7 @@ func (s API) load(r *armhttp.Request) (*record, error) {
 		return nil, err
 	}
 	const copies = 8
-	return p, budget.From(r.Context()).Need(copies * len(p.row.Secrets[secretContent]))
+	return p, budget.From(r.Context()).Need(copies * len(p.row.Sealed[secretContent]))
 }
 
 func (s API) get(w http.ResponseWriter, r *armhttp.Request) error {
@@ -192,7 +193,7 @@ func (s API) apply(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	if p.row.Secrets[secretRequest] == nil {
+	if p.row.Sealed[secretRequest] == nil {
 		return core.Errorf(core.CodePlanRefused, "the request of plan %s is not stored, as when it has a kubeConfig: "+
 			"send it again, for a template with --plan %[1]s", p.Name)
 	}
@@ -238,7 +239,7 @@ func (s API) delete(w http.ResponseWriter, r *armhttp.Request) error {
 		p.State, p.Deleted = arm.PlanSuperseded, true
 		err = s.write(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous}), p)
 	} else {
-		_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: p.row.ID, Expect: p.row.ETag, Now: s.o.Now()})
+		err = s.table.Remove(ctx, p.row)
 	}
 	if core.IsCode(err, store.CodeChanged) {
 		return core.Errorf(core.CodeConflict, "plan %s has just changed: look at it again", p.Name)

@@ -254,7 +254,7 @@ func byName(all []reclaim.Volume, first bool) map[string]reclaim.Volume {
 
 // pass brings all volumes into the state that they should have, and returns when it must run again at the latest.
 func (k *keeper) pass(ctx context.Context) (next time.Time, failure error) {
-	records, err := k.records.all(ctx)
+	records, err := k.records.Get(ctx)
 	if err != nil {
 		return next, err
 	}

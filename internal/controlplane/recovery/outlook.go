@@ -168,7 +168,7 @@ func (s *Service) serveOutlook(w http.ResponseWriter, r *armhttp.Request) error 
 		q.Environment = id
 	}
 	if !q.Scope.IsZero() || !q.Application.IsZero() || !q.Environment.IsZero() {
-		err = each(ctx, s.o.Store, q, func(member core.Resource, _ []core.Output) error {
+		err = store.VisitAll(ctx, s.o.Store, q, func(member core.Resource, _ []core.Output) error {
 			queue = append(queue, member.ID)
 			return nil
 		})
@@ -257,7 +257,7 @@ func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error
 	if err != nil {
 		return err
 	}
-	records, err := s.records.all(ctx)
+	records, err := s.records.Get(ctx)
 	if err != nil {
 		return err
 	}
@@ -285,7 +285,7 @@ func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error
 		return nil
 	}
 	for _, kind := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
-		if err := each(ctx, s.o.Store, store.Query{Type: kind}, add); err != nil {
+		if err := store.VisitAll(ctx, s.o.Store, store.Query{Type: kind}, add); err != nil {
 			return err
 		}
 	}

@@ -385,8 +385,7 @@ func (s *Service) collect(ctx context.Context, cs *clusters, known []*record, cu
 		}
 		needed, err := cs.needs(ctx, r, known[:i])
 		if err == nil && !needed {
-			_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: r.row.ID, Expect: r.row.ETag, Now: s.o.Now()})
-			s.records.note(r.row.ID)
+			err = s.table.Remove(ctx, r.row)
 		}
 		// A cluster that is not registered may return.
 		if !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, store.CodeChanged) && !errors.Is(err, scope.ErrUnknownCluster) {

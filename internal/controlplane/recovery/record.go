@@ -3,31 +3,27 @@ package recovery
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
-	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/store/changefeed"
-	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/store/records"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
-// A record is a row of the plane, so that it outlives its resource and that resource's group. Its properties are its summary, and its
-// content is sealed. An edge to an id that stands for no resource indexes it by its resource.
+// A record outlives its resource and that resource's group. Its content is its only sealed part.
 const (
 	recordType    = "System.Resources/recoveryRecords"
-	recordIndex   = "System.Resources/recoveryTargets"
 	secretContent = "content"
 )
+
+// recordIndex finds the records of a resource.
+const recordIndex records.Index = "System.Resources/recoveryTargets"
 
 // IsRecord reports whether id is that of a record.
 func IsRecord(id core.ID) bool { return strings.EqualFold(id.Type(), recordType) }
@@ -152,13 +148,7 @@ func manifestOf(all []manifest, r ref) map[string]any {
 type record struct {
 	summary
 	name string
-	row  core.Resource
-}
-
-func recordID(name string) core.ID { return localPlane.Resource(recordType, name) }
-
-func indexID(resource core.ID) core.ID {
-	return localPlane.Resource(recordIndex, fmt.Sprintf("%.16x", sha256.Sum256([]byte(resource.Key()))))
+	row  records.Row
 }
 
 // claimWith returns the recorded claim that has a UID, or nil.
@@ -212,56 +202,34 @@ func (r *record) clusterNames() (names []string) {
 	return slices.Compact(names)
 }
 
-func recordOf(row core.Resource) (*record, error) {
-	r := &record{name: row.ID.Name(), row: row}
-	if err := json.Unmarshal(row.Properties, &r.summary); err != nil {
-		return nil, core.Errorf(core.CodeInternal, "cannot decode the recovery record %s", r.name)
-	}
-	return r, nil
+func recordOf(stored records.Record[summary]) *record {
+	return &record{summary: stored.Summary, name: stored.Row.ID.Name(), row: stored.Row}
 }
 
 // read returns a record, or nil if there is none.
 func (s *Service) read(ctx context.Context, name string) (*record, error) {
-	row, err := s.get(ctx, recordID(name))
-	if err != nil || row.ID.IsZero() {
-		return nil, err
+	stored, err := s.table.Get(ctx, name)
+	if err != nil {
+		return nil, ignoreNotFound(err)
 	}
-	return recordOf(row)
+	return recordOf(stored), nil
 }
 
 func newestFirst(a, b *record) int { return b.Written.Compare(a.Written) }
 
 // recordsOf returns the records of all resources that have had an id, the newest first.
 func (s *Service) recordsOf(ctx context.Context, id core.ID) (all []*record, _ error) {
-	found, err := s.o.Store.Dependents(ctx, store.DependentsQuery{Of: indexID(id)})
-	if err != nil {
-		return nil, err
-	}
-	for _, id := range found.IDs {
-		if !IsRecord(id) { // Any resource can have an edge to any id.
-			continue
-		}
-		r, err := s.read(ctx, id.Name())
-		if err != nil {
-			return nil, err
-		}
-		if r != nil {
-			all = append(all, r)
-		}
+	found, err := s.table.Find(ctx, recordIndex.Key(id))
+	for _, stored := range found {
+		all = append(all, recordOf(stored))
 	}
 	slices.SortFunc(all, newestFirst)
-	return all, nil
-}
-
-func (s *Service) unseal(r *record) ([]byte, error) {
-	v, err := s.o.Sealer.Open(r.row.ID, seal.SecretPath(secretContent), r.row.Secrets[secretContent])
-	text, _ := v.(string)
-	return []byte(text), err
+	return all, err
 }
 
 func (s *Service) open(r *record) (c content, _ error) {
-	text, err := s.unseal(r)
-	if err != nil || document.Unmarshal(text, &c) != nil {
+	text, err := s.table.Open(r.row, secretContent)
+	if err != nil || document.Unmarshal([]byte(text), &c) != nil {
 		return c, core.Errorf(core.CodeConflict, "cannot open the recovery record %s: it is damaged, or its key is lost", r.name)
 	}
 	return c, nil
@@ -274,103 +242,42 @@ func (s *Service) save(ctx context.Context, r *record, c content, known []*recor
 	if err != nil {
 		return core.Errorf(core.CodeInternal, "cannot encode the recovery record of %s", r.Resource.ID)
 	}
-	id, now := recordID(r.name), s.o.Now().UTC()
-	row := core.Resource{ID: id, APIVersion: "2023-10-01-preview", Location: "global", State: core.StateSucceeded}
-	row.SystemData.CreatedAt, r.Written = now, now
+
+	now := s.o.Now().UTC()
+	r.Written = now
 	if len(known) > 0 {
 		newest := known[0]
-		r.Written = newest.Written
-		properties, _ := json.Marshal(r.summary) // Its fields always encode.
-		stored, _ := json.Marshal(newest.summary)
-		if before, _ := s.unseal(newest); newest.name == r.name && bytes.Equal(properties, stored) && bytes.Equal(before, text) {
+		if s.saysTheSame(newest, r, string(text)) {
+			r.Written = newest.Written
 			return nil
 		}
-		if r.Written = now; !now.After(newest.Written) {
+		if !now.After(newest.Written) {
 			r.Written = newest.Written.Add(time.Microsecond)
 		}
 	}
+
+	row := s.table.NewRow(r.name, store.RecordOwner{Resource: r.Resource.ID, Namespace: r.Owner.ClusterNamespace(), Time: now})
 	if i := slices.IndexFunc(known, func(k *record) bool { return k.name == r.name }); i >= 0 {
 		row.ETag = known[i].row.ETag
 	}
-	row.Status = store.RecordOwner{Resource: r.Resource.ID, Namespace: r.Owner.ClusterNamespace(), Time: now}.Status()
-	row.Properties, _ = json.Marshal(r.summary)
-	sealed, err := s.o.Sealer.Seal(id, seal.SecretPath(secretContent), string(text))
-	if err != nil {
+	if err := s.table.Seal(&row, secretContent, string(text)); err != nil {
 		return err
 	}
-	row.Secrets = map[string]json.RawMessage{secretContent: sealed}
-	s.o.Sealer.Stamp(&row)
-	r.row, err = s.o.Sealer.Accept(admission.WithoutQuota(ctx), s.o.Store, store.Write{
-		Resource: row, Expect: row.ETag, Now: now, Edges: []core.Edge{{From: id, To: indexID(r.Resource.ID), Kind: core.EdgeReference}},
-	})
-	s.records.note(id)
+
+	r.row, err = s.table.Put(admission.WithoutQuota(ctx), row, r.summary, recordIndex.Key(r.Resource.ID))
 	return err
 }
 
-// recordCache follows the change feed, so that matching a volume with its record reads nothing.
-type recordCache struct {
-	store store.Store
+// saysTheSame reports whether a stored record differs from next and its encoded content only in the time at which it was written.
+func (s *Service) saysTheSame(stored, next *record, nextContent string) bool {
+	nextSummary := next.summary
+	nextSummary.Written = stored.Written
+	before, _ := json.Marshal(stored.summary) // Its fields always encode.
+	after, _ := json.Marshal(nextSummary)
+	if stored.name != next.name || !bytes.Equal(before, after) {
+		return false
+	}
 
-	mu   sync.Mutex
-	feed *changefeed.Subscription
-	// byName is replaced, never changed. Its records have no content.
-	byName map[string]*record
-	// stale means that everything must be read again, and changed holds the records that must.
-	stale   bool
-	changed map[string]bool
-}
-
-// note records a write of this process, which the feed of a shared store reports only later.
-func (c *recordCache) note(id core.ID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.noteLocked(id)
-}
-
-func (c *recordCache) noteLocked(id core.ID) {
-	if IsRecord(id) && !c.stale {
-		c.changed[id.Name()] = true
-	}
-}
-
-// all returns the records by name. Nobody may change them.
-func (c *recordCache) all(ctx context.Context) (map[string]*record, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	done, cancel := context.WithCancel(ctx)
-	cancel()
-	for batch, err := c.feed.Next(done); err == nil; batch, err = c.feed.Next(done) { // Next does not block.
-		c.stale = c.stale || batch.Reset
-		for _, change := range batch.Changes {
-			c.noteLocked(change.ID)
-		}
-	}
-	if !c.stale && len(c.changed) == 0 {
-		return c.byName, nil
-	}
-	next := map[string]*record{}
-	add := func(row core.Resource, _ []core.Output) error {
-		if r, err := recordOf(row); err == nil { // The volumes of an unreadable record count as having none.
-			r.row = core.Resource{ID: row.ID, ETag: row.ETag}
-			next[r.name] = r
-		}
-		return nil
-	}
-	if c.stale {
-		if err := each(ctx, c.store, store.Query{Type: recordType}, add); err != nil {
-			return nil, err
-		}
-	} else {
-		maps.Copy(next, c.byName)
-		for name := range c.changed {
-			delete(next, name)
-			if row, _, err := c.store.Get(ctx, recordID(name)); err == nil {
-				_ = add(row, nil)
-			} else if !core.IsCode(err, core.CodeNotFound) {
-				return nil, err
-			}
-		}
-	}
-	c.byName, c.stale, c.changed = next, false, map[string]bool{}
-	return next, nil
+	storedContent, err := s.table.Open(stored.row, secretContent)
+	return err == nil && storedContent == nextContent
 }

@@ -42,6 +42,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/telemetry"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/records"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
@@ -77,14 +78,18 @@ type Options struct {
 
 // Service protects and recovers volumes. It is safe for concurrent use, also by several processes.
 type Service struct {
-	o       Options
-	records *recordCache
+	o     Options
+	table records.Table[summary]
+	// records has the records by name and without their content, so that matching a volume with its record reads nothing.
+	// The volumes of an unreadable record count as having none.
+	records *changefeed.Cache[map[string]*record]
 }
 
 // New returns a Service.
 func New(o Options) *Service {
 	o.Cluster = strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
-	return &Service{o: o, records: &recordCache{store: o.Store, feed: o.Feed.Subscribe(0), stale: true}}
+	table := records.Table[summary]{Type: recordType, Noun: "recovery record", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
+	return &Service{o: o, table: table, records: records.NewCache(table, recordOf)}
 }
 
 var localPlane = core.MustParseID("/planes/radius/local")
@@ -145,15 +150,6 @@ func (s *Service) get(ctx context.Context, id core.ID) (core.Resource, error) {
 func (s *Service) present(ctx context.Context, i identity) (r core.Resource, same bool, err error) {
 	r, err = s.get(ctx, i.ID)
 	return r, i.is(r), err
-}
-
-// each calls visit for every row that a query selects.
-func each(ctx context.Context, from store.Lister, q store.Query, visit func(core.Resource, []core.Output) error) (err error) {
-	for q.Limit = 500; ; {
-		if q.After, err = store.VisitPage(ctx, from, q, visit); err != nil || q.After == "" {
-			return err
-		}
-	}
 }
 
 // cluster is a connection with the server's own rights. Its users touch only what an inventory or a record names.

@@ -101,7 +101,7 @@ func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, e
 // clustersOf returns the clusters of the selected records that the caller may have a right to. nil stands for the missing records of
 // volumes in the server's own cluster.
 func (s *Service) clustersOf(ctx context.Context, selected func(*record) bool) ([]string, error) {
-	records, err := s.records.all(ctx)
+	records, err := s.records.Get(ctx)
 	names, reads, governs := map[string]bool{}, auth.Viewer(ctx), auth.May(ctx, auth.Govern)
 	if selected(nil) {
 		names[s.o.Cluster] = true
@@ -195,7 +195,7 @@ func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_
 	if err != nil {
 		return nil, st, err
 	}
-	id := recordID(name)
+	id := s.table.ID(name)
 	switch {
 	case from == nil && !st.operator, from != nil && !st.allows(ctx, auth.Read, from):
 		err = hidden
@@ -338,7 +338,7 @@ func (s *Service) previewUndeletion(ctx context.Context, from *record) (stored c
 		return stored, u, err
 	}
 	e, err := p.prepareExchange(ctx, from, "")
-	return stored, admission.Undeletion{Record: recordID(from.name), Changes: e.changes()}, err
+	return stored, admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes()}, err
 }
 
 // allow returns nil if the caller may write a resource with these properties.

@@ -37,7 +37,7 @@ func (s *Service) adoptAll(ctx context.Context) {
 
 // withoutRecords returns the resources and stacks that have claims or StatefulSets, and no record. It returns nil only with an error.
 func (s *Service) withoutRecords(ctx context.Context) ([]core.ID, error) {
-	records, err := s.records.all(ctx)
+	records, err := s.records.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (s *Service) withoutRecords(ctx context.Context) ([]core.ID, error) {
 	for _, r := range records {
 		recorded[r.Resource.ID.Key()] = true
 	}
-	err = each(ctx, s.o.Store, store.Query{Fields: store.ShownFields}, func(r core.Resource, outputs []core.Output) error {
+	err = store.VisitAll(ctx, s.o.Store, store.Query{Fields: store.ShownFields}, func(r core.Resource, outputs []core.Output) error {
 		if !recorded[r.ID.Key()] && slices.ContainsFunc(outputs, hasVolumes) {
 			found = append(found, r.ID)
 		}
@@ -132,7 +132,7 @@ func (s *Service) collectOf(ctx context.Context, id core.ID) error {
 // sweepDaily deletes the records whose data has gone unnoticed, such as claims that were left behind while the window was off.
 func (s *Service) sweepDaily(ctx context.Context) {
 	for delay := time.Hour; core.Sleep(ctx, delay) == nil; delay = 24 * time.Hour {
-		records, err := s.records.all(ctx)
+		records, err := s.records.Get(ctx)
 		seen := map[string]bool{}
 		for _, r := range records {
 			if id := r.Resource.ID; !seen[id.Key()] {
