@@ -118,33 +118,42 @@ func storedBytes(r store.AuditRecord) int64 {
 // retained bytes rather than the deleted ones, so replicas that trim at the same time do not delete more than
 // one would.
 func trim(ctx context.Context, s store.Audit, limit int64) (deleted int, err error) {
+	pages := store.AuditPages(ctx, s, store.AuditQuery{Limit: trimPage})
 	sizes := map[partition]int64{}
-	err = eachPage(ctx, s, func(records []store.AuditRecord) error {
-		for _, r := range records {
+	for page, err := range pages {
+		if err != nil {
+			return 0, err
+		}
+		for _, r := range page.Records {
 			sizes[partitionOf(r)] += storedBytes(r)
 		}
-		return nil
-	})
-	ceiling, exceeded := fairCeiling(slices.Sorted(maps.Values(sizes)), limit)
-	if err != nil || !exceeded {
-		return 0, err
 	}
+
+	ceiling, exceeded := fairCeiling(slices.Sorted(maps.Values(sizes)), limit)
+	if !exceeded {
+		return 0, nil
+	}
+
 	clear(sizes)
-	err = eachPage(ctx, s, func(records []store.AuditRecord) error {
+	for page, err := range pages {
+		if err != nil {
+			return deleted, err
+		}
+
 		var excess []int64
-		for _, r := range records {
+		for _, r := range page.Records {
 			p := partitionOf(r)
-			if sizes[p] += storedBytes(r); sizes[p] > ceiling {
+			sizes[p] += storedBytes(r)
+			if sizes[p] > ceiling {
 				excess = append(excess, r.Seq)
 			}
 		}
 		if err := s.DeleteAudit(ctx, excess); err != nil {
-			return err
+			return deleted, err
 		}
 		deleted += len(excess)
-		return nil
-	})
-	return deleted, err
+	}
+	return deleted, nil
 }
 
 // fairCeiling returns the greatest size to which the ascending sizes can be
@@ -157,18 +166,4 @@ func fairCeiling(sizes []int64, limit int64) (int64, bool) {
 		limit -= size
 	}
 	return 0, false
-}
-
-// eachPage visits all records, the newest first.
-func eachPage(ctx context.Context, s store.Audit, visit func([]store.AuditRecord) error) error {
-	for q := (store.AuditQuery{Limit: trimPage}); ; {
-		page, err := s.AuditRecords(ctx, q)
-		if err != nil {
-			return err
-		}
-		if err := visit(page.Records); err != nil || page.Next == "" {
-			return err
-		}
-		q.After = page.Next
-	}
 }

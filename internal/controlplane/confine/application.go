@@ -37,18 +37,16 @@ func (g *guard) groupsWithApplicationIn(ctx context.Context, namespace string) (
 	}
 	groups := map[string][]core.ID{}
 	q := store.Query{Type: application.TypeApplicationNext, Environment: g.environment, Limit: 200}
-	for more := true; more; more = q.After != "" {
-		var err error
-		q.After, err = store.VisitPage(ctx, g.policy.Store, q, func(r core.Resource, _ []core.Output) error {
-			if name := recipe.NamespaceOf(propertiesOf(r)); name != "" && !r.Implicit {
-				groups[name] = append(groups[name], r.ID.Scope())
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
+	err := store.VisitAll(ctx, g.policy.Store, q, func(r core.Resource, _ []core.Output) error {
+		if name := recipe.NamespaceOf(propertiesOf(r)); name != "" && !r.Implicit {
+			groups[name] = append(groups[name], r.ID.Scope())
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
+
 	g.applicationGroups = groups
 	return groups[namespace], nil
 }

@@ -108,23 +108,19 @@ func (r *ruleReport) examineAll(ctx context.Context) error {
 
 // each visits the resources of a query.
 func (r *ruleReport) each(ctx context.Context, q store.Query, visit func(context.Context, core.Resource) error) error {
-	for q.Limit = 200; ; {
-		page, err := r.checker.provider.Store.List(ctx, q)
+	q.Limit = 200
+	for one, err := range store.All(ctx, r.checker.provider.Store, q) {
 		if err != nil {
 			return err
 		}
-		for _, one := range page.Resources {
-			if len(r.Resources) == maxBreaches || budget.From(ctx).Take(1) == 0 {
-				return errReportFull
-			}
-			if err := visit(ctx, one); err != nil {
-				return err
-			}
+		if len(r.Resources) == maxBreaches || budget.From(ctx).Take(1) == 0 {
+			return errReportFull
 		}
-		if q.After = page.Next; page.Next == "" {
-			return nil
+		if err := visit(ctx, one); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 func (r *ruleReport) selectEnvironment(ctx context.Context, id core.ID) (err error) {

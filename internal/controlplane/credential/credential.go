@@ -134,15 +134,20 @@ func (s *Service) registration(ctx context.Context, cloud cloudauth.Cloud, name 
 
 // registrations returns the credentials of a cloud without their keys.
 func (s *Service) registrations(ctx context.Context, cloud cloudauth.Cloud) (all []registration, err error) {
-	err = s.eachRow(ctx, typeCredential, func(row core.Resource) error {
+	for row, err := range store.All(ctx, s.o.Store, store.Query{Type: typeCredential}) {
+		if err != nil {
+			return nil, err
+		}
+
 		r := registration{row: row}
-		err := json.Unmarshal(row.Properties, &r)
+		if err := json.Unmarshal(row.Properties, &r); err != nil {
+			return nil, err
+		}
 		if r.Cloud == cloud {
 			all = append(all, r)
 		}
-		return err
-	})
-	return all, err
+	}
+	return all, nil
 }
 
 // grant returns the stored grant of an environment for a cloud. It is zero if there is none, and may be of an earlier
@@ -160,12 +165,18 @@ func (s *Service) grant(ctx context.Context, cloud cloudauth.Cloud, environment 
 // grants returns all stored grants by the UID of their credential.
 func (s *Service) grants(ctx context.Context) (map[string][]grant, error) {
 	all := map[string][]grant{}
-	return all, s.eachRow(ctx, typeGrant, func(row core.Resource) error {
+	for row, err := range store.All(ctx, s.o.Store, store.Query{Type: typeGrant}) {
+		if err != nil {
+			return nil, err
+		}
+
 		g := grant{row: row}
-		err := json.Unmarshal(row.Properties, &g)
+		if err := json.Unmarshal(row.Properties, &g); err != nil {
+			return nil, err
+		}
 		all[g.CredentialUID] = append(all[g.CredentialUID], g)
-		return err
-	})
+	}
+	return all, nil
 }
 
 // granted returns the credential that is granted to an environment for a cloud. ok is false if there is none.
@@ -199,19 +210,6 @@ func (s *Service) environment(ctx context.Context, id core.ID) (core.Resource, e
 	}
 	r, _, err := s.o.Store.Get(ctx, id)
 	return r, err
-}
-
-func (s *Service) eachRow(ctx context.Context, resourceType string, visit func(core.Resource) error) error {
-	for q := (store.Query{Type: resourceType, Limit: 500}); ; {
-		page, err := s.o.Store.List(ctx, q)
-		for _, row := range page.Resources {
-			err = cmp.Or(err, visit(row))
-		}
-		if err != nil || page.Next == "" {
-			return err
-		}
-		q.After = page.Next
-	}
 }
 
 // save writes a row that was read as stored, which is zero for a new one.

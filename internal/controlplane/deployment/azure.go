@@ -121,18 +121,12 @@ func (s *Service) mayRead(ctx context.Context, a *request, id core.ID) error {
 func (s *Service) environmentWithScope(ctx context.Context, a *request) (core.ID, error) {
 	var found []core.ID
 	for _, kind := range []string{"Applications.Core/environments", "Radius.Core/environments"} {
-		for q := (store.Query{Scope: a.spec.scope(a.id), Type: kind, Limit: prunePageSize}); ; {
-			page, err := s.o.Store.List(ctx, q)
+		for r, err := range store.All(ctx, s.o.Store, store.Query{Scope: a.spec.scope(a.id), Type: kind, Limit: prunePageSize}) {
 			if err != nil {
 				return core.ID{}, err
 			}
-			for _, r := range page.Resources {
-				if strings.EqualFold(recipe.AzureScope(r), a.spec.Azure.Scope) && s.mayRead(ctx, a, r.ID) == nil {
-					found = append(found, r.ID)
-				}
-			}
-			if q.After = page.Next; page.Next == "" {
-				break
+			if strings.EqualFold(recipe.AzureScope(r), a.spec.Azure.Scope) && s.mayRead(ctx, a, r.ID) == nil {
+				found = append(found, r.ID)
 			}
 		}
 	}

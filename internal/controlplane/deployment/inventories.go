@@ -53,9 +53,5 @@ func ownersByParent(ctx context.Context, rows store.Reader) (owners map[string][
 		}
 		return nil
 	}
-	for q := (store.Query{Fields: store.ShownFields, Limit: inventoryPage}); ; {
-		if q.After, err = store.VisitPage(ctx, rows, q, visit); err != nil || q.After == "" {
-			return owners, err
-		}
-	}
+	return owners, store.VisitAll(ctx, rows, store.Query{Fields: store.ShownFields, Limit: inventoryPage}, visit)
 }

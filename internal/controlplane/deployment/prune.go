@@ -79,13 +79,13 @@ func (s *Service) Prune(ctx context.Context, keep int) (int, error) {
 
 // eachRow visits the rows of a type in all groups.
 func (s *Service) eachRow(ctx context.Context, resourceType string, visit func(core.Resource) error) error {
-	for q := (store.Query{Type: resourceType, Limit: prunePageSize}); ; {
-		page, err := s.o.Store.List(ctx, q)
-		for i := 0; i < len(page.Resources) && err == nil; i++ {
-			err = visit(page.Resources[i])
+	for r, err := range store.All(ctx, s.o.Store, store.Query{Type: resourceType, Limit: prunePageSize}) {
+		if err != nil {
+			return err
 		}
-		if q.After = page.Next; err != nil || q.After == "" {
+		if err := visit(r); err != nil {
 			return err
 		}
 	}
+	return nil
 }

@@ -73,18 +73,16 @@ func (a *API) Register(w http.ResponseWriter, r *armhttp.Request) error {
 // List responds with all registered clusters.
 func (a *API) List(w http.ResponseWriter, r *armhttp.Request) error {
 	clusters := []arm.Cluster{}
-	err := a.eachPage(r.Context(), auth.TypeCluster, func(rows []core.Resource) error {
-		for _, row := range rows {
-			m, err := auth.DecodeMember(row)
-			if err != nil {
-				return err
-			}
-			clusters = append(clusters, a.describe(m))
+	for row, err := range store.All(r.Context(), a.Store, store.Query{Type: auth.TypeCluster}) {
+		if err != nil {
+			return err
 		}
-		return nil
-	})
-	if err != nil {
-		return err
+
+		m, err := auth.DecodeMember(row)
+		if err != nil {
+			return err
+		}
+		clusters = append(clusters, a.describe(m))
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"value": clusters})
 }

@@ -25,14 +25,11 @@ func (a *API) Namespaces(w http.ResponseWriter, r *armhttp.Request) error {
 	}
 	var out arm.ClusterNamespaces
 	for _, typ := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
-		err := a.eachPage(r.Context(), typ, func(environments []core.Resource) error {
-			for _, environment := range environments {
-				addNamespaces(r.Context(), &out, environment, m.Name)
+		for environment, err := range store.All(r.Context(), a.Store, store.Query{Type: typ}) {
+			if err != nil {
+				return err
 			}
-			return nil
-		})
-		if err != nil {
-			return err
+			addNamespaces(r.Context(), &out, environment, m.Name)
 		}
 	}
 	slices.Sort(out.Named)
@@ -63,12 +60,21 @@ func addNamespaces(ctx context.Context, out *arm.ClusterNamespaces, environment 
 // namespaces of those objects. It reads every resource.
 func (a *API) usage(ctx context.Context, cluster string) (users, namespaces []string, err error) {
 	seen := map[string]bool{}
-	err = a.eachPage(ctx, "", func(rows []core.Resource) error {
+	for page, err := range store.Pages(ctx, a.Store, store.Query{}) {
+		if err != nil {
+			return nil, nil, err
+		}
+
+		rows := page.Resources
 		ids := make([]core.ID, len(rows))
 		for i, r := range rows {
 			ids[i] = r.ID
 		}
 		outputs, err := a.Store.OutputsOf(ctx, ids)
+		if err != nil {
+			return nil, nil, err
+		}
+
 		for _, r := range rows {
 			uses := core.SameCluster(r.Owner.Cluster, cluster)
 			for _, o := range append(stackOutputs(r), outputs[r.ID.Key()]...) {
@@ -83,9 +89,8 @@ func (a *API) usage(ctx context.Context, cluster string) (users, namespaces []st
 				users = append(users, r.ID.String())
 			}
 		}
-		return err
-	})
-	return users, slices.Sorted(maps.Keys(seen)), err
+	}
+	return users, slices.Sorted(maps.Keys(seen)), nil
 }
 
 // stackOutputs returns the objects that a stack manages, or nil if r is not a stack.
@@ -100,18 +105,4 @@ func stackOutputs(r core.Resource) (outputs []core.Output) {
 		}
 	}
 	return outputs
-}
-
-// eachPage visits all resources of a type, or of every type if it is empty.
-func (a *API) eachPage(ctx context.Context, resourceType string, visit func([]core.Resource) error) error {
-	for q := (store.Query{Type: resourceType, Limit: 500}); ; {
-		page, err := a.Store.List(ctx, q)
-		if err == nil {
-			err = visit(page.Resources)
-		}
-		if err != nil || page.Next == "" {
-			return err
-		}
-		q.After = page.Next
-	}
 }

@@ -115,26 +115,27 @@ func rank(t arm.CatalogType) int {
 func (s Source) visitEnvironments(ctx context.Context, only core.ID, visit func(core.Resource) error) error {
 	found := false
 	for _, environmentType := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
-		for q, more := (store.Query{Type: environmentType, Limit: 200}), true; more; more = q.After != "" {
-			if !only.IsZero() {
-				q.Name = only.Name()
+		q := store.Query{Type: environmentType, Limit: 200}
+		if !only.IsZero() {
+			q.Name = only.Name()
+		}
+
+		err := store.VisitAll(ctx, s.Store, q, func(r core.Resource, _ []core.Output) error {
+			wanted := only.IsZero() || only.Equal(r.ID)
+			if !wanted || !s.MayRead(r.ID) {
+				return nil
 			}
-			var err error
-			q.After, err = store.VisitPage(ctx, s.Store, q, func(r core.Resource, _ []core.Output) error {
-				if !only.IsZero() && !only.Equal(r.ID) || !s.MayRead(r.ID) {
-					return nil
-				}
-				found = true
-				if err := budget.From(ctx).Need(resource.DecodedBytes(r)); err != nil {
-					return err
-				}
-				return visit(r)
-			})
-			if err != nil {
+			found = true
+			if err := budget.From(ctx).Need(resource.DecodedBytes(r)); err != nil {
 				return err
 			}
+			return visit(r)
+		})
+		if err != nil {
+			return err
 		}
 	}
+
 	if !found && !only.IsZero() {
 		return core.Errorf(core.CodeNotFound, "environment %s does not exist, or you may not read it", only).WithTarget("environment")
 	}

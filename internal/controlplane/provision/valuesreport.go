@@ -19,20 +19,22 @@ const maxReported = 500
 func (c *Controller) ValuesReport(ctx context.Context, mayRead func(core.ID) bool) (arm.ValuesReport, error) {
 	report := arm.ValuesReport{Resources: []arm.UnmergedValues{}}
 	for _, name := range c.provider.Types.Types() {
-		for q, more := (store.Query{Type: name, Limit: 200}), c.provider.Types.Provisioned(name); more; more = q.After != "" {
-			page, err := c.provider.Store.List(ctx, q)
+		if !c.provider.Types.Provisioned(name) {
+			continue
+		}
+
+		for r, err := range store.All(ctx, c.provider.Store, store.Query{Type: name, Limit: 200}) {
 			if err != nil {
 				return report, err
 			}
-			for _, r := range page.Resources {
-				if report.Truncated = len(report.Resources) == maxReported || budget.From(ctx).Take(1) == 0; report.Truncated {
-					return report, nil
-				}
-				if err := c.reportValues(ctx, &report, r, mayRead); err != nil {
-					return report, err
-				}
+
+			report.Truncated = len(report.Resources) == maxReported || budget.From(ctx).Take(1) == 0
+			if report.Truncated {
+				return report, nil
 			}
-			q.After = page.Next
+			if err := c.reportValues(ctx, &report, r, mayRead); err != nil {
+				return report, err
+			}
 		}
 	}
 	return report, nil

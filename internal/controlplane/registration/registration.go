@@ -292,18 +292,12 @@ func (c Registrations) visitUsers(ctx context.Context, recipeSet core.ID, ref ar
 		}
 	}
 	for _, environment := range environments {
-		for query := (store.Query{Environment: environment, Type: ref.ResourceType, Limit: 500}); ; {
-			page, err := c.provider.Store.List(ctx, query)
+		for r, err := range store.All(ctx, c.provider.Store, store.Query{Environment: environment, Type: ref.ResourceType}) {
 			if err != nil {
 				return err
 			}
-			for _, r := range page.Resources {
-				if c.UsesRecipe(r, ref.Name) {
-					visit(r)
-				}
-			}
-			if query.After = page.Next; page.Next == "" {
-				break
+			if c.UsesRecipe(r, ref.Name) {
+				visit(r)
 			}
 		}
 	}

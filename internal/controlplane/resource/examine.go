@@ -128,20 +128,21 @@ func (a *API) mounting(ctx context.Context, id core.ID) (users []core.ID, err er
 	if core.IsCode(err, core.CodeNotFound) || err == nil && target.Environment.IsZero() {
 		return nil, nil
 	}
-	for q := (store.Query{Environment: target.Environment}); err == nil; {
-		var page store.Page
-		page, err = a.provider.Store.List(ctx, q)
-		for _, r := range page.Resources {
-			var props map[string]any
-			if !r.ID.Equal(id) && json.Unmarshal(r.Properties, &props) == nil && reference.Mounts(props, id) {
-				users = append(users, r.ID)
-			}
+	if err != nil {
+		return nil, err
+	}
+
+	for r, err := range store.All(ctx, a.provider.Store, store.Query{Environment: target.Environment}) {
+		if err != nil {
+			return nil, err
 		}
-		if q.After = page.Next; q.After == "" {
-			break
+
+		var props map[string]any
+		if !r.ID.Equal(id) && json.Unmarshal(r.Properties, &props) == nil && reference.Mounts(props, id) {
+			users = append(users, r.ID)
 		}
 	}
-	return users, err
+	return users, nil
 }
 
 // outlives reports whether a resource remains when those in with are deleted, along with what their recipes created.

@@ -75,8 +75,7 @@ func (m *model) readAll(ctx context.Context) error {
 	m.reading.Lock()
 	defer m.reading.Unlock()
 	stored := map[string]bool{}
-	for q := (store.Query{Limit: pageSize}); ; {
-		page, err := m.o.Store.List(ctx, q)
+	for page, err := range store.Pages(ctx, m.o.Store, store.Query{Limit: pageSize}) {
 		if err != nil {
 			return err
 		}
@@ -90,9 +89,6 @@ func (m *model) readAll(ctx context.Context) error {
 				m.setRecord(r.key, r)
 			}
 		})
-		if q.After = page.Next; q.After == "" {
-			break
-		}
 	}
 	m.update(func() {
 		for key := range m.records {

@@ -207,20 +207,15 @@ func (s *Service) listAll(ctx context.Context, scope core.ID, resourceType strin
 
 // each visits the resources of a type at and below a scope, with one page in memory.
 func (s *Service) each(ctx context.Context, scope core.ID, resourceType string, visit func(core.Resource) error) error {
-	for q := (store.Query{Scope: scope, Type: resourceType, Limit: 500}); ; {
-		page, err := s.opts.Store.List(ctx, q)
+	for r, err := range store.All(ctx, s.opts.Store, store.Query{Scope: scope, Type: resourceType}) {
 		if err != nil {
 			return err
 		}
-		for _, r := range page.Resources {
-			if err := visit(r); err != nil {
-				return err
-			}
-		}
-		if q.After = page.Next; q.After == "" {
-			return nil
+		if err := visit(r); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // writeList responds with {"value": [...]}.
