@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/radial-project/radial/internal/text/redact"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // Error messages from clouds appear in statuses and logs. Package redact removes known secrets from them, and

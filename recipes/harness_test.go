@@ -17,6 +17,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -29,7 +30,6 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/tier"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
-	"github.com/radial-project/radial/internal/text/redact"
 	"github.com/radial-project/radial/recipes"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/controlplane/credential"
-	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
+	"github.com/radial-project/radial/internal/engine/signin"
 	"github.com/radial-project/radial/internal/platform/kubeconfig"
 	"github.com/radial-project/radial/internal/store"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
@@ -154,7 +154,7 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.DurationVar(&c.operationRetention, "keep-operations", store.DefaultOperationRetention, "how long to retain finished operations")
 	f.Func("recovery-window", "`time` for which environments that set none keep the volumes of deleted resources, such as 7d, or off "+
 		"(default: 7d, and off in a store that an earlier release created)", func(text string) error {
-		d, err := window.Parse(text)
+		d, err := recoverywindow.Parse(text)
 		c.recoveryWindow = &d
 		return err
 	})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/engine/imagebuild"
+	"github.com/radial-project/radial/internal/engine/recipe/imagebuild"
 	"github.com/radial-project/radial/internal/engine/scope"
 )
 

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/engine/recipe/imagebuild"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/scope/azure"

@@ -87,7 +87,7 @@ var ownRun = regexp.MustCompile(`execution\.(New|Local)\b|authority\.(Own|ForCal
 func TestNoDriverDescribesItsOwnRun(t *testing.T) {
 	for _, file := range goFiles(t) {
 		isDriver := within(file, "internal/engine/recipe") && path.Dir(file) != "internal/engine/recipe" ||
-			within(file, "internal/engine/deploy", "internal/engine/imagebuild", "internal/controlplane/container", "internal/controlplane/grant")
+			within(file, "internal/engine/deploy", "internal/controlplane/container", "internal/controlplane/grant")
 		if isDriver && !strings.HasSuffix(file, "_test.go") && ownRun.MatchString(readFile(t, file)) {
 			t.Errorf("%s describes a run: pass on the execution.Context that the recipe engine has supplied", file)
 		}

@@ -131,7 +131,7 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 	for name, rule := range map[string]struct{ packages, forbidden, except []string }{
 		"pure packages do no I/O": {
 			packages: []string{
-				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/text/redact",
+				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/core/redact",
 				"internal/text/document", "internal/core/workload", "internal/engine/template", "internal/controlplane/graph", "internal/cli/adopt",
 			},
 			forbidden: []string{"os", "net", "database/sql"},

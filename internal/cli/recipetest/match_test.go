@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/text/document"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 func TestPatternsMatchValues(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/pmezard/go-difflib/difflib"
 
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
 	"github.com/radial-project/radial/internal/text/document"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // snapshot returns the outcome without its secrets and UIDs.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -120,7 +120,7 @@ func (r *Rules) checkApplication(ctx context.Context, s resource.Subject) error 
 }
 
 func checkEnvironment(_ context.Context, s resource.Subject) error {
-	if err := cmp.Or(policy.CheckEnvironment(s.Properties), window.Check(s.Properties)); err != nil {
+	if err := cmp.Or(driftpolicy.CheckEnvironment(s.Properties), recoverywindow.Check(s.Properties)); err != nil {
 		return err
 	}
 	v, ok := s.Properties["allowedNamespaces"]

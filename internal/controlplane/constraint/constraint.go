@@ -14,12 +14,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Checker implements [resource.Rules]. It is safe for concurrent use.

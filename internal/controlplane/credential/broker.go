@@ -6,9 +6,9 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
-	"github.com/radial-project/radial/internal/text/redact"
+	"github.com/radial-project/radial/internal/engine/signin"
 )
 
 var _ cloudauth.Broker = (*Service)(nil)

@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/cloudauth/signin"
+	"github.com/radial-project/radial/internal/engine/signin"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/servertest"

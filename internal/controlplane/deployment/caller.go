@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
@@ -37,7 +37,7 @@ type Actor struct {
 	// Move allows writes to move resources.
 	Move bool
 	// Drift is what writes add to the policies of resources.
-	Drift policy.Write
+	Drift driftpolicy.Write
 	// denySettings lifts the confinement in clusters, for the admission policies that the server writes itself.
 	denySettings bool
 }

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 
 	"github.com/radial-project/radial/internal/controlplane/admission"
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -15,8 +15,8 @@ import (
 )
 
 // forMembers returns what a request with the given tags adds to the drift policies of the resources that it writes.
-func (f spec) forMembers(tags map[string]string) policy.Write {
-	return policy.Write{Force: f.ForceConflicts}.ForMembers(tags)
+func (f spec) forMembers(tags map[string]string) driftpolicy.Write {
+	return driftpolicy.Write{Force: f.ForceConflicts}.ForMembers(tags)
 }
 
 // conflictsOf returns what a request with the given tags does about the fields that others have changed. stored is its row, or zero.
@@ -28,7 +28,8 @@ func (s *Service) conflictsOf(ctx context.Context, f spec, tags map[string]strin
 			return extension.Conflicts{}, err
 		}
 	}
-	return policy.Of(environment.Properties, tags).With(policy.Write{Force: f.ForceConflicts}).Conflicts(baseline.StateOf(stored).Scaled), nil
+	policy := driftpolicy.Of(environment.Properties, tags).With(driftpolicy.Write{Force: f.ForceConflicts})
+	return policy.Conflicts(baseline.StateOf(stored).Scaled), nil
 }
 
 // recordApplied stores what the successful update of a stack has applied, and adds that to its outcome.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	stepreason "github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // A deployment's events are lines in its operation's log, so they are stored, watched and pruned like any other

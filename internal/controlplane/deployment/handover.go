@@ -13,12 +13,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // TypeSuccessor is the type of the rows that say what a stack waits for. They are apart from the stack's own row, which a request

@@ -15,12 +15,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/text/document"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // admit lets a PUT pass if it needs no plan or has one, and then gives it the plan's seed and time. A template that turns out to

@@ -16,10 +16,10 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/text/document"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // sealSecret seals a value and adds it to the secrets of a row.

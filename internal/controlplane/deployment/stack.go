@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -190,7 +190,7 @@ func (s *Service) readStackRequest(ctx context.Context, w http.ResponseWriter, i
 	if err != nil {
 		return nil, err
 	}
-	if err := policy.CheckTags(a.tags); err != nil {
+	if err := driftpolicy.CheckTags(a.tags); err != nil {
 		return nil, err
 	}
 	p := b.Properties

@@ -7,15 +7,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // stackSession implements [stack.Session] for a job. The operation's lease is the lock, and its fence guards

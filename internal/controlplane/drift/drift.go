@@ -23,15 +23,16 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -39,7 +40,6 @@ import (
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 const (
@@ -101,7 +101,7 @@ type owner struct {
 	core.Resource
 	environment core.ID
 	state       baseline.State
-	policy      policy.Policy
+	policy      driftpolicy.Policy
 	items       []item
 	// failed is true during the repair of an owner whose last operation has failed. forced is true if the owner's last write was allowed to
 	// overwrite the fields that others had changed.
@@ -131,10 +131,10 @@ func (s *Service) ownerOf(ctx context.Context, r core.Resource, outputs []core.O
 			return nil, err
 		}
 	}
-	o.policy = policy.Of(environment.Properties, r.Tags)
+	o.policy = driftpolicy.Of(environment.Properties, r.Tags)
 	if len(o.items) > 0 && !deployment.IsStack(r.ID) {
 		status, _ := resource.ReadStatus(r) // An unreadable status adds nothing.
-		o.policy, o.forced = o.policy.With(policy.Write{Ignore: status.Write.Ignore}), status.Write.Force
+		o.policy, o.forced = o.policy.With(driftpolicy.Write{Ignore: status.Write.Ignore}), status.Write.Force
 	}
 	return o, nil
 }

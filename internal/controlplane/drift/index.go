@@ -12,9 +12,9 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -138,7 +138,7 @@ func (s *Service) reports(ctx context.Context, q Question) ([]arm.DriftReport, e
 func (e indexed) reportIn(environment json.RawMessage) (arm.DriftReport, bool) {
 	report := *cmp.Or(e.report, &arm.DriftReport{ID: e.id, Environment: e.environment})
 	if report.Mode == "" {
-		report.Mode = policy.Of(environment, map[string]string{radapp.AnnotationDrift: e.mode}).Mode
+		report.Mode = driftpolicy.Of(environment, map[string]string{radapp.AnnotationDrift: e.mode}).Mode
 	}
 	if e.report == nil && report.Mode == arm.DriftModeOff {
 		report.Unchecked = []string{"its mode is off: radial drift check compares it nonetheless"}

@@ -10,17 +10,17 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/draft"
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store/seal"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // parallelReads limits the objects that one check compares at a time.

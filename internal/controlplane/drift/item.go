@@ -10,7 +10,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/azureid"
@@ -73,7 +73,7 @@ func formerItem(id core.ID) (it item) {
 	if id.IsZero() {
 		return it
 	}
-	t := policy.ObjectOf(id)
+	t := driftpolicy.ObjectOf(id)
 	it.ID, it.kind, it.name = id, schema.GroupKind{Group: t.Group, Kind: t.Kind}, types.NamespacedName{Namespace: t.Namespace, Name: t.Name}
 	return it
 }
@@ -107,11 +107,11 @@ func (it item) isChild() bool { return !it.planned && it.handle.InControlPlane()
 func (it item) publicID() string { return azureid.PublicID(it.ID) }
 
 // target returns the item as rules see it.
-func (it item) target() policy.Target {
+func (it item) target() driftpolicy.Target {
 	if it.isObject() {
-		return policy.Target{Group: it.kind.Group, Kind: it.kind.Kind, Namespace: it.name.Namespace, Name: it.name.Name}
+		return driftpolicy.Target{Group: it.kind.Group, Kind: it.kind.Kind, Namespace: it.name.Namespace, Name: it.name.Name}
 	}
-	return policy.Target{Kind: it.handle.Ref.Type, Name: it.ID.Name()}
+	return driftpolicy.Target{Kind: it.handle.Ref.Type, Name: it.ID.Name()}
 }
 
 // contains reports whether another item is a child or an extension resource of this one, at any depth.

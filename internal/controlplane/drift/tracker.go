@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/share"
@@ -51,7 +51,7 @@ type tracker struct {
 type tracked struct {
 	id, environment core.ID
 	recorded        string
-	policy          policy.Policy
+	policy          driftpolicy.Policy
 	drifted         bool
 	// objects are the watchable items, and children the keys of the control plane resources.
 	objects  []*object

@@ -10,10 +10,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // The change of a shared recipe pack never waits. Before it is written, each environment that demands approval gets a copy of the version

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -15,7 +15,7 @@ import (
 
 // writeOf returns what the last write of a resource adds to the drift policy of an operation. A request to force conflicts applies only to
 // the write's own operation, and not to later ones such as refreshes.
-func writeOf(kind core.OperationKind, status resource.Status) policy.Write {
+func writeOf(kind core.OperationKind, status resource.Status) driftpolicy.Write {
 	status.Write.Force = status.Write.Force && kind == core.KindWrite
 	return status.Write
 }
@@ -26,7 +26,7 @@ func conflictsOf(kind core.OperationKind, req recipe.Request, status resource.St
 	if status.Drift != nil {
 		scaled = status.Drift.Scaled
 	}
-	c := policy.Of(req.Environment.Properties, req.Resource.Tags).With(writeOf(kind, status)).Conflicts(scaled)
+	c := driftpolicy.Of(req.Environment.Properties, req.Resource.Tags).With(writeOf(kind, status)).Conflicts(scaled)
 	if kind == core.KindRepair {
 		c.Force, c.KeepAdded = true, true
 	}

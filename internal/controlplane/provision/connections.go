@@ -11,10 +11,10 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // addDependencies adds the connected and referenced resources to a request. last has the inputs of the last run, and is nil for a write.

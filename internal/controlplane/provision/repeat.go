@@ -6,7 +6,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"

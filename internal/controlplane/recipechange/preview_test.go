@@ -8,8 +8,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {

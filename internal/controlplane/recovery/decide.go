@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/reclaim"
@@ -44,7 +44,7 @@ func (d *decision) add(read placedVolume, next reclaim.Volume, reason string) {
 
 // withDeadline marks a recoverable volume with the time of its loss and the end of its recovery window. The window starts when Radial sees
 // the loss, so an outage does not shorten it. Any other volume is returned unchanged.
-func withDeadline(v reclaim.Volume, s window.Settings, now time.Time) reclaim.Volume {
+func withDeadline(v reclaim.Volume, s recoverywindow.Settings, now time.Time) reclaim.Volume {
 	if !v.Recoverable() {
 		return v
 	}
@@ -59,7 +59,7 @@ func withDeadline(v reclaim.Volume, s window.Settings, now time.Time) reclaim.Vo
 }
 
 // mayExpire reports whether time or a size limit may purge a volume.
-func mayExpire(v reclaim.Volume, s window.Settings) bool {
+func mayExpire(v reclaim.Volume, s recoverywindow.Settings) bool {
 	return v.Recoverable() && v.Expires() && s.Window > 0 && !v.Marks.Deadline.IsZero()
 }
 
@@ -68,7 +68,7 @@ func recoverable(volumes []placedVolume) []placedVolume {
 }
 
 // purgeTime returns when the first of some volumes expires, or zero if none does.
-func purgeTime(volumes []placedVolume, s window.Settings) (first time.Time) {
+func purgeTime(volumes []placedVolume, s recoverywindow.Settings) (first time.Time) {
 	for _, v := range volumes {
 		if mayExpire(v.Volume, s) {
 			first = earliest(first, v.Marks.Deadline)
@@ -183,7 +183,7 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 }
 
 // keepBound returns the state that a protected and bound volume should have. listed is the newest record that lists its claim, or nil.
-func keepBound(v reclaim.Volume, named, listed *record, s window.Settings) reclaim.Volume {
+func keepBound(v reclaim.Volume, named, listed *record, s recoverywindow.Settings) reclaim.Volume {
 	switch {
 	case s.Window == 0:
 		return v.Unprotect()
@@ -195,7 +195,7 @@ func keepBound(v reclaim.Volume, named, listed *record, s window.Settings) recla
 }
 
 // decideReleased starts or ends the window of a volume. It reports whether the volume stays and counts toward a size limit.
-func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, s window.Settings) bool {
+func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, s recoverywindow.Settings) bool {
 	d.count, d.bytes = d.count+1, d.bytes+v.Bytes
 	next := withDeadline(v.Volume, s, d.now)
 	held, err := k.isHeld(ctx, v.Volume)

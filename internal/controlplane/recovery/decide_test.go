@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 )
 
@@ -57,14 +57,14 @@ func writtenInOrder(names ...string) map[string]*record {
 }
 
 func TestOnlyAVolumeThatKubernetesWouldHaveDeletedExpires(t *testing.T) {
-	on, now := window.Settings{Window: time.Hour}, time.Unix(100, 0)
+	on, now := recoverywindow.Settings{Window: time.Hour}, time.Unix(100, 0)
 	for name, c := range map[string]struct {
 		edit     func(*reclaim.Volume)
-		settings window.Settings
+		settings recoverywindow.Settings
 		expires  bool
 	}{
 		"released":                {func(*reclaim.Volume) {}, on, true},
-		"while the window is off": {func(*reclaim.Volume) {}, window.Settings{}, false},
+		"while the window is off": {func(*reclaim.Volume) {}, recoverywindow.Settings{}, false},
 		"retained by its class":   {func(v *reclaim.Volume) { v.Marks.Policy = "Retain" }, on, false},
 		"bound":                   {func(v *reclaim.Volume) { v.Released, v.Bound = false, true }, on, false},
 		"reused by somebody":      {func(v *reclaim.Volume) { v.ClaimUID = "other" }, on, false},

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	kubewatch "k8s.io/apimachinery/pkg/watch"
 
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
@@ -48,7 +48,7 @@ type keeper struct {
 	mu      sync.Mutex
 	watches map[string]*watch
 	// settings caches [Service.settingsFor] by the record's environment, until any environment changes.
-	settings map[string]window.Settings
+	settings map[string]recoverywindow.Settings
 
 	// rejected holds the reasons for which volumes were found not to be covered, by their names, so that each is checked once.
 	rejected map[string]string
@@ -70,7 +70,7 @@ func (s *Service) Run(ctx context.Context) {
 		<-ctx.Done()
 		return
 	}
-	k := &keeper{Service: s, wake: make(chan struct{}, 1), watches: map[string]*watch{}, settings: map[string]window.Settings{}}
+	k := &keeper{Service: s, wake: make(chan struct{}, 1), watches: map[string]*watch{}, settings: map[string]recoverywindow.Settings{}}
 	defer k.running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -133,11 +133,11 @@ func (k *keeper) followStore(ctx context.Context) {
 func (k *keeper) forgetSettings() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.settings = map[string]window.Settings{}
+	k.settings = map[string]recoverywindow.Settings{}
 }
 
 // cachedSettings is [Service.settingsFor] with the keeper's cache.
-func (k *keeper) cachedSettings(ctx context.Context, r *record) (window.Settings, error) {
+func (k *keeper) cachedSettings(ctx context.Context, r *record) (recoverywindow.Settings, error) {
 	if r == nil {
 		return k.settingsFor(ctx, r)
 	}

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
@@ -284,7 +284,7 @@ func (r *record) replaces(earlier *record, lost []placedVolume) bool {
 }
 
 // awaitRelease waits for the volumes whose claims are being deleted, and starts the window of those that are released.
-func (r *run) awaitRelease(ctx context.Context, volumes []placedVolume, settings window.Settings) []placedVolume {
+func (r *run) awaitRelease(ctx context.Context, volumes []placedVolume, settings recoverywindow.Settings) []placedVolume {
 	waiting, cancel := context.WithTimeout(ctx, releaseWait)
 	defer cancel()
 	for i, v := range volumes {

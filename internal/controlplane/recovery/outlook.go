@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -267,7 +267,7 @@ func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error
 	}
 	out, forbids := arm.RecoverySettings{DefaultSeconds: int64(fallback / time.Second)}, map[string]bool{}
 	add := func(environment core.Resource, _ []core.Output) error {
-		settings, err := window.Read(environment.Properties, fallback)
+		settings, err := recoverywindow.Read(environment.Properties, fallback)
 		if err != nil || !reads(environment.ID) {
 			return err
 		}

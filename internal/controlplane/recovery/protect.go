@@ -14,7 +14,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -54,7 +54,7 @@ type protection struct {
 
 	// inspect sets the remaining fields.
 	environment core.Resource
-	settings    window.Settings
+	settings    recoverywindow.Settings
 	survey      *survey
 }
 

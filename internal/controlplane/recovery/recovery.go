@@ -32,7 +32,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/plan"
-	"github.com/radial-project/radial/internal/controlplane/recovery/window"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -108,30 +108,30 @@ func (s *Service) defaultWindow(ctx context.Context) (time.Duration, error) {
 	if err != nil || json.Unmarshal(plane.Status, &status) != nil || status.RecoveryWindow == "" {
 		return 0, err
 	}
-	return window.Parse(status.RecoveryWindow)
+	return recoverywindow.Parse(status.RecoveryWindow)
 }
 
 // settingsOf returns the settings of a stored environment, which may be zero.
-func (s *Service) settingsOf(ctx context.Context, environment core.Resource) (window.Settings, error) {
+func (s *Service) settingsOf(ctx context.Context, environment core.Resource) (recoverywindow.Settings, error) {
 	fallback, err := s.defaultWindow(ctx)
 	if err != nil {
-		return window.Settings{}, err
+		return recoverywindow.Settings{}, err
 	}
-	return window.Read(environment.Properties, fallback)
+	return recoverywindow.Read(environment.Properties, fallback)
 }
 
 // settingsFor returns the settings that apply to the volumes of a record, which is nil if it is missing. Volumes that have outlived
 // their environment or their record still expire.
-func (s *Service) settingsFor(ctx context.Context, r *record) (window.Settings, error) {
+func (s *Service) settingsFor(ctx context.Context, r *record) (recoverywindow.Settings, error) {
 	if r == nil {
-		return window.Settings{Window: window.Default}, nil
+		return recoverywindow.Settings{Window: recoverywindow.Default}, nil
 	}
 	environment, same, err := s.present(ctx, r.Environment)
 	if err != nil || same || r.Environment.ID.IsZero() {
 		settings, settingsErr := s.settingsOf(ctx, environment)
 		return settings, cmp.Or(err, settingsErr)
 	}
-	return window.Settings{Window: cmp.Or(r.Window, window.Default)}, nil
+	return recoverywindow.Settings{Window: cmp.Or(r.Window, recoverywindow.Default)}, nil
 }
 
 // get returns a row, which is zero if the id is zero or does not exist.

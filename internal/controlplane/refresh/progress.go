@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/store"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Progress says whether a resource has run the recipe that now applies to it.

@@ -12,12 +12,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/text/document"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // A rollout is stored in the row of the recipe set that registers its recipe. The resources that it has reached see the changed recipe

@@ -10,14 +10,14 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/text/document"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Access is the kind of access that an operation needs to a resource.
@@ -44,7 +44,7 @@ type APIOptions struct {
 	Owner core.ID
 	// Move and Drift are passed on in the [Request] of each write.
 	Move  bool
-	Drift policy.Write
+	Drift driftpolicy.Write
 	// Allow authorizes every access. For a write, it also receives the properties.
 	Allow func(ctx context.Context, a Access, id core.ID, properties map[string]any) error
 	// WatchOperation returns a channel that signals when an operation finishes.

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/text/document"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // This file stores each [recipe.HeldPack] in the row of its environment. Package plan decides when a pack is held and released.

@@ -15,9 +15,9 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // maxChanges limits the recorded fields of one write, and maxChangeBytes each of their paths and values. Properties with more than

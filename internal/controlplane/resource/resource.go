@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -217,7 +217,7 @@ type Request struct {
 	// Move allows a write to change the resource's environment, its application or the namespace of its outputs.
 	Move bool
 	// Drift is what a write adds to the resource's policy for drift.
-	Drift policy.Write
+	Drift driftpolicy.Write
 	// Retry marks an empty PATCH that repeats a failed write, and so asks for no more than that write did.
 	Retry bool
 	// Undeletion is the data that a write brings back.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/admission"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -125,7 +125,7 @@ func (p *Provider) checkRetention(ctx context.Context, stored, next core.Resourc
 			return core.Errorf(core.CodeInvalidContent, "the tag %s is %.40q: it must be %q or %q", rule[0], v, rule[1], rule[2]).WithTarget("tags")
 		}
 	}
-	if err := policy.CheckTags(next.Tags); err != nil {
+	if err := driftpolicy.CheckTags(next.Tags); err != nil {
 		return err
 	}
 	if stored.Environment.IsZero() || stored.Environment.Equal(next.Environment) {

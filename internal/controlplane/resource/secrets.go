@@ -10,10 +10,10 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // HashKeySecret names the secret that holds the key for hashing a resource's connection data and recipe inputs.

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/radial-project/radial/internal/controlplane/drift/baseline"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -46,7 +46,7 @@ type Status struct {
 	// Drift is nil until a run has recorded what it applied, or a check has found something.
 	Drift *baseline.State `json:"drift,omitempty"`
 	// Write is what the last write has added to the policy for drift.
-	Write policy.Write `json:"write,omitzero"`
+	Write driftpolicy.Write `json:"write,omitzero"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.
 	Existing bool `json:"existing,omitempty"`
 	// Moving means that the last write asked for a move, which includes the resources inside its recipe.

@@ -9,7 +9,7 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/drift/policy"
+	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/topology"
@@ -42,7 +42,7 @@ func resourceRequest(r *armhttp.Request) (resource.Request, error) {
 	}
 	return resource.Request{
 		ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Move: r.Move(), Visible: visibleTo(r),
-		Drift: policy.Write{Force: r.ForceConflicts()}, Manager: r.Header.Get(wire.HeaderOwnerManager),
+		Drift: driftpolicy.Write{Force: r.ForceConflicts()}, Manager: r.Header.Get(wire.HeaderOwnerManager),
 	}, nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"strconv"
 
-	"github.com/radial-project/radial/internal/text/redact"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // Level says how a value is treated.

@@ -14,10 +14,10 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/runtime/budget"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Execution is the part of an execution.Context that the engine uses. That package has the settings of recipes, and with them the

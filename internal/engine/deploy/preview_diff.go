@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // lastApplied is the annotation in which kubectl stores the last applied object. For a Secret, it contains the

@@ -3,7 +3,7 @@ package deploy
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/text/redact"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 func TestSecretDataIsRedactedWholeWhenItContainsAKnownSecret(t *testing.T) {

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // This file lets a preview go on where a real run would need a value that it does not have.

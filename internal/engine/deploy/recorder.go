@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/runtime/task"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Record updates the inventory in one commit: it inserts or replaces put and removes drop.

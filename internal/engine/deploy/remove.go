@@ -9,11 +9,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Removal is a resource that an earlier result has described, and that [Request].Remove deletes or detaches.

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extensionid"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Error codes of failed deployments.

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // maxCachedStateBytes limits the estimated size of the live states that a run caches. States beyond the limit

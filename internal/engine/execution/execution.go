@@ -8,12 +8,12 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/runtime/share"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Context holds the authority, the plan check, the secrets, the tenant and the budget of one run. Every engine refuses the zero value.

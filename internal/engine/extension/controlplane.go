@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // ControlPlane is the [Target] for the resources of the control plane. With a Group it serves the import Radius, whose declarations

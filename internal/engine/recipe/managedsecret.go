@@ -11,11 +11,11 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // For a type with a block of secrets, the engine writes the secrets of a recipe into a managed Secret, which properties.secrets.name

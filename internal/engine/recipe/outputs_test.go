@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/text/redact"
+	"github.com/radial-project/radial/internal/core/redact"
 )
 
 func TestPackMapsFieldsOfOutputs(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // secretName matches [<namespace>/]<name>.

@@ -25,8 +25,8 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/extensionsdk/rpc"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/runtime/task"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 const (

@@ -24,8 +24,8 @@ import (
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/extensionsdk/rpc"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/testenv/wait"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // modeEnv is the environment variable that runs the test binary as an extension.

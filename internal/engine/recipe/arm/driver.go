@@ -14,15 +14,15 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/imagebuild"
 	lang "github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/text/document"
-	"github.com/radial-project/radial/internal/text/redact"
 	"github.com/radial-project/radial/recipes"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/imagebuild"
 	lang "github.com/radial-project/radial/internal/engine/template"
 )
 

@@ -22,6 +22,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/execution"
@@ -32,7 +33,6 @@ import (
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 func TestMain(m *testing.M) { clustertest.Engine.Main(m) }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/source"
@@ -20,7 +21,6 @@ import (
 	"github.com/radial-project/radial/internal/text/document"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // releaseParameter is the one parameter that is no value of the chart. It has the [releaseOptions].

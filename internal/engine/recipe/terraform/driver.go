@@ -16,12 +16,13 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/imagebuild"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/imagebuild"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -29,7 +30,6 @@ import (
 	"github.com/radial-project/radial/internal/platform/sandbox"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/runtime/share"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 const passwordModule = `

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -22,7 +23,6 @@ import (
 	"github.com/radial-project/radial/internal/testenv/authoritytest"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 func TestMain(m *testing.M) { clustertest.Main(m) }

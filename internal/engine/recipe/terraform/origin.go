@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/text/document"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // maxExplanations limits the texts with which each field of a result is compared. Beyond it, the search by content decides.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 const computedResult = `

@@ -9,9 +9,9 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // markSecrets returns the arguments of the module block with the known secrets marked as sensitive, so that the program follows

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // forBothPrograms runs a test with a fixture for OpenTofu and one for Terraform.

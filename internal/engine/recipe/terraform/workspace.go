@@ -22,7 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/engine/imagebuild"
+	"github.com/radial-project/radial/internal/engine/recipe/imagebuild"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/module"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"

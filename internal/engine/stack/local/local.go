@@ -16,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
@@ -26,7 +27,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/scope/azure"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 // Options configures Stacks. Config and Records are required.

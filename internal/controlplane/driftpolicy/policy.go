@@ -1,5 +1,5 @@
-// Package policy reads what an environment, a resource and a stack say about drift. It does no I/O.
-package policy
+// Package driftpolicy reads what an environment, a resource and a stack say about drift. It does no I/O.
+package driftpolicy
 
 import (
 	"cmp"

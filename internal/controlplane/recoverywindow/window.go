@@ -1,5 +1,5 @@
-// Package window reads the recovery settings of an environment.
-package window
+// Package recoverywindow reads the recovery settings of an environment.
+package recoverywindow
 
 import (
 	"encoding/json"

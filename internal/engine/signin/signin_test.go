@@ -18,9 +18,9 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/testenv/armtest"
-	"github.com/radial-project/radial/internal/text/redact"
 )
 
 const (
