@@ -20,6 +20,7 @@ var deleters = map[string][]string{
 		"internal/services/project/routes.go",
 		"internal/controlplane/provision/controller.go",
 		"internal/controlplane/provision/grants.go",
+		"internal/controlplane/recovery/remove.go",
 		"internal/controlplane/resource/api.go",
 		"internal/controlplane/resource/examine.go",
 		"internal/controlplane/server/delete.go",
@@ -47,10 +48,6 @@ var deleters = map[string][]string{
 		"internal/engine/recipe/terraform/tfstate/secret.go",
 		"internal/engine/stack/clusterrecords/clusterrecords.go",
 		"internal/controllers/deploymenttemplate/resources.go",
-	},
-	"deletes only a claim whose volume it has protected, or a Secret that it has just created": {
-		"internal/controlplane/recovery/objects.go",
-		"internal/controlplane/recovery/operation.go",
 	},
 }
 

@@ -110,22 +110,8 @@ func (r *run) displace(ctx context.Context, claims []liveClaim) error {
 			return err
 		}
 	}
-	for _, c := range claims {
-		in, surveyed := r.clusters.open[c.Cluster], metav1.Preconditions{UID: new(types.UID(c.UID))}
-		if c.volumeName() == "" { // It must not get a volume before it is deleted.
-			surveyed.ResourceVersion = new(c.live.GetResourceVersion())
-		}
-		err := in.in(c.Namespace, claimResource).Delete(ctx, c.Name, metav1.DeleteOptions{Preconditions: &surveyed})
-		if !apierrors.IsNotFound(err) && err != nil {
-			return in.failed(err, "delete claim %s", c.ref)
-		}
-	}
-	for _, c := range claims {
-		if err := r.clusters.open[c.Cluster].awaitDeletion(ctx, c.ref); err != nil {
-			return err
-		}
-	}
-	return nil
+
+	return r.removeDisplaced(ctx, claims)
 }
 
 // awaitDeletion waits until a claim that is being deleted is gone.
@@ -235,11 +221,16 @@ func (r *run) restoreSecret(ctx context.Context, from *record, m manifest, overw
 	if err == nil {
 		err = r.handOver(ctx, in, &o)
 	}
-	if err == nil && o.GetAnnotations()[radapp.AnnotationRecovered] == from.name && r.job.Operation.Kind != core.KindUndelete &&
-		!isOwnedBy(o.Unstructured, r.resource.ID) {
+	if err != nil {
+		return err
+	}
+
+	createdFromRecord := o.GetAnnotations()[radapp.AnnotationRecovered] == from.name
+	runFollows := r.job.Operation.Kind != core.KindUndelete
+	if createdFromRecord && runFollows && !isOwnedBy(o.Unstructured, r.resource.ID) {
 		r.lent = append(r.lent, o)
 	}
-	return err
+	return nil
 }
 
 // restoreClaim creates the claim of a volume, gives the volume that claim's UID, and waits until they are bound.

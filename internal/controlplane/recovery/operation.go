@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -94,11 +93,14 @@ func (r *run) before(ctx context.Context) (err error) {
 	}
 	// A resource of an earlier release has no record yet, and a claim may have been bound a moment ago. A resource must remain
 	// deletable while its cluster cannot be reached.
-	deleting := r.job.Operation.Kind == core.KindDelete
-	if (deleting || len(r.known) == 0 || r.known[0].awaitsClaims()) && slices.ContainsFunc(r.outputs, hasVolumes) {
+	mode := r.job.Operation.Kind.Recovery()
+	recordIsIncomplete := len(r.known) == 0 || r.known[0].awaitsClaims()
+	protectsFirst := mode == core.RecoveryProtectFirst || recordIsIncomplete
+	if protectsFirst && slices.ContainsFunc(r.outputs, hasVolumes) {
 		r.warn("protect the volumes", r.ensure(ctx))
 	}
-	if deleting || r.job.Operation.Kind == core.KindRepair {
+
+	if mode != core.RecoveryRenew {
 		return nil
 	}
 	return r.lendPasswords(ctx)
@@ -190,7 +192,9 @@ func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ w
 	if failure == nil && out.Resource != nil {
 		r.resource = *out.Resource
 	}
-	if failure != nil || out.Failure != nil || r.job.Operation.Kind == core.KindRepair {
+
+	failed := failure != nil || out.Failure != nil
+	if failed || r.job.Operation.Kind.Recovery() == core.RecoveryProtectOnly {
 		r.warn("protect the volumes", r.ensure(ctx))
 		return out, failure
 	}
@@ -230,16 +234,9 @@ func (r *run) settleReturned(ctx context.Context) {
 	for _, at := range unused {
 		r.job.Log(fmt.Sprintf("warning: claim %s is back, but is used only when %s is applied again and declares it", at, r.resource.ID.Name()))
 	}
-	for _, secret := range r.lent {
-		if len(unused) > 0 || slices.ContainsFunc(r.outputs, func(o core.Output) bool { return isOutput(o, secretResource, secret.ref) }) {
-			continue
-		}
-		created := metav1.Preconditions{UID: new(secret.GetUID()), ResourceVersion: new(secret.GetResourceVersion())}
-		secrets := r.clusters.open[secret.Cluster].in(secret.Namespace, secretResource)
-		err := secrets.Delete(ctx, secret.Name, metav1.DeleteOptions{Preconditions: &created})
-		if !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
-			r.warn("delete the unused Secret "+secret.String(), err)
-		}
+
+	if allClaimsUsed := len(unused) == 0; allClaimsUsed {
+		r.warn("delete the unused Secrets", r.removeUnusedSecrets(ctx))
 	}
 }
 

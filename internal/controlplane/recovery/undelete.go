@@ -61,9 +61,13 @@ func planExchange(from *record, returning []placedVolume, live []liveClaim) exch
 		sibling := slices.ContainsFunc(returning, func(v placedVolume) bool {
 			return c.Set != "" && from.setOf(c.ref) != nil && from.setOf(c.ref) == from.setOf(v.claimRef())
 		})
+		hasReturningName := named >= 0
+		alreadyBack := hasReturningName && c.volumeName() == returning[named].Name // An earlier attempt has created it.
+		siblingWithOtherData := sibling && !from.covers(c.claim)
+
 		switch {
-		case named >= 0 && c.volumeName() == returning[named].Name: // An earlier attempt has created it.
-		case named >= 0, sibling && !from.covers(c.claim):
+		case alreadyBack:
+		case hasReturningName, siblingWithOtherData:
 			e.displaced = append(e.displaced, c)
 		case from.covers(c.claim):
 			e.staying = append(e.staying, c)
@@ -125,11 +129,15 @@ func (p *protection) prepareExchange(ctx context.Context, from *record, operatio
 	}
 	e = planExchange(from, returning, live)
 	for _, c := range e.displaced {
+		unbound := c.volumeName() == ""
+		volumeIsKept := c.volume.Protected() && p.settings.Window > 0
+		willBeProtected := operation == "" && c.volume.Dynamic // The operation begins with that.
+
 		switch {
-		case c.volumeName() == "", c.volume.Protected() && p.settings.Window > 0:
+		case unbound, volumeIsKept:
 		case p.settings.Window == 0:
 			return e, refused("claim %s would be deleted with its data, because the recovery window is off: turn it on first", c.ref)
-		case operation != "" || !c.volume.Dynamic: // The operation protects what can be protected.
+		case !willBeProtected:
 			return e, refused("claim %s is in the way, and its volume cannot be protected: delete the claim if you do not need it", c.ref)
 		}
 		if err := p.checkStoppable(ctx, c); err != nil {

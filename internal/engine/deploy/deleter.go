@@ -165,6 +165,10 @@ func (d *deleter) judge(ctx context.Context, m *removal) (v deletion.Verdict, f 
 	if v.Action == deletion.Delete && v.Cause == deletion.HookPolicy && !v.Spent && d.retains(m) {
 		v = deletion.Verdict{Action: deletion.Postpone, Reason: d.during.Retention}
 	}
+	changedSinceRequest := m.ref.Version != "" && m.ref.Version != f.Version
+	if v.Action == deletion.Delete && changedSinceRequest {
+		v = deletion.Verdict{Action: deletion.Postpone, Reason: "it has changed in the meantime"}
+	}
 	d.noteSurvivor(m, v)
 	return v, f, nil
 }

@@ -26,6 +26,8 @@ type DeleteRequest struct {
 	Cause deletion.Cause
 	// Keep holds the caller's reasons for not deleting outputs, by the key of their ID; see [Result].Kept.
 	Keep map[string]deletion.Keep
+	// Versions holds the only version in which an output may be deleted, by the key of its ID. One that has changed is postponed.
+	Versions map[string]string
 	// During is the attempt whose work includes the deletion, if there is one. The cause [deletion.HookPolicy] requires it.
 	During *Attempt
 	// Log, if set, receives a line for each output that says what happens to it, and why. It is never called concurrently.
@@ -60,6 +62,7 @@ func (e *Engine) deleterOf(ctx context.Context, q DeleteRequest) (*deleter, erro
 		h, err := readHandle(o)
 		m := &removal{ref: h.Ref, name: azureid.PublicID(o.ID), keep: q.Keep[o.ID.Key()], stored: h, scopeID: h.Scope.ID, err: err}
 		list[i], m.planned = m, plancheck.Object{Key: o.ID.Key(), Name: m.name}
+		m.ref.Version = q.Versions[o.ID.Key()]
 		for _, id := range o.DependsOn {
 			if j, ok := index[id.Key()]; ok {
 				m.dependencies = append(m.dependencies, j)

@@ -61,6 +61,9 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 
 // factsOf returns what an object's own metadata says about its deletion. The object is nil if there is none.
 func factsOf(live *unstructured.Unstructured, ref extension.Ref, cause deletion.Cause) deletion.Candidate {
+	// A recovery deletes only objects whose data it keeps elsewhere, so their marks have nothing to protect.
+	dataIsKept := cause == deletion.Displaced || cause == deletion.Unused
+
 	switch {
 	case live == nil:
 		return deletion.Candidate{Gone: deletion.Missing}
@@ -70,6 +73,8 @@ func factsOf(live *unstructured.Unstructured, ref extension.Ref, cause deletion.
 		return deletion.Candidate{Keep: deletion.Foreign} // The planned object was never created; this one only shares its name.
 	case live.GetDeletionTimestamp() != nil:
 		return deletion.Candidate{Made: true} // Nothing can keep it any more.
+	case dataIsKept:
+		return deletion.Candidate{Made: !ref.Unverified}
 	}
 	c := deletion.Candidate{Made: !ref.Unverified, Keep: deletion.KeptBy(live.GetAnnotations())}
 	switch other := ownerOf(live); {

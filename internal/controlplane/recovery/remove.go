@@ -1,0 +1,109 @@
+package recovery
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/execution"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/scope"
+)
+
+// removal is a claim or a Secret that an undeletion deletes.
+type removal struct {
+	ref
+	kind, uid string
+	// version, if set, is the only one in which the object may be deleted.
+	version string
+}
+
+// output returns the object as an inventory would have it.
+func (m removal) output() (core.Output, error) {
+	identifiers, err := json.Marshal(map[string]any{"metadata": map[string]string{"name": m.Name, "namespace": m.Namespace}})
+	if err != nil {
+		return core.Output{}, err
+	}
+
+	id := core.KubernetesID(m.Cluster, m.Namespace, "", m.kind, m.Name)
+	handle, err := json.Marshal(deploy.Handle{
+		Scope: extension.Scope{Extension: scope.Kubernetes, Cluster: m.Cluster},
+		Ref:   extension.Ref{ID: id, Type: "core/" + m.kind, APIVersion: "v1", Identifiers: identifiers, UID: m.uid},
+	})
+	return core.Output{ID: id, State: core.OutputCreated, Managed: true, Handle: handle}, err
+}
+
+// remove passes objects to the deleter, and waits until they are gone. One that no longer has its UID or its version stays,
+// which is not an error.
+//
+// No plan needs to list these deletions, because they lose no data: a claim has a protected volume or none, and a Secret is a
+// copy from a record.
+func (r *run) remove(ctx context.Context, cause deletion.Cause, removals ...removal) error {
+	if len(removals) == 0 {
+		return nil
+	}
+
+	request := deploy.DeleteRequest{Cause: cause, Versions: map[string]string{}, Log: r.job.Log, Parallel: len(removals)}
+	for _, m := range removals {
+		output, err := m.output()
+		if err != nil {
+			return err
+		}
+		request.Outputs = append(request.Outputs, output)
+		request.Versions[output.ID.Key()] = m.version
+	}
+
+	asServer := authority.ForCaller(func(_ context.Context, s extension.Scope) (extension.Scope, error) {
+		return s.WithGuard(recipe.InventoryGuard), nil
+	})
+	ctx, _ = redact.With(ctx)
+	x := execution.New(ctx, asServer, plancheck.None)
+	_, err := deploy.New(x, deploy.EngineOptions{Resolver: r.o.Resolver}).Delete(ctx, request)
+	return err
+}
+
+// removeDisplaced deletes the claims that make way for recovered data.
+func (r *run) removeDisplaced(ctx context.Context, claims []liveClaim) error {
+	var removals []removal
+	for _, c := range claims {
+		m := removal{ref: c.ref, kind: "PersistentVolumeClaim", uid: c.UID}
+		if unbound := c.volumeName() == ""; unbound { // A volume that it gets from now on would not be protected.
+			m.version = c.live.GetResourceVersion()
+		}
+		removals = append(removals, m)
+	}
+	if err := r.remove(ctx, deletion.Displaced, removals...); err != nil {
+		return err
+	}
+
+	for _, c := range claims {
+		remaining, err := r.clusters.open[c.Cluster].find(ctx, claimResource, c.ref)
+		if err != nil {
+			return err
+		}
+		if remaining != nil {
+			return refused("claim %s was changed at the same time", c.ref)
+		}
+	}
+	return nil
+}
+
+// removeUnusedSecrets deletes the Secrets that were restored for the run, unless it or anybody else has written them since.
+func (r *run) removeUnusedSecrets(ctx context.Context) error {
+	var removals []removal
+	for _, secret := range r.lent {
+		takenOver := slices.ContainsFunc(r.outputs, func(o core.Output) bool { return isOutput(o, secretResource, secret.ref) })
+		if !takenOver {
+			m := removal{ref: secret.ref, kind: "Secret", uid: string(secret.GetUID()), version: secret.GetResourceVersion()}
+			removals = append(removals, m)
+		}
+	}
+	return r.remove(ctx, deletion.Unused, removals...)
+}
