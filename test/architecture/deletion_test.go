@@ -16,19 +16,15 @@ var deleters = map[string][]string{
 		"internal/controlplane/container/driver.go",
 		"internal/controlplane/draft/children.go",
 		"internal/controlplane/grant/driver.go",
-		"internal/controlplane/grant/granter.go",
 		"internal/services/project/routes.go",
 		"internal/controlplane/provision/controller.go",
 		"internal/controlplane/provision/grants.go",
-		"internal/controlplane/recovery/remove.go",
 		"internal/controlplane/resource/api.go",
 		"internal/controlplane/resource/examine.go",
 		"internal/controlplane/server/delete.go",
 		"internal/controlplane/server/operations.go",
-		"internal/engine/deploy/preview_removal.go",
-		"internal/engine/recipe/deletion.go",
+		"internal/engine/applier/preview_removal.go",
 		"internal/engine/recipe/engine.go",
-		"internal/engine/recipe/helm/hooks.go",
 		"internal/engine/recipe/terraform/driver.go",
 	},
 	"carries out a verdict of its caller": {
@@ -84,7 +80,8 @@ var ownRun = regexp.MustCompile(`execution\.(New|Local)\b|authority\.(Own|ForCal
 func TestNoDriverDescribesItsOwnRun(t *testing.T) {
 	for _, file := range goFiles(t) {
 		isDriver := within(file, "internal/engine/recipe") && path.Dir(file) != "internal/engine/recipe" ||
-			within(file, "internal/engine/deploy", "internal/controlplane/container", "internal/controlplane/grant")
+			within(file, "internal/engine/applier", "internal/engine/deploy") ||
+			within(file, "internal/controlplane/container", "internal/controlplane/grant")
 		if isDriver && !strings.HasSuffix(file, "_test.go") && ownRun.MatchString(readFile(t, file)) {
 			t.Errorf("%s describes a run: pass on the execution.Context that the recipe engine has supplied", file)
 		}

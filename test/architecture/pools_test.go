@@ -49,7 +49,7 @@ var pools = map[string]string{
 
 // unshared lists the files with a semaphore that tenants do not compete for, and says whose it is.
 var unshared = map[string]string{
-	"internal/engine/deploy/run.go":               "one run",
+	"internal/engine/applier/run.go":              "one run",
 	"internal/engine/diagnose/diagnose.go":        "one explanation",
 	"internal/controlplane/whatif/prediction.go":  "one what-if",
 	"internal/controllers/member/session.go":      "the agent's own requests, each for at most a second",

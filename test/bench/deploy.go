@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -163,9 +164,13 @@ func (b *bench) deployInProcess(cs cluster) func(ns string) error {
 	journals, runs := map[string][]core.Output{}, 0
 	return func(ns string) error {
 		runs++
-		res, err := engine.Deploy(b.ctx, deploy.Request{Name: "bench", Template: deployTemplate(ns, 0),
-			Run: fmt.Sprint("run-", runs), Seed: []byte(ns), Previous: journals[ns],
-			Record: func(context.Context, []core.Output, []core.ID) error { return nil }})
+		res, err := engine.Deploy(b.ctx, deploy.Request{
+			Name: "bench", Template: deployTemplate(ns, 0),
+			Settings: applier.Settings{
+				Run: fmt.Sprint("run-", runs), Seed: []byte(ns), Previous: journals[ns],
+				Record: func(context.Context, []core.Output, []core.ID) error { return nil },
+			},
+		})
 		if err != nil {
 			return err
 		}

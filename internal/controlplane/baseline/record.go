@@ -19,8 +19,8 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/authority"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -46,7 +46,7 @@ type Record struct {
 	warnings []string
 }
 
-// Object is one applied resource. Its first fields are those of [deploy.Applied].
+// Object is one applied resource. Its first fields are those of [applier.Applied].
 type Object struct {
 	Properties       map[string]any `json:"properties,omitzero"`
 	Assigned         map[string]any `json:"assigned,omitempty"`
@@ -68,11 +68,11 @@ type Access struct {
 // Collector gathers what one attempt of a run applies. The zero value is empty, and is safe for concurrent use.
 type Collector struct {
 	mu      sync.Mutex
-	applied []deploy.Applied
+	applied []applier.Applied
 }
 
 // Add implements [deploy.Request].Applied.
-func (c *Collector) Add(a deploy.Applied) {
+func (c *Collector) Add(a applier.Applied) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.applied = append(c.applied, a)

@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -38,7 +38,7 @@ func TestRecordOfAStackHasOnlyHashesOfItsSecrets(t *testing.T) {
 	redact.Add(ctx, secret)
 	id, live := core.KubernetesID("local", "n", "", "ConfigMap", "c"), map[string]any{"url": "redis://" + secret + "@host", "port": int64(1)}
 	var c Collector
-	c.Add(deploy.Applied{ID: id, Properties: live})
+	c.Add(applier.Applied{ID: id, Properties: live})
 	stored := recipe.NewMemoryState()
 	state, err := c.Record(ctx, true).Save(ctx, stored, "first", time.Time{}, State{})
 	if raw, _ := stored.Read(ctx, attachment); err != nil || strings.Contains(string(raw), secret) {

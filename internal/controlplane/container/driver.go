@@ -7,8 +7,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -39,8 +39,8 @@ var _ recipe.Driver = (*Renderer)(nil)
 // NewRenderer returns a Renderer.
 func NewRenderer(o RendererOptions) *Renderer { return &Renderer{opts: o} }
 
-func (d *Renderer) engine(run recipe.Run) *deploy.Engine {
-	return deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.opts.Resolver, Parallel: d.opts.Parallel})
+func (d *Renderer) engine(run recipe.Run) *applier.Applier {
+	return applier.New(run.Execution, applier.Options{Resolver: d.opts.Resolver, Parallel: d.opts.Parallel})
 }
 
 // Drivers returns the value for [recipe.Options].BuiltIn that registers d for containers.
@@ -62,10 +62,10 @@ func (d *Renderer) Execute(ctx context.Context, run recipe.Run) (recipe.Result, 
 	if err != nil {
 		return res, err
 	}
-	deployed, err := d.engine(run).Deploy(ctx, request)
+	deployed, err := d.engine(run).Apply(ctx, request)
 	if err != nil {
 		e := core.AsError(err)
-		if !core.IsCode(err, deploy.CodeFailed) && !core.IsCode(err, core.CodeInvalidTemplate) {
+		if !core.IsCode(err, applier.CodeFailed) && !core.IsCode(err, core.CodeInvalidTemplate) {
 			return res, err // Errors such as a lost lease or an unreachable target pass through unchanged.
 		}
 		return res, core.Errorf(e.Code, "container %s: %w", run.Owner.Name(), err).WithTarget(e.Target).WithDetails(e.Details...)
@@ -107,7 +107,7 @@ func (d *Renderer) PreviewDelete(ctx context.Context, req recipe.Deletion) ([]ch
 // deploymentOf renders a container, and returns the deployment of its objects. id and paused are as in [renderInput].
 func deploymentOf(
 	ctx context.Context, run recipe.Run, id *arm.WorkloadIdentity, paused bool,
-) (rendered rendering, q deploy.Request, err error) {
+) (rendered rendering, q applier.Request, err error) {
 	req := run.Request
 	env, err := recipe.ReadEnvironment(ctx, req.Environment, recipe.NoPacks)
 	if err != nil {
@@ -122,7 +122,7 @@ func deploymentOf(
 		Namespace: run.Scope.Namespace, ConnectionData: req.ConnectionValues, Stores: req.Uses, HashKey: req.HashKey,
 		Identity: id, Paused: paused,
 	})
-	return rendered, armrecipe.Deployment(run, rendered.items()), err
+	return rendered, armrecipe.ApplyRequest(run, rendered.items()), err
 }
 
 // Delete implements [recipe.Driver].
@@ -131,9 +131,9 @@ func (d *Renderer) Delete(ctx context.Context, req recipe.Deletion) error {
 }
 
 // items returns the objects of the rendering for the engine.
-func (r rendering) items() (items []deploy.Item) {
+func (r rendering) items() (items []applier.Object) {
 	for _, o := range r.Objects {
-		item := deploy.Item{Name: o.Symbol, Body: o.Body, DependsOn: o.DependsOn}
+		item := applier.Object{Name: o.Symbol, Body: o.Body, DependsOn: o.DependsOn}
 		item.Read = o.Symbol == symbolDeployment && hasIdentityRequest(o.Body)
 		item.Type, item.APIVersion, _ = strings.Cut(o.Type, "@")
 		items = append(items, item)

@@ -63,7 +63,7 @@ func (d *Renderer) deploymentUID(ctx context.Context, run recipe.Run) (string, e
 		return "", err
 	}
 	request.Run = "" // The run applies the same objects again, and a later attempt must not skip them.
-	if _, err := d.engine(run).Deploy(ctx, request); err != nil {
+	if _, err := d.engine(run).Apply(ctx, request); err != nil {
 		return "", err
 	}
 	live, err = target.Get(ctx, ref)

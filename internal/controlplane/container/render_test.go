@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 )
 
 var update = flag.Bool("update", false, "update the golden files in testdata")
@@ -264,7 +264,7 @@ func TestConnectionDataIsStoredInHashedSecret(t *testing.T) {
 	}
 	t.Run("only the Secret contains secrets", func(t *testing.T) {
 		t.Parallel()
-		others := slices.DeleteFunc(rendered.items(), func(item deploy.Item) bool { return item.Type == "core/Secret" })
+		others := slices.DeleteFunc(rendered.items(), func(item applier.Object) bool { return item.Type == "core/Secret" })
 		raw, err := json.Marshal(others)
 		if err != nil || len(others) == 0 || strings.Contains(string(raw), "hunter2") || strings.Contains(string(raw), "aHVudGVyMg") {
 			t.Errorf("the password leaked into the other objects %s (error: %v)", raw, err)

@@ -136,12 +136,12 @@ func (s *Service) environmentWithScope(ctx context.Context, a *request) (core.ID
 	return found[0], nil
 }
 
-// azure returns the Azure settings of a run.
-func (s *Service) azure(f spec, in inputs) deploy.Azure {
-	a := f.Azure
-	return deploy.Azure{
-		Environment: a.Environment, Scope: a.Scope, KeepGroups: a.KeepGroups, Registered: s.o.Provider.Serves, HashKey: in.HashKey,
-	}
+// withAzure returns a request with the scope, the identity and the hash key that a run has in Azure.
+func (s *Service) withAzure(f spec, in inputs, q deploy.Request) deploy.Request {
+	q.Azure = deploy.Azure{Scope: f.Azure.Scope, KeepGroups: f.Azure.KeepGroups, Registered: s.o.Provider.Serves}
+	q.Environment = f.Azure.Environment
+	q.HashKey = in.HashKey
+	return q
 }
 
 // resolveSecrets reads the secrets to which the inputs of a request refer, as its caller. From then on they are secure inputs like any
@@ -150,15 +150,15 @@ func (s *Service) resolveSecrets(ctx context.Context, a *request) error {
 	if !template.HasSecretReferences(a.in.Parameters, a.in.ExtensionConfigs) {
 		return nil
 	}
-	return badTemplate(s.engine(ctx, a.actor(ctx)).ResolveSecrets(ctx, deploy.Request{
-		Parsed: a.template, Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs, Azure: s.azure(a.spec, a.in),
-	}))
+	return badTemplate(s.engine(ctx, a.actor(ctx)).ResolveSecrets(ctx, s.withAzure(a.spec, a.in, deploy.Request{
+		Parsed: a.template, Parameters: a.in.Parameters, ExtensionConfigs: a.in.ExtensionConfigs,
+	})))
 }
 
 // azureOptions returns the Azure scope for planning a request before it runs. It reads Azure at most once for each scope.
 func (s *Service) azureOptions(ctx context.Context, a *request) template.Azure {
 	if a.azure == nil {
-		o := s.engine(ctx, a.actor(ctx)).AzureOptions(ctx, deploy.Request{Azure: s.azure(a.spec, a.in)})
+		o := s.engine(ctx, a.actor(ctx)).AzureOptions(ctx, s.withAzure(a.spec, a.in, deploy.Request{}))
 		if describe := o.Describe; describe != nil {
 			o.Describe = func(id string) (map[string]any, error) {
 				live, err := describe(id)

@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -60,8 +60,8 @@ func (d *carelessDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Re
 		}
 	case "create":
 		body := map[string]any{"metadata": map[string]any{"name": run.Owner.Name(), "namespace": run.Parameters["namespace"]}}
-		request := armrecipe.Deployment(run, []deploy.Item{{Name: "map", Type: "core/ConfigMap", APIVersion: "v1", Body: body}})
-		_, err := deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.clusters}).Deploy(ctx, request)
+		request := armrecipe.ApplyRequest(run, []applier.Object{{Name: "map", Type: "core/ConfigMap", APIVersion: "v1", Body: body}})
+		_, err := applier.New(run.Execution, applier.Options{Resolver: d.clusters}).Apply(ctx, request)
 		return recipe.Result{}, err
 	}
 	return recipe.Result{}, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -106,8 +107,8 @@ func markRunning(ctx context.Context, job *worker.Job) error {
 }
 
 // progress returns a callback that logs events and records the nested deployments of root.
-func (s *Service) progress(ctx context.Context, job *worker.Job, root core.Resource, f spec) func(deploy.Event) {
-	return func(e deploy.Event) {
+func (s *Service) progress(ctx context.Context, job *worker.Job, root core.Resource, f spec) func(applier.Event) {
+	return func(e applier.Event) {
 		job.Log(eventLine(ctx, e))
 		s.recordNestedStart(ctx, root, f, e)
 	}
@@ -197,7 +198,7 @@ func (s *Service) nestedRow(root core.Resource, f spec, id core.ID, path string)
 }
 
 // recordNestedStart creates the row of a nested deployment when it starts.
-func (s *Service) recordNestedStart(ctx context.Context, root core.Resource, f spec, e deploy.Event) {
+func (s *Service) recordNestedStart(ctx context.Context, root core.Resource, f spec, e applier.Event) {
 	if e.State != "Running" || !strings.EqualFold(e.Type, Type) || e.Operation == "Read" {
 		return
 	}

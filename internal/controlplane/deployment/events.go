@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	stepreason "github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -29,7 +30,7 @@ const eventSeparator = "\x1e"
 const maxEventBytes = 1500
 
 // eventLine formats an event as a log line.
-func eventLine(ctx context.Context, e deploy.Event) string {
+func eventLine(ctx context.Context, e applier.Event) string {
 	limit := 200
 	if e.Reason == stepreason.Warning { // It ends with what the user should do.
 		limit = 600
@@ -62,7 +63,7 @@ func SplitLine(line string) (text string, event json.RawMessage) {
 
 // step is one operation of a deployment, described by its latest event.
 type step struct {
-	deploy.Event
+	applier.Event
 	began time.Time
 }
 
@@ -83,7 +84,7 @@ func readSteps(log iter.Seq2[store.Message, error], path string) ([]step, error)
 		if raw == nil {
 			continue
 		}
-		var e deploy.Event
+		var e applier.Event
 		if json.Unmarshal(raw, &e) != nil || e.Deployment != path {
 			continue
 		}
@@ -161,7 +162,7 @@ func (s *Service) operations(ctx context.Context, r core.Resource) ([]arm.Deploy
 			return nil, err
 		}
 		for _, o := range outputs {
-			var h deploy.Handle
+			var h applier.Handle
 			if json.Unmarshal(o.Handle, &h) == nil && h.ID != "" {
 				graph[h.ID] = o.ID.String()
 			}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -30,7 +30,7 @@ func Inventories(rows store.Reader) extension.Inventories {
 					continue
 				}
 				// An entry that is only planned shows nothing, because anybody can declare any ID.
-				if h, err := deploy.ReadHandle(o); err == nil && azureid.IsScope(h.Scope) && h.Ref.UID != "" {
+				if h, err := applier.ReadHandle(o); err == nil && azureid.IsScope(h.Scope) && h.Ref.UID != "" {
 					refs = append(refs, h.Ref)
 				}
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -270,10 +271,10 @@ func (s *Service) previewRemoval(
 	actor := Actor{Caller: caller(ctx), Stack: stored.ID, Group: stored.ID.Scope(), PlanCheck: plancheck.None}
 	changes, err := s.stackPreviewer(ctx, actor).PreviewRemoval(ctx, record, journal, stack.Removal{
 		Unmanage: cmp.Or(f.Removal.Unmanage, stack.Delete),
-		Request: deploy.Request{
-			Scope: f.scope(stored.ID), Location: "global", Base: s.base(f.Caller), Started: s.o.Now().UTC(), Azure: s.azure(f.spec, inputs{}),
-			Secrets: credentials, Parallel: s.o.Parallel, Draft: s.draftIn(p, actor),
-		},
+		Request: s.withAzure(f.spec, inputs{}, deploy.Request{
+			Scope: f.scope(stored.ID), Location: "global", Started: s.o.Now().UTC(),
+			Settings: applier.Settings{Base: s.base(f.Caller), Secrets: credentials, Parallel: s.o.Parallel, Draft: s.draftIn(p, actor)},
+		}),
 	})
 	s.o.WhatIf.ExplainUndo(ctx, stored.ID, changes)
 	return changes, err

@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -514,12 +515,11 @@ func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) depl
 	if IsStack(id) {
 		id = stackDeploymentID(id, f.Started)
 	}
-	return deploy.Request{
+	return s.withAzure(f, in, deploy.Request{
 		ID: id, Name: id.Name(), Template: text, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs,
-		ExternalInputs: in.ExternalInputs,
-		Scope:          f.scope(id), Location: "global", Base: s.base(f.Caller), Run: f.Run, Started: f.Started, Seed: in.Seed,
-		Parallel: s.o.Parallel, Secrets: in.Credentials, URI: in.baseURI(), Azure: s.azure(f, in),
-	}
+		ExternalInputs: in.ExternalInputs, Scope: f.scope(id), Location: "global", Started: f.Started, URI: in.baseURI(),
+		Settings: applier.Settings{Base: s.base(f.Caller), Run: f.Run, Seed: in.Seed, Parallel: s.o.Parallel, Secrets: in.Credentials},
+	})
 }
 
 // plan evaluates the template as far as possible without deploying it, so that errors are reported immediately.

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -142,7 +143,7 @@ func (s *Service) stackManager(ctx context.Context, job *worker.Job, actor Actor
 
 func (s *Service) phaseLogger(ctx context.Context, job *worker.Job) func(stack.Phase) {
 	return func(p stack.Phase) {
-		job.Log(eventLine(ctx, deploy.Event{
+		job.Log(eventLine(ctx, applier.Event{
 			Time: s.o.Now(), Operation: "Stack", Symbol: string(p.State), State: "Running", Reason: p.Reason, Text: p.Text,
 		}))
 	}
@@ -215,11 +216,13 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackSpec,
 	}
 	outcome, err := s.stackManager(ctx, job, actor, f, core.Resource{}).Remove(ctx, session, stack.Removal{
 		Unmanage: cmp.Or(deletion.Unmanage, stack.Delete), Phase: s.phaseLogger(ctx, job),
-		Request: deploy.Request{
-			Scope: f.scope(job.Resource.ID), Location: "global", Base: s.base(f.Caller), Run: job.Operation.ID,
-			Started: job.Operation.Created.UTC(), Azure: s.azure(f.spec, in),
-			Secrets: in.Credentials, Park: true, Parallel: s.o.Parallel, Progress: func(e deploy.Event) { job.Log(eventLine(ctx, e)) },
-		},
+		Request: s.withAzure(f.spec, in, deploy.Request{
+			Scope: f.scope(job.Resource.ID), Location: "global", Started: job.Operation.Created.UTC(),
+			Settings: applier.Settings{
+				Base: s.base(f.Caller), Run: job.Operation.ID, Secrets: in.Credentials, Park: true, Parallel: s.o.Parallel,
+				Progress: func(e applier.Event) { job.Log(eventLine(ctx, e)) },
+			},
+		}),
 	})
 	if err != nil {
 		return s.handleStackInterruption(ctx, job, f, session, err)

@@ -264,7 +264,9 @@ func encodeJSON(v any) string {
 func objectKey(id string) string {
 	kind, namespace, name := "", "", ""
 	if x, err := extensionid.Parse(id); err == nil && x.Get(extensionid.KeyType) != "" {
-		kind, namespace, name = x.Get(extensionid.KeyType), x.Get(extensionid.KeyNamespace), x.Get(extensionid.KeyName)
+		kind = x.Get(extensionid.KeyType)
+		namespace = x.Get(extensionid.KeyNamespace)
+		name = x.Get(extensionid.KeyName)
 		if name == "" {
 			name = id[strings.LastIndexByte(id, '/')+1:]
 		}

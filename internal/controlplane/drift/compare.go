@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/secrecy"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -153,7 +153,7 @@ func (in *inspection) inspectChild(ctx context.Context, it item, applied baselin
 	}
 	properties, _ := in.record.Restore(ctx, applied, live)
 	actual := map[string]any{"properties": live["properties"], "tags": live["tags"]}
-	differences := slices.DeleteFunc(deploy.Differences("", properties, actual), func(d extension.Difference) bool {
+	differences := slices.DeleteFunc(applier.Differences("", properties, actual), func(d extension.Difference) bool {
 		// The API adds defaults and hides secrets, and ids do not depend on case.
 		_, _, listed := core.LookupPointer(actual, d.Path)
 		return d.Expected == nil || in.ignoring(it)(d) || listed && (d.Actual == nil || d.Actual == secrecy.Placeholder) ||

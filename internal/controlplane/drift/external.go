@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -55,7 +55,7 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	if applied.Properties == nil {
 		_, err = q.target.Get(ctx, it.handle.Ref)
 	} else {
-		differences, err = deploy.CompareApplied(ctx, q.target, q.Resource)
+		differences, err = applier.CompareApplied(ctx, q.target, q.Resource)
 	}
 	gone := core.IsCode(err, core.CodeNotFound)
 	if err != nil && !gone {

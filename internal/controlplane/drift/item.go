@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -23,7 +23,7 @@ import (
 // item is an entry of an owner's inventory that may drift.
 type item struct {
 	core.Output
-	handle deploy.Handle
+	handle applier.Handle
 	// planned is true for the entries of a Terraform module, which only its plan can compare.
 	planned bool
 	// kind and name are set for a Kubernetes object.
@@ -43,7 +43,7 @@ func itemsOf(r core.Resource, outputs []core.Output) (items []item) {
 		managed[o.ID.Key()] = o.Managed
 	}
 	for _, o := range outputs {
-		h, err := deploy.ReadHandle(o)
+		h, err := applier.ReadHandle(o)
 		if err != nil || !o.Managed && !isInManaged(o, managed) || slices.Contains(stale, o.ID.String()) {
 			continue
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
@@ -120,7 +120,7 @@ func (in *inspection) renewOutputs(ctx context.Context, stored *core.Resource) (
 func (in *inspection) repeatableResult(ctx context.Context, stored core.Resource) (recipe.Result, bool) {
 	var results []recipe.Result
 	for _, started := range []time.Time{in.o.Now(), in.o.Now().AddDate(1, 1, 1).Add(time.Hour + time.Minute + time.Second)} {
-		preview, _, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, stored, started, func(deploy.Applied) {})
+		preview, _, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, stored, started, func(applier.Applied) {})
 		if err != nil || preview.Result == nil {
 			return recipe.Result{}, false
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
@@ -78,14 +79,15 @@ func (j *job) fromAzure(ctx context.Context) error {
 
 // createIdentity applies a managed identity in the location of its resource group, and returns its properties.
 func (j *job) createIdentity(ctx context.Context, group, id string) (object, error) {
-	described, err := j.engine().DescribeAzure(ctx, j.deployment(nil), group)
+	engine := deploy.New(j.run.Execution, deploy.EngineOptions{Resolver: j.Resolver})
+	described, err := engine.DescribeAzure(ctx, j.deployment(nil).Settings, group)
 	if err != nil {
 		return nil, err
 	}
-	state, err := j.apply(ctx, deploy.Item{
+	state, err := j.apply(ctx, applier.Object{
 		Name: symbolIdentity, ID: id, Type: typeIdentity, APIVersion: versionIdentity, Read: true,
 		Body: object{"location": described["location"]},
-	}, deploy.Item{
+	}, applier.Object{
 		Name: symbolCredential, ID: id + credentials + "/kubernetes", Type: typeIdentity + credentials, APIVersion: versionIdentity,
 		Body:      object{"properties": object{"issuer": j.desired.issuer, "subject": j.subject(), "audiences": []any{audience}}},
 		DependsOn: []string{symbolIdentity},
@@ -135,7 +137,7 @@ func (j *job) findRoles(ctx context.Context, account cloudauth.Azure) (definitio
 // assignRoles creates one assignment for each role and scope, however many connections ask for it.
 func (j *job) assignRoles(ctx context.Context, definitions []string) error {
 	id := j.out.Identity
-	var items []deploy.Item
+	var items []applier.Object
 	for i, r := range j.desired.roles {
 		name := uuid.NewSHA1(uuid.NameSpaceURL, []byte(strings.ToLower(id.PrincipalID+"\n"+r.Scope+"\n"+path.Base(definitions[i])))).String()
 		output, err := azureid.Parse(r.Scope + assignments + name)
@@ -143,12 +145,12 @@ func (j *job) assignRoles(ctx context.Context, definitions []string) error {
 			return err
 		}
 		id.Grants = append(id.Grants, r.granted(output))
-		if slices.ContainsFunc(items, func(other deploy.Item) bool { return path.Base(other.ID) == name }) {
+		if slices.ContainsFunc(items, func(other applier.Object) bool { return path.Base(other.ID) == name }) {
 			continue
 		}
 		// With the type of the principal, Azure does not wait until it knows a new one.
 		properties := object{"roleDefinitionId": definitions[i], "principalId": id.PrincipalID, "principalType": "ServicePrincipal"}
-		items = append(items, deploy.Item{
+		items = append(items, applier.Object{
 			Name: r.symbol(name), ID: r.Scope + assignments + name, Type: typeAssignment, APIVersion: versionRoles,
 			Body: object{"properties": properties},
 		})

@@ -7,8 +7,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
@@ -52,8 +52,8 @@ func (g Granter) Refuse(ctx context.Context, run recipe.Run, desired Desired, re
 	if len(roles) == 0 {
 		return refusal
 	}
-	q := deploy.DeleteRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
-	if _, err := (&job{Granter: g, run: run}).engine().Delete(ctx, q); err != nil {
+	q := applier.RemoveRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
+	if _, err := (&job{Granter: g, run: run}).engine().Remove(ctx, q); err != nil {
 		return core.Errorf(core.CodeOf(refusal), "%w. The role that it had remains: %v", refusal, err)
 	}
 	return refusal
@@ -105,9 +105,9 @@ var passedOn = []core.Code{arm.CodeGrantRefused, core.CodeFenced, core.CodeUnava
 type object = map[string]any
 
 // apply applies or previews items, and returns the state of the first if it has Read. The state is nil if a preview does not know it.
-func (j *job) apply(ctx context.Context, items ...deploy.Item) (state object, err error) {
+func (j *job) apply(ctx context.Context, items ...applier.Object) (state object, err error) {
 	engine, q := j.engine(), j.deployment(items)
-	var deployed *deploy.Result
+	var deployed *applier.Result
 	if j.preview {
 		var preview recipe.Preview
 		run := j.run
@@ -115,7 +115,7 @@ func (j *job) apply(ctx context.Context, items ...deploy.Item) (state object, er
 		preview, deployed, err = armrecipe.Simulate(ctx, run, engine, q)
 		j.out.Changes = append(j.out.Changes, preview.Changes...)
 	} else {
-		deployed, err = engine.Deploy(ctx, q)
+		deployed, err = engine.Apply(ctx, q)
 	}
 	if err != nil || deployed == nil {
 		return nil, err
@@ -124,12 +124,12 @@ func (j *job) apply(ctx context.Context, items ...deploy.Item) (state object, er
 	return deployed.States[items[0].Name].Properties, nil
 }
 
-func (j *job) deployment(items []deploy.Item) deploy.Request {
-	q := armrecipe.Deployment(j.run, items)
+func (j *job) deployment(items []applier.Object) applier.Request {
+	q := armrecipe.ApplyRequest(j.run, items)
 	q.Cache = j.cache
 	return q
 }
 
-func (j *job) engine() *deploy.Engine {
-	return deploy.New(j.run.Execution, deploy.EngineOptions{Resolver: j.Resolver})
+func (j *job) engine() *applier.Applier {
+	return applier.New(j.run.Execution, applier.Options{Resolver: j.Resolver})
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/text/document"
 )
@@ -124,7 +124,7 @@ func (j *job) request(ctx context.Context, s v1alpha1.Subject, uid, kind string,
 	if err != nil {
 		return nil, err
 	}
-	state, err := j.apply(ctx, deploy.Item{Name: "Request-" + kind, Type: typeRequest, APIVersion: "v1alpha1", Body: body, Read: true})
+	state, err := j.apply(ctx, applier.Object{Name: "Request-" + kind, Type: typeRequest, APIVersion: "v1alpha1", Body: body, Read: true})
 	var written v1alpha1.CloudResource
 	if err == nil {
 		err = runtime.DefaultUnstructuredConverter.FromUnstructured(object{"status": state["status"]}, &written)

@@ -385,7 +385,8 @@ func (e entry) name() string {
 func readable(text string) string {
 	id, err := extensionid.Parse(text)
 	if name := id.Get(extensionid.KeyName); err == nil && name != "" {
-		return id.Get(extensionid.KeyType) + " " + path.Join(cmp.Or(id.Get("properties.metadata.namespace"), id.Get(extensionid.KeyNamespace)), name)
+		namespace := cmp.Or(id.Get("properties.metadata.namespace"), id.Get(extensionid.KeyNamespace))
+		return id.Get(extensionid.KeyType) + " " + path.Join(namespace, name)
 	}
 	return text
 }

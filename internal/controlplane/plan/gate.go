@@ -13,8 +13,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/rules"
@@ -189,7 +189,7 @@ func (s *Service) changeOf(ctx context.Context, c admission.Pending) (change.Cha
 	}
 	hashing := &content{}
 	fields := hashing.hash(s.o.Provider.Fields(ctx, c.Stored)).differing(hashing.hash(s.o.Provider.Fields(ctx, next)))
-	switch out.Action, out.Delta = change.Update, deploy.CompareResources(before, after); {
+	switch out.Action, out.Delta = change.Update, applier.CompareResources(before, after); {
 	case before == nil:
 		out.Action = change.Create
 	case len(fields) == 0:

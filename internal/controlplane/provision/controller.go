@@ -363,7 +363,7 @@ func (c *Controller) updateInventory(ctx context.Context, inventory *worker.Inve
 	}
 	for _, s := range result.Resources {
 		id, err := azureid.ParsePublicID(s)
-		if err != nil || !id.IsResource() && !azureid.IsARMID(s) {
+		if err != nil || (!id.IsResource() && !azureid.IsARMID(s)) {
 			return core.Errorf(core.CodeRecipeOutputs, "the recipe's result.resources contains %q, which is not a resource ID", s)
 		}
 		if id = c.provider.CanonicalID(id); !seen[id.Key()] {

@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/authority"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
@@ -62,7 +62,7 @@ func (c *Controller) Reach(
 // PreviewLastRun predicts a repetition of the last run of r, and returns the authority that it has. It returns
 // [recipe.ErrOutdated] if a run would have other inputs or another template. started and applied are optional.
 func (c *Controller) PreviewLastRun(
-	ctx context.Context, stored core.Resource, started time.Time, applied func(deploy.Applied),
+	ctx context.Context, stored core.Resource, started time.Time, applied func(applier.Applied),
 ) (preview recipe.Preview, _ authority.Record, _ error) {
 	engine, ok := c.recipes.(repeater)
 	r, err := c.provider.Open(ctx, stored)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
@@ -181,7 +181,7 @@ func (r *run) handOver(ctx context.Context, in *cluster, o *object) error {
 	if entry == nil {
 		return nil
 	}
-	h, err := deploy.ReadHandle(*entry)
+	h, err := applier.ReadHandle(*entry)
 	if err != nil || h.Ref.UID == string(o.GetUID()) {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/authority"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -33,7 +33,7 @@ func (m removal) output() (core.Output, error) {
 	}
 
 	id := core.KubernetesID(m.Cluster, m.Namespace, "", m.kind, m.Name)
-	handle, err := json.Marshal(deploy.Handle{
+	handle, err := json.Marshal(applier.Handle{
 		Scope: extension.Scope{Extension: scope.Kubernetes, Cluster: m.Cluster},
 		Ref:   extension.Ref{ID: id, Type: "core/" + m.kind, APIVersion: "v1", Identifiers: identifiers, UID: m.uid},
 	})
@@ -50,7 +50,7 @@ func (r *run) remove(ctx context.Context, cause deletion.Cause, removals ...remo
 		return nil
 	}
 
-	request := deploy.DeleteRequest{Cause: cause, Versions: map[string]string{}, Log: r.job.Log, Parallel: len(removals)}
+	request := applier.RemoveRequest{Cause: cause, Versions: map[string]string{}, Log: r.job.Log, Parallel: len(removals)}
 	for _, m := range removals {
 		output, err := m.output()
 		if err != nil {
@@ -65,7 +65,7 @@ func (r *run) remove(ctx context.Context, cause deletion.Cause, removals ...remo
 	})
 	ctx, _ = redact.With(ctx)
 	x := execution.New(ctx, asServer, plancheck.None)
-	_, err := deploy.New(x, deploy.EngineOptions{Resolver: r.o.Resolver}).Delete(ctx, request)
+	_, err := applier.New(x, applier.Options{Resolver: r.o.Resolver}).Remove(ctx, request)
 	return err
 }
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/platform/reclaim"
@@ -131,7 +131,7 @@ func (cs *clusters) survey(ctx context.Context, owner core.ID, outputs []core.Ou
 
 // isReachable reports whether an output is an object in one of the server's clusters.
 func isReachable(o core.Output) bool {
-	h, err := deploy.ReadHandle(o)
+	h, err := applier.ReadHandle(o)
 	return err == nil && strings.EqualFold(h.Scope.Extension, scope.Kubernetes) &&
 		slices.Contains([]string{"", "cluster", strings.ToLower(scope.TypeRadial)}, strings.ToLower(h.Scope.Type))
 }
@@ -160,7 +160,7 @@ func (v *survey) read(ctx context.Context, o core.Output) error {
 		return err
 	}
 	u, err := c.find(ctx, kind, at)
-	h, _ := deploy.ReadHandle(o) // isReachable has read it.
+	h, _ := applier.ReadHandle(o) // isReachable has read it.
 	switch {
 	case err != nil:
 		return err

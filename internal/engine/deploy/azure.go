@@ -1,60 +1,55 @@
 package deploy
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // This file has what the template language knows about Azure: its scopes, and the functions that describe them.
 
-// Azure says where and as whom a run reaches Azure. With the zero value, resources of Azure are rejected.
+// Azure says where a template puts the resources of Azure. It reaches them as [applier.Settings].Environment.
 type Azure struct {
-	// Environment is the environment whose identity is used.
-	Environment core.ID
 	// Scope and Registered are as in [template.Azure].
 	Scope      string
 	Registered func(resourceType string) bool
-	// Config is stored in the scope of each resource, for the resolver of its deletion.
-	Config string
-	// HashKey is as in [extension.Resource]. It must be the same in all runs that share a journal.
-	HashKey []byte
 	// KeepGroups makes a stack detach the resource groups that it would otherwise delete.
 	KeepGroups bool
 }
 
 // AzureOptions returns the Azure scope with which a request is planned, for a caller that plans it before it runs.
 func (e *Engine) AzureOptions(ctx context.Context, q Request) template.Azure {
-	return e.newRun(q).azureOptions(ctx)
+	return e.newRun(q, applier.WhatIf).azureOptions(ctx)
 }
 
-// DescribeAzure reads the resource group or the subscription with an ARM ID, with the identity of a request.
-func (e *Engine) DescribeAzure(ctx context.Context, q Request, id string) (map[string]any, error) {
-	return e.newRun(q).describeAzureScope(ctx, id)
+// DescribeAzure reads the resource group or the subscription with an ARM ID, with the identity of a run.
+func (e *Engine) DescribeAzure(ctx context.Context, s applier.Settings, id string) (map[string]any, error) {
+	return e.newRun(Request{Settings: s}, applier.WhatIf).describeAzureScope(ctx, id)
 }
 
 // ResolveSecrets replaces the key vault references in the parameters and the extension configs of a request with their secrets, which
 // it reads with the request's identity.
 func (e *Engine) ResolveSecrets(ctx context.Context, q Request) error {
-	r := e.newRun(q)
+	r := e.newRun(q, applier.WhatIf)
 	return q.Parsed.ResolveSecrets(q.Parameters, q.ExtensionConfigs, func(q template.Query) (any, error) { return r.query(ctx, nil, q) })
 }
 
 // changesSecret reports whether a preview has predicted a write of the secret that a query reads.
 func (r *run) changesSecret(q template.Query) bool {
-	args, _ := itemAt(q.Args, 0).(map[string]any)
+	args, _ := jsonvalue.At(q.Args, 0).(map[string]any)
 	id := r.azureIDOf(q) + "/secrets/" + core.StringAt(args, azureid.SecretName)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, n := range r.previewState.written {
-		if strings.EqualFold(n.publicID, id) && n.predicted.change.Action != change.None {
+	for _, n := range r.written {
+		if strings.EqualFold(n.PublicID, id) && n.Predicted.Change.Action != change.None {
 			return true
 		}
 	}
@@ -63,7 +58,7 @@ func (r *run) changesSecret(q template.Query) bool {
 
 func (r *run) azureOptions(ctx context.Context) template.Azure {
 	o := template.Azure{Scope: r.req.Azure.Scope, Registered: r.req.Azure.Registered}
-	if !r.req.Azure.Environment.IsZero() {
+	if !r.req.Environment.IsZero() {
 		o.Describe = func(id string) (map[string]any, error) { return r.describeAzureScope(ctx, id) }
 		o.Query = func(q template.Query) (any, error) { return r.describeSubscription(ctx, q) }
 	}
@@ -76,34 +71,18 @@ const maxDescriptions = 100
 // describeSubscription evaluates a function that describes Azure, once per run.
 func (r *run) describeSubscription(ctx context.Context, q template.Query) (any, error) {
 	type call struct{ subscription, function, arguments string }
-	return extension.Once(ctx, &r.targets.local, call{strings.ToLower(q.ID), q.Function, string(mustJSON(q.Args))}, func() (any, error) {
+	key := call{strings.ToLower(q.ID), q.Function, string(jsonvalue.MustEncode(q.Args))}
+	return extension.Once(ctx, &r.described, key, func() (any, error) {
 		if r.descriptions.Add(1) > maxDescriptions {
 			return nil, core.Errorf(core.CodeInvalidTemplate, "the template asks Azure for more than %d descriptions of providers, zones "+
 				"and roles: pass some as parameters", maxDescriptions)
 		}
-		p, id, err := r.locate(ctx, nil, q.ID)
+		p, id, err := r.Locate(ctx, nil, q.ID)
 		if err != nil {
 			return nil, err
 		}
-		return azureid.DescribeSubscription(ctx, p.target, extension.Ref{ID: id, APIVersion: "2022-12-01"}, q.Function, q.Args)
+		return azureid.DescribeSubscription(ctx, p.Target, extension.Ref{ID: id, APIVersion: "2022-12-01"}, q.Function, q.Args)
 	})
-}
-
-// environmentFor returns the environment with whose identity a cluster in Azure is reached, or "". A stack removes its objects
-// with the identity that created them, even after it has moved to another environment.
-func (q *Request) environmentFor(cluster string) string {
-	for i := 0; i < len(q.Previous) && len(q.Remove) > 0; i++ {
-		if !bytes.Contains(q.Previous[i].Handle, []byte(`"environment"`)) { // This spares decoding a journal without one.
-			continue
-		}
-		if h, err := readHandle(q.Previous[i]); err == nil && h.Scope.Environment != "" && strings.EqualFold(h.Scope.ID, cluster) {
-			return h.Scope.Environment
-		}
-	}
-	if q.Azure.Environment.IsZero() {
-		return ""
-	}
-	return q.Azure.Environment.String()
 }
 
 // describeAzureScope reads a resource group or a subscription, once per run. A group that the run has yet to create is described
@@ -113,12 +92,12 @@ func (r *run) describeAzureScope(ctx context.Context, id string) (map[string]any
 	if strings.Contains(key, "/resourcegroups/") {
 		version = "2021-04-01"
 	}
-	live, err := extension.Once(ctx, &r.targets.local, key, func() (map[string]any, error) {
-		p, scope, err := r.locate(ctx, nil, id)
+	live, err := extension.Once(ctx, &r.described, key, func() (map[string]any, error) {
+		p, scope, err := r.Locate(ctx, nil, id)
 		if err != nil {
 			return nil, err
 		}
-		s, err := p.target.Get(ctx, extension.Ref{ID: scope, APIVersion: version})
+		s, err := p.Target.Get(ctx, extension.Ref{ID: scope, APIVersion: version})
 		return s.Properties, err
 	})
 	if !core.IsCode(err, core.CodeNotFound) {
@@ -135,7 +114,7 @@ func (r *run) describeAzureScope(ctx context.Context, id string) (map[string]any
 // azureIDOf returns the ARM ID of the resource that a query names, or "" if that is not in Azure.
 func (r *run) azureIDOf(q template.Query) string {
 	id := template.Azure{Scope: r.req.Azure.Scope, Registered: r.req.Azure.Registered}.Locate(q.ID, r.req.Scope.Group())
-	if !azureid.IsARMID(id) || q.Resource != nil && q.Resource.Extension != nil {
+	if !azureid.IsARMID(id) || (q.Resource != nil && q.Resource.Extension != nil) {
 		return ""
 	}
 	return id
@@ -156,4 +135,12 @@ func fullReference(id string, live map[string]any, version string) map[string]an
 	}
 	maps.Copy(full, live)
 	return full
+}
+
+// MayExistInAzure reports whether a handle describes a resource of Azure that its owner may have created.
+func MayExistInAzure(h applier.Handle) bool { return azureid.IsScope(h.Scope) && h.Ref.MayBeMade() }
+
+// JournalAffected is [applier.JournalAffected] for the journal of a deployment, which may have resources of Azure.
+func JournalAffected(journal []core.Output) []Affected {
+	return applier.JournalAffected(azureid.Cloud{}, journal)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/bicep"
 )
 
@@ -116,7 +117,7 @@ func TestOutputHasItsBuiltInTypeAndIsMarkedNullUnlessSecure(t *testing.T) {
 func TestMissingOptionalResourceIsNotAFailedStep(t *testing.T) {
 	s := newFixture(t)
 	s.mustDeploy(compileBicep(t, bicepMissing+"; output o object? = r.?properties"))
-	if !slices.ContainsFunc(s.events, func(e Event) bool { return e.Operation == "Read" && e.State == "Succeeded" }) {
+	if !slices.ContainsFunc(s.events, func(e applier.Event) bool { return e.Operation == "Read" && e.State == "Succeeded" }) {
 		t.Errorf("got %+v, want a successful read", s.events)
 	}
 }

@@ -7,13 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
-
-// controlPlaneFields are the fields of a resource body that the control plane stores.
-var controlPlaneFields = []string{"location", "tags", "properties"}
 
 // check validates a resource's declaration. Deploy, Validate and Preview all call it before any resource of the
 // same template is written.
@@ -28,7 +26,7 @@ func (n *node) check(ctx context.Context) error {
 	}
 	ignored, err := n.res.CheckBodyFields(fields)
 	switch {
-	case azureid.IsARMID(n.publicID) && !n.res.Deployment: // Only Azure knows the fields of its types.
+	case azureid.IsARMID(n.PublicID) && !n.res.Deployment: // Only Azure knows the fields of its types.
 		if n.res.Patch {
 			return n.res.Errorf("%s: PATCH is only supported for control plane resources: declare the whole resource", n.res.Symbol)
 		}
@@ -49,7 +47,7 @@ func (n *node) check(ctx context.Context) error {
 }
 
 func (n *node) warnIgnored(field string) {
-	n.f.r.warn("%s: the field %.80q does not apply to this resource, so it is ignored", n.title(), field)
+	n.f.r.Warn("%s: the field %.80q does not apply to this resource, so it is ignored", n.Title(), field)
 }
 
 // checkImportedFields reports the fields that the control plane drops from a resource of the Radius import.
@@ -64,11 +62,11 @@ func (n *node) checkImportedFields(body map[string]any, unknown []string) error 
 	hasProperties := slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, "properties") })
 	for _, name := range names {
 		switch lower := strings.ToLower(name); {
-		case lower == "name" || slices.Contains(controlPlaneFields, lower):
-		case template.MayIgnore(name, controlPlaneFields, hasProperties):
+		case lower == "name" || slices.Contains(applier.ControlPlaneFields, lower):
+		case template.MayIgnore(name, applier.ControlPlaneFields, hasProperties):
 			n.warnIgnored(name)
 		default:
-			return n.res.Errorf("this resource has no field %q (allowed: name, %s)", name, strings.Join(controlPlaneFields, ", "))
+			return n.res.Errorf("this resource has no field %q (allowed: name, %s)", name, strings.Join(applier.ControlPlaneFields, ", "))
 		}
 	}
 	return nil
@@ -85,14 +83,14 @@ func (n *node) claimDeploymentName() error {
 	defer r.mu.Unlock()
 	const conflict = "%s and %s are both the deployment %s: rename one of them"
 	if id.Equal(r.req.ID) {
-		return n.res.Errorf(conflict, "the root deployment", n.name(), id)
+		return n.res.Errorf(conflict, "the root deployment", n.Name(), id)
 	}
 	for _, other := range r.names[id.Key()] {
-		if other.name() != n.name() && (other.path == n.path || !n.follows(other) && !other.follows(&n.item)) {
-			return n.res.Errorf(conflict, other.name(), n.name(), id)
+		if other.Name() != n.Name() && (other.Path == n.Path || (!n.Follows(other) && !other.Follows(n))) {
+			return n.res.Errorf(conflict, other.Name(), n.Name(), id)
 		}
 	}
-	r.names[id.Key()] = append(r.names[id.Key()], &n.item)
+	r.names[id.Key()] = append(r.names[id.Key()], n)
 	return nil
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -73,7 +74,7 @@ func TestValidateAndDeployReportSameTranslatableIDs(t *testing.T) {
 	}
 	res := r.mustDeploy(r.request(text))
 	t.Cleanup(func() {
-		if _, err := r.e.Delete(context.Background(), DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous()}); err != nil {
+		if _, err := r.e.Remove(context.Background(), applier.RemoveRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous()}); err != nil {
 			t.Error(err)
 		}
 	})
@@ -87,11 +88,11 @@ func TestValidateAndDeployReportSameTranslatableIDs(t *testing.T) {
 		t.Errorf("got %d resources, want the 6 that Validate listed (-validate +deploy):\n%s", len(res.Resources), diff)
 	}
 	for _, a := range res.Resources {
-		out, err := translateID(a.ID, core.LocalCluster)
+		out, err := applier.TranslateID(a.ID, core.LocalCluster)
 		if err != nil || !strings.EqualFold(out, a.Output) {
 			t.Errorf("translating %s: want %s, got %s, %v", a.ID, a.Output, out, err)
 		}
-		back, err := translateID(a.Output, "")
+		back, err := applier.TranslateID(a.Output, "")
 		if err != nil || !strings.EqualFold(back, a.ID) {
 			t.Errorf("translating %s: got %s, %v; want the original ID", a.Output, back, err)
 		}
@@ -103,7 +104,7 @@ func TestValidateAndDeployReportSameTranslatableIDs(t *testing.T) {
 		t.Errorf("got scope %s, want the local cluster", got)
 	}
 	for _, id := range []string{"/planes/radius/local/resourceGroups/g/providers/A.B/c/d", "x", "/planes/File/type/File"} {
-		if out, err := translateID(id, "local"); err == nil {
+		if out, err := applier.TranslateID(id, "local"); err == nil {
 			t.Errorf("translating %s: got %s, want an error", id, out)
 		}
 	}
@@ -214,7 +215,7 @@ func TestValidateReportsNestedDryRunErrors(t *testing.T) {
 		`,
 		"later":{"import":"k","type":"core/ConfigMap@v1","properties":{"metadata":{"name":"[reference('fine').metadata.uid]"}}}}`)
 	v, err := r.e.Validate(t.Context(), r.request(text))
-	if !core.IsCode(err, CodeFailed) || !strings.HasPrefix(err.Error(), "resource m/svc (core/Service): ") ||
+	if !core.IsCode(err, applier.CodeFailed) || !strings.HasPrefix(err.Error(), "resource m/svc (core/Service): ") ||
 		!strings.Contains(err.Error(), "spec.ports[0].port") {
 		t.Errorf("got %v, want an invalid port in m/svc", err)
 	}
@@ -273,7 +274,7 @@ func TestRedeploymentStoresOnlyWhatItChanges(t *testing.T) {
 		t.Errorf("a failing deployment stored %v and returned %v, want all entries and an error", got, err)
 	}
 	for _, o := range r.j.previous() {
-		if h, _ := readHandle(o); h.Run != q.Run || h.Done == (o.LocalID == "c2" || o.LocalID == "c3") {
+		if h, _ := applier.ReadHandle(o); h.Run != q.Run || h.Done == (o.LocalID == "c2" || o.LocalID == "c3") {
 			t.Errorf("%s has the handle %s, want run %s, done unless it failed or was skipped", o.LocalID, o.Handle, q.Run)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -45,10 +46,10 @@ func TestDeleteRejectsDifferentCluster(t *testing.T) {
 	if err == nil || !core.IsCode(got.Deleted[0].Error, extension.CodeWrongTarget) {
 		t.Errorf("deletedResources: got %v, want a wrong-target error", err)
 	}
-	if _, err := moved.Delete(t.Context(), DeleteRequest{
+	if _, err := moved.Remove(t.Context(), applier.RemoveRequest{
 		Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Record: r.j.record,
 	}); !core.IsCode(err,
-		CodeDeleteFailed) || !core.IsCode(&core.AsError(err).Details[0], extension.CodeWrongTarget) {
+		applier.CodeDeleteFailed) || !core.IsCode(&core.AsError(err).Details[0], extension.CodeWrongTarget) {
 		t.Errorf("Delete: got %v, want a wrong-target error", err)
 	}
 	if _, err := other.CoreV1().ConfigMaps(r.namespace).Get(t.Context(), "a", metav1.GetOptions{}); err != nil {
@@ -78,11 +79,11 @@ func TestPreviewsAndTheLogNameTheClaimsOfAStatefulSet(t *testing.T) {
 		t.Errorf("Preview: got %+v and %v, want one change with the reason %q", predicted, err, want)
 	}
 	var log string
-	q := DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Log: func(line string) { log += line }}
-	if changes, err := r.e.PreviewDelete(t.Context(), q); err != nil || changes[0].Detail != want {
+	q := applier.RemoveRequest{Cause: deletion.OwnerDeleted, Outputs: r.j.previous(), Log: func(line string) { log += line }}
+	if changes, err := r.e.PreviewRemove(t.Context(), q); err != nil || changes[0].Detail != want {
 		t.Errorf("PreviewDelete: got %+v and %v, want the effect %q", changes, err, want)
 	}
-	if _, err := r.e.Delete(t.Context(), q); err != nil || !strings.Contains(log, "its owner was deleted; "+want) {
+	if _, err := r.e.Remove(t.Context(), q); err != nil || !strings.Contains(log, "its owner was deleted; "+want) {
 		t.Errorf("Delete: got the log %q and %v, want %q", log, err, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	clientset "k8s.io/client-go/kubernetes"
 
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -21,9 +22,13 @@ type clusterFixture struct {
 
 func (r *clusterFixture) request(text string) Request {
 	r.runs++
-	return Request{Name: "main", Template: []byte(text), Base: extension.Scope{Namespace: r.namespace},
-		Run: fmt.Sprint(r.runs), Seed: []byte("seed"),
-		Previous: r.j.previous(), Record: r.j.record}
+	return Request{
+		Name: "main", Template: []byte(text),
+		Settings: applier.Settings{
+			Base: extension.Scope{Namespace: r.namespace}, Run: fmt.Sprint(r.runs), Seed: []byte("seed"), Previous: r.j.previous(),
+			Record: r.j.record,
+		},
+	}
 }
 
 func (r *clusterFixture) mustDeploy(q Request) *Result {

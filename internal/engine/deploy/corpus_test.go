@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -41,7 +42,7 @@ func TestUpstreamBicepTemplatesDeploy(t *testing.T) {
 		}
 		ran++
 		s := newFixture(t)
-		s.e.bodyFields = append([]string{"sku", "kind", "identity", "zones", "plan"}, controlPlaneFields...)
+		s.e.bodyFields = append([]string{"sku", "kind", "identity", "zones", "plan"}, applier.ControlPlaneFields...)
 		q := s.request(string(text))
 		q.Parameters = sampleParameters(parsed)
 		q.Azure.Registered = func(string) bool { return true } // Otherwise the types of Azure do not reach the control plane.

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -105,13 +106,17 @@ func TestDeployResumesAfterCrashOnRealCluster(t *testing.T) {
 					return &crashingTarget{target, m}, err
 				})
 				e := New(execution.Local, EngineOptions{Resolver: crashing})
-				q := Request{Template: []byte(strings.Replace(text, "%s",
-					fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2FConfigMap/properties.metadata.name/old"}`, ns),
-					1)),
-					Base: extension.Scope{Namespace: ns}, Run: "run", Seed: []byte("seed"), Parallel: 1,
-					Record: func(ctx context.Context, put []core.Output, drop []core.ID) error {
-						return m.intercept(func() error { return j.record(ctx, put, drop) })
-					}}
+				q := Request{
+					Template: []byte(strings.Replace(text, "%s",
+						fmt.Sprintf(`{"import":"k","id":"/planes/Kubernetes/import.namespace/%s/type/core%%2FConfigMap/properties.metadata.name/old"}`, ns),
+						1)),
+					Settings: applier.Settings{
+						Base: extension.Scope{Namespace: ns}, Run: "run", Seed: []byte("seed"), Parallel: 1,
+						Record: func(ctx context.Context, put []core.Output, drop []core.ID) error {
+							return m.intercept(func() error { return j.record(ctx, put, drop) })
+						},
+					},
+				}
 				if owned {
 					q.Owner = owner
 				}
@@ -146,7 +151,7 @@ func TestDeployResumesAfterCrashOnRealCluster(t *testing.T) {
 					lines = append(lines, k+" "+all[k])
 				}
 				for _, o := range j.previous() {
-					h, err := readHandle(o)
+					h, err := applier.ReadHandle(o)
 					if err != nil || h.Ref.UID == "" || !h.Done {
 						t.Errorf("killed at call %d (late %t): %s has handle %s, want it done and with a UID", at, late, o.ID, o.Handle)
 					}

@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/testenv/authoritytest"
 )
@@ -35,20 +36,20 @@ func TestTargetTellsWhatContainsAResource(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newFixture(t)
 			s.base.Owner = owner
-			s.e.opts.Resolver = resolverFunc(func(scope extension.Scope, _ extension.Secrets) (extension.Target, error) {
+			s.e.useResolver(resolverFunc(func(scope extension.Scope, _ extension.Secrets) (extension.Target, error) {
 				target, err := s.backend.Resolve(t.Context(), nil, scope, nil)
 				return nestingTarget{target}, err
-			})
+			}))
 			// The declared dependencies of the container contradict what it contains.
 			_, err := s.applyItems(givenConfigMap("a", "", "a-b", "z"), givenConfigMap("a-b", "", "a-lock"), givenConfigMap("a-b-c", ""),
 				givenConfigMap("a-lock", ""), givenConfigMap("z", ""))
 			if err != nil {
 				t.Fatal(err)
 			}
-			q := DeleteRequest{Outputs: s.j.previous(), Record: s.j.record, Cause: deletion.OwnerDeleted, Keep: map[string]deletion.Keep{
+			q := applier.RemoveRequest{Outputs: s.j.previous(), Record: s.j.record, Cause: deletion.OwnerDeleted, Keep: map[string]deletion.Keep{
 				core.KubernetesID("main", "ns", "core", "ConfigMap", c.kept).Key(): deletion.Existing,
 			}}
-			if _, err := s.e.Delete(t.Context(), q); err != nil {
+			if _, err := s.e.Remove(t.Context(), q); err != nil {
 				t.Fatal(err)
 			}
 			if got := strings.ReplaceAll(strings.Join(s.backend.calls("delete"), " "), "delete main/ns/", ""); got != c.deletions {
@@ -75,7 +76,7 @@ func TestOnlyTheStoredInventoryExemptsADeletion(t *testing.T) {
 		cause deletion.Cause
 		// localID and stored describe the entry before the attempt. There is none without a localID.
 		localID   string
-		stored    Handle
+		stored    applier.Handle
 		retention string
 		noAttempt bool
 		want      string
@@ -85,14 +86,16 @@ func TestOnlyTheStoredInventoryExemptsADeletion(t *testing.T) {
 		"a hook of this attempt":            {cause: hook, want: deleted},
 		"an ordinary object":                {cause: hook, localID: "a", want: unapproved},
 		"an ordinary object under Retain":   {cause: hook, localID: "a", retention: "Retain", want: retained},
-		"a hook that was ordinary":          {cause: hook, localID: "hook_a", stored: Handle{WasOrdinary: true}, want: unapproved},
-		"a template's symbol like a hook's": {cause: hook, localID: "hook_a", stored: Handle{Kind: "bicep"}, want: unapproved},
+		"a hook that was ordinary":          {cause: hook, localID: "hook_a", stored: applier.Handle{WasOrdinary: true}, want: unapproved},
+		"a template's symbol like a hook's": {cause: hook, localID: "hook_a", stored: applier.Handle{Kind: "bicep"}, want: unapproved},
 		"a hook without the attempt":        {cause: hook, localID: "hook_a", noAttempt: true, want: refused},
 		"a hook for another cause":          {cause: deletion.Removed, localID: "hook_a", want: unapproved},
 		"a withdrawal of what is no role":   {cause: deletion.Withdrawn, localID: "a", want: unapproved},
-		"an object of this run":             {cause: deletion.Interrupted, localID: "a", stored: Handle{CreatedBy: "run"}, want: deleted},
-		"an object of another run":          {cause: deletion.Interrupted, localID: "a", stored: Handle{CreatedBy: "old"}, want: unapproved},
-		"an object of no known run":         {cause: deletion.Interrupted, localID: "a", noAttempt: true, want: unapproved},
+		"an object of this run":             {cause: deletion.Interrupted, localID: "a", stored: applier.Handle{CreatedBy: "run"}, want: deleted},
+		"an object of another run": {
+			cause: deletion.Interrupted, localID: "a", stored: applier.Handle{CreatedBy: "old"}, want: unapproved,
+		},
+		"an object of no known run": {cause: deletion.Interrupted, localID: "a", noAttempt: true, want: unapproved},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newFixture(t)
@@ -101,18 +104,18 @@ func TestOnlyTheStoredInventoryExemptsADeletion(t *testing.T) {
 				t.Fatal(err)
 			}
 			entry := s.j.previous()[0]
-			h, _ := readHandle(entry)
+			h, _ := applier.ReadHandle(entry)
 			h.Kind, h.WasOrdinary, h.CreatedBy = cmp.Or(c.stored.Kind, "helm"), c.stored.WasOrdinary, c.stored.CreatedBy
 			entry.LocalID, entry.Handle = c.localID, mustJSON(h)
-			q := DeleteRequest{Outputs: []core.Output{entry}, Record: s.j.record, Cause: c.cause}
+			q := applier.RemoveRequest{Outputs: []core.Output{entry}, Record: s.j.record, Cause: c.cause}
 			if !c.noAttempt {
-				q.During = &Attempt{Kind: "helm", Run: "run", Retention: c.retention}
+				q.During = &applier.Attempt{Kind: "helm", Run: "run", Retention: c.retention}
 				if c.localID != "" {
 					q.During.Previous = q.Outputs
 				}
 			}
-			s.e.execution = authoritytest.Bound(t, planWithoutDeletions{})
-			_, err := s.e.Delete(t.Context(), q)
+			s.e = New(authoritytest.Bound(t, planWithoutDeletions{}), s.e.opts)
+			_, err := s.e.Remove(t.Context(), q)
 			got := retained
 			if err != nil {
 				got = err.Error()

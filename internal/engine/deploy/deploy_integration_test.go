@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -44,7 +45,7 @@ func (b *loggingFixture) run(text string) (*Result, error) {
 
 // delete deletes everything in the inventory.
 func (b *loggingFixture) delete() error {
-	waiting, err := New(execution.Local, EngineOptions{Resolver: b}).Delete(b.Context(), DeleteRequest{
+	waiting, err := New(execution.Local, EngineOptions{Resolver: b}).Remove(b.Context(), applier.RemoveRequest{
 		Cause: deletion.OwnerDeleted, Outputs: slices.Clone(b.inventory), Record: b.record,
 	})
 	if waiting {
@@ -88,7 +89,7 @@ func TestDeployAndDeleteFollowDependencyOrder(t *testing.T) {
 		t.Fatalf("got %d journal entries, want 4", len(d.Journal))
 	}
 	for _, o := range b.inventory {
-		var h Handle
+		var h applier.Handle
 		if err := json.Unmarshal(o.Handle, &h); err != nil || h.Ref.UID == "" || h.Kind != "template" ||
 			o.State != core.OutputCreated || !o.Managed {
 			t.Errorf("%s: got state %s and handle %s, want a created, managed output with UID and kind", o.ID, o.State, o.Handle)
@@ -132,7 +133,8 @@ func TestFailureSkipsOnlyDependents(t *testing.T) {
 		return nil
 	}
 	_, err := b.run(chain)
-	if !core.IsCode(err, CodeFailed) || !strings.Contains(err.Error(), "resource b (core/ConfigMap): quota exceeded; skipped as a result: c") {
+	if !core.IsCode(err, applier.CodeFailed) ||
+		!strings.Contains(err.Error(), "resource b (core/ConfigMap): quota exceeded; skipped as a result: c") {
 		t.Fatalf("got %v, want b failed and c skipped", err)
 	}
 	if details := core.AsError(err).Details; len(details) != 1 || details[0].Target != "b" {
@@ -174,7 +176,7 @@ func TestDeployStopsWhenJournalWriteFails(t *testing.T) {
 	}
 	b.failOn = nil
 	for i := range b.inventory { // Reset the entries to their planned state.
-		var h Handle
+		var h applier.Handle
 		if err := json.Unmarshal(b.inventory[i].Handle, &h); err != nil {
 			t.Fatal(err)
 		}
@@ -203,7 +205,7 @@ func TestFailedDeleteRetainsDependencies(t *testing.T) {
 		return nil
 	}
 	err := b.delete()
-	if !core.IsCode(err, CodeDeleteFailed) || !strings.Contains(err.Error(), "ConfigMap/b was not deleted: denied") {
+	if !core.IsCode(err, applier.CodeDeleteFailed) || !strings.Contains(err.Error(), "ConfigMap/b was not deleted: denied") {
 		t.Errorf("got %v, want the deletion of b to fail", err)
 	}
 	var left []string

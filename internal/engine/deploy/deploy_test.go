@@ -11,6 +11,7 @@ import (
 	clientset "k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -106,7 +107,10 @@ var owner = core.MustParseID("/planes/radius/local/resourceGroups/g/providers/Te
 // request returns a request like a recipe's, with an owner and previews enabled.
 func (b *loggingFixture) request(text string) Request {
 	return Request{
-		Template: []byte(text), Base: extension.Scope{Extension: "Kubernetes", Namespace: b.namespace},
-		Owner: owner, Kind: "template", Preflight: true, Previous: slices.Clone(b.inventory), Record: b.record,
+		Template: []byte(text),
+		Settings: applier.Settings{
+			Base: extension.Scope{Extension: "Kubernetes", Namespace: b.namespace}, Owner: owner, Kind: "template", Preflight: true,
+			Previous: slices.Clone(b.inventory), Record: b.record,
+		},
 	}
 }

@@ -1,28 +1,6 @@
-// Package deploy is the deployment engine. It applies and deletes the resources of stacks, recipes and plain deployments.
+// Package deploy runs templates on package applier, whose guarantees it has.
 //
-// The applier writes items (item.go) to their targets (targets.go), in parallel as soon as their dependencies are ready (order.go).
-// The journal (journal.go, recorder.go) is a run's only persistent state; a later attempt of the same run resumes from it. One
-// deleter (deleter.go) carries out every deletion.
-//
-// Items have two producers. A template (run.go, node.go, nested.go) evaluates its resources on demand, and fetches the live state
-// that expressions read outside the expansion's lock (runtime.go). A caller that already has objects passes them as they are (given.go).
-//
-// Targets say how resources relate. A child may be a resource or a part of its parent's body (children.go), several nested deployments
-// may declare one resource (repeated.go), and one may need what another has yet to create (siblings.go).
-//
-// A preview (preview.go) is the same run with a dry run in place of each write and each deletion.
-//
-// # Guarantees
-//
-//   - Every resource is recorded as planned before it is created: in one commit if its ID is known in advance,
-//     otherwise just before its creation. A process that is killed at any point therefore leaves no resource
-//     that is missing from the inventory.
-//   - A resumed attempt has the same result as an uninterrupted run. Resources recorded as created are skipped,
-//     and the others are applied with the same body.
-//   - A failure stops only the dependents of the failed resource. The error reports each failed resource once
-//     with its cause, and lists the skipped resources.
-//   - Results are sorted and do not depend on scheduling or parallelism.
-//   - Dependents are deleted first, and a resource is only deleted from the target in which it was created. An
-//     output leaves the inventory only after its resource has been deleted.
-//   - Credentials and secure values never appear in the journal, resource lists, errors or events.
+// Each deployment of a run is a frame (run.go, nested.go), and each resource a node (node.go), which produces an item of the applier.
+// A node evaluates its body on demand, and fetches the live state that expressions read outside the expansion's lock (runtime.go).
+// In a what-if, they read predicted state instead (preview_state.go).
 package deploy

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -15,18 +16,11 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/runtime/budget"
 )
-
-// Execution is the part of an execution.Context that the engine uses. That package has the settings of recipes, and with them the
-// clients of registries and clusters, on which the engine must not depend.
-type Execution interface {
-	Enter(ctx context.Context) (context.Context, error)
-	PlanCheck() plancheck.Checker
-	Resolver(r extension.Resolver) extension.Resolver
-}
 
 // EngineOptions configures an Engine.
 type EngineOptions struct {
@@ -48,9 +42,10 @@ type EngineOptions struct {
 	Sleep func(ctx context.Context, d time.Duration) error
 }
 
-// Engine runs the deployments of one run. It is stateless and safe for concurrent use.
+// Engine is an applier that also runs templates. It is stateless and safe for concurrent use.
 type Engine struct {
-	execution Execution
+	*applier.Applier
+	execution applier.Execution
 	opts      EngineOptions
 	// maxStateBytes limits the live state that one run caches, and maxResources the number of its resources.
 	maxStateBytes, maxResources int
@@ -59,87 +54,106 @@ type Engine struct {
 }
 
 // New returns an Engine that works for the run that x describes.
-func New(x Execution, o EngineOptions) *Engine {
-	o.Resolver = x.Resolver(o.Resolver)
-	o.Parallel = cmp.Or(o.Parallel, defaultParallel)
+func New(x applier.Execution, o EngineOptions) *Engine {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	if o.Sleep == nil {
 		o.Sleep = core.Pause
 	}
-	return &Engine{x, o, maxCachedStateBytes, maxRunResources, controlPlaneFields}
+
+	return &Engine{
+		Applier:   applier.New(x, applier.Options{Resolver: o.Resolver, Resources: o.Resources, Parallel: o.Parallel, Now: o.Now}),
+		execution: x, opts: o, maxStateBytes: maxCachedStateBytes, maxResources: maxRunResources, bodyFields: applier.ControlPlaneFields,
+	}
 }
 
 // Deploy runs a deployment to completion or, with [Request].Park, until only control plane operations are
 // pending. Once the template has been planned, the Result is non-nil even on error and lists the resources
 // deployed so far.
 func (e *Engine) Deploy(ctx context.Context, q Request) (*Result, error) {
+	return e.execute(ctx, q, applier.Write)
+}
+
+// execute runs a template in a mode.
+func (e *Engine) execute(ctx context.Context, q Request, mode applier.Mode) (*Result, error) {
 	ctx, err := e.execution.Enter(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r, err := e.start(ctx, q)
+
+	r, err := e.start(ctx, q, mode)
 	if err != nil {
 		return nil, err
 	}
-	return r.execute(ctx)
+
+	applied, err := r.Execute(ctx, r.source())
+	res := &Result{Result: *applied, Deployments: r.nested}
+	slices.SortFunc(res.Deployments, func(a, b Nested) int { return cmp.Compare(a.Path, b.Path) })
+	if err == nil {
+		res.Outputs = r.root.outputs
+	}
+
+	if !mode.Partial() {
+		return res, err
+	}
+	if err != nil {
+		return nil, err
+	}
+	res.Changes, err = r.whatIfChanges(ctx)
+	return res, err
 }
 
-// execute applies the resources of a run, and then carries out its removals.
-func (r *run) execute(ctx context.Context) (_ *Result, err error) {
-	runCtx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	r.rec = startRecorder(ctx, r.req.Record, cancel)
-	if r.root != nil {
-		err = r.root.run(runCtx)
-	} else {
-		err = r.applyItems(runCtx)
-	}
-	if err == nil {
-		err = r.closeItems(runCtx)
-	}
-	if err == nil || r.req.Estimate && IsOutputsError(err) { // The real run may be able to evaluate the outputs.
-		err = cmp.Or(r.findExisting(runCtx), err)
-	}
-	if err == nil {
-		err = r.remove(runCtx)
-	}
-	if err == nil {
-		r.dropStaleEntries()
-	} else {
-		r.recordProgress()
-	}
-	recordErr := r.rec.close()
-	res, err := r.result(runCtx, err)
-	return res, cmp.Or(recordErr, err)
+// source returns the template as the applier sees it.
+func (r *run) source() applier.Source {
+	return applier.Source{Work: r.work, Items: r.root.allItems, Used: r.used, Survey: r.survey}
 }
 
-// start returns the run of a request, and plans its template if it has one.
-func (e *Engine) start(ctx context.Context, q Request) (*run, error) {
-	r := e.newRun(q)
-	if len(q.Items) > 0 || len(q.Remove) > 0 {
-		return r, nil
+// work applies the resources of the template, and then carries out its deletedResources.
+func (r *run) work(ctx context.Context) error {
+	err := r.root.run(ctx)
+	if err == nil {
+		err = r.CloseItems(ctx)
 	}
+
+	realRunMaySucceed := r.mode == applier.Estimate && applier.IsOutputsError(err)
+	if err == nil || realRunMaySucceed {
+		err = cmp.Or(r.findExisting(ctx), err)
+	}
+	if err != nil {
+		return err
+	}
+
+	return r.RemoveNamed(ctx, r.deletedResources())
+}
+
+// used returns the lineage of all nodes.
+func (r *run) used() (ids []core.ID) {
+	r.root.walk(func(n *node) { ids = append(ids, n.lineage()...) })
+	return ids
+}
+
+// survey starts a second run of the template that only identifies its resources.
+func (r *run) survey(ctx context.Context) (*applier.Run, applier.Source, error) {
+	q := r.req
+	q.Applied, q.Draft = nil, nil
+
+	ahead, err := r.e.start(ctx, q, applier.Survey)
+	if err != nil {
+		return nil, applier.Source{}, err
+	}
+	return ahead.Run, ahead.source(), nil
+}
+
+// start returns the run of a request, and plans its template.
+func (e *Engine) start(ctx context.Context, q Request, mode applier.Mode) (*run, error) {
+	r := e.newRun(q, mode)
 	p, err := e.expand(ctx, q, r.azureOptions(ctx))
 	if err != nil {
 		return nil, err
 	}
 	r.root, err = r.newFrame(nil, p)
 	return r, err
-}
-
-// dropStaleEntries removes the journal entries of resources that are no longer in the template. If the
-// deployment has an owner, the entries remain so that the owner can delete those resources.
-func (r *run) dropStaleEntries() {
-	if !r.req.Owner.IsZero() {
-		return
-	}
-	for _, o := range r.req.Previous {
-		if r.claimed[o.ID.Key()] == nil {
-			r.rec.drop(o.ID)
-		}
-	}
 }
 
 // expand parses and expands a request's template.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -152,7 +153,7 @@ func TestNestedFailureIsReportedOnceWithItsPath(t *testing.T) {
 	}
 	res, err := s.deploy(text)
 	want := "resource dep/x (core/ConfigMap): forbidden: grant the permission; skipped as a result: dep/y, after"
-	if !core.IsCode(err, CodeFailed) || err.Error() != want {
+	if !core.IsCode(err, applier.CodeFailed) || err.Error() != want {
 		t.Fatalf("got %v\nwant %s", err, want)
 	}
 	if d := core.AsError(err).Details; len(d) != 1 || d[0].Target != "dep/x" || d[0].Code != core.CodeForbidden {
@@ -186,14 +187,14 @@ func TestNestedFailureIsReportedOnceWithItsPath(t *testing.T) {
 func TestOnlyRootOutputsCauseOutputsError(t *testing.T) {
 	s := newFixture(t)
 	out := `"outputs":{"o":{"type":"string","value":"[fail('broken')]"}}`
-	if err := s.wantError(templateJSON(`"resources":{`+cm("a", `{}`, "")+`},`+out), "broken"); !IsOutputsError(err) {
+	if err := s.wantError(templateJSON(`"resources":{`+cm("a", `{}`, "")+`},`+out), "broken"); !applier.IsOutputsError(err) {
 		t.Errorf("got %v, want an outputs error", err)
 	}
 	s.base.Run = "run-2"
 	err := s.wantError(templateJSON(`"resources":{`+module("m", `{}`, templateJSON(`"resources":{},`+out), "")+`,`+
 		cm("b", `{}`, `"dependsOn":["m"]`)+`}`),
 		"broken; skipped as a result: b")
-	if IsOutputsError(err) || !core.IsCode(err, CodeFailed) ||
+	if applier.IsOutputsError(err) || !core.IsCode(err, applier.CodeFailed) ||
 		!strings.HasPrefix(err.Error(), "deployment m (Microsoft.Resources/deployments): ") {
 		t.Errorf("got %v, want a failure of the nested deployment m", err)
 	}
@@ -294,10 +295,10 @@ func TestExistingIsNeverManaged(t *testing.T) {
 	}
 	s.base.Run = "run-2"
 	_, err := s.deploy(strings.Replace(text, "%s", "absent", 1))
-	if !IsOutputsError(err) || !strings.Contains(err.Error(), "absent does not exist") {
+	if !applier.IsOutputsError(err) || !strings.Contains(err.Error(), "absent does not exist") {
 		t.Errorf("got %v, want only the output that reads the missing resource to fail", err)
 	}
-	if _, err := s.e.Delete(t.Context(), DeleteRequest{
+	if _, err := s.e.Remove(t.Context(), applier.RemoveRequest{
 		Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record,
 	}); err != nil {
 		t.Fatal(err)
@@ -366,17 +367,17 @@ func TestScopesPassThroughModulesWithoutLeakingCredentials(t *testing.T) {
 		}
 	}
 	// Deleting in a UserOwned scope requires the kubeConfig of the same cluster.
-	del := DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record}
-	if _, err := s.e.Delete(t.Context(), del); !strings.Contains(fmt.Sprint(err), "supply it again") {
+	del := applier.RemoveRequest{Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record}
+	if _, err := s.e.Remove(t.Context(), del); !strings.Contains(fmt.Sprint(err), "supply it again") {
 		t.Errorf("got %v, want an error that requests the kubeConfig", err)
 	}
 	s.backend.configIDs["other"] = "another cluster"
-	del.Outputs, del.Secrets = s.j.previous(), map[string]extension.Secrets{"": {kubeConfigEntry: "other"}}
-	if _, err := s.e.Delete(t.Context(), del); !strings.Contains(fmt.Sprint(err), "points to another cluster") {
+	del.Outputs, del.Secrets = s.j.previous(), map[string]extension.Secrets{"": {applier.KubeConfigEntry: "other"}}
+	if _, err := s.e.Remove(t.Context(), del); !strings.Contains(fmt.Sprint(err), "points to another cluster") {
 		t.Errorf("got %v, want the kubeConfig of another cluster rejected", err)
 	}
-	del.Secrets = map[string]extension.Secrets{"user": {kubeConfigEntry: secret}}
-	if _, err := s.e.Delete(t.Context(), del); err != nil || s.backend.names() != "" {
+	del.Secrets = map[string]extension.Secrets{"user": {applier.KubeConfigEntry: secret}}
+	if _, err := s.e.Remove(t.Context(), del); err != nil || s.backend.names() != "" {
 		t.Errorf("got %v and objects %q, want everything deleted", err, s.backend.names())
 	}
 }
@@ -407,7 +408,7 @@ func TestCancelRecordsInFlightResources(t *testing.T) {
 	if !errors.Is(err, cause) || res == nil || symbols(res.Resources) != "a" {
 		t.Fatalf("got %v, %v; want resource a and the cancellation cause", res, err)
 	}
-	h, _ := readHandle(s.j.previous()[slices.IndexFunc(s.j.previous(), func(o core.Output) bool { return o.LocalID == "a" })])
+	h, _ := applier.ReadHandle(s.j.previous()[slices.IndexFunc(s.j.previous(), func(o core.Output) bool { return o.LocalID == "a" })])
 	if h.Ref.UID == "" {
 		t.Error("the UID of the in-flight resource was not recorded")
 	}

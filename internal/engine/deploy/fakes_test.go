@@ -15,8 +15,10 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // fakeBackend simulates clusters and the control plane for tests that inject a failure at a chosen call.
@@ -109,7 +111,7 @@ func (w *fakeBackend) Resolve(
 	if at == "" {
 		at = s.Cluster
 	}
-	if k, ok := secrets[kubeConfigEntry].(string); ok {
+	if k, ok := secrets[applier.KubeConfigEntry].(string); ok {
 		at = k
 	} else if s.Type == "UserOwned" {
 		return nil, core.Errorf(extension.CodeCredentialsNeeded, "the kubeConfig of cluster %s is not stored: supply it again", s.Fingerprint)
@@ -417,7 +419,7 @@ type fixture struct {
 	backend *fakeBackend
 	e       *Engine
 	j       *journal
-	events  []Event
+	events  []applier.Event
 	delays  []time.Duration
 	base    Request
 }
@@ -431,9 +433,12 @@ func newFixture(t *testing.T) *fixture {
 	}})
 	s.base = Request{
 		Name: "main", Scope: core.GroupID("g"), ID: core.GroupID("g").Resource("Microsoft.Resources/deployments", "main"),
-		Base: extension.Scope{Extension: "Kubernetes", Namespace: "ns"}, Run: "run-1", Seed: []byte("0123456789abcdef0123456789abcdef"),
-		Started: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Resources: fakeControlPlane{s.backend}, Record: s.j.record,
-		Progress: func(e Event) { s.events = append(s.events, e) },
+		Started: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+		Settings: applier.Settings{
+			Base: extension.Scope{Extension: "Kubernetes", Namespace: "ns"}, Run: "run-1",
+			Seed: []byte("0123456789abcdef0123456789abcdef"), Resources: fakeControlPlane{s.backend}, Record: s.j.record,
+			Progress: func(e applier.Event) { s.events = append(s.events, e) },
+		},
 	}
 	return s
 }
@@ -499,4 +504,12 @@ func symbols(list []Affected) string {
 		out = append(out, a.Symbol)
 	}
 	return strings.Join(out, " ")
+}
+
+var mustJSON = jsonvalue.MustEncode
+
+// useResolver replaces the engine's resolver.
+func (e *Engine) useResolver(r extension.Resolver) {
+	e.opts.Resolver = r
+	e.Applier = New(e.execution, e.opts).Applier
 }

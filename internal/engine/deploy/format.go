@@ -5,11 +5,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 )
 
 // EventText formats an event as one human-readable line.
-func EventText(e Event) string {
+func EventText(e applier.Event) string {
 	subject := withoutAzureType(e.Symbol, e.Type, e.ID)
 	switch {
 	case subject == "" && e.ID != "": // A deletedResources entry has no symbol.

@@ -8,18 +8,19 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 )
 
-func givenConfigMap(name, value string, dependsOn ...string) Item {
-	return Item{Name: name, Type: "core/ConfigMap", APIVersion: "v1", DependsOn: dependsOn, Body: map[string]any{
+func givenConfigMap(name, value string, dependsOn ...string) applier.Object {
+	return applier.Object{Name: name, Type: "core/ConfigMap", APIVersion: "v1", DependsOn: dependsOn, Body: map[string]any{
 		"metadata": map[string]any{"name": name}, "data": map[string]any{"value": value},
 	}}
 }
 
-func (s *fixture) applyItems(items ...Item) (*Result, error) {
-	q := s.base
-	q.Items, q.Previous = items, s.j.previous()
-	return s.e.Deploy(s.Context(), q)
+func (s *fixture) applyItems(items ...applier.Object) (*applier.Result, error) {
+	q := applier.Request{Settings: s.base.Settings, Objects: items}
+	q.Previous = s.j.previous()
+	return s.e.Apply(s.Context(), q)
 }
 
 func TestItemsAreNotEvaluated(t *testing.T) {
@@ -39,7 +40,7 @@ func TestItemsAreNotEvaluated(t *testing.T) {
 // Earlier releases applied charts, containers and grants as templates, and their runs must continue.
 func TestItemsResumeTheJournalOfATemplate(t *testing.T) {
 	text := templateJSON(`"resources":{` + cm("a", `{"value":"1"}`, "") + `,` + cm("b", `{"value":"2"}`, `"dependsOn":["a"]`) + `}`)
-	items := []Item{givenConfigMap("b", "2", "a"), givenConfigMap("a", "1")}
+	items := []applier.Object{givenConfigMap("b", "2", "a"), givenConfigMap("a", "1")}
 	items[1].Read = true
 	whole, resumed := newFixture(t), newFixture(t)
 	whole.base.Owner, resumed.base.Owner = owner, owner
@@ -83,7 +84,7 @@ func TestFailedItemSkipsItsDependents(t *testing.T) {
 	}
 	_, err := s.applyItems(givenConfigMap("a", ""), givenConfigMap("b", "", "a"), givenConfigMap("c", ""))
 	const want = "resource a (core/ConfigMap): refused; skipped as a result: b"
-	if !core.IsCode(err, CodeFailed) || !strings.Contains(err.Error(), want) || s.backend.names() != "main/ns/c" {
+	if !core.IsCode(err, applier.CodeFailed) || !strings.Contains(err.Error(), want) || s.backend.names() != "main/ns/c" {
 		t.Errorf("got %v and the objects %q, want %q and only c", err, s.backend.names(), want)
 	}
 }

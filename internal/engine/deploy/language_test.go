@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -168,10 +169,10 @@ func TestResourcesWithTargetAssignedIDsAreTracked(t *testing.T) {
 	s := newFixture(t)
 	target := &lateIDTarget{created: map[string]bool{}}
 	var given []extension.Secrets
-	s.e.opts.Resolver = resolverFunc(func(sc extension.Scope, secrets extension.Secrets) (extension.Target, error) {
+	s.e.useResolver(resolverFunc(func(sc extension.Scope, secrets extension.Secrets) (extension.Target, error) {
 		given = append(given, secrets)
 		return target, nil
-	})
+	}))
 	q := s.request(`{"contentVersion":"1.0.0.0","languageVersion":"2.0","parameters":{"pw":{"type":"securestring"}},
 	 "imports":{"odd":{"provider":"Odd","version":"2.0.0","config":{"url":"https://x","token":"abc-not-for-keeping",
 	 "deep":{"key":"def-not-for-keeping","n":1},"pw":"[parameters('pw')]"}}},
@@ -213,7 +214,7 @@ func TestResourcesWithTargetAssignedIDsAreTracked(t *testing.T) {
 	if _, err := s.e.Deploy(t.Context(), q); err != nil || len(s.j.previous()) != 2 {
 		t.Errorf("got %v and journal %v, want success and 2 entries", err, s.j.previous())
 	}
-	if _, err := s.e.Delete(t.Context(), DeleteRequest{
+	if _, err := s.e.Remove(t.Context(), applier.RemoveRequest{
 		Cause: deletion.OwnerDeleted, Outputs: s.j.previous(), Record: s.j.record,
 	}); err != nil || len(target.created) > 0 {
 		t.Errorf("got resources %v, %v; want everything deleted", target.created, err)

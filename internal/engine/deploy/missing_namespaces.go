@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // namespaceType is the resource type of a Kubernetes namespace.
@@ -26,12 +28,12 @@ func (r *run) missingNamespaces(ctx context.Context) (map[*node]string, error) {
 		switch {
 		case n.res.Deployment && !n.res.Existing:
 			unknown = unknown || n.child == nil
-		case n.res.Existing || n.res.Extension == nil || !strings.EqualFold(n.res.Extension.Provider, providerKubernetes):
-		case strings.EqualFold(n.res.Type, namespaceType) && (n.ref.ID.IsZero() || n.res.Uncertain):
+		case n.res.Existing || n.res.Extension == nil || !strings.EqualFold(n.res.Extension.Provider, applier.ProviderKubernetes):
+		case strings.EqualFold(n.res.Type, namespaceType) && (n.Ref.ID.IsZero() || n.res.Uncertain):
 			unknown = true
 		case strings.EqualFold(n.res.Type, namespaceType):
-			exists[n.ref.ID.Key()] = true
-		case !n.ref.ID.IsZero():
+			exists[n.Ref.ID.Key()] = true
+		case !n.Ref.ID.IsZero():
 			objects = append(objects, n)
 		}
 	})
@@ -39,19 +41,26 @@ func (r *run) missingNamespaces(ctx context.Context) (map[*node]string, error) {
 		return nil, nil
 	}
 	out := map[*node]string{}
+	found := map[string]bool{} // the scopes of the objects' IDs whose namespace exists
 	for _, n := range objects {
-		ref, namespaced := namespaceRef(n.ref)
+		scope := n.Ref.ID.Scope().Key()
+		if found[scope] {
+			continue
+		}
+
+		ref, namespaced := namespaceRef(n.Ref)
 		if !namespaced {
 			continue
 		}
 		key := ref.ID.Key()
 		if _, known := exists[key]; !known {
-			_, err := n.dest.target.Get(ctx, ref)
+			_, err := n.Dest.Target.Get(ctx, ref)
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
 			exists[key] = !core.IsCode(err, core.CodeNotFound)
 		}
+		found[scope] = exists[key]
 		if !exists[key] {
 			out[n] = fmt.Sprintf("cluster %q has no namespace %q and the template does not create it, so this deployment would fail. "+
 				"Create the namespace first (kubectl create namespace %s) or add it to the template",
@@ -74,6 +83,6 @@ func namespaceRef(ref extension.Ref) (extension.Ref, bool) {
 	name := ids.Metadata.Namespace
 	return extension.Ref{
 		ID: core.KubernetesID(ref.ID.Plane.Name, "", "", "Namespace", name), Type: namespaceType, APIVersion: "v1", ConfigID: ref.ConfigID,
-		Identifiers: mustJSON(map[string]any{"metadata": map[string]any{"name": name}}),
+		Identifiers: jsonvalue.MustEncode(map[string]any{"metadata": map[string]any{"name": name}}),
 	}, true
 }

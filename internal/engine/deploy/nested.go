@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/template"
 )
@@ -13,38 +14,38 @@ import (
 // deployNested runs a nested deployment.
 func (n *node) deployNested(ctx context.Context) error {
 	r := n.f.r
-	if r.req.Begin != nil && !n.res.ID.IsZero() {
+	if r.mode == applier.Write && r.req.Begin != nil && !n.res.ID.IsZero() {
 		if err := r.req.Begin(ctx, n.res.ID); err != nil {
 			return err
 		}
 	}
-	r.emit(n.event("Create", "Running", "deploying "+n.title()))
+	r.Emit(n.Event("Create", "Running", "deploying "+n.Title()))
 	started := r.e.opts.Now()
-	if err := r.acquireSlot(ctx); err != nil {
+	if err := r.AcquireSlot(ctx); err != nil {
 		return err
 	}
 	var err error
 	if n.child == nil { // A preview may have prepared it.
 		n.child, err = n.planNested(ctx)
 	}
-	r.releaseSlot()
+	r.ReleaseSlot()
 	if err != nil {
 		return err
 	}
 	child := n.child
 	err = child.run(ctx)
-	if err == errWaiting || ctx.Err() != nil {
+	if err == applier.ErrWaiting || ctx.Err() != nil {
 		return err
 	}
-	var o *outputsError
+	var o *applier.OutputsError
 	if errors.As(err, &o) {
-		err = o.error // For the parent, this is an ordinary resource failure.
+		err = o.Err // For the parent, this is an ordinary resource failure.
 	}
 	done := Nested{ID: n.res.ID, Path: child.path, State: core.StateSucceeded, Outputs: child.outputs, Started: started, Ended: r.e.opts.Now()}
 	if err != nil {
 		done.State, done.Outputs = core.StateFailed, nil
 		done.Error = core.AsError(err)
-		if errors.Is(err, errChildFailed) {
+		if errors.Is(err, applier.ErrChildFailed) {
 			done.Error = core.AsError(child.failure())
 		}
 	}
@@ -60,7 +61,7 @@ func (n *node) deployNested(ctx context.Context) error {
 func (n *node) planNested(ctx context.Context) (*frame, error) {
 	r := n.f.r
 	p, err := evaluatePatiently(ctx, n.f, func(rt template.Runtime) (*template.Expansion, error) { return n.f.expansion.Nested(n.res, rt) })
-	if r.partial && template.NeedsRuntime(err) {
+	if r.mode.Partial() && template.NeedsRuntime(err) {
 		return nil, n.giveUp(change.UnknownValue, "the resources of the nested deployment are only known during deployment")
 	}
 	if err != nil {

@@ -11,14 +11,18 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
-// node is one resource of an expansion. It is the [producer] of its item, which only a resource that the template writes ever applies.
+// node is one resource of an expansion. It is the [applier.Producer] of its item, which only a resource that the template writes
+// ever applies.
 type node struct {
-	item
+	*applier.Item
+	r     *run
 	f     *frame
 	res   *template.Resource
 	index int
@@ -31,6 +35,8 @@ type node struct {
 	unsupported error
 	// desired holds the properties of a Kubernetes object that are all known in advance, until it is applied.
 	desired map[string]any
+	// preflighted reports that a what-if has dry-run desired.
+	preflighted bool
 	// child is the frame of a nested deployment.
 	child *frame
 
@@ -38,24 +44,29 @@ type node struct {
 	done     bool
 	state    map[string]any
 	notFound error
+	// predictedState returns what reference() would in a what-if, or nil if that is not known. It is set last.
+	predictedState func() any
 }
 
 func (f *frame) newNode(res *template.Resource, index int) *node {
-	n := &node{f: f, res: res, index: index}
-	n.item = item{
-		r: f.r, producer: n, path: f.path, symbol: res.Symbol, publicID: res.ResourceID,
-		declared: extension.Resource{Type: res.Type, APIVersion: res.APIVersion, Patch: res.Patch, Existing: res.Existing},
+	d := applier.Declaration{
+		Path: f.path, Symbol: res.Symbol, PublicID: res.ResourceID,
+		Declared: extension.Resource{Type: res.Type, APIVersion: res.APIVersion, Patch: res.Patch, Existing: res.Existing},
 	}
 	if x := res.Extension; x != nil {
-		n.provider, n.version = x.Provider, x.Version
+		d.Provider, d.Version = x.Provider, x.Version
 	}
+
+	n := &node{r: f.r, f: f, res: res, index: index}
+	n.Item = f.r.NewItem(n, d)
 	return n
 }
 
 // writesResource reports whether the node is neither an existing resource nor a nested deployment.
 func (n *node) writesResource() bool { return !n.res.Existing && !n.res.Deployment }
 
-func (n *node) errorf(format string, args ...any) error { return n.res.Errorf(format, args...) }
+// Errorf implements [applier.Producer].
+func (n *node) Errorf(format string, args ...any) error { return n.res.Errorf(format, args...) }
 
 // execute deploys the node and reports its progress.
 func (n *node) execute(ctx context.Context) (err error) {
@@ -64,46 +75,49 @@ func (n *node) execute(ctx context.Context) (err error) {
 		return nil // Existing resources are read on demand.
 	case n.res.Deployment:
 		start := n.r.e.opts.Now()
-		err = n.reportEnd(ctx, start, n.deployNested(ctx))
+		err = n.ReportEnd(ctx, start, n.deployNested(ctx))
 	default:
-		err = n.apply(ctx)
+		err = n.Apply(ctx)
 	}
+	if err != nil {
+		return err
+	}
+
 	n.r.mu.Lock()
-	defer n.r.mu.Unlock()
-	if n.done = err == nil; n.done && n.relations.Repeatable {
-		n.r.noteDeployed(n.ref.ID)
-	}
-	return err
+	n.done = true
+	n.r.mu.Unlock()
+	n.NoteDeployed()
+	return nil
 }
 
-// deploy writes the resource with its options onlyIfNotExists, retryOn and waitUntil.
-func (n *node) deploy(ctx context.Context) error {
+// Deploy writes the resource with its options onlyIfNotExists, retryOn and waitUntil.
+func (n *node) Deploy(ctx context.Context) error {
 	options, err := n.f.expansion.Options(n.res)
 	if err != nil {
 		return err
 	}
-	state, err := n.write(ctx, options.OnlyIfNotExists)
-	for seen := 0; core.IsCode(err, core.CodeNotFound) && n.r.awaitSibling(ctx, n.relations.Containers, &seen); {
-		state, err = n.write(ctx, options.OnlyIfNotExists)
+	state, err := n.Write(ctx, options.OnlyIfNotExists)
+	for seen := 0; core.IsCode(err, core.CodeNotFound) && n.AwaitContainer(ctx, &seen); {
+		state, err = n.Write(ctx, options.OnlyIfNotExists)
 	}
-	for attempt := 0; attempt < options.RetryCount && err != nil && err != errWaiting && ctx.Err() == nil; attempt++ {
+	for attempt := 0; attempt < options.RetryCount && err != nil && err != applier.ErrWaiting && ctx.Err() == nil; attempt++ {
 		if !hasAnyCode(err, options.RetryOn) {
 			break
 		}
-		n.r.emit(n.update(step.Retrying, fmt.Sprintf("retrying %s: %s", n.title(), core.CodeOf(err))))
-		n.setOperation("")
-		if err := n.r.e.opts.Sleep(ctx, retryBackoff.Delay(attempt)); err != nil {
+		n.r.Emit(n.Update(step.Retrying, fmt.Sprintf("retrying %s: %s", n.Title(), core.CodeOf(err))))
+		n.SetOperation("")
+		if err := n.r.sleep(ctx, retryBackoff.Delay(attempt)); err != nil {
 			return err
 		}
-		state, err = n.write(ctx, options.OnlyIfNotExists)
+		state, err = n.Write(ctx, options.OnlyIfNotExists)
 	}
 	if state != nil {
-		n.cacheState(fullReference(n.publicID, state.Properties, n.res.APIVersion), false)
+		n.cacheState(fullReference(n.PublicID, state.Properties, n.res.APIVersion), false)
 	}
-	if err != nil || !options.WaitUntil || n.r.previewState != nil {
+	if err != nil || !options.WaitUntil || n.r.mode != applier.Write {
 		return err
 	}
-	n.record()
+	n.Record()
 	return n.waitUntil(ctx, options)
 }
 
@@ -117,20 +131,20 @@ func containsFold(list []string, text string) bool {
 	return slices.ContainsFunc(list, func(s string) bool { return strings.EqualFold(s, text) })
 }
 
-// bind determines the target and ID of the resource, unless that was already done before the deployment started.
-func (n *node) bind(ctx context.Context) error {
+// Bind determines the target and ID of the resource, unless that was already done before the deployment started.
+func (n *node) Bind(ctx context.Context) error {
 	n.bindMu.Lock()
 	defer n.bindMu.Unlock()
-	if n.bound {
+	if n.Bound {
 		return nil
 	}
 	if n.res.Extension == nil {
 		if err := n.checkDestination(); err != nil {
 			return err
 		}
-		return n.bindID(ctx)
+		return n.BindID(ctx)
 	}
-	if n.r.partial {
+	if n.r.mode.Partial() {
 		return n.bindPartly(ctx)
 	}
 	dest, err := n.f.destinationOf(ctx, n.res.Extension)
@@ -139,7 +153,7 @@ func (n *node) bind(ctx context.Context) error {
 	}
 	var id extensionid.ID
 	props, err := evaluate(ctx, n.f, func(rt template.Runtime) (_ map[string]any, err error) {
-		if id, _, err = n.f.expansion.ExtensionIDIn(n.res, rt, dest.namespace); err != nil {
+		if id, _, err = n.f.expansion.ExtensionIDIn(n.res, rt, dest.Namespace); err != nil {
 			return nil, err
 		}
 		return n.f.expansion.Properties(n.res, rt)
@@ -151,41 +165,43 @@ func (n *node) bind(ctx context.Context) error {
 }
 
 // identify binds a resource whose properties are all known, without a dry run.
-func (n *node) identify(ctx context.Context, dest *destination, id extensionid.ID, props map[string]any) (err error) {
-	if n.res.Existing && !strings.EqualFold(id.Provider, providerKubernetes) {
+func (n *node) identify(ctx context.Context, dest *applier.Destination, id extensionid.ID, props map[string]any) (err error) {
+	if n.res.Existing && !strings.EqualFold(id.Provider, applier.ProviderKubernetes) {
 		// An existing resource needs no preview: the properties in the template are its identifiers.
-		n.dest, n.id, n.bound = dest, id, true
-		n.ref = extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Identifiers: mustJSON(props)}
-		n.ref.ID = extension.ResourceID(id.Provider, dest.configID, n.res.Type, n.ref.Identifiers)
-		if c, ok := dest.target.(extension.ControlPlane); ok {
-			n.ref.ID, _, err = c.Address(extension.Resource{Type: n.res.Type, Properties: props})
+		n.Dest = dest
+		n.ID = id
+		n.Bound = true
+		n.Ref = extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Identifiers: jsonvalue.MustEncode(props)}
+		n.Ref.ID = extension.ResourceID(id.Provider, dest.ConfigID, n.res.Type, n.Ref.Identifiers)
+		if c, ok := dest.Target.(extension.ControlPlane); ok {
+			n.Ref.ID, _, err = c.Address(extension.Resource{Type: n.res.Type, Properties: props})
 		}
 		return err
 	}
-	return n.bindTo(ctx, dest, id, props, nil, !n.isKubernetes())
+	return n.bindTo(ctx, dest, id, props, nil, !n.IsKubernetes())
 }
 
 // bindTo obtains the resource's reference from its target and, with dryRun, has it validate a complete body. unknown
 // lists the JSON pointers of properties that have not been evaluated yet.
 func (n *node) bindTo(
-	ctx context.Context, p *destination, id extensionid.ID, props map[string]any, unknown []string, dryRun bool,
+	ctx context.Context, p *applier.Destination, id extensionid.ID, props map[string]any, unknown []string, dryRun bool,
 ) error {
-	if _, ok := p.target.(extension.ControlPlane); ok {
+	if _, ok := p.Target.(extension.ControlPlane); ok {
 		if err := n.checkImportedFields(props, unknown); err != nil {
 			return err
 		}
 	}
 	r := n.f.r
 	dryRun = dryRun && len(unknown) == 0
-	ask := p.target.Identify
+	ask := p.Target.Identify
 	if dryRun {
-		ask = p.target.Preview
+		ask = p.Target.Preview
 	}
 
-	res := n.resource(props)
+	res := n.Resource(props)
 	res.Unevaluated = unknown
 	s, err := ask(ctx, res)
-	p.dropSecretConfig(s.Secret)
+	p.DropSecretConfig(s.Secret)
 	switch {
 	case core.IsCode(err, extension.CodePreviewNotSupported):
 		s = extension.State{Ref: extension.Ref{Type: n.res.Type, APIVersion: n.res.APIVersion, Owner: r.req.Owner}}
@@ -199,50 +215,17 @@ func (n *node) bindTo(
 	case dryRun:
 		n.previewed = s.Properties != nil
 	}
-	n.bindRef(p, id, s.Ref)
+	n.BindRef(p, id, s.Ref)
 	return nil
 }
 
-// destinationOf returns the destination of an import. It resolves the target if that was not possible in
-// advance, for example because this run creates the scope. In a preview, the destination then has no target.
-func (f *frame) destinationOf(ctx context.Context, x *template.Extension) (*destination, error) {
-	lazy := f.destinations[x]
-	lazy.mu.Lock()
-	defer lazy.mu.Unlock()
-	if lazy.dest != nil && (lazy.dest.target != nil || f.r.partial) {
-		return lazy.dest, nil
-	}
-	config, err := evaluate(ctx, f, func(rt template.Runtime) (map[string]any, error) { return f.expansion.Configuration(x, rt) })
-	if err != nil {
-		return nil, err
-	}
-	p, err := readDestination(&f.r.req, x, config)
-	if err != nil {
-		return nil, err
-	}
-	if err := f.r.targets.resolve(ctx, p); err != nil && !(f.r.partial && p.mayResolveLater(err)) {
-		return nil, wrapImportError(ctx, x, err)
-	}
-	lazy.dest = p
-	return p, nil
-}
-
-// wrapImportError adds the import's alias to err, preserving its code and details.
-func wrapImportError(ctx context.Context, x *template.Extension, err error) error {
-	if ctx.Err() != nil {
-		return err
-	}
-	e := core.AsError(err)
-	return core.Errorf(e.Code, "import %q: %w", x.Alias, err).WithTarget(x.Alias).WithDetails(e.Details...)
-}
-
-// body returns the properties to apply, and evaluates them unless they were known in advance.
-func (n *node) body(ctx context.Context) (map[string]any, error) {
+// Body returns the properties to apply, and evaluates them unless they were known in advance.
+func (n *node) Body(ctx context.Context) (map[string]any, error) {
 	if props := n.desired; props != nil {
 		n.desired = nil
 		return props, nil
 	}
-	if n.r.partial {
+	if n.r.mode.Partial() {
 		return n.knownBody()
 	}
 	return evaluatePatiently(ctx, n.f, func(rt template.Runtime) (map[string]any, error) {
@@ -280,8 +263,34 @@ func (n *node) waitUntil(ctx context.Context, o template.ResourceOptions) error 
 		if r.e.opts.Now().Sub(start) >= o.MaxWait {
 			return core.Errorf(extension.CodeNotReady, "the waitUntil condition was not met within %s", o.MaxWait)
 		}
-		if err := r.e.opts.Sleep(ctx, waitBackoff.Delay(attempt)); err != nil {
+		if err := r.sleep(ctx, waitBackoff.Delay(attempt)); err != nil {
 			return err
 		}
 	}
+}
+
+// Subject implements [applier.Producer]. It says where the resource is declared, unless its error has a position in that file.
+func (n *node) Subject() string {
+	subject := "resource " + n.Title()
+	if n.res.Deployment {
+		subject = "deployment " + n.Title()
+	}
+	at := n.res.Source()
+	if file, _, _ := strings.Cut(at, ":"); at == "" || strings.Contains(n.Err.Error(), file+":") {
+		return subject
+	}
+	return at + ": " + subject
+}
+
+// Follows reports whether the node starts only after another one has been deployed.
+func (n *node) Follows(other applier.Producer) bool {
+	last, _ := other.(*node)
+	for from := n; from != nil; from = from.f.parent {
+		for to := last; to != nil; to = to.f.parent {
+			if from.f == to.f {
+				return from != to && from.f.hasPath(from, to)
+			}
+		}
+	}
+	return false
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -19,12 +20,12 @@ func (f *frame) prepare(ctx context.Context) error {
 	}
 	f.prepared = true
 	for _, n := range f.nodes {
-		if err := n.checkSupported(); err != nil && !f.r.partial {
+		if err := n.checkSupported(); err != nil && !f.r.mode.Partial() {
 			return err
 		}
 	}
 	bindAll := f.bindAll
-	if f.r.partial {
+	if f.r.mode.Partial() {
 		bindAll = f.bindAllPartly
 	}
 	if err := f.resolveTargets(ctx); err != nil {
@@ -33,22 +34,22 @@ func (f *frame) prepare(ctx context.Context) error {
 	if err := bindAll(ctx); err != nil {
 		return err
 	}
-	return f.r.planBound(f.items)
+	return f.r.PlanBound(f.items)
 }
 
 // bindAll checks the nodes and binds those whose IDs are known in advance.
 func (f *frame) bindAll(ctx context.Context) error {
-	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.err == nil && n.writesResource() && azureid.IsARMID(n.publicID) }) {
-		if _, err := f.r.azureDestination(ctx); err != nil { // All resources of Azure would report it.
+	if slices.ContainsFunc(f.nodes, func(n *node) bool { return n.Err == nil && n.writesResource() && azureid.IsARMID(n.PublicID) }) {
+		if _, err := f.r.CloudDestination(ctx); err != nil { // All resources of Azure would report it.
 			return err
 		}
 	}
 	for _, n := range f.nodes {
-		if n.err == nil && !n.res.Uncertain {
-			n.err = n.check(ctx)
+		if n.Err == nil && !n.res.Uncertain {
+			n.Err = n.check(ctx)
 		}
 	}
-	return f.r.bindEach(ctx, f.items, func(i int) error { return f.nodes[i].bindEarly(ctx) },
+	return f.r.BindEach(ctx, f.items, func(i int) error { return f.nodes[i].bindEarly(ctx) },
 		func(i int) bool { return !f.nodes[i].dependsOnlyOnExisting() })
 }
 
@@ -62,22 +63,23 @@ func (n *node) checkSupported() error {
 
 // checkDestination rejects a resource without an import whose ID leads to no target of the run.
 func (n *node) checkDestination() error {
-	a, hasARMID := n.r.req.Azure, azureid.IsARMID(n.publicID)
+	a, hasARMID := n.r.req.Azure, azureid.IsARMID(n.PublicID)
 	ofAzure := hasARMID || template.Azure{Registered: a.Registered}.Has(n.res.Type)
 	switch {
-	case ofAzure && a.Environment.IsZero():
-		return n.errorf("%s is a resource of Azure, which is deployed with the subscription and the identity of an environment: %s",
-			n.title(), azureid.NameAnEnvironment)
+	case ofAzure && n.r.req.Environment.IsZero():
+		return n.Errorf("%s is a resource of Azure, which is deployed with the subscription and the identity of an environment: %s",
+			n.Title(), azureid.NameAnEnvironment)
 	case hasARMID:
 		return nil
 	case ofAzure && !n.res.Uncertain:
-		return n.errorf("%s is a resource of Azure, but environment %q names no subscription: set its providers.azure, "+
-			"as with `radial env update %[2]s --azure-subscription-id ID --azure-resource-group NAME`", n.title(), a.Environment.Name())
+		return n.Errorf("%s is a resource of Azure, but environment %q names no subscription: set its providers.azure, "+
+			"as with `radial env update %[2]s --azure-subscription-id ID --azure-resource-group NAME`",
+			n.Title(), n.r.req.Environment.Name())
 	case n.r.api == nil:
-		return n.errorf("%v", noControlPlaneError(n.title()))
+		return n.Errorf("%v", applier.NoControlPlaneError(n.Title()))
 	case n.res.ID.IsZero():
-		return n.errorf("%s (%s): this control plane does not manage such resources: deploy to a resource group in a Radial plane, "+
-			"or use an import", n.res.Symbol, strings.TrimSpace(cmp.Or(n.publicID, n.res.At+" "+n.res.Type)))
+		return n.Errorf("%s (%s): this control plane does not manage such resources: deploy to a resource group in a Radial plane, "+
+			"or use an import", n.res.Symbol, strings.TrimSpace(cmp.Or(n.PublicID, n.res.At+" "+n.res.Type)))
 	}
 	return nil
 }
@@ -96,15 +98,15 @@ func (f *frame) resolveTargets(ctx context.Context) error {
 		return err
 	}
 	known = slices.DeleteFunc(known, func(x *template.Extension) bool {
-		return f.dependOnScopeOwner(f.destinations[x].dest.scope, users[x]) && !f.r.partial // A preview has only the scope as it is.
+		return f.dependOnScopeOwner(f.destinations[x].dest.Scope, users[x]) && !f.r.mode.Partial() // A preview has only the scope as it is.
 	})
-	return f.r.forEach(ctx, len(known), func(i int) error {
+	return f.r.ForEach(ctx, len(known), func(i int) error {
 		x := known[i]
 		p := f.destinations[x].dest
-		err := f.r.targets.resolve(ctx, p)
+		err := f.r.Resolve(ctx, p)
 		// A missing target is resolved again later if a dependency may create it.
-		if err == nil || f.r.partial && isScopeMissing(err) ||
-			p.mayResolveLater(err) && (f.followsWrites() || !slices.ContainsFunc(users[x], (*node).dependsOnlyOnExisting)) {
+		if err == nil || (f.r.mode.Partial() && isScopeMissing(err)) ||
+			(mayResolveLater(p, err) && (f.followsWrites() || !slices.ContainsFunc(users[x], (*node).dependsOnlyOnExisting))) {
 			return nil
 		}
 		return wrapImportError(ctx, x, err)
@@ -118,7 +120,7 @@ func (f *frame) readDestinations(used func(*template.Extension) bool) (known []*
 		if !used(x) || len(x.Unknown) > 0 {
 			continue
 		}
-		if f.destinations[x].dest, err = readDestination(&f.r.req, x, x.Config); err != nil {
+		if f.destinations[x].dest, err = f.r.readDestination(x, x.Config); err != nil {
 			return nil, err
 		}
 		known = append(known, x)
@@ -126,11 +128,9 @@ func (f *frame) readDestinations(used func(*template.Extension) bool) (known []*
 	return known, nil
 }
 
-func (r *run) parallel() int { return cap(r.slots) }
-
 // dependsOnlyOnExisting reports whether all dependencies of the node are existing resources.
 func (n *node) dependsOnlyOnExisting() bool {
-	return !slices.ContainsFunc(n.needs, func(i int) bool { return !n.f.nodes[i].res.Existing })
+	return !slices.ContainsFunc(n.Needs, func(i int) bool { return !n.f.nodes[i].res.Existing })
 }
 
 // followsWrites reports whether the frame is a nested deployment that runs after resources which may create a scope.
@@ -151,8 +151,8 @@ func (f *frame) dependOnScopeOwner(s extension.Scope, users []*node) bool {
 		}
 		owned = true
 		for _, n := range users {
-			if n != owner && !slices.Contains(n.needs, owner.index) && !f.hasPath(owner, n) {
-				n.needs = append(n.needs, owner.index)
+			if n != owner && !slices.Contains(n.Needs, owner.index) && !f.hasPath(owner, n) {
+				n.Needs = append(n.Needs, owner.index)
 			}
 		}
 	}
@@ -176,7 +176,7 @@ func (f *frame) hasPath(from, to *node) bool {
 			return false
 		}
 		seen[i] = true
-		return slices.ContainsFunc(f.nodes[i].needs, visit)
+		return slices.ContainsFunc(f.nodes[i].Needs, visit)
 	}
 	return visit(from.index)
 }
@@ -191,24 +191,24 @@ func (n *node) bindEarly(ctx context.Context) error {
 	}
 	x := n.res.Extension
 	p := n.f.destinations[x].dest
-	n.dest = p
+	n.Dest = p
 	if p == nil {
 		return nil
 	}
-	id, known, props, unknown, err := n.f.expansion.KnownExtension(n.res, p.namespace)
-	if err != nil && p.target == nil {
+	id, known, props, unknown, err := n.f.expansion.KnownExtension(n.res, p.Namespace)
+	if err != nil && p.Target == nil {
 		return nil // The scope may supply the namespace once it exists.
 	}
 	if err != nil || !known {
 		return err
 	}
-	n.id = id
-	if p.target == nil {
+	n.ID = id
+	if p.Target == nil {
 		return nil
 	}
 	if len(unknown) == 0 {
-		registerSecretData(ctx, n.res.Type, props)
-		if strings.EqualFold(p.scope.Extension, providerKubernetes) {
+		applier.RegisterSecretData(ctx, n.res.Type, props)
+		if strings.EqualFold(p.Scope.Extension, applier.ProviderKubernetes) {
 			n.desired = props
 		}
 	}
@@ -216,37 +216,37 @@ func (n *node) bindEarly(ctx context.Context) error {
 }
 
 // validatesEarly reports whether a resource of an import gets a dry run before the deployment starts.
-func (n *node) validatesEarly(p *destination) bool {
-	if n.isKubernetes() { // A what-if identifies all objects before the first dry run.
-		return n.r.needsPreflight() && !n.r.partial
+func (n *node) validatesEarly(p *applier.Destination) bool {
+	if n.IsKubernetes() { // A what-if identifies all objects before the first dry run.
+		return n.r.NeedsPreflight() && !n.r.mode.Partial()
 	}
-	return !n.r.req.IdentifyOnly || !extension.IsControlPlane(p.scope)
+	return n.r.mode != applier.Survey || !extension.IsControlPlane(p.Scope)
 }
 
 // bindEarlyByID is [node.bindEarly] for a resource without an import.
 func (n *node) bindEarlyByID(ctx context.Context) error {
 	r := n.r
-	if err := n.bind(ctx); err != nil {
+	if err := n.Bind(ctx); err != nil {
 		return err
 	}
-	res := n.resource(nil)
-	ask := n.dest.target.Identify
+	res := n.Resource(nil)
+	ask := n.Dest.Target.Identify
 
 	// Evaluating the body also registers the secrets that an earlier attempt has computed. Its write reports an error.
-	if group := strings.EqualFold(n.res.Type, azureid.GroupType); group || r.resumed || r.req.Preflight {
+	if group := strings.EqualFold(n.res.Type, azureid.GroupType); group || r.Resumed() || r.NeedsPreflight() {
 		body, unknown, err := n.f.expansion.KnownBody(n.res)
-		if err != nil && !r.resumed {
+		if err != nil && !r.Resumed() {
 			return err
 		}
 		if group {
 			r.mu.Lock()
-			r.azureGroups[strings.ToLower(n.publicID)] = body
+			r.azureGroups[strings.ToLower(n.PublicID)] = body
 			r.mu.Unlock()
 		}
-		if r.needsPreflight() {
+		if r.NeedsPreflight() {
 			res.Properties, res.Unevaluated = body, unknown
 			res.Mode = extension.Preflight
-			ask = n.dest.target.Preview
+			ask = n.Dest.Target.Preview
 		}
 	}
 	s, err := ask(ctx, res)
@@ -255,6 +255,3 @@ func (n *node) bindEarlyByID(ctx context.Context) error {
 	}
 	return err
 }
-
-// needsPreflight reports whether dry runs precede the deployment. A resumed run has already passed them.
-func (r *run) needsPreflight() bool { return r.req.Preflight && !r.resumed }

@@ -8,11 +8,13 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // answer returns what a query of an expression would return during the deployment; see [template.Expansion.Assume].
@@ -21,14 +23,14 @@ func (f *frame) answer(ctx context.Context, q template.Query) (value any, known 
 	var state func() any
 	if n != nil {
 		r.mu.Lock()
-		state = n.predicted.state
+		state = n.predictedState
 		r.mu.Unlock()
 	}
 	function := strings.ToLower(q.Function)
 	switch {
 	case function == "target", n != nil && state == nil, q.Function == azureid.GetSecret && r.changesSecret(q):
 		return nil, false
-	case r.azureIDOf(q) != "" && (n == nil || function != "reference" && azureid.IsARMID(n.publicID) && n.child == nil):
+	case r.azureIDOf(q) != "" && (n == nil || (function != "reference" && azureid.IsARMID(n.PublicID) && n.child == nil)):
 		value, err := r.query(ctx, nil, q) // If it fails, the deployment may create the resource first.
 		return value, err == nil
 	case n == nil:
@@ -45,7 +47,7 @@ func (f *frame) answer(ctx context.Context, q template.Query) (value any, known 
 		value = fieldsOf(state())[secureOutputs]
 		return value, value != nil && function == strings.ToLower(secureOutputs)
 	}
-	q.ID = n.ref.ID.String()
+	q.ID = n.Ref.ID.String()
 	return r.queryDraft(ctx, q)
 }
 
@@ -60,7 +62,7 @@ func (r *run) queryDraft(ctx context.Context, q template.Query) (any, bool) {
 		return nil, false
 	}
 	if draft := r.req.Draft; draft == nil || !draft.Known(id) {
-		r.noteRead(id)
+		r.NoteRead(id)
 		return nil, false
 	}
 	value, err := r.query(ctx, r.req.Draft, q)
@@ -76,17 +78,17 @@ func fieldsOf(v any) map[string]any {
 	return fields
 }
 
-// predictState returns the function for [prediction].state. That reads resources on demand and does not use the expansion.
+// predictState returns the function for [node].predictedState. That reads resources on demand and does not use the expansion.
 func (n *node) predictState(ctx context.Context) (func() any, error) {
 	switch {
 	case n.child != nil:
 		return n.predictOutputs()
 	case n.res.Deployment && !n.res.Existing:
-	case n.bound && azureid.IsARMID(n.publicID):
+	case n.Bound && azureid.IsARMID(n.PublicID):
 		return sync.OnceValue(func() any { return n.azureState(ctx) }), nil
-	case n.inControlPlane() && !n.ref.ID.IsZero():
+	case n.InControlPlane() && !n.Ref.ID.IsZero():
 		return sync.OnceValue(func() any { return n.resourceState(ctx) }), nil
-	case n.id.Provider == "":
+	case n.ID.Provider == "":
 	case n.res.Existing:
 		return sync.OnceValue(func() any { return n.existingState(ctx) }), nil
 	default:
@@ -99,7 +101,7 @@ func (n *node) predictState(ctx context.Context) (func() any, error) {
 func (n *node) writer() *node {
 	n.r.mu.Lock()
 	defer n.r.mu.Unlock()
-	return n.r.previewState.written[n.predicted.change.Affected.Key()]
+	return n.r.written[n.Predicted.Change.Affected.Key()]
 }
 
 // azureState returns the state of a resource of Azure.
@@ -111,11 +113,13 @@ func (n *node) azureState(ctx context.Context) any {
 		}
 		return nil
 	}
-	if p := &writer.predicted; p.change.Action == change.None || p.change.Action == change.Ignore {
-		return fullReference(n.publicID, p.before, n.res.APIVersion)
+	if p := &writer.Predicted; p.Change.Action == change.None || p.Change.Action == change.Ignore {
+		return fullReference(n.PublicID, p.Before, n.res.APIVersion)
 	}
-	state := statedFields(writer.predicted.stated)
-	state["id"], state["name"], state["type"] = n.res.ResourceID, writer.ref.ID.Name(), n.res.Type
+	state := statedFields(writer.Predicted.Stated)
+	state["id"] = n.res.ResourceID
+	state["name"] = writer.Ref.ID.Name()
+	state["type"] = n.res.Type
 	return state
 }
 
@@ -140,7 +144,10 @@ func (n *node) predictOutputs() (func() any, error) {
 // resourceState returns the state of a control plane resource. If the results of its recipe are not known, that is its
 // identity and the properties that the template states.
 func (n *node) resourceState(ctx context.Context) any {
-	p, id, api, known := &n.predicted, n.ref.ID, n.r.api, !n.writesResource()
+	p := &n.Predicted
+	id := n.Ref.ID
+	api := n.r.api
+	known := !n.writesResource()
 	if draft := n.r.req.Draft; draft != nil {
 		api, known = draft, draft.Known(id)
 	}
@@ -157,8 +164,8 @@ func (n *node) resourceState(ctx context.Context) any {
 		return nil
 	}
 	properties, state := template.Incomplete{}, template.Incomplete{}
-	for name := range fieldsOf(p.stated["properties"]) {
-		if value, ok := fieldsOf(p.after["properties"])[name]; ok {
+	for name := range fieldsOf(p.Stated["properties"]) {
+		if value, ok := fieldsOf(p.After["properties"])[name]; ok {
 			properties[name] = value
 		}
 	}
@@ -179,10 +186,10 @@ func (n *node) existingState(ctx context.Context) any {
 	if writer := n.writer(); writer != nil {
 		return markSecretData(ctx, n, writer.objectState())
 	}
-	if !n.bound {
+	if !n.Bound {
 		return nil
 	}
-	live, err := n.dest.target.Get(ctx, n.ref)
+	live, err := n.Dest.Target.Get(ctx, n.Ref)
 	if err != nil { // The deployment may create it first.
 		return nil
 	}
@@ -191,22 +198,23 @@ func (n *node) existingState(ctx context.Context) any {
 
 // objectState returns the state of an extension resource that the template deploys.
 func (n *node) objectState() any {
-	c := n.predicted.change
+	c := n.Predicted.Change
 	switch {
-	case (c.Action == change.None || c.Action == change.Ignore) && n.predicted.before != nil:
-		return n.predicted.before
-	case !n.isKubernetes():
-		return statedFields(n.predicted.stated)
+	case (c.Action == change.None || c.Action == change.Ignore) && n.Predicted.Before != nil:
+		return n.Predicted.Before
+	case !n.IsKubernetes():
+		return statedFields(n.Predicted.Stated)
 	}
 	// The dry run of a creation has generated values, such as an IP address, that the object will not get.
-	state := statedFields(n.predicted.stated)
-	if c.Action == change.Update && c.Certainty == change.Definite && n.predicted.after != nil {
-		state = omitServerFields(n.predicted.after)
+	state := statedFields(n.Predicted.Stated)
+	if c.Action == change.Update && c.Certainty == change.Definite && n.Predicted.After != nil {
+		state = applier.OmitServerFields(n.Predicted.After)
 	}
 	metadata := template.Incomplete{}
 	maps.Copy(metadata, fieldsOf(state["metadata"]))
-	if metadata["name"] = n.id.Get(extensionid.KeyName); n.id.Get(extensionid.KeyNamespace) != "" {
-		metadata["namespace"] = n.id.Get(extensionid.KeyNamespace)
+	metadata["name"] = n.ID.Get(extensionid.KeyName)
+	if n.ID.Get(extensionid.KeyNamespace) != "" {
+		metadata["namespace"] = n.ID.Get(extensionid.KeyNamespace)
 	}
 	if c.Affected.Identity != nil && c.Action != change.Create {
 		metadata["uid"] = c.Affected.Identity.UID
@@ -225,7 +233,7 @@ func statedFields(body map[string]any) template.Incomplete {
 		case map[string]any:
 			fields[name] = statedFields(value)
 		case []any:
-			if !slices.ContainsFunc(value, func(item any) bool { return item == nil || isCollection(item) }) {
+			if !slices.ContainsFunc(value, func(item any) bool { return item == nil || jsonvalue.IsCollection(item) }) {
 				fields[name] = value
 			}
 		default:
@@ -241,7 +249,7 @@ func markSecretData(ctx context.Context, n *node, state any) any {
 	if !strings.EqualFold(n.res.Type, "core/Secret") || fields["data"] == nil {
 		return state
 	}
-	registerSecretData(ctx, n.res.Type, map[string]any{"data": fieldsOf(fields["data"])})
+	applier.RegisterSecretData(ctx, n.res.Type, map[string]any{"data": fieldsOf(fields["data"])})
 	fields["data"] = template.Secret{Value: fields["data"]}
 	if _, incomplete := state.(template.Incomplete); incomplete {
 		return template.Incomplete(fields)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/applier"
 )
 
 func TestReasonForWaitingIsAnEventWithoutSecrets(t *testing.T) {
@@ -20,7 +21,7 @@ func TestReasonForWaitingIsAnEventWithoutSecrets(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var reason string
-	q.Progress = func(e Event) {
+	q.Progress = func(e applier.Event) {
 		if e.Reason == step.NotReady && strings.Contains(e.Text, "cannot pull its image") {
 			reason = e.Text
 			cancel()
@@ -41,7 +42,7 @@ func TestReasonForWaitingNamesAPodWhoseHostIsInASecret(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var reason string
-	q.Progress = func(e Event) {
+	q.Progress = func(e applier.Event) {
 		if e.Reason == step.NotReady && strings.Contains(e.Text, "cannot pull its image") {
 			reason = e.Text
 			cancel()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -105,7 +106,7 @@ func TestDeployProcessesDeletedResources(t *testing.T) {
 		s.backend.configIDs[""] = "recreated"
 		s.backend.objects["recreated/ns/a"] = &object{uid: "uid-a-1"}
 		res, err := s.deploy(templateJSON(`"resources":{},"deletedResources":[` + deletionEntry("a", identity("a")) + `]`))
-		if !core.IsCode(err, CodeFailed) || formatDeletions(res.Deleted) != "a failed" ||
+		if !core.IsCode(err, applier.CodeFailed) || formatDeletions(res.Deleted) != "a failed" ||
 			!core.IsCode(res.Deleted[0].Error, extension.CodeWrongTarget) {
 			t.Errorf("got %v and deletions %q, want a wrong-target error for a", err, formatDeletions(res.Deleted))
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 )
 
 // scenario is a deployment to interrupt at each of its calls.
@@ -158,7 +159,7 @@ func TestDeployResumesAfterCrashAtAnyCall(t *testing.T) {
 						s.backend.before, s.backend.after = nil, nil
 						done := map[string]bool{}
 						for _, o := range s.j.previous() {
-							if h, err := readHandle(o); err == nil && h.Done && h.Run == "run-2" {
+							if h, err := applier.ReadHandle(o); err == nil && h.Done && h.Run == "run-2" {
 								done[o.ID.Name()] = true
 							}
 						}
@@ -246,7 +247,7 @@ func TestResumedRunReportsRecordedFailureWithoutRetry(t *testing.T) {
 	s.backend.finishOperations()
 	q.Previous = s.j.previous()
 	res, err = s.e.Deploy(t.Context(), q)
-	if err == nil || err.Error() != "resource bad (core/ConfigMap): another manager owns it" || !core.IsCode(err, CodeFailed) {
+	if err == nil || err.Error() != "resource bad (core/ConfigMap): another manager owns it" || !core.IsCode(err, applier.CodeFailed) {
 		t.Errorf("got %v, want the recorded failure of bad", err)
 	}
 	if symbols(res.Resources) != "next o" || len(s.backend.calls("apply main/ns/bad")) != 1 {
@@ -266,7 +267,7 @@ func TestDurationOfAResumedWriteIncludesTheWait(t *testing.T) {
 		op.Created = s.e.opts.Now().Add(-time.Hour)
 	}
 	var took time.Duration
-	q.Previous, q.Progress = s.j.previous(), func(e Event) { took = max(took, e.Duration) }
+	q.Previous, q.Progress = s.j.previous(), func(e applier.Event) { took = max(took, e.Duration) }
 	if _, err := s.e.Deploy(t.Context(), q); err != nil || took < time.Hour {
 		t.Errorf("got the duration %s and the error %v, want the hour since the write was accepted", took, err)
 	}

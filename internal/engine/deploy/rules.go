@@ -20,8 +20,8 @@ func (n *node) isStaleRefusal(err error) bool {
 	return rule.RefusedByEnvironment(err) && n.followsEnvironment()
 }
 
-// breaksRule reports whether the error of a dry run comes from rules or locks that the write will meet too.
-func (n *node) breaksRule(err error) bool {
+// BreaksRule reports whether the error of a dry run comes from rules or locks that the write will meet too.
+func (n *node) BreaksRule(err error) bool {
 	e, ok := errors.AsType[*core.Error](err)
 	reasons := []core.Code{rule.ReasonInvalid, rule.ReasonForbidden, rule.ReasonRequired, rule.ReasonDuplicate}
 	return ok && len(e.Details) > 0 && slices.Contains(reasons, e.Details[0].Code) && !n.isStaleRefusal(err)
@@ -63,10 +63,10 @@ func (f *frame) checkRules(ctx context.Context) error {
 		return template.Incomplete{"id": r.id.String(), "name": r.id.Name()}, true
 	})
 	defer f.expansion.Assume(nil)
-	return f.r.forEach(ctx, len(f.nodes), func(i int) error {
+	return f.r.ForEach(ctx, len(f.nodes), func(i int) error {
 		n := f.nodes[i]
 		r, ok := known[n.res]
-		if !ok || n.err != nil || n.previewed || n.res.Existing || n.res.Patch {
+		if !ok || n.Err != nil || n.previewed || n.res.Existing || n.res.Patch {
 			return nil
 		}
 		_, body, complete := n.controlPlaneRequest()
@@ -74,8 +74,8 @@ func (f *frame) checkRules(ctx context.Context) error {
 			return nil
 		}
 		inheritEnvironment(body, known)
-		if _, err := f.r.api.Preview(ctx, r.id, n.res.APIVersion, body); n.breaksRule(err) {
-			n.err = redact.From(ctx).Error(err)
+		if _, err := f.r.api.Preview(ctx, r.id, n.res.APIVersion, body); n.BreaksRule(err) {
+			n.Err = redact.From(ctx).Error(err)
 		}
 		return nil
 	})
@@ -111,7 +111,7 @@ func (n *node) controlPlaneRequest() (id core.ID, body map[string]any, complete 
 	if dest == nil {
 		return id, nil, false
 	}
-	plane, ok := dest.target.(extension.ControlPlane)
+	plane, ok := dest.Target.(extension.ControlPlane)
 	if !ok {
 		return id, nil, false
 	}

@@ -1,77 +1,41 @@
 package deploy
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
-)
-
-// errWaiting is returned by a node that is waiting for a control plane operation, and errChildFailed by a
-// deployment in which a resource failed. Both block dependents and are translated before they reach the caller.
-var (
-	errWaiting     = errors.New("waiting for a control plane operation")
-	errChildFailed = errors.New("a resource in the deployment failed")
 )
 
 // run is the state of one engine call, covering the root deployment and all nested ones.
 type run struct {
-	e        *Engine
-	req      Request
-	api      ResourceAPI
-	targets  *targets
-	previous map[string]core.Output // by ID key
-	rec      *recorder
-	// slots is a semaphore that limits the resources in flight across all deployments of the run.
-	slots chan struct{}
-	// root is the frame of the template. A run without one has given items or removals instead.
-	root  *frame
-	given []*givenItem
-	// descriptions counts the calls of [run.describeSubscription] that were not cached.
+	*applier.Run
+	e    *Engine
+	req  Request
+	mode applier.Mode
+	api  ResourceAPI
+	root *frame
+	// described caches what Azure has described, and descriptions counts the calls of [run.describeSubscription] that were not cached.
+	described    extension.RunCache
 	descriptions atomic.Int32
 
-	mu sync.Mutex // guards the fields below, and the states and journal entries of all nodes
-	// claimed maps the key of each output ID to the first item that declares it.
-	claimed map[string]*item
-	// inline holds the keys of the children that the bodies of the items have declared so far.
-	inline map[string]bool
-	// closing reports that all items have had their turn, so that claimed and inline are complete.
-	closing bool
-	activity
+	mu sync.Mutex // guards the fields below, and the states of all nodes
 	// names maps the key of each deployment ID to the nested deployments that have it.
-	names         map[string][]*item
-	count         int
-	stateBytes    int // size of the cached live states
-	warnings      []string
-	nested        []Nested
-	deleted, left []Affected
-	// existing holds the resources that the template reads, and detached those that its deletedResources have left.
-	existing, detached nameSet
-	// byID indexes the resources of the control plane and of Azure by lower-case ID.
-	byID map[string]*item
+	names      map[string][]*node
+	count      int
+	stateBytes int // size of the cached live states
+	nested     []Nested
 	// azureGroups holds the known bodies of the resource groups that the run declares, by lower-case ID.
 	azureGroups map[string]map[string]any
-	// previousByKey indexes the extension resources of [Request].Previous by [Affected.Key]. It is built when a
-	// lookup by ID first fails.
-	previousByKey map[string]core.Output
-	// resumed reports that an earlier attempt of this run has recorded its plan.
-	resumed bool
-	// planRecorded reports that this attempt has recorded a planned resource.
-	planRecorded bool
-	// previewState is set for a preview. partial reports that it treats what only a real write returns as unknown.
-	previewState *previewState
-	partial      bool
-
-	progressMu sync.Mutex
+	// written holds the nodes of a what-if that have their prediction, by [Affected.Key].
+	written map[string]*node
 }
 
 // frame is the state of one deployment in a run, either the root or a nested one.
@@ -84,7 +48,7 @@ type frame struct {
 	expansion *template.Expansion
 
 	nodes        []*node
-	items        []*item // of the nodes
+	items        []*applier.Item // of the nodes
 	byResource   map[*template.Resource]*node
 	destinations map[*template.Extension]*lazyDestination
 	outputs      []template.Output
@@ -94,26 +58,25 @@ type frame struct {
 // lazyDestination holds the destination of an import once it is known.
 type lazyDestination struct {
 	mu   sync.Mutex
-	dest *destination
+	dest *applier.Destination
 }
 
 // maxRunResources limits the resources of one run to ten times the limit for a single template.
 const maxRunResources = 8000
 
-func (e *Engine) newRun(q Request) *run {
-	parallel := cmp.Or(q.Parallel, e.opts.Parallel)
-	r := &run{e: e, req: q, api: cmp.Or(q.Resources, e.opts.Resources), targets: newTargets(e.opts.Resolver, q.Cache),
-		previous: map[string]core.Output{}, existing: nameSet{}, detached: nameSet{}, azureGroups: map[string]map[string]any{},
-		slots: make(chan struct{}, parallel), claimed: map[string]*item{}, names: map[string][]*item{}, byID: map[string]*item{},
-		inline: map[string]bool{}, activity: activity{busy: 1, deployed: map[string]bool{}}}
-	for _, o := range q.Previous {
-		r.previous[o.ID.Key()] = o
-		if !r.resumed && q.Run != "" && bytes.Contains(o.Handle, []byte(q.Run)) {
-			h, err := readHandle(o)
-			r.resumed = err == nil && h.Run == q.Run
-		}
+func (e *Engine) newRun(q Request, mode applier.Mode) *run {
+	return &run{
+		Run: e.Applier.NewRun(q.Settings, mode), e: e, req: q, mode: mode, api: cmp.Or(q.Resources, e.opts.Resources),
+		names: map[string][]*node{}, azureGroups: map[string]map[string]any{}, written: map[string]*node{},
 	}
-	return r
+}
+
+// sleep waits between two attempts, except in a preview.
+func (r *run) sleep(ctx context.Context, d time.Duration) error {
+	if r.mode != applier.Write {
+		return nil
+	}
+	return r.e.opts.Sleep(ctx, d)
 }
 
 func (r *run) newFrame(parent *node, p *template.Expansion) (*frame, error) {
@@ -121,19 +84,19 @@ func (r *run) newFrame(parent *node, p *template.Expansion) (*frame, error) {
 		r: r, parent: parent, expansion: p, byResource: map[*template.Resource]*node{}, destinations: map[*template.Extension]*lazyDestination{},
 	}
 	if parent != nil {
-		f.path = parent.name()
+		f.path = parent.Name()
 	}
 	for _, text := range p.Ignored() {
-		r.warn("%s", text)
+		r.Warn("%s", text)
 	}
 	for i, res := range p.Resources {
 		n := f.newNode(res, i)
-		f.nodes, f.items = append(f.nodes, n), append(f.items, &n.item)
+		f.nodes, f.items = append(f.nodes, n), append(f.items, n.Item)
 		f.byResource[res] = n
 	}
 	for _, n := range f.nodes {
 		for _, dep := range n.res.DependsOn {
-			n.needs = append(n.needs, f.byResource[dep].index)
+			n.Needs = append(n.Needs, f.byResource[dep].index)
 		}
 	}
 	for _, x := range p.Extensions {
@@ -149,63 +112,15 @@ func (r *run) newFrame(parent *node, p *template.Expansion) (*frame, error) {
 	return f, nil
 }
 
-// acquireSlot blocks until another resource may be in flight.
-func (r *run) acquireSlot(ctx context.Context) error {
-	return core.Wait(ctx, func(ctx context.Context) error {
-		select {
-		case r.slots <- struct{}{}:
-			return nil
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	})
-}
-
-func (r *run) releaseSlot() { <-r.slots }
-
-// emit sends an event to [Request].Progress.
-func (r *run) emit(e Event) {
-	if r.req.Progress == nil {
-		return
-	}
-	r.progressMu.Lock()
-	defer r.progressMu.Unlock()
-	e.Time = r.e.opts.Now()
-	r.req.Progress(e)
-}
-
-func (r *run) warn(format string, args ...any) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if text := fmt.Sprintf(format, args...); !slices.Contains(r.warnings, text) {
-		r.warnings = append(r.warnings, text)
-	}
-}
-
-// claim reserves id for an item and fails if another resource of the run has the same ID, unless its target lets several nested
-// deployments declare it. Concurrent callers must hold r.mu.
-func (r *run) claim(id core.ID, it *item) error {
-	if id.IsZero() { // The ID is only assigned on creation.
-		return nil
-	}
-	switch other := r.claimed[id.Key()]; {
-	case other == nil:
-		r.claimed[id.Key()] = it
-	case other.name() != it.name() && (other.path == it.path || !it.relations.Repeatable):
-		return it.producer.errorf("%s and %s are the same object, %s: rename one of them", other.name(), it.name(), id)
-	}
-	return nil
-}
-
 // run deploys the resources of a frame and then evaluates its outputs.
 func (f *frame) run(ctx context.Context) error {
 	err := f.prepare(ctx)
 	execute := (*node).execute
-	if err == nil && f.r.partial {
+	if err == nil && f.r.mode.Partial() {
 		execute, err = (*node).executePartly, f.preflight(ctx)
 	}
 	if err == nil {
-		err = f.r.applyEach(ctx, f.items, func(ctx context.Context, i int) error { return execute(f.nodes[i], ctx) })
+		err = f.r.ApplyEach(ctx, f.items, func(ctx context.Context, i int) error { return execute(f.nodes[i], ctx) })
 	}
 	if err != nil {
 		return err
@@ -215,13 +130,13 @@ func (f *frame) run(ctx context.Context) error {
 
 // finish evaluates the outputs and assertions after all resources have been deployed.
 func (f *frame) finish(ctx context.Context) error {
-	if f.r.partial {
+	if f.r.mode.Partial() {
 		return f.checkOutputs()
 	}
-	if err := f.r.acquireSlot(ctx); err != nil {
+	if err := f.r.AcquireSlot(ctx); err != nil {
 		return err
 	}
-	defer f.r.releaseSlot()
+	defer f.r.ReleaseSlot()
 	start := f.r.e.opts.Now()
 	var err error
 	if f.outputs, err = evaluatePatiently(ctx, f, f.expansion.Outputs); err == nil {
@@ -230,12 +145,12 @@ func (f *frame) finish(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	end := Event{Deployment: f.path, Operation: "EvaluateDeploymentOutput", State: "Succeeded", Duration: f.r.e.opts.Now().Sub(start)}
+	end := applier.Event{Deployment: f.path, Operation: "EvaluateDeploymentOutput", State: "Succeeded", Duration: f.r.e.opts.Now().Sub(start)}
 	if err != nil {
 		end.State, end.Error = "Failed", core.AsError(err)
-		err = &outputsError{err}
+		err = &applier.OutputsError{Err: err}
 	}
-	f.r.emit(end)
+	f.r.Emit(end)
 	return err
 }
 
@@ -266,11 +181,11 @@ func assertionError(all []template.Assertion) error {
 	return nil
 }
 
-// declaredDependencies returns the resources that must be deleted after the node. It follows dependencies
+// DeclaredDependencies returns the resources that must be deleted after the node. It follows dependencies
 // through existing resources and through the nested deployments planned so far. A resource without dependencies
 // inherits those of its nested deployment.
-func (n *node) declaredDependencies() []*item {
-	var found []*item
+func (n *node) DeclaredDependencies() []*applier.Item {
+	var found []*applier.Item
 	seen := map[*node]bool{}
 	var add, needs func(m *node)
 	add = func(m *node) {
@@ -280,7 +195,7 @@ func (n *node) declaredDependencies() []*item {
 		seen[m] = true
 		switch before := len(found); {
 		case m.writesResource():
-			found = append(found, &m.item)
+			found = append(found, m.Item)
 		case m.child != nil:
 			for _, last := range m.child.finalNodes() {
 				add(last)
@@ -293,7 +208,7 @@ func (n *node) declaredDependencies() []*item {
 		}
 	}
 	needs = func(m *node) {
-		for _, i := range m.needs {
+		for _, i := range m.Needs {
 			add(m.f.nodes[i])
 		}
 	}
@@ -307,7 +222,7 @@ func (n *node) declaredDependencies() []*item {
 func (f *frame) finalNodes() []*node {
 	needed := make([]bool, len(f.nodes))
 	for _, n := range f.nodes {
-		for _, i := range n.needs {
+		for _, i := range n.Needs {
 			needed[i] = true
 		}
 	}
@@ -323,9 +238,6 @@ func (f *frame) finalNodes() []*node {
 // walk calls do for every node in template order. The nodes of a nested deployment come just before the
 // deployment's own node.
 func (f *frame) walk(do func(n *node)) {
-	if f == nil {
-		return
-	}
 	for _, n := range f.nodes {
 		if n.child != nil {
 			n.child.walk(do)
@@ -335,25 +247,13 @@ func (f *frame) walk(do func(n *node)) {
 }
 
 // allItems returns the items of f and of the deployments nested in it, in the order of [frame.walk].
-func (f *frame) allItems() (items []*item) {
-	f.walk(func(n *node) { items = append(items, &n.item) })
-	return items
-}
-
-// items returns all items of the run.
-func (r *run) items() []*item {
-	items := r.root.allItems()
-	for _, g := range r.given {
-		items = append(items, &g.item)
-	}
+func (f *frame) allItems() (items []*applier.Item) {
+	f.walk(func(n *node) { items = append(items, n.Item) })
 	return items
 }
 
 // frames returns f and all deployments nested in it, parents first.
 func (f *frame) frames() []*frame {
-	if f == nil {
-		return nil
-	}
 	all := []*frame{f}
 	for _, n := range f.nodes {
 		if n.child != nil {
@@ -368,3 +268,9 @@ var (
 	retryBackoff = core.Backoff{Initial: time.Second, Max: time.Minute}
 	waitBackoff  = core.Backoff{Initial: 200 * time.Millisecond, Max: 5 * time.Second}
 )
+
+// failure returns an error that reports each failed resource of a deployment and of those nested in it, or nil.
+func (f *frame) failure() error { return f.r.FailureOf(f.allItems()) }
+
+// codeAssertion means that an assertion in the template is false.
+const codeAssertion core.Code = "AssertionFailed"

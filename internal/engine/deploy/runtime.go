@@ -9,9 +9,11 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // maxCachedStateBytes limits the estimated size of the live states that a run caches. States beyond the limit
@@ -37,7 +39,7 @@ var _ template.Querier = (*runtime)(nil)
 
 // evaluate calls do until nothing more has to be fetched for it. do must be repeatable.
 func evaluate[T any](ctx context.Context, f *frame, do func(template.Runtime) (T, error)) (T, error) {
-	if f.r.partial {
+	if f.r.mode.Partial() {
 		return do(nil) // The expansion reads predicted values; see [frame.answer].
 	}
 	rt := &runtime{f: f, results: map[string]any{}}
@@ -82,7 +84,7 @@ func (rt *runtime) state(res *template.Resource) (map[string]any, error) {
 	defer r.mu.Unlock()
 	switch {
 	case n.notFound != nil:
-		rt.missing, rt.reader = n.publicID, n
+		rt.missing, rt.reader = n.PublicID, n
 		return nil, n.notFound
 	case n.state != nil:
 		return n.state, nil
@@ -110,7 +112,7 @@ func checkQuery(q template.Query) error {
 // exist. The resource is read once per evaluation of its body.
 func (rt *runtime) targetState(q template.Query) (any, error) {
 	n, x := rt.f.byResource[q.Resource], q.Resource.Extension
-	if x != nil && !n.bound {
+	if x != nil && !n.Bound {
 		n.namedWithoutState = true
 		return nil, nil // This evaluation only finds the name by which to read it.
 	}
@@ -121,7 +123,7 @@ func (rt *runtime) targetState(q template.Query) (any, error) {
 			if core.IsCode(err, core.CodeNotFound) {
 				state, err = nil, nil
 			}
-			registerSecretData(ctx, n.res.Type, state)
+			applier.RegisterSecretData(ctx, n.res.Type, state)
 			rt.results[q.Function] = state
 			return err
 		})
@@ -144,8 +146,8 @@ func (n *node) checkSameID(rt template.Runtime) error {
 	if !n.namedWithoutState {
 		return nil
 	}
-	id, _, err := n.f.expansion.ExtensionIDIn(n.res, rt, n.dest.namespace)
-	if err == nil && !id.Equal(n.id) {
+	id, _, err := n.f.expansion.ExtensionIDIn(n.res, rt, n.Dest.Namespace)
+	if err == nil && !id.Equal(n.ID) {
 		err = n.res.Errorf("the name and namespace of %s may not depend on target()", n.res.Symbol)
 	}
 	return err
@@ -213,10 +215,10 @@ func (rt *runtime) cachedQuery(lower string, q template.Query) (any, error) {
 	return nil, rt.scheduleFetch(func(ctx context.Context) error {
 		if imported {
 			n := rt.f.byResource[q.Resource]
-			if err := n.bind(ctx); err != nil {
+			if err := n.Bind(ctx); err != nil {
 				return err
 			}
-			q.ID = n.reference().ID.String()
+			q.ID = n.Reference().ID.String()
 		}
 		v, err := rt.f.r.query(ctx, rt.f.r.api, q)
 		if ctx.Err() != nil {
@@ -249,28 +251,23 @@ func (r *run) query(ctx context.Context, api ResourceAPI, q template.Query) (any
 		q.APIVersion = cmp.Or(q.APIVersion, q.Resource.APIVersion)
 	}
 	for _, id := range read {
-		r.noteRead(id)
+		r.NoteRead(id)
 	}
-	p, id, err := r.locate(ctx, api, publicID)
+	p, id, err := r.Locate(ctx, api, publicID)
 	if err != nil {
 		return nil, err
 	}
 	ref := extension.Ref{ID: id, APIVersion: q.APIVersion}
 	if !strings.EqualFold(q.Function, "reference") {
-		args, _ := itemAt(q.Args, 0).(map[string]any)
-		return p.target.Invoke(ctx, ref, q.Function, args)
+		args, _ := jsonvalue.At(q.Args, 0).(map[string]any)
+		return p.Target.Invoke(ctx, ref, q.Function, args)
 	}
-	s, err := p.target.Get(ctx, ref)
+	s, err := p.Target.Get(ctx, ref)
 	if err != nil || q.Full {
 		return fullReference(publicID, s.Properties, q.APIVersion), err
 	}
 	properties, _ := s.Properties["properties"].(map[string]any)
 	return properties, nil
-}
-
-func noControlPlaneError(what string) error {
-	return core.Errorf(core.CodeInvalidTemplate,
-		"%s: no control plane is available, so templates can only use resources from imports such as Kubernetes", what)
 }
 
 // loadState fetches and caches the live state of a deployed or existing resource.
@@ -287,14 +284,14 @@ func (n *node) loadState(ctx context.Context) error {
 	start := r.e.opts.Now()
 	state, err := n.getLiveWithRetries(ctx)
 	if n.res.Existing && ctx.Err() == nil {
-		e := n.event("Read", "Succeeded", "")
+		e := n.Event("Read", "Succeeded", "")
 		e.Duration = r.e.opts.Now().Sub(start)
 		if n.res.NullIfNotFound() && core.IsCode(err, core.CodeNotFound) {
-			e.Text = n.name() + " does not exist and reads as null"
+			e.Text = n.Name() + " does not exist and reads as null"
 		} else if err != nil {
 			e.State, e.Error = "Failed", core.AsError(redact.From(ctx).Error(err))
 		}
-		r.emit(e)
+		r.Emit(e)
 	}
 	if n.res.Existing && core.IsCode(err, core.CodeNotFound) {
 		r.mu.Lock()
@@ -320,7 +317,7 @@ func (n *node) getLiveWithRetries(ctx context.Context) (map[string]any, error) {
 		if err == nil || attempt >= o.RetryCount || !hasAnyCode(err, o.RetryOn) {
 			return state, err
 		}
-		if err := n.f.r.e.opts.Sleep(ctx, retryBackoff.Delay(attempt)); err != nil {
+		if err := n.f.r.sleep(ctx, retryBackoff.Delay(attempt)); err != nil {
 			return nil, err
 		}
 	}
@@ -328,14 +325,14 @@ func (n *node) getLiveWithRetries(ctx context.Context) (map[string]any, error) {
 
 // getLive reads the current state of the resource.
 func (n *node) getLive(ctx context.Context) (map[string]any, error) {
-	if err := n.bind(ctx); err != nil {
+	if err := n.Bind(ctx); err != nil {
 		return nil, err
 	}
-	s, err := n.dest.target.Get(ctx, n.reference())
+	s, err := n.Dest.Target.Get(ctx, n.Reference())
 	if err != nil {
 		return nil, err
 	}
-	return fullReference(n.publicID, s.Properties, n.res.APIVersion), nil
+	return fullReference(n.PublicID, s.Properties, n.res.APIVersion), nil
 }
 
 // cacheState caches a live state for reference() if it fits within the run's limit. force ignores the limit,
@@ -373,4 +370,30 @@ func sizeOf(v any) int {
 		}
 	}
 	return size
+}
+
+// evaluatePatiently is [evaluate], which it repeats if the run deploys a resource that the evaluation has not found. The caller must hold
+// a slot, and no lock that other items need.
+func evaluatePatiently[T any](ctx context.Context, f *frame, do func(template.Runtime) (T, error)) (T, error) {
+	seen := map[string]int{}
+	for {
+		var last *runtime
+		v, err := evaluate(ctx, f, func(rt template.Runtime) (T, error) {
+			last, _ = rt.(*runtime)
+			return do(rt)
+		})
+		if err == nil || last == nil {
+			return v, err
+		}
+		count := seen[last.missing]
+		if !f.r.AwaitSibling(ctx, azureid.Lineage(last.missing), &count) {
+			return v, err
+		}
+		seen[last.missing] = count
+		if last.reader != nil {
+			f.r.mu.Lock()
+			last.reader.notFound = nil
+			f.r.mu.Unlock()
+		}
+	}
 }

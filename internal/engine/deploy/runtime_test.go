@@ -16,7 +16,7 @@ func withOutput(resources, expression string) string {
 // newRadiusFixture returns a fixture that also resolves the Radius import.
 func newRadiusFixture(t *testing.T) *fixture {
 	s := newFixture(t)
-	s.e.opts.Resolver = extension.WithControlPlane(s.backend, extension.ControlPlane{API: fakeControlPlane{s.backend}, Group: s.base.Scope})
+	s.e.useResolver(extension.WithControlPlane(s.backend, extension.ControlPlane{API: fakeControlPlane{s.backend}, Group: s.base.Scope}))
 	return s
 }
 

@@ -4,8 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
@@ -23,15 +22,15 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 		case n.res.Existing:
 		case n.res.Deployment:
 			if n.child == nil {
-				v.Unknown = append(v.Unknown, n.name())
+				v.Unknown = append(v.Unknown, n.Name())
 			}
-		case n.res.Extension == nil && n.res.ResourceID == "", n.res.Extension != nil && n.id.Provider == "", n.res.Uncertain:
-			v.Unknown = append(v.Unknown, n.name())
+		case n.res.Extension == nil && n.res.ResourceID == "", n.res.Extension != nil && n.ID.Provider == "", n.res.Uncertain:
+			v.Unknown = append(v.Unknown, n.Name())
 		default:
-			v.Resources = append(v.Resources, n.describePlanned())
+			v.Resources = append(v.Resources, n.DescribePlanned())
 		}
 	})
-	slices.SortStableFunc(v.Resources, compareIDs)
+	slices.SortStableFunc(v.Resources, applier.CompareIDs)
 	v.Resources = slices.CompactFunc(v.Resources, func(a, b Affected) bool { return a.Scope == nil && a.Key() == b.Key() })
 	slices.Sort(v.Unknown)
 	v.Credentials = r.credentialParameters()
@@ -43,7 +42,7 @@ func (e *Engine) Validate(ctx context.Context, q Request) (*Validation, error) {
 	}
 	missing, err := r.missingNamespaces(ctx)
 	for n, reason := range missing {
-		v.Warnings = append(v.Warnings, n.title()+": "+reason)
+		v.Warnings = append(v.Warnings, n.Title()+": "+reason)
 	}
 	slices.Sort(v.Warnings)
 	return v, err
@@ -58,7 +57,7 @@ func (e *Engine) dryRun(ctx context.Context, q Request) (*run, error) {
 		return nil, err
 	}
 	q.Preflight, q.Previous = true, nil
-	r, err := e.start(ctx, q)
+	r, err := e.start(ctx, q, applier.Write) // These are the steps that precede the first write.
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +67,7 @@ func (e *Engine) dryRun(ctx context.Context, q Request) (*run, error) {
 func (f *frame) dryRun(ctx context.Context) error {
 	for _, n := range f.nodes {
 		if err := n.checkSupported(); err != nil && !n.res.Uncertain {
-			n.err = err
+			n.Err = err
 		}
 	}
 	if err := f.resolveTargets(ctx); err != nil {
@@ -79,16 +78,16 @@ func (f *frame) dryRun(ctx context.Context) error {
 	}
 	for _, n := range f.inDependencyOrder() { // A module may declare the resource group in Azure that a later one reads.
 		switch {
-		case n.err != nil || n.res.Existing || n.res.Uncertain:
+		case n.Err != nil || n.res.Existing || n.res.Uncertain:
 		case n.res.Deployment:
 			if err := n.dryRunNested(ctx); err != nil {
 				if ctx.Err() != nil {
 					return err
 				}
-				n.err = err
+				n.Err = err
 			}
-		case n.bound:
-			n.err = f.r.claim(n.ref.ID, &n.item)
+		case n.Bound:
+			n.Err = f.r.Claim(n.Ref.ID, n.Item)
 		}
 	}
 	return f.checkRules(ctx)
@@ -101,7 +100,7 @@ func (f *frame) inDependencyOrder() (ordered []*node) {
 	visit = func(i int) {
 		if !seen[i] {
 			seen[i] = true
-			for _, j := range f.nodes[i].needs {
+			for _, j := range f.nodes[i].Needs {
 				visit(j)
 			}
 			ordered = append(ordered, f.nodes[i])
@@ -151,15 +150,4 @@ func (r *run) credentialParameters() []string {
 	}
 	slices.Sort(names)
 	return names
-}
-
-// isScopeMissing reports whether err means that the resource a scope refers to does not exist.
-func isScopeMissing(err error) bool {
-	return core.IsCode(err, core.CodeNotFound) || core.IsCode(err, extension.CodeScopeGone)
-}
-
-// mayResolveLater reports whether a destination that failed to resolve with err could still be created by a
-// dependency.
-func (p *destination) mayResolveLater(err error) bool {
-	return isScopeMissing(err) || p.scope.Type == template.ScopeRadial && core.IsCode(err, core.CodeTarget)
 }

@@ -40,7 +40,7 @@ func cloudFacts(r *arm.Resource) (facts []arm.Cause) {
 	}
 	for _, o := range status.OutputResources {
 		fact, inCloud := cloudCause(o.ID)
-		if !inCloud || described[o.ID] || status.Identity != nil && azureid.Contains(status.Identity.ID, o.ID) {
+		if !inCloud || described[o.ID] || (status.Identity != nil && azureid.Contains(status.Identity.ID, o.ID)) {
 			continue
 		}
 		switch {

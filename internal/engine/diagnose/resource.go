@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/core/workload"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -272,7 +272,7 @@ func (q *inquiry) describeProgress(ctx context.Context, op arm.Operation) string
 // outdated means that the environment has changed since, and that nothing retries by itself.
 func failedOperation(op arm.Operation, all parts, outdated bool) *link {
 	inner, step := op.Error, ""
-	if code := core.Code(inner.Code); len(inner.Details) > 0 && (code == core.CodeRecipeDeployment || code == deploy.CodeFailed) {
+	if code := core.Code(inner.Code); len(inner.Details) > 0 && (code == core.CodeRecipeDeployment || code == applier.CodeFailed) {
 		step = inner.Details[0].Target // The details of these errors are those of a template's resources.
 	}
 	for len(inner.Details) > 0 && azureSubject(inner) == "" { // The details of Azure's refusal only have its codes.

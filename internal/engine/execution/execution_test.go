@@ -7,6 +7,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
@@ -31,8 +32,8 @@ func TestEveryEngineRefusesARunThatIsNotFullyDescribed(t *testing.T) {
 			"deploy.Deploy":          errorOf(deployments.Deploy(ctx, deploy.Request{})),
 			"deploy.Preview":         errorOf(deployments.Preview(ctx, deploy.Request{})),
 			"deploy.Validate":        errorOf(deployments.Validate(ctx, deploy.Request{})),
-			"deploy.Delete":          errorOf(deployments.Delete(ctx, deploy.DeleteRequest{})),
-			"deploy.PreviewDelete":   errorOf(deployments.PreviewDelete(ctx, deploy.DeleteRequest{})),
+			"deploy.Delete":          errorOf(deployments.Remove(ctx, applier.RemoveRequest{})),
+			"deploy.PreviewDelete":   errorOf(deployments.PreviewRemove(ctx, applier.RemoveRequest{})),
 			"recipe.Execute":         errorOf(recipes.Execute(ctx, r)),
 			"recipe.Preview":         errorOf(recipes.Preview(ctx, r)),
 			"recipe.PreviewRecorded": recorded,

@@ -189,7 +189,7 @@ func isCanonicalSegment(s string, allowNonASCII bool) bool {
 			return false
 		}
 		high, low := strings.IndexByte(upperHex, s[i+1]), strings.IndexByte(upperHex, s[i+2])
-		if high < 0 || low < 0 || IsUnreserved(byte(high<<4|low)) || high > 7 && !allowNonASCII {
+		if high < 0 || low < 0 || IsUnreserved(byte(high<<4|low)) || (high > 7 && !allowNonASCII) {
 			return false
 		}
 		i += 2
@@ -325,7 +325,8 @@ func genericID(provider, typ string, config, body map[string]any) ID {
 	}{
 		{"properties.metadata.namespace", jsonvalue.Lookup(meta, "namespace")}, {KeyName, jsonvalue.Lookup(meta, "name")},
 		{"properties.namespace", jsonvalue.Lookup(body, "namespace")},
-		{"properties.name", jsonvalue.Lookup(body, "name")}, {"properties.uniqueName", jsonvalue.Lookup(body, "uniqueName")}, {"properties.id", jsonvalue.Lookup(body, "id")},
+		{"properties.name", jsonvalue.Lookup(body, "name")}, {"properties.uniqueName", jsonvalue.Lookup(body, "uniqueName")},
+		{"properties.id", jsonvalue.Lookup(body, "id")},
 	} {
 		if text, ok := c.v.(string); ok && text != "" {
 			id.Parts = append(id.Parts, Part{c.key, text})
@@ -361,7 +362,7 @@ const upperHex = "0123456789ABCDEF"
 
 // IsUnreserved reports whether a byte needs no escaping in a URI.
 func IsUnreserved(c byte) bool {
-	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '.' || c == '_' || c == '~'
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~'
 }
 
 // Unescape undoes Escape.

@@ -10,11 +10,11 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -42,7 +42,7 @@ func (d Deletion) AuthorityOf(ctx context.Context, stored authority.Record) (aut
 
 // Apply deletes the outputs that the deployment engine has recorded, and returns [ErrWaiting] if it must be called again.
 func (d Deletion) Apply(ctx context.Context, r extension.Resolver) error {
-	waiting, err := d.engine(r).Delete(ctx, d.request())
+	waiting, err := d.engine(r).Remove(ctx, d.request())
 	if err == nil && waiting {
 		return ErrWaiting
 	}
@@ -51,21 +51,21 @@ func (d Deletion) Apply(ctx context.Context, r extension.Resolver) error {
 
 // Preview predicts what [Deletion.Apply] would do.
 func (d Deletion) Preview(ctx context.Context, r extension.Resolver) ([]change.Change, error) {
-	return d.engine(r).PreviewDelete(ctx, d.request())
+	return d.engine(r).PreviewRemove(ctx, d.request())
 }
 
-func (d Deletion) request() deploy.DeleteRequest {
-	return deploy.DeleteRequest{
+func (d Deletion) request() applier.RemoveRequest {
+	return applier.RemoveRequest{
 		Outputs: d.Outputs, Record: d.Record, Cause: d.Cause, Keep: d.Keep, Log: d.Progress, Resources: d.Resources, Park: d.Resources != nil,
 		Run: d.RunID,
 	}
 }
 
 // engine returns an engine that reaches every recorded output. No driver gets it, because it could reach any other object too.
-func (d Deletion) engine(r extension.Resolver) *deploy.Engine {
+func (d Deletion) engine(r extension.Resolver) *applier.Applier {
 	x := d.Execution
 	x.Authority = authority.ForCaller(d.admit)
-	return deploy.New(x, deploy.EngineOptions{Resolver: r})
+	return applier.New(x, applier.Options{Resolver: r})
 }
 
 // admit implements [authority.Admit] for the scopes of recorded outputs. One in a cloud gets the identity of the environment that
@@ -89,8 +89,8 @@ func (d Deletion) admit(ctx context.Context, s extension.Scope) (extension.Scope
 }
 
 // Attempt returns what the control plane has stored about the run, for the deletions that are a part of it.
-func (r Run) Attempt() *deploy.Attempt {
-	a := &deploy.Attempt{Kind: strings.ToLower(r.Definition.Kind), Run: r.RunID, Previous: r.Previous}
+func (r Run) Attempt() *applier.Attempt {
+	a := &applier.Attempt{Kind: strings.ToLower(r.Definition.Kind), Run: r.RunID, Previous: r.Previous}
 	if r.Request != nil {
 		a.Retention = r.Request.Retention
 	}

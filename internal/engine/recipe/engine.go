@@ -13,9 +13,9 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
@@ -120,8 +120,8 @@ type Request struct {
 	Confined bool
 	// Permit, if set, is the source of [Request.ObtainPermit].
 	Permit func(context.Context) (core.Permit, error)
-	// Applied and Conflicts are as in [deploy.Request].
-	Applied   func(deploy.Applied)
+	// Applied and Conflicts are as in [applier.Request].
+	Applied   func(applier.Applied)
 	Conflicts extension.Conflicts
 	// The remaining fields are as in [Run].
 	Record    func(ctx context.Context, put []core.Output, drop []core.ID) error

@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -63,7 +63,7 @@ func ReferencesTo(id core.ID, secret string, keys []string) map[string]SecretRef
 // managedSecret is the managed Secret of one run.
 type managedSecret struct {
 	run    Run
-	engine *deploy.Engine
+	engine *applier.Applier
 	id     core.ID
 	// exists means that an earlier run has created it.
 	exists bool
@@ -75,7 +75,7 @@ func (e *Engine) managedSecretOf(run Run) *managedSecret {
 	if e.o.Resolver == nil || r.Schema == nil || !r.Schema.OffersSecrets() || run.Definition.Kind == KindBuiltIn {
 		return nil
 	}
-	s := &managedSecret{run: run, engine: deploy.New(run.Execution, deploy.EngineOptions{Resolver: e.o.Resolver})}
+	s := &managedSecret{run: run, engine: applier.New(run.Execution, applier.Options{Resolver: e.o.Resolver})}
 	s.id = core.KubernetesID(run.Scope.Cluster, run.Scope.Namespace, "", "Secret", ManagedSecretName(run.Owner))
 	s.exists = slices.ContainsFunc(run.Previous, func(o core.Output) bool { return o.ID.Equal(s.id) && o.State == core.OutputCreated })
 	if r.Legacy && !s.exists {
@@ -85,7 +85,7 @@ func (e *Engine) managedSecretOf(run Run) *managedSecret {
 }
 
 // deployment returns the deployment of the Secret for a result, and false if that needs none.
-func (s *managedSecret) deployment(res *Result) (deploy.Request, bool) {
+func (s *managedSecret) deployment(res *Result) (applier.Request, bool) {
 	secrets, data := maps.Clone(res.Values), map[string]any{}
 	maps.DeleteFunc(secrets, func(name string, _ any) bool { return !s.run.Request.Schema.SensitiveOutput(name) })
 	for _, values := range []map[string]any{secrets, res.Secrets} {
@@ -96,11 +96,13 @@ func (s *managedSecret) deployment(res *Result) (deploy.Request, bool) {
 		}
 	}
 	run, body := s.run, map[string]any{"metadata": map[string]any{"name": s.id.Name()}, "data": data}
-	return deploy.Request{
-		Items: []deploy.Item{{Name: managedSecretSymbol, Type: "core/Secret", APIVersion: "v1", Body: body}}, Kind: managedSecretKind,
-		Scope: run.Owner.Scope(), Base: run.Scope, Owner: run.Owner, Preflight: true, Started: run.Started,
-		Previous: slices.DeleteFunc(slices.Clone(run.Previous), func(o core.Output) bool { return !o.ID.Equal(s.id) }),
-		Record:   deploy.Record(run.Record), Applied: run.Request.Applied,
+	return applier.Request{
+		Objects: []applier.Object{{Name: managedSecretSymbol, Type: "core/Secret", APIVersion: "v1", Body: body}},
+		Settings: applier.Settings{
+			Kind: managedSecretKind, Base: run.Scope, Owner: run.Owner, Preflight: true,
+			Previous: slices.DeleteFunc(slices.Clone(run.Previous), func(o core.Output) bool { return !o.ID.Equal(s.id) }),
+			Record:   applier.Record(run.Record), Applied: run.Request.Applied,
+		},
 	}, len(data) > 0 && OwnSecretName(res.Values) == ""
 }
 
@@ -120,14 +122,14 @@ func (s *managedSecret) apply(ctx context.Context, res *Result) error {
 	if !needed {
 		return nil
 	}
-	deployed, err := s.engine.Deploy(ctx, q)
+	deployed, err := s.engine.Apply(ctx, q)
 	switch {
 	case err == nil:
 		res.ManagedSecret, res.Outputs = s.id.Name(), append(res.Outputs, deployed.Journal...)
 	case !s.fails(ctx, err):
 		res.Unoffered = redact.Text(ctx, fmt.Sprintf("properties.secrets.name is not set, because the Secret for the recipe's secrets "+
 			"cannot be written: %v; correct that, and write the resource again", err))
-	case core.IsCode(err, deploy.CodeFailed):
+	case core.IsCode(err, applier.CodeFailed):
 		return core.Errorf(core.CodeRecipeDeployment, "cannot update the Secret with the recipe's secrets: %w", err)
 	default:
 		return err
@@ -153,7 +155,7 @@ func (s *managedSecret) predict(ctx context.Context, preview *Preview) error {
 	if !needed {
 		return nil
 	}
-	q.Estimate, q.Batch = true, s.run.Batch()
+	q.Batch = s.run.Batch()
 	deployed, err := s.engine.Preview(ctx, q)
 	if err != nil {
 		if s.fails(ctx, err) {

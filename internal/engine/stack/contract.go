@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 )
 
@@ -12,6 +13,11 @@ import (
 type Engine interface {
 	Deploy(ctx context.Context, q deploy.Request) (*deploy.Result, error)
 	Preview(ctx context.Context, q deploy.Request) (*deploy.Result, error)
+	Survey(ctx context.Context, q deploy.Request) (*deploy.Result, error)
+
+	Apply(ctx context.Context, q applier.Request) (*applier.Result, error)
+	Prune(ctx context.Context, q applier.PruneRequest) (*applier.Result, error)
+	PreviewPrune(ctx context.Context, q applier.PruneRequest) (*applier.Result, error)
 }
 
 // Records stores the records of stacks.

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extensionid"
@@ -167,25 +168,25 @@ func policyName(id core.ID) string { return "radial-stack-" + OwnerLabelValue(id
 
 // deployPolicies applies the admission policies of clusters. It first reads Radial's user name from each, because the credentials
 // may change between runs. The result may be nil with an error.
-func (r *run) deployPolicies(ctx context.Context, d DenySettings, clusters []cluster) (*deploy.Result, error) {
+func (r *run) deployPolicies(ctx context.Context, d DenySettings, clusters []cluster) (*applier.Result, error) {
 	allowed, err := d.allowedCEL()
 	if err != nil {
 		return nil, err
 	}
-	q := r.request()
+	q := applier.Request{Settings: r.settings()}
 	q.Run, q.Previous, q.Record = "", nil, nil
 	for i := range clusters {
-		q.Items = append(q.Items, deploy.Item{
+		q.Objects = append(q.Objects, applier.Object{
 			Name: fmt.Sprint("me", i+1), Type: typeReview, APIVersion: "v1", Beside: &clusters[i].sample.Affected, Existing: true, Read: true,
 			Body: map[string]any{"metadata": map[string]any{"name": "radial"}},
 		})
 	}
-	reviewed, err := r.o.PolicyEngine.Deploy(ctx, q)
+	reviewed, err := r.o.PolicyEngine.Apply(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	reviews := q.Items
-	q.Items = nil
+	reviews := q.Objects
+	q.Objects = nil
 	for i, c := range clusters {
 		self := core.StringAt(reviewed.States[reviews[i].Name].Properties, "status", "userInfo", "username")
 		if self == "" {
@@ -196,10 +197,10 @@ func (r *run) deployPolicies(ctx context.Context, d DenySettings, clusters []clu
 			if err != nil {
 				return nil, err
 			}
-			q.Items = append(q.Items, items...)
+			q.Objects = append(q.Objects, items...)
 		}
 	}
-	return r.o.PolicyEngine.Deploy(ctx, q)
+	return r.o.PolicyEngine.Apply(ctx, q)
 }
 
 // exemptions returns the conditions that exclude the users whom no policy restricts.

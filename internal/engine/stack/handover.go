@@ -63,10 +63,10 @@ const identifyTimeout = 30 * time.Second
 // declare is [Manager.Declare]. It also returns the managed resources that have certainly left the template.
 func (r *run) declare(ctx context.Context, journal []core.Output) (d arm.StackDeclaration, left []Managed, _ error) {
 	q := r.base
-	q.Previous, q.Applied, q.IdentifyOnly = journal, nil, true
+	q.Previous, q.Applied = journal, nil
 	limited, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
-	result, err := r.o.Engine.Preview(limited, q)
+	result, err := r.o.Engine.Survey(limited, q)
 	if err != nil {
 		return d, nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 )
 
 // neverCreated returns the indexes of the journal entries that were planned and
@@ -16,7 +16,7 @@ func neverCreated(journal []core.Output) map[int]bool {
 	if len(createdEntries(journal)) == len(journal) {
 		return absent
 	}
-	handles := make([]deploy.Handle, len(journal))
+	handles := make([]applier.Handle, len(journal))
 	dependants := map[string][]int{}
 	var blocked []int
 	for i, o := range journal {

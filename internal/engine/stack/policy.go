@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/text/document"
 )
@@ -51,9 +52,9 @@ type validation struct {
 }
 
 // items returns the policy and its binding for the cluster of a resource. Their names end in suffix.
-func (p policy) items(beside *deploy.Affected, suffix string) ([]deploy.Item, error) {
+func (p policy) items(beside *deploy.Affected, suffix string) ([]applier.Object, error) {
 	body, err := document.ToObject(p)
-	return []deploy.Item{{Name: "policy" + suffix, Type: typePolicy, APIVersion: "v1", Beside: beside, Body: body}, {
+	return []applier.Object{{Name: "policy" + suffix, Type: typePolicy, APIVersion: "v1", Beside: beside, Body: body}, {
 		Name: "binding" + suffix, Type: typeBinding, APIVersion: "v1", Beside: beside, DependsOn: []string{"policy" + suffix},
 		Body: map[string]any{
 			"metadata": map[string]any{"name": p.Metadata.Name},

@@ -143,7 +143,7 @@ func (r *run) previewDeletions(ctx context.Context, obsolete []Managed) (out []c
 		return nil
 	}
 	var found []change.Change
-	result, err := r.o.Engine.Preview(ctx, r.removalOf(obsolete, Delete))
+	result, err := r.o.Engine.PreviewPrune(ctx, r.removalOf(obsolete, Delete))
 	if err == nil {
 		found = result.Changes
 	}

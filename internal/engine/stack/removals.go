@@ -6,23 +6,23 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
 // removalOf returns the request that deletes or detaches resources, from their records alone.
-func (r *run) removalOf(obsolete []Managed, action Action) deploy.Request {
+func (r *run) removalOf(obsolete []Managed, action Action) applier.PruneRequest {
 	obsolete = slices.Clone(obsolete)
 	sortManaged(obsolete)
-	q := r.request()
-	q.Cause = r.cause
+	q := applier.PruneRequest{Settings: r.settings(), Cause: r.cause}
 	for i, dependencies := range dependenciesOf(obsolete) {
-		m := deploy.Removal{Affected: obsolete[i].Affected, Dependencies: dependencies, Keep: r.awaitedBy(obsolete[i])}
-		if action == Detach || q.Azure.KeepGroups && strings.EqualFold(m.Type, azureid.GroupType) {
+		m := applier.Removal{Affected: obsolete[i].Affected, Dependencies: dependencies, Keep: r.awaitedBy(obsolete[i])}
+		keptGroup := r.base.Azure.KeepGroups && strings.EqualFold(m.Type, azureid.GroupType)
+		if action == Detach || keptGroup {
 			m.Keep = cmp.Or(r.keep, m.Keep, deletion.Detached)
 		}
-		q.Remove = append(q.Remove, m)
+		q.Removals = append(q.Removals, m)
 	}
 	return q
 }

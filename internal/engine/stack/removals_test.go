@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -51,10 +52,10 @@ func recordedObject(scope deploy.Scope, id string) stack.Managed {
 // requestsEngine keeps the requests that it gets, and fails them.
 type requestsEngine struct {
 	stack.Engine
-	requests []deploy.Request
+	requests []applier.PruneRequest
 }
 
-func (e *requestsEngine) Deploy(_ context.Context, q deploy.Request) (*deploy.Result, error) {
+func (e *requestsEngine) Prune(_ context.Context, q applier.PruneRequest) (*applier.Result, error) {
 	e.requests = append(e.requests, q)
 	return nil, core.Errorf(core.CodeForbidden, "refused")
 }
@@ -72,7 +73,7 @@ func TestScopeOwnerAndNamespaceAreDeletedLastWhateverTheOrderOfTheRecord(t *test
 		b, engine := newFixture(t), &requestsEngine{}
 		b.s.record.Resources, b.m = list, stack.New(stack.Options{Engine: engine})
 		b.remove(stack.Delete)
-		removals := engine.requests[0].Remove
+		removals := engine.requests[0].Removals
 		var got []string
 		for _, m := range removals {
 			got = append(got, path.Base(m.ID)+": "+names(m.Dependencies, func(i int) string { return removals[i].ID }))

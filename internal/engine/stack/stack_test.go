@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -243,9 +244,11 @@ func (b *fixture) request(template string) deploy.Request {
 	}
 	return deploy.Request{
 		ID: core.GroupID("g").Resource("Microsoft.Resources/deployments", "shop-"+run), Name: "shop", Template: []byte(template),
-		Scope: core.GroupID("g"),
-		Base:  extension.Scope{Extension: "Kubernetes", Namespace: "default"}, Run: run, Started: time.Unix(1, 0),
-		Seed: []byte("0123456789abcdef0123456789abcdef"),
+		Scope: core.GroupID("g"), Started: time.Unix(1, 0),
+		Settings: applier.Settings{
+			Base: extension.Scope{Extension: "Kubernetes", Namespace: "default"}, Run: run,
+			Seed: []byte("0123456789abcdef0123456789abcdef"),
+		},
 	}
 }
 

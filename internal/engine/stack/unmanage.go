@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -93,7 +94,7 @@ func (r *run) unmanageBatch(
 ) (done []deploy.Affected, remaining []Managed, waiting bool, err error) {
 	q := r.removalOf(pending, action)
 	q.Run, q.Previous, q.Record = r.passRun(action, n), r.session.Journal(), r.session.SaveOutputs
-	res, err := engine.Deploy(ctx, q)
+	res, err := engine.Prune(ctx, q)
 	if interrupted(ctx, err) {
 		return nil, nil, false, err
 	}
@@ -101,7 +102,7 @@ func (r *run) unmanageBatch(
 		return nil, nil, true, nil
 	}
 	if res == nil {
-		res = &deploy.Result{}
+		res = &applier.Result{}
 	}
 	outcomes := slices.Concat(res.Deleted, res.Left)
 	results := setOf(outcomes, fromAffected)
@@ -137,7 +138,7 @@ func (r *run) startingPass(action Action) int {
 	last := 1
 	prefix := strings.TrimSuffix(r.passRun(action, 0), "0")
 	for _, o := range r.session.Journal() {
-		var h deploy.Handle
+		var h applier.Handle
 		if !bytes.Contains(o.Handle, []byte(r.base.Run)) || json.Unmarshal(o.Handle, &h) != nil {
 			continue
 		}

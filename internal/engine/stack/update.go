@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/step"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -124,11 +125,11 @@ func (m *Manager) newRun(s Session, q deploy.Request, phase func(Phase)) *run {
 	return r
 }
 
-// request returns a request with the settings of this run, and without its template.
-func (r *run) request() deploy.Request {
-	q := r.base
-	q.Template, q.Parsed, q.ID, q.Applied = nil, nil, core.ID{}, nil
-	return q
+// settings returns the settings of this run for the steps that have no template, whose writes are not checked for drift.
+func (r *run) settings() applier.Settings {
+	s := r.base.Settings
+	s.Applied = nil
+	return s
 }
 
 // knownResources returns all resources that a stack may have created, from its record and the engine's journal.
@@ -169,8 +170,8 @@ func mayExist(o core.Output, a deploy.Affected) bool {
 	if o.State == core.OutputCreated || a.Scope != nil && !extension.ImportsControlPlane(a.Extension) {
 		return true
 	}
-	var h deploy.Handle
-	return json.Unmarshal(o.Handle, &h) == nil && (h.Operation != "" || h.MayExistInAzure())
+	var h applier.Handle
+	return json.Unmarshal(o.Handle, &h) == nil && (h.Operation != "" || deploy.MayExistInAzure(h))
 }
 
 // createdEntries returns the journal entries whose resources are known to have been created.

@@ -155,7 +155,7 @@ func (p *Expansion) scopeFor(resourceType string) scopeID {
 // stored, and one in Azure. It leaves the plane with another group, unless it has resources of the control plane.
 func (p *Expansion) locate(e *evaluator, r *Resource) error {
 	at, err := p.resourceScope(e, r, p.scopeFor(r.Type))
-	if r.At = string(at); err != nil || !r.Deployment || r.Existing || p.azureScope() == "" && !azureid.IsARMID(r.At) {
+	if r.At = string(at); err != nil || !r.Deployment || r.Existing || (p.azureScope() == "" && !azureid.IsARMID(r.At)) {
 		return err
 	}
 	if r.azureAt, err = p.resourceScope(e, r, p.azureScope()); err != nil {

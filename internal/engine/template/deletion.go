@@ -93,7 +93,9 @@ func (p *Expansion) readDeletion(e *evaluator, n *node) (*Deletion, error) {
 		if d.ID, err = d.Extension.parseID(n.get("id"), text); err != nil {
 			return nil, err
 		}
-		d.Type, d.Namespace, d.Name = d.ID.Get(extensionid.KeyType), d.ID.Get(extensionid.KeyNamespace), d.ID.Get(extensionid.KeyName)
+		d.Type = d.ID.Get(extensionid.KeyType)
+		d.Namespace = d.ID.Get(extensionid.KeyNamespace)
+		d.Name = d.ID.Get(extensionid.KeyName)
 	} else if azureid.IsARMID(text) {
 		if d.Resource, err = azureid.Parse(text); err != nil {
 			return nil, n.get("id").errorf("%v", err)

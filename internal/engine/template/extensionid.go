@@ -101,7 +101,7 @@ func (p *Expansion) computeExtensionID(r *Resource, config, props map[string]any
 	}
 	if !strings.EqualFold(id.Provider, "Kubernetes") && id.Parts[len(id.Parts)-1].Key == extensionid.KeyType {
 		// Nothing in the body distinguishes the resource from others of its type.
-		id.Parts = append(id.Parts, extensionid.Part{"symbol", r.Symbol})
+		id.Parts = append(id.Parts, extensionid.Part{Key: "symbol", Value: r.Symbol})
 	}
 	if explicit.Provider != "" && !explicit.Equal(id) {
 		return id, r.n.get("id").errorf("the ID does not match the resource's import and properties: expected %s", id)

@@ -68,7 +68,11 @@ func TestUnknownImportAliasIsRejected(t *testing.T) {
 
 func TestExtensionIDsRoundTripAndAreUnique(t *testing.T) {
 	for _, name := range []string{"web", "a/b", "a%2Fb", "100%", "x.y.z", "ü ß", "a b", "(*)", ".", ".."} {
-		id := extensionid.ID{"Kubernetes", []extensionid.Part{{extensionid.KeyNamespace, "n." + name}, {extensionid.KeyType, "apps/Deployment"}, {extensionid.KeyName, name}}}
+		id := extensionid.ID{Provider: "Kubernetes", Parts: []extensionid.Part{
+			{Key: extensionid.KeyNamespace, Value: "n." + name},
+			{Key: extensionid.KeyType, Value: "apps/Deployment"},
+			{Key: extensionid.KeyName, Value: name},
+		}}
 		back, err := extensionid.Parse(id.String())
 		if err != nil {
 			t.Errorf("%s: unexpected error: %v", id, err)

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension/registry"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -110,7 +111,7 @@ func (l localStacks) watch(steps *ui.StepPrinter, in *local.Input) (stop func())
 	// No server continues the run if this process is interrupted.
 	l.term.Progress = fmt.Sprintf("resources created so far belong to stack %[1]s: resume with radial stack apply %[1]s --local, "+
 		"or delete them with radial stack delete %[1]s --local", steps.Name)
-	in.Progress = func(e deploy.Event) {
+	in.Progress = func(e applier.Event) {
 		raw, err := json.Marshal(e)
 		if err != nil {
 			raw = nil

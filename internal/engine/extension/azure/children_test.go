@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -316,7 +317,7 @@ func TestModuleWaitsForWhatASiblingCreates(t *testing.T) {
 // tracked applies a template, and returns a function that compares its resources with what was applied.
 func (w *world) tracked(source string) (drift func() string) {
 	q, applied := w.request(source), map[string]map[string]any{}
-	q.Applied = func(a deploy.Applied) {
+	q.Applied = func(a applier.Applied) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		applied[a.ID.Key()] = a.Properties
@@ -329,9 +330,9 @@ func (w *world) tracked(source string) (drift func() string) {
 		target, _ := azure.New(identity)
 		var paths []string
 		for key, o := range w.journal {
-			h, _ := deploy.ReadHandle(o)
+			h, _ := applier.ReadHandle(o)
 			differences, err := target.Compare(w.ctx, extension.Resource{
-				ID: o.ID, APIVersion: h.Ref.APIVersion, Properties: applied[key], Owner: w.record.ID, Recorded: h.Ref, HashKey: q.Azure.HashKey,
+				ID: o.ID, APIVersion: h.Ref.APIVersion, Properties: applied[key], Owner: w.record.ID, Recorded: h.Ref, HashKey: q.HashKey,
 			})
 			w.want("the error of a comparison", err, nil)
 			for _, d := range differences {

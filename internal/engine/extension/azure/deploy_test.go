@@ -274,9 +274,9 @@ func (c redirecting) Do(r *http.Request) (*http.Response, error) {
 
 func TestRunWithoutEnvironmentOrScopeIsRefused(t *testing.T) {
 	w := newWorld(t)
-	for want, a := range map[string]deploy.Azure{"--environment": {}, "providers.azure": {Environment: environment}} {
+	for want, id := range map[string]core.ID{"--environment": {}, "providers.azure": environment} {
 		q := w.request(account)
-		q.Azure = a
+		q.Azure, q.Environment = deploy.Azure{}, id
 		w.wantError(failure(w.manager().Update(w.ctx, w, stack.Update{Request: q})), want)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/bicep"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
@@ -151,8 +152,8 @@ func (w *world) request(source string) deploy.Request {
 	w.runs++
 	return deploy.Request{
 		Name: "shop", Template: compile(w.t, source, w.modules), Parameters: w.parameters, Scope: core.GroupID("default"),
-		Run: fmt.Sprint("run-", w.runs), Started: time.Now(), Seed: []byte("seed"),
-		Azure: deploy.Azure{Environment: environment, Scope: groupID, HashKey: []byte("key")},
+		Started: time.Now(), Azure: deploy.Azure{Scope: groupID},
+		Settings: applier.Settings{Run: fmt.Sprint("run-", w.runs), Seed: []byte("seed"), Environment: environment, HashKey: []byte("key")},
 	}
 }
 
@@ -184,6 +185,7 @@ func (w *world) apply(source string) {
 func (w *world) tryDelete(action stack.Action) error {
 	q := w.request("")
 	q.Azure = deploy.Azure{}
+	q.Environment, q.HashKey = core.ID{}, nil
 	return failure(w.manager().Remove(w.ctx, w, stack.Removal{Request: q, Unmanage: action}))
 }
 

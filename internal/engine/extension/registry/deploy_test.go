@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -92,8 +93,8 @@ func TestEngineManagesFilesWithoutLeakingPassphrase(t *testing.T) {
 			engine := deploy.New(execution.Local, deploy.EngineOptions{Resolver: x})
 			j := &journal{}
 			request := deploy.Request{
-				Name: "site", Template: []byte(filesTemplate), Run: "run-1", Record: j.record,
-				Parameters: map[string]any{"passphrase": passphrase, "directory": "site"},
+				Name: "site", Template: []byte(filesTemplate), Parameters: map[string]any{"passphrase": passphrase, "directory": "site"},
+				Settings: applier.Settings{Run: "run-1", Record: j.record},
 			}
 
 			checked, err := engine.Validate(ctx, request)
@@ -157,10 +158,11 @@ func TestEngineManagesFilesWithoutLeakingPassphrase(t *testing.T) {
 			}
 
 			// Deleting the recorded outputs requires the passphrase again.
-			if _, err := engine.Delete(ctx, deploy.DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: j.outputs(), Record: j.record}); err == nil {
+			removal := applier.RemoveRequest{Cause: deletion.OwnerDeleted, Outputs: j.outputs(), Record: j.record}
+			if _, err := engine.Remove(ctx, removal); err == nil {
 				t.Error("Delete succeeded without the passphrase")
 			}
-			_, err = engine.Delete(ctx, deploy.DeleteRequest{Cause: deletion.OwnerDeleted, Outputs: j.outputs(), Record: j.record,
+			_, err = engine.Remove(ctx, applier.RemoveRequest{Cause: deletion.OwnerDeleted, Outputs: j.outputs(), Record: j.record,
 				Secrets: map[string]extension.Secrets{"files": {"passphrase": passphrase}}})
 			if err != nil {
 				t.Fatal(err)

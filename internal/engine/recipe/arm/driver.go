@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -93,7 +94,7 @@ func wrapRecipeError(err error, code core.Code, def recipe.Definition) error {
 	}
 	e := core.AsError(err)
 	if !core.IsCode(err, core.CodeInvalidTemplate) && !core.IsCode(err, core.CodeRecipeInvalid) &&
-		!core.IsCode(err, deploy.CodeFailed) && !core.IsCode(err, deploy.CodeDeleteFailed) {
+		!core.IsCode(err, applier.CodeFailed) && !core.IsCode(err, applier.CodeDeleteFailed) {
 		return err // Other errors, such as a lost lease or an unreachable target, pass through.
 	}
 	return core.Errorf(code, "recipe %q (%s): %w", def.Name, def.Path, err).WithTarget(e.Target).WithDetails(e.Details...)
@@ -150,20 +151,31 @@ func (d *Driver) request(ctx context.Context, run recipe.Run) (deploy.Request, e
 	if run.Started.IsZero() {
 		run.Started = d.o.Now()
 	}
-	q := Deployment(run, nil)
+	q := deploy.Request{Settings: settingsOf(run), Scope: run.Owner.Scope(), Azure: azureOf(run), Started: run.Started}
 	q.Name, q.Parsed = "recipe-"+run.Owner.Name(), t // The name is the same in every run, so that names derived from it are stable.
 	q.Parameters, q.Resources, q.Park = params, run.Resources, run.Resources != nil
 	return q, nil
 }
 
-// Deployment returns the deployment of items that become the outputs of a run.
-func Deployment(run recipe.Run, items []deploy.Item) deploy.Request {
+// ApplyRequest returns the request that applies objects as the outputs of a run.
+func ApplyRequest(run recipe.Run, objects []applier.Object) applier.Request {
+	return applier.Request{Settings: settingsOf(run), Objects: objects}
+}
+
+// settingsOf returns the applier's settings for a run. Each resource in the cloud is stored with the record of the run's authority, so
+// that its deletion never uses the identity of a later environment of the same name.
+func settingsOf(run recipe.Run) applier.Settings {
+	record := run.Execution.Authority.Record()
+	record.Links = nil                // A deletion gets no secrets.
+	config, _ := json.Marshal(record) // A record always marshals.
+
 	request := cmp.Or(run.Request, &recipe.Request{})
-	return deploy.Request{
-		Applied: request.Applied, Conflicts: request.Conflicts, Retention: run.Attempt().Retention,
-		Items: items, Scope: run.Owner.Scope(), Base: run.Scope, Azure: azureOf(run),
-		Owner: run.Owner, Kind: run.Definition.Kind, Preflight: true, Started: run.Started, Run: run.RunID, Seed: run.Seed,
-		Previous: run.Previous, Record: deploy.Record(run.Record), Progress: func(e deploy.Event) {
+	return applier.Settings{
+		Owner: run.Owner, Kind: run.Definition.Kind, Retention: run.Attempt().Retention,
+		Base: run.Scope, Environment: record.Environment, CloudConfig: string(config),
+		Run: run.RunID, Seed: run.Seed, HashKey: request.HashKey, Previous: run.Previous, Record: applier.Record(run.Record),
+		Conflicts: request.Conflicts, Preflight: true, Applied: request.Applied,
+		Progress: func(e applier.Event) {
 			if e.Text != "" {
 				run.Progress(e.Text)
 			}
@@ -174,7 +186,7 @@ func Deployment(run recipe.Run, items []deploy.Item) deploy.Request {
 // deploymentError returns the recipe error for a failed deployment.
 func deploymentError(deployed *deploy.Result, err error, def recipe.Definition) error {
 	switch {
-	case deploy.IsOutputsError(err):
+	case applier.IsOutputsError(err):
 		return wrapRecipeError(err, core.CodeRecipeOutputs, def)
 	case deployed == nil: // The template could not be expanded.
 		return wrapRecipeError(err, core.CodeRecipeInvalid, def)
@@ -220,7 +232,7 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 // Delete implements recipe.Driver. Each output records its own scope.
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 	err := q.Apply(ctx, d.o.Resolver)
-	if core.IsCode(err, deploy.CodeDeleteFailed) {
+	if core.IsCode(err, applier.CodeDeleteFailed) {
 		e := core.AsError(err)
 		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(e.Details...)
 	}

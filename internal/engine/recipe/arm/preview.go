@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -17,11 +17,17 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview, deployed, err := Simulate(ctx, run, d.engine(run), request)
+
+	request.Batch = run.Batch()
+	deployed, err := d.engine(run).Estimate(ctx, request)
+	if deployed == nil {
+		return recipe.Preview{}, deploymentError(nil, err, def)
+	}
+	preview, complete, err := previewOf(run, &deployed.Result, err)
 	if err != nil {
 		return recipe.Preview{}, deploymentError(deployed, err, def)
 	}
-	if deployed == nil {
+	if complete == nil {
 		if len(def.Outputs) > 0 {
 			preview.Names = new(def.MappedNames())
 		} else if names, err := d.ResultNames(ctx, def); err == nil {
@@ -46,11 +52,16 @@ func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change
 	return q.Preview(ctx, d.o.Resolver)
 }
 
-// Simulate predicts the changes of the deployment with which a driver executes a run. Without an error, the result is nil if
-// only the run can evaluate the whole template.
-func Simulate(ctx context.Context, run recipe.Run, engine *deploy.Engine, q deploy.Request) (recipe.Preview, *deploy.Result, error) {
-	q.Estimate, q.Batch = true, run.Batch()
-	deployed, err := engine.Preview(ctx, q)
+// Simulate predicts the changes of the request with which a driver executes a run. Without an error, the result is nil if
+// only the run can tell all of it.
+func Simulate(ctx context.Context, run recipe.Run, a *applier.Applier, q applier.Request) (recipe.Preview, *applier.Result, error) {
+	q.Batch = run.Batch()
+	estimate, err := a.Preview(ctx, q)
+	return previewOf(run, estimate, err)
+}
+
+// previewOf turns the outcome of an estimate into that of [Simulate].
+func previewOf(run recipe.Run, deployed *applier.Result, err error) (recipe.Preview, *applier.Result, error) {
 	switch {
 	case err == nil:
 		return recipe.Preview{Changes: changesOf(deployed.Journal, deployed.Changes, change.None), Keep: deployed.Kept}, deployed, nil
@@ -58,7 +69,7 @@ func Simulate(ctx context.Context, run recipe.Run, engine *deploy.Engine, q depl
 		return recipe.Preview{}, deployed, err
 	}
 	outputs := deployed.Journal
-	if !deploy.IsOutputsError(err) { // The part that was not simulated may still produce the previous outputs.
+	if !applier.IsOutputsError(err) { // The part that was not simulated may still produce the previous outputs.
 		outputs = slices.Concat(outputs, run.Previous)
 	}
 	rest := change.Unpredictable(change.UnknownValue, "only the run can evaluate the whole template: "+err.Error())

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -31,7 +31,7 @@ const (
 type installer struct {
 	// run has the authority and the scope of the writes, and engine is limited to that authority.
 	run     recipe.Run
-	engine  *deploy.Engine
+	engine  *applier.Applier
 	cluster kubernetes.ReleaseTarget
 	state   *state
 	// timeout is that of the [releaseOptions].
@@ -53,7 +53,7 @@ func newInventory(run recipe.Run) *installer {
 
 func (d *Driver) newInstaller(ctx context.Context, run recipe.Run) (in *installer, err error) {
 	in = newInventory(run)
-	in.engine = deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.o.Resolver})
+	in.engine = applier.New(run.Execution, applier.Options{Resolver: d.o.Resolver})
 	in.cluster, err = kubernetes.ResolveForRelease(ctx, run.Execution.Resolver(d.o.Resolver), run.Scope)
 	return in, err
 }
@@ -115,15 +115,15 @@ func (in *installer) outputs() []core.Output {
 
 // deployment returns the request that writes objects. It waits only for CustomResourceDefinitions, because the objects of their kinds
 // cannot be written before they are ready.
-func (in *installer) deployment(objects []*object) deploy.Request {
-	items, needs := make([]deploy.Item, len(objects)), dependencies(objects)
+func (in *installer) deployment(objects []*object) applier.Request {
+	items, needs := make([]applier.Object, len(objects)), dependencies(objects)
 	for i, o := range objects {
-		items[i] = deploy.Item{
+		items[i] = applier.Object{
 			Name: o.symbol, Type: o.ref.Type, APIVersion: o.ref.APIVersion, Body: o.Unstructured.Object, DependsOn: needs[o],
 			NoWait: !o.is(definitionKind), Tolerant: true, Read: true,
 		}
 	}
-	q := arm.Deployment(in.run, items)
+	q := arm.ApplyRequest(in.run, items)
 	// Every attempt applies all objects, because it needs their state.
 	q.Previous, q.Record, q.Run, q.Kind = in.outputs(), in.record, "", Kind
 	return q
@@ -150,11 +150,11 @@ func dependencies(objects []*object) map[*object][]string {
 }
 
 // apply writes objects without waiting for them, as Helm does: one may need another of a later stage to become ready.
-func (in *installer) apply(ctx context.Context, objects []*object) (*deploy.Result, error) {
+func (in *installer) apply(ctx context.Context, objects []*object) (*applier.Result, error) {
 	if len(objects) == 0 {
-		return &deploy.Result{}, nil
+		return &applier.Result{}, nil
 	}
-	return in.engine.Deploy(ctx, in.deployment(objects))
+	return in.engine.Apply(ctx, in.deployment(objects))
 }
 
 // wait returns the options for waits that may run at the same time.
@@ -198,5 +198,5 @@ func notReady(o *object, err error) error {
 		return err
 	}
 	detail := core.Errorf(extension.CodeNotReady, "resource %s (%s): %w", o.symbol, o.ref.Type, err).WithTarget(o.symbol)
-	return core.Errorf(deploy.CodeFailed, "%s", detail.Message).WithDetails(*detail)
+	return core.Errorf(applier.CodeFailed, "%s", detail.Message).WithDetails(*detail)
 }

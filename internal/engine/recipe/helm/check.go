@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
@@ -20,7 +20,7 @@ func (r *release) check(ctx context.Context) error {
 	for _, o := range r.objects {
 		objects[o.symbol] = o
 	}
-	err := r.engine.CheckItems(ctx, r.deployment(r.objects), func(name string, err error) bool { return r.mayPassLater(objects[name], err) })
+	err := r.engine.Check(ctx, r.deployment(r.objects), func(name string, err error) bool { return r.mayPassLater(objects[name], err) })
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (r *release) checkHooks(ctx context.Context) error {
 			continue
 		}
 		detail := core.Errorf(core.CodeOf(err), "the hook in %s: %w", h.Source, err).WithTarget(h.symbol)
-		return core.Errorf(deploy.CodeFailed, "%w", detail).WithDetails(*detail)
+		return core.Errorf(applier.CodeFailed, "%w", detail).WithDetails(*detail)
 	}
 	return nil
 }
@@ -83,10 +83,10 @@ func (r *release) checkDeletions(ctx context.Context) error {
 	deleted := slices.DeleteFunc(hooksOf(r.hooks, before, after), func(h *object) bool {
 		return !h.deletedOn(beforeCreation) && !h.deletedOn(afterSuccess)
 	})
-	if err := r.engine.CheckDelete(ctx, r.hookDeletion(deleted...)); err != nil {
+	if err := r.engine.CheckRemove(ctx, r.hookDeletion(deleted...)); err != nil {
 		return err
 	}
-	q, remaining := deploy.DeleteRequest{Cause: deletion.Removed}, r.remaining()
+	q, remaining := applier.RemoveRequest{Cause: deletion.Removed}, r.remaining()
 	for _, o := range r.recorded() {
 		entry, _ := r.entry(o)
 		preserved := r.run.Request != nil && r.run.Request.Preserve != nil && r.run.Request.Preserve(entry)
@@ -95,5 +95,5 @@ func (r *release) checkDeletions(ctx context.Context) error {
 			q.Outputs = append(q.Outputs, entry)
 		}
 	}
-	return r.engine.CheckDelete(ctx, q)
+	return r.engine.CheckRemove(ctx, q)
 }

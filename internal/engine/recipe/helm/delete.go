@@ -8,8 +8,8 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -40,7 +40,7 @@ func byLocation(outputs []core.Output) (groups [][]core.Output) {
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 	for _, q.Outputs = range byLocation(q.Outputs) {
 		err := d.uninstall(ctx, q)
-		if core.IsCode(err, deploy.CodeDeleteFailed) || core.IsCode(err, deploy.CodeFailed) {
+		if core.IsCode(err, applier.CodeDeleteFailed) || core.IsCode(err, applier.CodeFailed) {
 			err = core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
 		}
 		if err != nil {
@@ -69,7 +69,7 @@ func wasInstalled(q recipe.Deletion, s *state) bool {
 
 // uninstall deletes the outputs of one release, with its hooks if the release ends.
 func (d *Driver) uninstall(ctx context.Context, q recipe.Deletion) error {
-	remove := func(outputs []core.Output, record deploy.Record) error {
+	remove := func(outputs []core.Output, record applier.Record) error {
 		part := q
 		part.Outputs, part.Record = outputs, record
 		return part.Apply(ctx, d.o.Resolver)
@@ -89,7 +89,7 @@ func (d *Driver) uninstall(ctx context.Context, q recipe.Deletion) error {
 		return withAdvice(err)
 	}
 	// While hooks are due, the objects stay in the inventory. Without any entry, an interrupted deletion would not be resumed.
-	record, gone := deploy.Record(in.record), []core.ID{}
+	record, gone := applier.Record(in.record), []core.ID{}
 	if len(hooksOf(hooks, postDelete)) > 0 {
 		record = func(_ context.Context, _ []core.Output, drop []core.ID) error {
 			gone = append(gone, drop...)

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -107,7 +107,7 @@ func recipeError(err error, def recipe.Definition) error {
 	e := core.AsError(err)
 	code := e.Code
 	switch code {
-	case deploy.CodeFailed, deploy.CodeDeleteFailed:
+	case applier.CodeFailed, applier.CodeDeleteFailed:
 		code = core.CodeRecipeDeployment
 	case core.CodeInvalidTemplate:
 		code = core.CodeRecipeInvalid

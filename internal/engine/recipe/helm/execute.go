@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -151,7 +151,7 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 	}
 	var predicted map[string]extension.State
 	if len(checked) > 0 {
-		var deployed *deploy.Result
+		var deployed *applier.Result
 		if preview, deployed, err = arm.Simulate(ctx, r.run, r.engine, r.deployment(checked)); err != nil {
 			return preview, err
 		} else if deployed != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
@@ -30,7 +30,7 @@ const (
 
 // readHooks returns the hooks of manifests.
 func (r *reader) readHooks(ctx context.Context, manifests []wire.Manifest) ([]*object, error) {
-	hooks, err := r.read(ctx, manifests, deploy.HookPrefix)
+	hooks, err := r.read(ctx, manifests, applier.HookPrefix)
 	for _, h := range hooks {
 		if h.runsToEnd() { // Helm ignores this on a hook. A Job that was kept could never run again.
 			unstructured.RemoveNestedField(h.Unstructured.Object, "metadata", "annotations", "helm.sh/resource-policy")
@@ -48,10 +48,10 @@ func hooksOf(hooks []*object, events ...string) []*object {
 
 // isHook reports whether an output is a hook of a chart.
 func isHook(o core.Output) bool {
-	return o.Managed && strings.HasPrefix(o.LocalID, deploy.HookPrefix) && handleOf(o).Kind == Kind
+	return o.Managed && strings.HasPrefix(o.LocalID, applier.HookPrefix) && handleOf(o).Kind == Kind
 }
 
-func handleOf(o core.Output) (h deploy.Handle) {
+func handleOf(o core.Output) (h applier.Handle) {
 	_ = json.Unmarshal(o.Handle, &h) // The engine reports a handle that is unreadable.
 	return h
 }
@@ -71,11 +71,11 @@ func (in *installer) runHooks(ctx context.Context, all []*object, event string) 
 		if err == nil {
 			continue
 		}
-		if !core.IsCode(err, deploy.CodeFailed) || ctx.Err() != nil {
+		if !core.IsCode(err, applier.CodeFailed) || ctx.Err() != nil {
 			return err
 		}
 		if live, readErr := in.lookup(ctx, h); h.runsToEnd() && (readErr != nil || in.isCreated(h, live) && !hasEnded(h, live)) {
-			return core.Errorf(deploy.CodeFailed, "the %s hook in %s has not ended: %w; it keeps running, and the next run waits for it "+
+			return core.Errorf(applier.CodeFailed, "the %s hook in %s has not ended: %w; it keeps running, and the next run waits for it "+
 				"again (the parameter %s.timeout sets how long)", event, h.Source, err, releaseParameter).WithDetails(core.AsError(err).Details...)
 		}
 		// The failure of the hook is the cause to report. A hook that cannot be deleted stays in the inventory.
@@ -85,7 +85,7 @@ func (in *installer) runHooks(ctx context.Context, all []*object, event string) 
 		}
 		_ = in.deleteSucceeded(ctx, slices.All(hooks[:i]))
 		e := core.AsError(err)
-		return core.Errorf(deploy.CodeFailed, "the %s hook in %s failed: %w", event, h.Source, err).WithDetails(e.Details...)
+		return core.Errorf(applier.CodeFailed, "the %s hook in %s failed: %w", event, h.Source, err).WithDetails(e.Details...)
 	}
 	if len(hooks) == 0 {
 		return nil
@@ -185,12 +185,12 @@ func (in *installer) deleteHook(ctx context.Context, h *object) error {
 	if _, recorded := in.entry(h); recorded {
 		q.Log = in.run.Progress
 	}
-	_, err := in.engine.Delete(ctx, q)
+	_, err := in.engine.Remove(ctx, q)
 	return err
 }
 
-func (in *installer) hookDeletion(hooks ...*object) deploy.DeleteRequest {
-	q := deploy.DeleteRequest{Record: in.record, Cause: deletion.HookPolicy, During: in.run.Attempt()}
+func (in *installer) hookDeletion(hooks ...*object) applier.RemoveRequest {
+	q := applier.RemoveRequest{Record: in.record, Cause: deletion.HookPolicy, During: in.run.Attempt()}
 	for _, h := range hooks {
 		entry, _ := in.entry(h)
 		stored := handleOf(entry)

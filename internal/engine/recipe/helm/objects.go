@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/workload"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
@@ -38,7 +38,7 @@ func (o *object) is(kinds ...string) bool {
 	return slices.Contains(kinds, o.GroupVersionKind().GroupKind().String())
 }
 
-func (o *object) isHook() bool { return strings.HasPrefix(o.symbol, deploy.HookPrefix) }
+func (o *object) isHook() bool { return strings.HasPrefix(o.symbol, applier.HookPrefix) }
 
 // sameName reports whether two objects of one cluster are the same.
 func (o *object) sameName(other *object) bool {

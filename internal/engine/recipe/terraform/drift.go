@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -56,7 +56,7 @@ func (r resourceChange) compare(planned resourceChange, into *recipe.Drifted) {
 	for _, d := range c.differences {
 		d.Secret = strings.Contains(r.Type, "secret") || isFlagged(r.Change.BeforeSensitive, d.Path) ||
 			isFlagged(r.Change.AfterSensitive, d.Path) || isFlagged(planned.Change.AfterSensitive, d.Path)
-		if stored, _, _ := core.LookupPointer(r.Change.Before, d.Path); len(deploy.Differences("", stored, d.Actual)) > 0 {
+		if stored, _, _ := core.LookupPointer(r.Change.Before, d.Path); len(applier.Differences("", stored, d.Actual)) > 0 {
 			into.Differences = append(into.Differences, d)
 		} else {
 			into.Pending = append(into.Pending, d)
@@ -88,7 +88,7 @@ func (c *comparison) compare(at string, declared, actual, unknown any) {
 			c.compare(at+"/"+core.EscapePointer(name), want[name], got[name], flags[name])
 		}
 	case len(gotItems) > 0 && c.compareItems(at, wantItems, gotItems, unknown):
-	case !isFlagged(unknown, "") && len(deploy.Differences("", declared, actual)) > 0:
+	case !isFlagged(unknown, "") && len(applier.Differences("", declared, actual)) > 0:
 		c.differences = append(c.differences, extension.Difference{Path: at, Expected: declared, Actual: actual})
 	}
 }
@@ -123,7 +123,7 @@ func indexOf(got, want []any, item any) int {
 	case len(got) == len(want):
 		return -1
 	}
-	return slices.IndexFunc(got, func(other any) bool { return len(deploy.Differences("", item, other)) == 0 })
+	return slices.IndexFunc(got, func(other any) bool { return len(applier.Differences("", item, other)) == 0 })
 }
 
 func nameOf(item any) string {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/testenv/armtest"
@@ -59,12 +60,15 @@ func TestClusterIDPassesThroughModules(t *testing.T) {
 	run := func(text string, owner core.ID) (*deploy.Result, error) {
 		t.Helper()
 		res, err := deploy.New(execution.Local, deploy.EngineOptions{Resolver: b.newResolver()}).Deploy(t.Context(), deploy.Request{
-			Name: "d", Template: []byte(text), Run: "run", Scope: core.MustParseID("/planes/radius/local/resourceGroups/g"), Owner: owner,
-			Record: func(_ context.Context, put []core.Output, _ []core.ID) error {
-				capture(put)
-				return nil
+			Name: "d", Template: []byte(text), Scope: core.MustParseID("/planes/radius/local/resourceGroups/g"),
+			Settings: applier.Settings{
+				Run: "run", Owner: owner,
+				Record: func(_ context.Context, put []core.Output, _ []core.ID) error {
+					capture(put)
+					return nil
+				},
+				Progress: func(e applier.Event) { capture(e) },
 			},
-			Progress: func(e deploy.Event) { capture(e) },
 		})
 		capture(res)
 		if err != nil {

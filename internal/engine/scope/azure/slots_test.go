@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/testenv/armtest"
@@ -31,12 +32,13 @@ func TestWaitingForNamespaceDoesNotDeadlock(t *testing.T) {
 	}
 	slices.Reverse(resources[:10])
 	res, err := deploy.New(execution.Local, deploy.EngineOptions{Resolver: b.newResolver(), Parallel: 1}).Deploy(t.Context(), deploy.Request{
-		Name: "d", Run: "run", Owner: owner, Started: time.Unix(1, 0), Scope: core.MustParseID("/planes/radius/local/resourceGroups/g"),
+		Name: "d", Started: time.Unix(1, 0), Scope: core.MustParseID("/planes/radius/local/resourceGroups/g"),
 		Template: fmt.Appendf(nil,
 			`{"languageVersion":"2.0","contentVersion":"1.0.0.0",
 				"imports":{"k8s":{"provider":"Kubernetes","config":{"scope":{"type":"AzureResourceManager","id":"%s"}}}},
 				"resources":{%s}}`,
 			aks.ID(), strings.Join(resources, ",")),
+		Settings: applier.Settings{Run: "run", Owner: owner},
 	})
 	if err != nil || len(res.Resources) != 21 {
 		t.Fatalf("got error %v and result %+v, want 21 resources", err, res)

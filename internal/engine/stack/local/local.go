@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/execution"
@@ -91,7 +92,7 @@ type Input struct {
 	// Credentials are for clusters whose scopes the template does not name. They are keyed by fingerprint, or
 	// by "" for any cluster.
 	Credentials map[string]extension.Secrets
-	Progress    func(deploy.Event)
+	Progress    func(applier.Event)
 	Phase       func(stack.Phase)
 }
 
@@ -121,8 +122,11 @@ func (l *Stacks) request(id core.ID, in Input) deploy.Request {
 	rand.Read(seed)
 	return deploy.Request{
 		Name: id.Name(), Template: in.Template, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs,
-		Scope: id.Scope(), Location: "global", Conflicts: extension.Conflicts{Force: in.ForceConflicts},
-		Base: l.base, Run: uuid.NewString(), Started: time.Now().UTC(), Seed: seed, Secrets: in.Credentials, Progress: in.Progress,
+		Scope: id.Scope(), Location: "global", Started: time.Now().UTC(),
+		Settings: applier.Settings{
+			Conflicts: extension.Conflicts{Force: in.ForceConflicts}, Base: l.base, Run: uuid.NewString(), Seed: seed,
+			Secrets: in.Credentials, Progress: in.Progress,
+		},
 	}
 }
 

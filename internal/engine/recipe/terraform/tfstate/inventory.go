@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -27,7 +27,7 @@ var _ kubernetes.Inventory = (*Session)(nil)
 
 // handle is the data in an inventory entry. The deployment engine can read it, and so can delete or take over an object.
 type handle struct {
-	deploy.Handle
+	applier.Handle
 	Workspace string `json:"workspace"`
 	// Token is set in the entry of the workspace itself; see [recipe.TagResetState].
 	Token string `json:"token,omitempty"`
@@ -74,7 +74,7 @@ func (s *Session) ID() core.ID {
 }
 
 func (s *Session) workspaceOutput() core.Output {
-	return handle{Handle: deploy.Handle{Kind: recipeKind, Ref: extension.Ref{ID: s.ID()}}, Workspace: s.name, Token: s.token}.output()
+	return handle{Handle: applier.Handle{Kind: recipeKind, Ref: extension.Ref{ID: s.ID()}}, Workspace: s.name, Token: s.token}.output()
 }
 
 // recordWorkspace adds the workspace to the inventory, and replaces a token that has been used.
@@ -115,7 +115,7 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	if s.run.Record == nil {
 		return core.Errorf(core.CodeForbidden, "a plan cannot create %s", ref.ID)
 	}
-	h := handle{Handle: deploy.Handle{Kind: recipeKind, Scope: s.run.Scope, Ref: ref}, Workspace: s.name}
+	h := handle{Handle: applier.Handle{Kind: recipeKind, Scope: s.run.Scope, Ref: ref}, Workspace: s.name}
 	planned := s.objects[ref.ID.Key()]
 	h.Provisional = s.isEmpty() && (ref.UID == "" || planned != nil && planned.Provisional)
 	if h.Provisional && (planned == nil || planned.CreatedBy == s.run.RunID) {

@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/deploy"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/execution"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -145,10 +145,10 @@ func (m *Manager) settle(ctx context.Context, leftovers []liveObject, alive map[
 		}
 	}
 	// This waits for the objects that the program has deleted, and whose deletion the log therefore has.
-	err := m.deleteObjects(ctx, run.Execution, deploy.DeleteRequest{Outputs: gone, Record: run.Record, Cause: deletion.Untracked})
+	err := m.deleteObjects(ctx, run.Execution, applier.RemoveRequest{Outputs: gone, Record: run.Record, Cause: deletion.Untracked})
 	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
 		if err == nil {
-			err = m.deleteObjects(ctx, run.Execution, deploy.DeleteRequest{
+			err = m.deleteObjects(ctx, run.Execution, applier.RemoveRequest{
 				Outputs: byCause[cause], Record: run.Record, Cause: cause, Keep: keep, During: run.Attempt(), Log: run.Progress,
 			})
 		}
@@ -156,12 +156,12 @@ func (m *Manager) settle(ctx context.Context, leftovers []liveObject, alive map[
 	return err
 }
 
-func (m *Manager) deleteObjects(ctx context.Context, x execution.Context, q deploy.DeleteRequest) error {
+func (m *Manager) deleteObjects(ctx context.Context, x execution.Context, q applier.RemoveRequest) error {
 	if len(q.Outputs) == 0 {
 		return nil
 	}
-	_, err := deploy.New(x, deploy.EngineOptions{Resolver: m.inventory}).Delete(ctx, q)
-	if core.IsCode(err, deploy.CodeDeleteFailed) {
+	_, err := applier.New(x, applier.Options{Resolver: m.inventory}).Remove(ctx, q)
+	if core.IsCode(err, applier.CodeDeleteFailed) {
 		return core.Errorf(core.CodeRecipeDeletion, "%w", err).WithDetails(core.AsError(err).Details...)
 	}
 	return err
