@@ -113,7 +113,7 @@ LONGEST_SLOW := ./recipes ./test/chart ./internal/controllers/adoption ./test/e2
 OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|QueueStays|EveryKindSurvives|RecoveryFrom|FirstPods|OfHelm|WithoutReplicas|OptingOut|UndoIs
 
 # These packages run a second time on PostgreSQL.
-EITHER_STORE := ./internal/controlplane/server ./internal/store/seal
+EITHER_STORE := ./internal/server ./internal/store/seal
 
 # in-browser COMMAND runs a command in web/, or says why it cannot.
 in-browser = if $(HAS_NODE); then cd web && export $(TEST_ENV) GOGC=$(TEST_GOGC) && $(1); \

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/rest"
 
-	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/kubeconfig"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store/address"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/seal/keysource"

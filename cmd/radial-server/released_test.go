@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"

@@ -8,21 +8,21 @@ import (
 )
 
 // deletingCall matches a call that deletes something outside the process. It takes a context, or starts a raw request.
-var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\((\)|[^,\n]*(ctx|Context|withoutCancel|forChange))`)
+var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\((\)|[^,\n]*(ctx|Context|forChange))`)
 
 // deleters lists the files that delete without asking the rule themselves, by the reason why they need not.
 var deleters = map[string][]string{
 	"passes the deletion on to code that asks": {
 		"internal/controlplane/container/driver.go",
-		"internal/controlplane/draft/children.go",
+		"internal/controlplane/preview/children.go",
 		"internal/controlplane/grant/driver.go",
 		"internal/services/project/routes.go",
 		"internal/controlplane/provision/controller.go",
 		"internal/controlplane/provision/grants.go",
 		"internal/controlplane/resource/api.go",
 		"internal/controlplane/resource/examine.go",
-		"internal/controlplane/server/delete.go",
-		"internal/controlplane/server/operations.go",
+		"internal/controlplane/resourceapi/delete.go",
+		"internal/controlplane/resourceapi/operations.go",
 		"internal/engine/applier/preview_removal.go",
 		"internal/engine/recipe/engine.go",
 		"internal/engine/recipe/terraform/driver.go",
@@ -56,7 +56,7 @@ func TestWhatDeletesAsksTheRule(t *testing.T) {
 	}
 	for _, file := range goFiles(t) {
 		if strings.HasSuffix(file, "_test.go") ||
-			!within(file, "cmd", "internal/controlplane", "internal/engine", "internal/controllers", "internal/services") {
+			!within(file, "cmd", "internal/server", "internal/controlplane", "internal/engine", "internal/controllers", "internal/services") {
 			continue
 		}
 		text := readFile(t, file)

@@ -25,7 +25,10 @@ var layers = [][]part{
 	{{"internal/core", "internal/runtime", "internal/text"}},
 	{{"internal/platform"}, {"internal/services/cloud", "internal/services/descriptor", "internal/services/rotation"}, {"internal/store"}},
 	{{"internal/client"}, {"internal/engine"}, {"provider"}},
-	{{"internal/controlplane", "internal/services/project"}, {"internal/controllers"}, {"internal/services/operator"}, {"providers"}},
+	{
+		{"internal/controlplane", "internal/server", "internal/services/project"},
+		{"internal/controllers"}, {"internal/services/operator"}, {"providers"},
+	},
 	{{"internal/cli"}, {"internal/testenv"}},
 	{{"cmd"}, {"devcluster"}, {"examples"}, {"test"}, {"tools"}},
 }

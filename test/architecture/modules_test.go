@@ -30,7 +30,7 @@ func TestModulesOfTheDemoRequireTheSameVersions(t *testing.T) {
 }
 
 func TestChartAndServerNameTheSameRelease(t *testing.T) {
-	release := regexp.MustCompile(`const release = "(.+)"`).FindStringSubmatch(readFile(t, "internal/controlplane/server/http.go"))
+	release := regexp.MustCompile(`const release = "(.+)"`).FindStringSubmatch(readFile(t, "internal/server/http.go"))
 	if release == nil {
 		t.Fatal("the server's constant release was not found")
 	}

@@ -51,7 +51,7 @@ var pools = map[string]string{
 var unshared = map[string]string{
 	"internal/engine/applier/run.go":              "one run",
 	"internal/engine/diagnose/diagnose.go":        "one explanation",
-	"internal/controlplane/whatif/prediction.go":  "one what-if",
+	"internal/controlplane/preview/prediction.go": "one what-if",
 	"internal/controllers/member/session.go":      "the agent's own requests, each for at most a second",
 	"internal/controlplane/topology/admission.go": "the server's own lists in one cluster",
 	"internal/store/seal/rotator.go":              "the server's own resealing",

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 

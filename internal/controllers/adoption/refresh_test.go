@@ -12,11 +12,11 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 

@@ -1,10 +1,12 @@
 package armhttp
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 	"unicode"
 
+	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -54,5 +56,36 @@ func CheckPrintable(field, value string) error {
 	if strings.ContainsFunc(value, unicode.IsControl) {
 		return core.Errorf(core.CodeInvalidContent, "%s contains a control character: remove it", field).WithTarget(field)
 	}
+	return nil
+}
+
+// Aliases finds the canonical name of a resource type.
+type Aliases interface {
+	Canonical(resourceType string) (string, bool)
+}
+
+// ReadPutAtPath returns the body of a PUT and checks that it matches the resource in the path.
+func ReadPutAtPath(w http.ResponseWriter, r *Request, types Aliases) (wire.Put, error) {
+	put, err := ReadPut(w, r)
+	if err != nil {
+		return put, err
+	}
+	return put, CheckIdentity(w, r, Identity{ID: put.ID, Name: put.Name, Type: put.Type}, types)
+}
+
+// CheckIdentity warns about a body that identifies a different resource than the path. Either may use a type alias.
+func CheckIdentity(w http.ResponseWriter, r *Request, identity Identity, types Aliases) error {
+	if identity == (Identity{}) {
+		return nil
+	}
+	id, err := r.ID()
+	if err != nil {
+		return err
+	}
+	identity.Check(w, id, func(a, b string) bool {
+		canonicalA, _ := types.Canonical(a)
+		canonicalB, _ := types.Canonical(b)
+		return strings.EqualFold(cmp.Or(canonicalA, a), cmp.Or(canonicalB, b))
+	})
 	return nil
 }

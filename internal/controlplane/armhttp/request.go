@@ -8,6 +8,7 @@ package armhttp
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -236,3 +237,8 @@ func (p Preconditions) Check(id core.ID, etag string) error {
 	}
 	return nil
 }
+
+// UncanceledContext returns the context for short single-row store calls. They finish quickly, so watching for
+// cancellation would cost more than it saves, and a write that has started should complete even if the client
+// disconnects.
+func (r *Request) UncanceledContext() context.Context { return context.WithoutCancel(r.Context()) }

@@ -184,3 +184,16 @@ func (r *Request) NextLink(next string) string {
 	}
 	return r.URLOf(path) + "?" + q.Encode()
 }
+
+// WriteDeleteResult responds to a synchronous deletion with 200, or with 204 if nothing was found. It passes an error on.
+func WriteDeleteResult(w http.ResponseWriter, found bool, err error) error {
+	switch {
+	case err != nil:
+		return err
+	case found:
+		w.WriteHeader(http.StatusOK)
+	default:
+		w.WriteHeader(http.StatusNoContent)
+	}
+	return nil
+}

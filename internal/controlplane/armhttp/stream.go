@@ -93,3 +93,18 @@ func (s *listStream) flush() error {
 	s.pending = s.pending[:0]
 	return err
 }
+
+// WriteList writes an unpaginated list, encoding one item at a time.
+func WriteList[T any](w http.ResponseWriter, items []T) error { return WriteListPage(w, items, "") }
+
+// WriteListPage is [WriteList] for one page of a list.
+func WriteListPage[T any](w http.ResponseWriter, items []T, nextLink string) error {
+	return WritePage(w, nextLink, func(yield func(any) error) error {
+		for _, item := range items {
+			if err := yield(item); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

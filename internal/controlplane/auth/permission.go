@@ -219,3 +219,18 @@ func Governs(resourceType string) bool {
 	t := strings.ToLower(resourceType)
 	return strings.HasPrefix(t, "system.") || slices.Contains(governedTypes, t)
 }
+
+// AddRoute registers the endpoints of a pattern. The first matching pattern wins.
+type AddRoute = func(pattern string, methods Methods)
+
+// ToSystem returns an endpoint of the control plane's own types, which requires [armhttp.SystemAPIVersion].
+func (p Permission) ToSystem(h armhttp.Handler) Endpoint {
+	return p.To(func(w http.ResponseWriter, r *armhttp.Request) error {
+		if r.APIVersion != armhttp.SystemAPIVersion {
+			return core.Errorf(core.CodeInvalidAPIVersion,
+				"API version '%s' for type 'System.Resources' is not supported. The supported api-versions are '%s'.",
+				r.APIVersion, armhttp.SystemAPIVersion)
+		}
+		return h(w, r)
+	})
+}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/runtime/budget"
@@ -318,4 +320,21 @@ func (s *Service) addIssuer(w http.ResponseWriter, r *armhttp.Request, credentia
 		}
 		p.Issuer = issuer
 	}
+}
+
+// Routes registers the routes of cloud credentials. A credential gives access beyond any group, so all of them are
+// for the Owners of the plane.
+func (s *Service) Routes(add auth.AddRoute) {
+	owners := auth.PlaneAdministration
+	for _, cloud := range arm.Clouds() {
+		api, path := s.API(cloud), strings.TrimPrefix(arm.CredentialsPath(cloud), "/")
+		add(path, auth.Methods{"GET": owners.ToSystem(api.List).As(quota.Lists)})
+		add(path+"/{name}", auth.Methods{
+			"GET": owners.ToSystem(api.Get), "PUT": owners.ToSystem(api.Register), "DELETE": owners.ToSystem(api.Unregister),
+		})
+		add(path+"/{name}/grant", auth.Methods{"POST": owners.ToSystem(api.Grant)})
+		add(path+"/{name}/revoke", auth.Methods{"POST": owners.ToSystem(api.Revoke)})
+	}
+	add(strings.TrimPrefix(arm.CloudIdentityPath, "/"),
+		auth.Methods{"GET": auth.AtQuery("environment", auth.Read).ToSystem(s.EnvironmentIdentity)})
 }

@@ -31,8 +31,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/deploy"
@@ -68,7 +68,7 @@ type Options struct {
 	// mode. If Clouds is nil, there are none.
 	Clouds func(caller *auth.Identity) cloudauth.Source
 	// WhatIf predicts what follows from the changes of a preview.
-	WhatIf *whatif.Service
+	WhatIf *preview.Service
 	// Plans admits the requests that have a plan or need one.
 	Plans    *plan.Service
 	Parallel int

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 )
@@ -14,7 +14,7 @@ import (
 // draftAPI implements [deploy.Draft] with the permissions of a caller.
 type draftAPI struct {
 	*claimingAPI
-	*whatif.Prediction
+	*preview.Prediction
 	// moves holds a sentence about each resource that the request moves, by its key.
 	moves map[string]string
 }
@@ -25,7 +25,7 @@ func (s *Service) newDraft(a *request, actor Actor) draftAPI {
 	return d
 }
 
-func (s *Service) draftIn(prediction *whatif.Prediction, actor Actor) draftAPI {
+func (s *Service) draftIn(prediction *preview.Prediction, actor Actor) draftAPI {
 	return draftAPI{claimingAPI: s.resourcesIn(prediction.Provider(), actor), Prediction: prediction}
 }
 
@@ -52,7 +52,7 @@ func (d draftAPI) Explain(ctx context.Context, c change.Change) change.Change {
 }
 
 // addEffects adds what follows from a change. Its reason then mentions deletions, for clients that do not show effects.
-func addEffects(diff *arm.ResourceDiff, c change.Change, effects whatif.Effects) {
+func addEffects(diff *arm.ResourceDiff, c change.Change, effects preview.Effects) {
 	diff.Effects = effects.Of(c)
 	loses := func(f arm.ResourceForecast) bool { return f.DataLoss }
 	if diff.Reason == "" && c.Action != change.Delete && slices.ContainsFunc(diff.Effects, loses) {

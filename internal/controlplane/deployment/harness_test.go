@@ -20,9 +20,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/provision"
-	"github.com/radial-project/radial/internal/controlplane/server"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -30,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/engine/templatelink"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
 	"github.com/radial-project/radial/internal/store/sqlite"
@@ -77,7 +77,7 @@ type plane struct {
 	// confine, if set together with authOptions, limits what callers do in the cluster.
 	confine *confine.Policy
 	// limits bound the previews of recipes in a what-if.
-	limits whatif.Limits
+	limits preview.Limits
 	// wrap, if set, wraps the real recipes of a world.
 	wrap func(*recipe.Engine) provision.Recipes
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -97,18 +97,18 @@ func (s *Service) savePlan(ctx context.Context, a *request, source plan.Source) 
 // propose describes a request for its plan. Each preview stores its response.
 func (s *Service) propose(a *request, source plan.Source, response *any) plan.Proposal {
 	source.Withheld = a.spec.Withheld
-	p, preview := plan.Proposal{Kind: arm.PlanOfDeployment, Target: a.id, Owner: a.owner, Parts: a.parts(), Source: source}, s.preview
+	p, predict := plan.Proposal{Kind: arm.PlanOfDeployment, Target: a.id, Owner: a.owner, Parts: a.parts(), Source: source}, s.preview
 	if a.stack != nil {
-		p.Kind, preview = arm.PlanOfStack, s.previewStack
+		p.Kind, predict = arm.PlanOfStack, s.previewStack
 	}
 	p.Preview = func(ctx context.Context, start plan.Start) (v plan.Preview, err error) {
 		previewed := *a
 		previewed.startAt(start)
 		previewed.links = start.Links
-		previewed.observe = func(ctx context.Context, changes []change.Change, prediction *whatif.Prediction) {
+		previewed.observe = func(ctx context.Context, changes []change.Change, prediction *preview.Prediction) {
 			v.Changes, v.Whole = slices.Concat(changes, a.undeletion.Changes), prediction.Whole(ctx)
 		}
-		if *response, err = s.evaluate(ctx, &previewed, preview); err != nil {
+		if *response, err = s.evaluate(ctx, &previewed, predict); err != nil {
 			return v, err
 		}
 		stored, _, err := s.o.Store.Get(ctx, a.id)
@@ -243,7 +243,7 @@ func (s *Service) admitRemoval(
 }
 
 // PreviewStackDeletion adds to a prediction the deletion of a stack by a cascade, and returns the changes of its resources.
-func (s *Service) PreviewStackDeletion(ctx context.Context, p *whatif.Prediction, stored core.Resource) ([]change.Change, error) {
+func (s *Service) PreviewStackDeletion(ctx context.Context, p *preview.Prediction, stored core.Resource) ([]change.Change, error) {
 	f, _, err := readStack(stored)
 	if err != nil {
 		return nil, err
@@ -255,7 +255,7 @@ func (s *Service) PreviewStackDeletion(ctx context.Context, p *whatif.Prediction
 }
 
 func (s *Service) previewRemoval(
-	ctx context.Context, p *whatif.Prediction, stored core.Resource, f stackSpec, credentials map[string]extension.Secrets,
+	ctx context.Context, p *preview.Prediction, stored core.Resource, f stackSpec, credentials map[string]extension.Secrets,
 ) ([]change.Change, error) {
 	_, record, err := readStack(stored)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/applier"
@@ -89,7 +89,7 @@ type request struct {
 	environmentValue   string
 	moduleEnvironments []core.ID
 	// observe, if set, receives the changes of a preview. admission is that of a PUT.
-	observe func(ctx context.Context, changes []change.Change, p *whatif.Prediction)
+	observe func(ctx context.Context, changes []change.Change, p *preview.Prediction)
 	// links is set in the preview for a plan; see [plan.Start].
 	links     plancheck.Checker
 	admission plan.Admission

@@ -15,8 +15,8 @@ import (
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/confine"
-	"github.com/radial-project/radial/internal/controlplane/server"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
+	"github.com/radial-project/radial/internal/controlplane/preview"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
@@ -216,7 +216,7 @@ resource own '%[1]s@2023-10-01-preview' = { name: 'own', properties: { environme
 
 func TestWhatIfCallsUnknownWhatLiesBeyondItsLimit(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, func(p *plane) { p.limits = whatif.Limits{Resources: 1, Time: time.Hour} }).withRecipes()
+	w := newWorld(t, func(p *plane) { p.limits = preview.Limits{Resources: 1, Time: time.Hour} }).withRecipes()
 	_, answer := w.whatIf(stacks, w.stackOf(extender("a", "")+extender("b", "")))
 	if strings.Count(answer.raw, "at most 1 resources") != 1 || strings.Count(answer.raw, `"action":"Create"`) != 2 {
 		t.Errorf("want one recipe previewed and one unknown: %s", answer.raw)

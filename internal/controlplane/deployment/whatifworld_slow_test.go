@@ -25,9 +25,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/biceptypes"
 	"github.com/radial-project/radial/internal/controlplane/constraint"
 	"github.com/radial-project/radial/internal/controlplane/container"
-	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/evaluator"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	registrations "github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -210,7 +210,7 @@ func (w *world) settle() {
 	wait.For(w, "the control plane is idle", func() error {
 		before := w.resources()
 		for _, r := range before {
-			due, err := draft.New(w.observer, nil).Refresh(w.Context(), r.ID)
+			due, err := preview.NewDraft(w.observer, nil).Refresh(w.Context(), r.ID)
 			if err != nil || due || !r.State.Terminal() {
 				return fmt.Errorf("%s is %s; a refresh is due: %t, %v", r.ID, r.State, due, err)
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -137,7 +137,7 @@ func (in *inspection) derive(ctx context.Context) {
 	var records [2]*baseline.Record
 	for i := range records {
 		var applied baseline.Collector
-		_, authority, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, time.Time{}, applied.Add)
+		_, authority, err := preview.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, time.Time{}, applied.Add)
 		if err != nil {
 			if !errors.Is(err, recipe.ErrOutdated) && !errors.Is(err, recipe.ErrNoPreview) {
 				in.failures = append(in.failures, describeFailure(ctx, "changed fields", err))

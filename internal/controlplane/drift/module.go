@@ -11,8 +11,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
-	"github.com/radial-project/radial/internal/controlplane/draft"
 	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -24,7 +24,7 @@ import (
 // inspectModule compares the resources of a Terraform module with its state, through the preview of the recipe.
 func (in *inspection) inspectModule(ctx context.Context) error {
 	in.module = true
-	preview, _, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, time.Time{}, nil)
+	preview, _, err := preview.ReadOnly(in.o.Resources).PreviewLastRun(ctx, in.owner.Resource, time.Time{}, nil)
 	if errors.Is(err, recipe.ErrOutdated) {
 		return fmt.Errorf("%w, so a plan would not show drift: write the resource to apply them", err)
 	} else if err != nil {

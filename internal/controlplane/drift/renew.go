@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
@@ -120,7 +120,7 @@ func (in *inspection) renewOutputs(ctx context.Context, stored *core.Resource) (
 func (in *inspection) repeatableResult(ctx context.Context, stored core.Resource) (recipe.Result, bool) {
 	var results []recipe.Result
 	for _, started := range []time.Time{in.o.Now(), in.o.Now().AddDate(1, 1, 1).Add(time.Hour + time.Minute + time.Second)} {
-		preview, _, err := draft.ReadOnly(in.o.Resources).PreviewLastRun(ctx, stored, started, func(applier.Applied) {})
+		preview, _, err := preview.ReadOnly(in.o.Resources).PreviewLastRun(ctx, stored, started, func(applier.Applied) {})
 		if err != nil || preview.Result == nil {
 			return recipe.Result{}, false
 		}

@@ -185,6 +185,14 @@ func (r *Registry) Canonical(resourceType string) (string, bool) {
 	return t.name, true
 }
 
+// CanonicalID returns an id with the canonical name of its type. The id of an unknown type is unchanged.
+func (r *Registry) CanonicalID(id core.ID) core.ID {
+	if t, ok := r.Canonical(id.Type()); ok {
+		return id.WithType(t)
+	}
+	return id
+}
+
 // Lookup returns one version of a type, with its compiled schemas. An InvalidResourceType error suggests similar types,
 // and an InvalidApiVersionParameter error lists the supported versions.
 func (r *Registry) Lookup(resourceType, apiVersion string) (*TypeVersion, error) {

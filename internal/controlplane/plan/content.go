@@ -16,9 +16,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/core/redact"
@@ -31,7 +30,7 @@ import (
 // Preview is what a request would do.
 type Preview struct {
 	Changes []change.Change
-	whatif.Whole
+	preview.Whole
 	// Environments lists those that the request is for, besides the environments of its rows.
 	Environments []core.ID
 	// Recipe is set for a rollout.
@@ -258,7 +257,7 @@ func (s *Service) addRows(ctx context.Context, c *content, v Preview) error {
 }
 
 // addConcerned records whose policies apply to the rows that a request writes, and returns the keys of the [row].Foreign ones.
-func (s *Service) addConcerned(ctx context.Context, c *content, rows []draft.Row) (foreign map[string]bool, _ error) {
+func (s *Service) addConcerned(ctx context.Context, c *content, rows []preview.Row) (foreign map[string]bool, _ error) {
 	follows := followers(rows, c.Changes)
 	for _, drafted := range rows {
 		next := drafted.Resource
@@ -292,7 +291,7 @@ func (s *Service) addConcerned(ctx context.Context, c *content, rows []draft.Row
 }
 
 // followers returns the keys of the rows that the request does not write: refreshes, and what their recipes write.
-func followers(rows []draft.Row, changes []entry) map[string]bool {
+func followers(rows []preview.Row, changes []entry) map[string]bool {
 	named, follows := map[string]bool{}, map[string]bool{}
 	for _, e := range changes {
 		named[e.Resource.Key()] = true
@@ -310,7 +309,7 @@ func followers(rows []draft.Row, changes []entry) map[string]bool {
 }
 
 // rowOf describes the change of one resource.
-func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, drafted draft.Row) row {
+func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, drafted preview.Row) row {
 	next := drafted.Resource
 	r := row{ID: next.ID, Deleted: drafted.Deleted, Stateless: s.o.Provider.DriverOf(next.ID).Stateless}
 	if r.application = next.Application; !stored.Application.IsZero() {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -34,7 +34,7 @@ func (e entry) action() change.Action {
 }
 
 // entryOf returns the entry for a change of a preview. effects may be nil.
-func entryOf(ctx context.Context, c change.Change, effects whatif.Effects) entry {
+func entryOf(ctx context.Context, c change.Change, effects preview.Effects) entry {
 	switch {
 	case c.Action != change.None:
 	case c.Management == change.Managed:

@@ -9,9 +9,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/admission"
-	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -135,16 +134,16 @@ func (s *Service) checkAcceptable(ctx context.Context, c admission.Pending) erro
 }
 
 // PreviewPending adds writes and deletions of resources to a prediction, and finishes it.
-func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, changes ...admission.Pending) (v Preview, err error) {
+func (s *Service) PreviewPending(ctx context.Context, p *preview.Prediction, changes ...admission.Pending) (v Preview, err error) {
 	var parents []core.ID
 	for _, c := range changes {
-		if p.Add(draft.RowOf(c)); c.Write == nil {
+		if p.Add(preview.RowOf(c)); c.Write == nil {
 			continue
 		}
 		for _, parent := range c.Write.Parents {
 			if _, _, err := s.o.Store.Get(ctx, parent.ID); core.IsCode(err, core.CodeNotFound) {
 				parent.State, parents = core.StateSucceeded, append(parents, parent.ID)
-				p.Add(draft.Row{Resource: parent})
+				p.Add(preview.Row{Resource: parent})
 			}
 		}
 	}
@@ -157,7 +156,7 @@ func (s *Service) PreviewPending(ctx context.Context, p *whatif.Prediction, chan
 		return v, err
 	}
 	v.Whole = p.Whole(ctx)
-	v.Rows = slices.DeleteFunc(v.Rows, func(r draft.Row) bool { return slices.ContainsFunc(parents, r.Resource.ID.Equal) })
+	v.Rows = slices.DeleteFunc(v.Rows, func(r preview.Row) bool { return slices.ContainsFunc(parents, r.Resource.ID.Equal) })
 	for _, c := range changes {
 		found, err := s.changeOf(ctx, c)
 		if err != nil {

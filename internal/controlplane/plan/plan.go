@@ -25,8 +25,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -59,7 +59,7 @@ type Options struct {
 	Sealer *seal.Sealer
 	// Provider must have [Service.Gate] as its gate.
 	Provider *resource.Provider
-	WhatIf   *whatif.Service
+	WhatIf   *preview.Service
 	// AuthorsGovern reports whether the authors of an environment may change something that it refers to. It is nil without roles.
 	AuthorsGovern func(ctx context.Context, environment core.Resource, target core.ID) (bool, error)
 	// Stopping is closed to end long polls.

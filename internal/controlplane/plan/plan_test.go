@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/server"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )

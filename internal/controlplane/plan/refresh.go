@@ -7,7 +7,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/admission"
-	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -62,7 +62,7 @@ func (s *Service) admitRefresh(ctx context.Context, c admission.Pending, concern
 func (s *Service) forecastRefresh(ctx context.Context, c admission.Pending, planned arm.ResourceForecast) (arm.ResourceForecast, error) {
 	limited, cancel := context.WithTimeout(ctx, s.o.WhatIf.TimeLimit())
 	defer cancel()
-	now, err := s.forecast(limited, draft.RowOf(c), false)
+	now, err := s.forecast(limited, preview.RowOf(c), false)
 	switch {
 	case err == nil || limited.Err() == nil || ctx.Err() != nil:
 		return now, err

@@ -4,9 +4,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/draft"
-	"github.com/radial-project/radial/internal/controlplane/recipechange"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 )
@@ -22,7 +20,7 @@ type reached struct {
 
 // PreviewRollout returns the preview of a rollout from the change of its recipe set and the forecasts of the recipe's resources.
 func (s *Service) PreviewRollout(
-	ctx context.Context, recipeSet change.Change, ref arm.RecipeRef, forecasts recipechange.Page,
+	ctx context.Context, recipeSet change.Change, ref arm.RecipeRef, forecasts preview.Page,
 ) (v Preview, _ error) {
 	v.Recipe, v.Environments = ref, []core.ID{recipeSet.ID}
 	if forecasts.Unfinished {
@@ -46,7 +44,7 @@ func (s *Service) PreviewRollout(
 		} else if err != nil {
 			return v, err
 		}
-		f := whatif.Changed(ctx, next.forecast)
+		f := preview.Changed(ctx, next.forecast)
 		for _, dependent := range f.Dependents {
 			queue = append(queue, reached{dependent, stored.Environment, false})
 		}
@@ -54,7 +52,7 @@ func (s *Service) PreviewRollout(
 			queue = append(queue, reached{nested, stored.Environment, true})
 		}
 		f.Dependents = nil
-		v.Rows = append(v.Rows, draft.Row{Resource: stored, Kind: core.KindRefresh, Deleted: f.Effect == arm.EffectDelete})
+		v.Rows = append(v.Rows, preview.Row{Resource: stored, Kind: core.KindRefresh, Deleted: f.Effect == arm.EffectDelete})
 		if v.Forecasts = append(v.Forecasts, f); changesObjects(f) && !next.nested {
 			effects = append(effects, f)
 		}

@@ -9,9 +9,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/admission"
-	"github.com/radial-project/radial/internal/controlplane/draft"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
@@ -148,7 +147,7 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 	if r.plan != nil {
 		planned = r.plan.content
 	}
-	now := s.rowOf(ctx, planned, c.Stored, draft.RowOf(c))
+	now := s.rowOf(ctx, planned, c.Stored, preview.RowOf(c))
 	if err := r.checkApproved(concerned, now.changes(), now.Destruction, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
 		return err
 	}
@@ -265,7 +264,7 @@ func (s *Service) applied(ctx context.Context, name string) (*record, error) {
 // checkRun previews the operation of a resource, and refuses one that exceeds its plan or needs an approval that it lacks.
 func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concerned []policy) error {
 	op, resumed := job.Operation, job.Resumed()
-	pending := draft.Row{
+	pending := preview.Row{
 		Resource: job.Resource, Uses: usesOf(s.o, job.Resource), Pending: op.Verb, Kind: op.Kind, Deleted: op.Kind == core.KindDelete,
 	}
 	now, err := s.forecast(ctx, pending, resumed)
@@ -284,9 +283,9 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 }
 
 // forecast predicts one pending operation. It has no time limit of its own, because a worker has used up the plan by then.
-func (s *Service) forecast(ctx context.Context, pending draft.Row, resumed bool) (arm.ResourceForecast, error) {
+func (s *Service) forecast(ctx context.Context, pending preview.Row, resumed bool) (arm.ResourceForecast, error) {
 	ctx, _ = redact.With(ctx)
-	a, err := s.o.WhatIf.Predict(ctx, whatif.Question{ID: pending.Resource.ID, Rows: []draft.Row{pending}, Resumed: resumed})
+	a, err := s.o.WhatIf.Predict(ctx, preview.Question{ID: pending.Resource.ID, Rows: []preview.Row{pending}, Resumed: resumed})
 	switch {
 	case ctx.Err() != nil, core.IsCode(err, core.CodeUnavailable):
 		return arm.ResourceForecast{}, cmp.Or(err, ctx.Err())
@@ -295,5 +294,5 @@ func (s *Service) forecast(ctx context.Context, pending draft.Row, resumed bool)
 	case len(a.Results) == 0:
 		return arm.ResourceForecast{Effect: arm.EffectNone}, nil
 	}
-	return whatif.Changed(ctx, a.Results[0].Forecast), nil
+	return preview.Changed(ctx, a.Results[0].Forecast), nil
 }

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/server"
-	"github.com/radial-project/radial/internal/controlplane/whatif"
+	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
@@ -59,7 +59,7 @@ func startStalling(t *testing.T) (*plane, *stallingDriver) {
 	p, driver := &plane{T: t}, &stallingDriver{}
 	p.Plane = servertest.StartWith(t, func(o *server.Options) {
 		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"bicep": driver}})
-		o.Deployments.WhatIf = whatif.Limits{Resources: 10, Time: previewTime}
+		o.Deployments.WhatIf = preview.Limits{Resources: 10, Time: previewTime}
 	})
 	p.succeed("PUT", prod, guarded)
 	return p, driver

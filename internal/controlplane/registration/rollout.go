@@ -22,7 +22,7 @@ import (
 
 // A rollout is stored in the row of the recipe set that registers its recipe. The resources that it has reached see the changed recipe
 // and are refreshed as after any other change. The transaction that finishes the rollout registers the change.
-// Package recipechange decides how a rollout proceeds.
+// Package rollout decides how a rollout proceeds.
 
 // Rollout is the stored state of the newest rollout of a recipe.
 type Rollout struct {

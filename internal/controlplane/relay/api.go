@@ -148,3 +148,10 @@ func (a API) Answer(w http.ResponseWriter, r *armhttp.Request) error {
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }
+
+// Routes adds the routes on which the controller of a registered cluster leases and answers calls.
+func (a API) Routes(add auth.AddRoute) {
+	const calls = armhttp.SystemPattern + "/clusters/{cluster}/calls"
+	add(calls+"/lease", auth.Methods{"POST": auth.ClusterAgent.ToSystem(a.Lease)})
+	add(calls+"/{call}", auth.Methods{"PUT": auth.ClusterAgent.ToSystem(a.Answer)})
+}

@@ -140,7 +140,7 @@ type Options struct {
 	JudgeDrift func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error)
 	// EnvironmentWarning, if set, says which values of an environment contradict what the server knows, or returns "".
 	EnvironmentWarning func(ctx context.Context, environment core.Resource) string
-	// ForDraft returns a provider like this one that uses no other store than its argument. Package draft requires it.
+	// ForDraft returns a provider like this one that uses no other store than its argument. Package preview requires it.
 	ForDraft func(Store) *Provider
 	Now      func() time.Time
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/server"
 )
 
 // newServer returns another API server on a store, which stops with the test.

@@ -30,7 +30,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/audit"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/server"
+	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/services/cloud"
 	"github.com/radial-project/radial/internal/services/project"
 	"github.com/radial-project/radial/internal/store/changefeed"

@@ -1,0 +1,148 @@
+package server
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/cascade"
+	"github.com/radial-project/radial/internal/controlplane/credential"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/drift"
+	"github.com/radial-project/radial/internal/controlplane/explanation"
+	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/preview"
+	"github.com/radial-project/radial/internal/controlplane/recovery"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/registration"
+	"github.com/radial-project/radial/internal/controlplane/relay"
+	"github.com/radial-project/radial/internal/controlplane/resourceapi"
+	"github.com/radial-project/radial/internal/controlplane/resourcetype"
+	"github.com/radial-project/radial/internal/controlplane/rollout"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/diagnose"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/services/project"
+)
+
+// This file connects the features, which do not import each other.
+
+func (s *Server) newPlans() *plan.Service {
+	o := plan.Options{
+		Store: s.o.Store, Feed: s.o.Feed, Sealer: s.o.Sealer, Provider: s.provider, WhatIf: s.whatIf(), Stopping: s.stopping, Log: s.o.Log,
+		Now: s.o.Now,
+	}
+	if policy := s.o.Deployments.Confine; policy != nil {
+		o.AuthorsGovern = policy.AuthorsGovern
+	}
+	return plan.New(o)
+}
+
+func (s *Server) newDrift() *drift.Service {
+	o := s.o
+	return drift.New(drift.Options{
+		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Types: o.Types, Resources: s.resources,
+		Stacks: s.deployments, Resolver: o.Deployments.Resolver, Confine: o.Deployments.Confine, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+	})
+}
+
+// credentials returns the configured service, or one that issues no tokens.
+func (s *Server) credentials() *credential.Service {
+	if s.o.Credentials != nil {
+		return s.o.Credentials
+	}
+	return credential.New(credential.Options{Store: s.o.Store, Sealer: s.o.Sealer, Now: s.o.Now, Log: s.o.Log})
+}
+
+func (s *Server) relay() relay.Relay {
+	return relay.Relay{Store: s.o.Store, Feed: s.o.Feed, Sealer: s.o.Sealer, Now: s.o.Now}
+}
+
+// whatIf returns the service that predicts what follows from a change.
+func (s *Server) whatIf() *preview.Service {
+	service := &preview.Service{
+		Resources: s.resources, Types: s.o.Types, Auth: s.o.Auth, Limits: s.o.Deployments.WhatIf,
+		Registrations: registration.New(s.provider), Previews: s.previews, Now: s.o.Now,
+		ExplainUndo: func(ctx context.Context, owner core.ID, changes []change.Change) {
+			s.recovery.Explain(ctx, owner, changes)
+		},
+	}
+	if s.o.NoWorkers {
+		service.Ask = s.whatIfQueue().Ask
+	}
+	return service
+}
+
+// whatIfQueue carries the questions of a what-if to the workers. Its name is stored.
+func (s *Server) whatIfQueue() relay.WorkerQueue[preview.Question, preview.Answer] {
+	return relay.WorkerQueue[preview.Question, preview.Answer]{Relay: s.relay(), Name: "_whatif", Timeout: time.Minute, Memory: s.memory}
+}
+
+// observer returns the resolver for diagnoses and the topology, which authorize each object that they show. It is nil without clusters.
+func (s *Server) observer() extension.Resolver {
+	if s.o.Deployments.Resolver == nil {
+		return nil
+	}
+	return extension.WithGuard(s.o.Deployments.Resolver, extension.Unrestricted)
+}
+
+func (s *Server) inspectCluster(ctx context.Context, name string) (diagnose.Cluster, error) {
+	return s.connectCluster(ctx, name)
+}
+
+func (s *Server) connectCluster(ctx context.Context, name string) (*kubernetes.Target, error) {
+	if s.o.Deployments.Resolver == nil {
+		return nil, core.Errorf(core.CodeTarget, "the server has no access to clusters")
+	}
+	return kubernetes.Resolve(ctx, s.observer(), extension.Scope{Extension: scope.Kubernetes, Cluster: name})
+}
+
+func (s *Server) resourceAPI(manifests *resourcetype.Manifests) *resourceapi.API {
+	o := s.o
+	return resourceapi.New(resourceapi.Options{
+		Store: s.store, Feed: o.Feed, Types: o.Types, Provider: s.provider, Recipes: o.Recipes, Plans: s.plans, Deployments: s.deployments,
+		Cascades: s.cascades, Topology: s.topology, SyncTypes: manifests.Sync, IsRecord: isRecord, ProjectType: project.TypeProject,
+		Metrics: o.Metrics, Now: o.Now, Stopping: s.stopping,
+	})
+}
+
+// isRecord reports whether a row is one that a feature stores for itself.
+func isRecord(id core.ID) bool {
+	typ := id.Type()
+	return strings.EqualFold(typ, cascade.Type) || typ == auth.TypeCluster || typ == deployment.TypeSuccessor ||
+		credential.IsRow(typ) || plan.IsPlan(id) || recovery.IsRecord(id)
+}
+
+func hasOwnAPI(id core.ID) bool { return deployment.IsDeployment(id) || deployment.IsStack(id) }
+
+func (s *Server) driftAPI() drift.API {
+	return drift.API{Service: s.drift, NoWorkers: s.o.NoWorkers, Relay: s.relay(), Memory: s.memory, Stopping: s.stopping}
+}
+
+func (s *Server) rolloutAPI() rollout.API {
+	o := s.o
+	registrations := registration.New(s.provider)
+	rollouts := &rollout.Service{
+		Registrations: registrations, Resources: refresh.New(s.resources), Store: o.Store, Feed: o.Feed, Types: o.Types, Log: o.Log,
+	}
+
+	return rollout.API{
+		Rollouts: rollouts, Registrations: registrations, Previews: s.whatIf(), Plans: s.plans, Auth: o.Auth,
+		NoWorkers: o.NoWorkers, Relay: s.relay(), Memory: s.memory, Stopping: s.stopping,
+	}
+}
+
+func (s *Server) explanationAPI(resources *resourceapi.API) explanation.API {
+	api := explanation.API{
+		Store: s.o.Store, Types: s.o.Types, Provider: s.provider, Plans: s.plans, Topology: s.topology,
+		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation,
+	}
+	if s.o.Installation != nil {
+		api.ServiceCluster = s.o.Installation.Cluster
+	}
+	return api
+}

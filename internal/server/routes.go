@@ -1,0 +1,74 @@
+package server
+
+import (
+	"github.com/radial-project/radial/internal/controlplane/admin"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/constraint"
+	"github.com/radial-project/radial/internal/controlplane/dashboard"
+	"github.com/radial-project/radial/internal/controlplane/inspect"
+	"github.com/radial-project/radial/internal/controlplane/membership"
+	"github.com/radial-project/radial/internal/controlplane/offer"
+	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/relay"
+	"github.com/radial-project/radial/internal/controlplane/resourceapi"
+	"github.com/radial-project/radial/internal/controlplane/resourcetype"
+	"github.com/radial-project/radial/internal/controlplane/topology"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// Routes lists every route as "METHOD pattern".
+func (s *Server) Routes() []string { return s.routes.List() }
+
+// addRoutes registers every route with its required permission. The first matching pattern wins.
+func (s *Server) addRoutes(apis ...func(auth.AddRoute)) {
+	add := s.routes.Handle
+	add("healthz", auth.Methods{"GET": auth.Public.To(s.healthz)})
+	add("livez", auth.Methods{"GET": auth.Public.To(s.healthz)})
+	add("readyz", auth.Methods{"GET": auth.Public.To(s.readyz)})
+	add("version", auth.Methods{"GET": auth.Public.To(s.version)})
+	for pattern, endpoints := range s.o.ExtraRoutes {
+		add(pattern, endpoints)
+	}
+	if s.o.HealthOnly {
+		return
+	}
+	add("", auth.Methods{"GET": auth.Authenticated.To(s.discovery)})
+	for _, routes := range apis {
+		routes(add)
+	}
+}
+
+// featureRoutes lists the routes of all features, in the order in which they are matched.
+func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcetype.Manifests, keys *seal.KeyRotator) []func(auth.AddRoute) {
+	o := s.o
+	clusters := &membership.API{Store: o.Store, OwnCluster: o.Deployments.Base.Cluster, CABundle: o.CABundle, Now: o.Now}
+	objects := &inspect.Service{Store: o.Store, Topology: s.topology, Connect: s.connectCluster, Confine: o.Deployments.Confine}
+	types := &resourcetype.API{Types: o.Types, Manifests: manifests, Cascades: s.cascades}
+
+	return []func(auth.AddRoute){
+		resources.ChangeRoutes,
+		dashboard.Routes,
+		topology.API{Hub: s.topology, Types: o.Types, Metrics: o.Metrics}.Routes,
+		resources.ScopeRoutes,
+		clusters.Routes,
+		s.credentials().Routes,
+		s.explanationAPI(resources).Routes,
+		inspect.API{Service: objects, Types: o.Types}.Routes,
+		s.driftAPI().Routes,
+		s.recovery.Routes,
+		offer.API{Store: o.Store, Types: o.Types, Recipes: o.Recipes}.Routes,
+		constraint.API{Provider: s.provider, Rules: s.rules, Resources: s.resources, Auth: o.Auth}.Routes,
+		s.batchRoutes,
+		plan.API{Service: s.plans, Send: s.sendStored}.Routes,
+		types.Routes,
+		admin.API{Store: o.Store, Rotator: keys}.Routes,
+		resources.OperationRoutes,
+		s.projects.Routes,
+		s.deployments.Routes,
+		s.deployments.StackRoutes,
+		relay.API{Relay: s.relay(), Stopping: s.stopping}.Routes,
+		s.rolloutAPI().Routes,
+		// These patterns match every type, so they come last.
+		resources.ResourceRoutes,
+	}
+}

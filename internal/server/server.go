@@ -1,0 +1,360 @@
+// Package server assembles the control plane from its features, and passes each request to the route of one. A [Server] is a
+// complete control plane in one process, used in production, in developer mode and in tests.
+package server
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/application"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/cascade"
+	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/constraint"
+	"github.com/radial-project/radial/internal/controlplane/container"
+	"github.com/radial-project/radial/internal/controlplane/credential"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/drift"
+	"github.com/radial-project/radial/internal/controlplane/evaluator"
+	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/preview"
+	"github.com/radial-project/radial/internal/controlplane/provision"
+	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/recovery"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/registration"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/resourcetype"
+	"github.com/radial-project/radial/internal/controlplane/topology"
+	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/internal/runtime/task"
+	"github.com/radial-project/radial/internal/services/project"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// maxPreviews limits the recipes that one process previews at a time.
+const maxPreviews = 32
+
+// Options configures a Server. Store, Feed, Sealer and Recipes are required, and Feed must be the store's
+// listener.
+type Options struct {
+	Store  store.Store
+	Feed   *changefeed.Broker
+	Sealer *seal.Sealer
+	// Recipes runs recipes. It is called by the workers only.
+	Recipes provision.Recipes
+	// Types is the type registry, to which the server adds the stored manifests. It defaults to the built-in
+	// types.
+	Types *manifest.Registry
+	// Auth authorizes requests and the actions of deployments. If it is nil, as in developer mode, everything
+	// is allowed.
+	Auth *auth.Authorizer
+	// CABundle returns the CAs of the server's generated certificates, for member clusters. It may be nil.
+	CABundle func() []byte
+	// ExtraRoutes are additional routes, keyed by pattern. The patterns must not overlap.
+	ExtraRoutes map[string]auth.Methods
+	// Loopback enables developer mode. The Host and Origin headers of every request are checked, so that
+	// websites cannot reach the server through the browser, and recipe templates may be local files.
+	Loopback bool
+	// HealthOnly limits the API to health, version and ExtraRoutes, for a process that only runs workers.
+	HealthOnly bool
+	// SandboxMissing tells clients that this process refuses the programs of recipes, because its system has no sandbox.
+	SandboxMissing bool
+	// NoWorkers indicates that Work will not be called: other processes run the operations that this one
+	// accepts.
+	NoWorkers bool
+	Log       *slog.Logger
+	// Metrics records metrics. It may be nil.
+	Metrics *telemetry.Metrics
+	// Probes holds the health and readiness checks, to which the server adds its own. It may be nil.
+	Probes *telemetry.Probes
+	Now    func() time.Time
+	// Workers limits the number of concurrent operations. Lease is how long the operation of a dead worker
+	// waits before another worker takes it over. Zero selects the default.
+	Workers int
+	Lease   time.Duration
+	// NoFastTakeover lets the leases of this process last their full time after its session in the store has ended.
+	NoFastTakeover bool
+	// Deadline is the time limit of an operation. It defaults to 24 hours.
+	Deadline time.Duration
+	// RecipeDeadline is the time limit of one recipe run. It defaults to 12 hours.
+	RecipeDeadline time.Duration
+	// OperationRetention and AuditRetention are how long finished operations and audit records are retained.
+	// Zero selects the default.
+	OperationRetention, AuditRetention time.Duration
+	// RecoveryWindow is [recovery.Options].Window.
+	RecoveryWindow *time.Duration
+	// MaxRequestsPerCaller is the limit passed to [quota.NewRequests]. Zero means no limit.
+	MaxRequestsPerCaller int
+	// Keys configures the rotation of data keysets.
+	Keys KeyOptions
+	// Deployments configures template deployments.
+	Deployments DeploymentOptions
+	// Credentials serves the credentials for clouds. The default stores them, and has no issuer of tokens.
+	Credentials *credential.Service
+	// Installation configures organizations, projects and services. If it is nil, they are disabled.
+	Installation *project.Installation
+}
+
+// DeploymentOptions holds the options of package deployment that the caller supplies.
+type DeploymentOptions struct {
+	// Resolver resolves the Targets of extensions. If it is nil, extension resources are rejected.
+	Resolver extension.Resolver
+	// Base is the default scope for resources whose import specifies none.
+	Base extension.Scope
+	// Link fetches linked templates. If it is nil, they are rejected.
+	Link func(ctx context.Context, l template.Link) ([]byte, error)
+	// Confine limits what callers may do in clusters. It is nil in developer mode.
+	Confine *confine.Policy
+	// Clouds returns the cloud identities that a caller may use in a deployment or a stack. The caller is nil in developer
+	// mode. If Clouds is nil, there are none.
+	Clouds func(caller *auth.Identity) cloudauth.Source
+	// WhatIf bounds the previews of recipes in one what-if. Zero selects the defaults.
+	WhatIf preview.Limits
+}
+
+// Server is a control plane. It implements [http.Handler]; Work runs its
+// workers.
+type Server struct {
+	o Options
+	// store is the store of the options, with writes that pass their operations to free workers.
+	store    *worker.Handover
+	provider *resource.Provider
+	// resources runs the operations of the provider's resources.
+	resources *provision.Controller
+	// rules is shared by the provider and its drafts, so that each rule is compiled once.
+	rules *evaluator.Evaluator
+	// deployments serves Microsoft.Resources/deployments.
+	deployments *deployment.Service
+	// plans admits the changes that have a plan or need one.
+	plans *plan.Service
+	// projects serves organizations, projects and services.
+	projects *project.Service
+	// topology is the source of health. It serves the streams and decides who may inspect its nodes.
+	topology *topology.Hub
+	drift    *drift.Service
+	cascades *cascade.Service
+	recovery *recovery.Service
+	workers  *worker.Pool
+	routes   armhttp.Routes[auth.Endpoint]
+	requests *quota.Requests
+	// memory is shared by the budgets of all requests. It is nil if requests are not limited.
+	memory *budget.Memory
+	// previews limits the recipes that are being previewed.
+	previews *share.Pool
+	// stopping is closed to make long polls and streams return.
+	stopping chan struct{}
+	stopOnce sync.Once
+}
+
+// New creates a control plane on top of a store. It creates the local plane if necessary, loads the registered
+// types and keeps them up to date until ctx is done.
+func New(ctx context.Context, o Options) (*Server, error) {
+	o.Log, o.Probes = cmp.Or(o.Log, slog.New(slog.DiscardHandler)), cmp.Or(o.Probes, &telemetry.Probes{})
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if o.Types == nil {
+		o.Types = manifest.NewRegistry(manifest.Builtin()...)
+	}
+	s := &Server{o: o, store: worker.NewHandover(o.Store), stopping: make(chan struct{}), requests: quota.NewRequests(o.MaxRequestsPerCaller)}
+	s.rules = evaluator.New()
+	if s.previews = share.NewPool("previews of recipes", maxPreviews); o.MaxRequestsPerCaller > 0 {
+		s.memory = budget.NewMemory()
+	}
+	if err := s.createServices(); err != nil {
+		return nil, err
+	}
+
+	manifests, err := resourcetype.Load(ctx, resourcetype.Options{
+		Store: s.store, Feed: o.Feed, Types: o.Types, Provider: s.provider, Rules: s.rules, Log: o.Log,
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.cascades = &cascade.Service{
+		Store: s.store, Types: o.Types, Provider: s.provider, Plans: s.plans, Deployments: s.deployments, WhatIf: s.whatIf(),
+		Unregister: manifests.Unregister, Now: o.Now,
+	}
+
+	resources := s.resourceAPI(manifests)
+	if err := resources.EnsurePlane(ctx, recovery.NewPlaneStatus); err != nil {
+		return nil, err
+	}
+
+	new(task.Group).Supervise(ctx, manifests.Watch)
+	rotator := s.startKeyRotator(ctx)
+	s.workers = s.newWorkers()
+	o.Probes.AddReadiness("plane", s.checkStore)
+	s.addRoutes(s.featureRoutes(resources, manifests, rotator)...)
+	return s, nil
+}
+
+// newProvider returns the provider of the resources in a store, which is the server's own or a draft of it.
+func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *resource.Provider {
+	o := s.o
+	rules := application.New(resources, o.Types)
+	kinds := rules.Kinds()
+	maps.Copy(kinds, container.New(resources, o.Deployments.Base.Cluster).Kinds())
+	maps.Copy(kinds, auth.Kinds())
+	maps.Copy(kinds, project.Kinds(resources, o.Installation))
+	if !o.Loopback {
+		application.RefuseFiles(kinds)
+	}
+	templates, _ := o.Recipes.(resource.Templates)
+	var authorship resource.AuthorshipFunc
+	if o.Deployments.Confine != nil {
+		authorship = o.Deployments.Confine.Record
+	}
+	access := &confine.RecipeAccess{Store: resources, Types: o.Types, HasOwnAPI: hasOwnAPI}
+	return resource.New(resource.Options{
+		Store: resources, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
+		RecipeDeadline: o.RecipeDeadline,
+		WatchOperation: o.Feed.Operation, AuthorizeRecipe: access.Authorize, Templates: templates,
+		Authorship: authorship, Cluster: o.Deployments.Base.Cluster, Gate: gate, CheckRegistrations: registration.CheckWrite,
+		NewRules: func(p *resource.Provider) resource.Rules { return constraint.New(p, s.rules) },
+		JudgeDrift: func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error) {
+			return s.drift.Judge(ctx, r, outputs)
+		},
+		EnvironmentWarning: s.credentials().Warning,
+		ForDraft:           func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
+	})
+}
+
+// createServices creates the services of resources, projects and deployments.
+func (s *Server) createServices() (err error) {
+	o := s.o
+	s.provider = s.newProvider(s.store, func(ctx context.Context, c admission.Pending) (admission.Clearance, error) {
+		return s.plans.Gate(ctx, c)
+	})
+	s.resources = provision.NewController(s.provider, o.Recipes, o.Log)
+	s.plans = s.newPlans()
+	s.projects, err = project.New(project.Options{
+		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,
+	})
+	if err != nil {
+		return err
+	}
+	s.deployments = deployment.New(deployment.Options{
+		Store: s.store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
+		Link: o.Deployments.Link, DeveloperMode: o.Auth == nil, Authorize: o.Auth.Allow, Log: o.Log, Now: o.Now,
+		Workless: o.NoWorkers, Confine: o.Deployments.Confine, Clouds: o.Deployments.Clouds, WhatIf: s.whatIf(), Plans: s.plans,
+	})
+	s.drift = s.newDrift()
+	s.recovery = recovery.New(recovery.Options{
+		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Plans: s.plans, Stacks: s.deployments,
+		Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster, Auth: o.Auth, Confine: o.Deployments.Confine,
+		CheckCascade: func(ctx context.Context, id core.ID) error { return s.cascades.Check(ctx, id) },
+		Window:       o.RecoveryWindow, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+	})
+	s.topology = topology.New(topology.Options{
+		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
+		Log: o.Log, Stopping: s.stopping, Memory: s.memory,
+	})
+	return nil
+}
+
+// newWorkers returns the worker pool, with a controller for each kind of operation.
+func (s *Server) newWorkers() *worker.Pool {
+	o := s.o
+	controllers := &worker.Registry{}
+	controllers.Register(worker.AnyType, s.plans.BindRecipes(s.recovery.Around(s.resources)),
+		core.KindWrite, core.KindDelete, core.KindRefresh, core.KindRetry, core.KindRevoke, core.KindRevokeOnly)
+	controllers.Register(worker.AnyType, s.recovery.Around(worker.ControllerFunc(s.drift.Repair)), core.KindRepair)
+	controllers.Register(cascade.Type, s.plans.Bind(s.cascades), core.KindDelete)
+	controllers.Register(deployment.Type, s.plans.Bind(s.deployments), core.KindWrite)
+	controllers.Register(stack.Type, s.plans.Bind(s.recovery.Around(s.deployments)), core.KindWrite, core.KindDelete)
+	controllers.Register(stack.Type, worker.ControllerFunc(s.recovery.UndeleteInStack), core.KindUndelete)
+	s.projects.Register(controllers)
+	return worker.New(worker.Options{
+		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
+		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Watch(store.ChangeCancel, id) },
+		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew,
+		Handover: s.store, FastTakeover: !o.NoFastTakeover,
+	})
+}
+
+// Types returns the type registry.
+func (s *Server) Types() *manifest.Registry { return s.o.Types }
+
+// Work runs the workers and background tasks until ctx is done and all of them have returned.
+func (s *Server) Work(ctx context.Context) {
+	var background task.Group
+	background.Supervise(ctx, func(ctx context.Context) {
+		worker.RunJanitor(ctx, worker.JanitorOptions{
+			Store: s.o.Store, Operations: s.o.OperationRetention, Audit: s.o.AuditRetention, Log: s.o.Log, Now: s.o.Now,
+		})
+	})
+	background.Supervise(ctx, func(ctx context.Context) { s.deployments.RunPruner(ctx, 0) })
+	background.Supervise(ctx, func(ctx context.Context) { s.relay().Sweep(ctx, s.o.Log) })
+	background.Supervise(ctx, s.projects.SyncStatus)
+	background.Supervise(ctx, s.plans.Sweep)
+	background.Supervise(ctx, func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) })
+	recipes := s.rolloutAPI()
+	refreshes := refresh.Options{
+		Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: refresh.New(s.resources), Log: s.o.Log, Plans: s.plans,
+	}
+	background.Supervise(ctx, func(ctx context.Context) { refresh.Run(ctx, refreshes) })
+	background.Supervise(ctx, recipes.Rollouts.Run)
+	background.Supervise(ctx, recipes.ServePreviews)
+	background.Supervise(ctx, func(ctx context.Context) { s.whatIfQueue().Serve(ctx, s.o.Log, s.whatIf().Answer) })
+	background.Supervise(ctx, s.drift.Run)
+	background.Supervise(ctx, s.recovery.Run)
+	background.Supervise(ctx, s.driftAPI().ServeChecks)
+	s.workers.Run(ctx)
+	background.Wait()
+}
+
+// WorkersStarted returns a channel that is closed once [Server.Work] has started the worker pool.
+func (s *Server) WorkersStarted() <-chan struct{} { return s.workers.Started() }
+
+// CheckWorkers returns an error if the worker pool is unhealthy.
+func (s *Server) CheckWorkers() error { return s.workers.CheckHealth() }
+
+// Stop makes long polls and change streams return immediately. Call it when the HTTP server starts to shut
+// down.
+func (s *Server) Stop() { s.stopOnce.Do(func() { close(s.stopping) }) }
+
+// KeyOptions configures the rotation of data keysets. Package seal documents the fields; zero selects the
+// default.
+type KeyOptions struct {
+	Beat   time.Duration
+	MaxAge time.Duration
+	Grace  time.Duration
+	Rate   int
+}
+
+// startKeyRotator runs this process's key rotator until ctx is done.
+func (s *Server) startKeyRotator(ctx context.Context) *seal.KeyRotator {
+	changed, stop := s.o.Feed.Watch(store.ChangeKeysets, "")
+	k := s.o.Keys
+	rotator := seal.NewKeyRotator(seal.KeyRotatorOptions{
+		Store: s.o.Store, Sealer: s.o.Sealer, Changed: changed, Name: uuid.NewString(),
+		HeartbeatInterval: k.Beat, MaxAge: k.MaxAge, Grace: k.Grace, Rate: k.Rate, Now: s.o.Now, Log: s.o.Log,
+	})
+	task.Essential(func() {
+		defer stop()
+		rotator.Run(ctx)
+	})
+	return rotator
+}
