@@ -54,7 +54,7 @@ const (
 )
 
 // account returns the name of the item's storage account, which must be unique in all of Azure.
-func (u use) account() string { return u.site.name + u.name }
+func (u use) account() string { return strings.ReplaceAll(u.site.name, "-", "") + u.name }
 
 func securityGroupOf(account string) string { return account + "-net" }
 

@@ -32,10 +32,7 @@ const (
 
 var (
 	// planName finds the plan in a message that says that a change waits for approval.
-	planName = regexp.MustCompile(`approval of plan ([0-9a-f]+)`)
-	// temporary matches the answers that only ask to try again: an outage, and another operation that is still running.
-	temporary = regexp.MustCompile(
-		`(?i)unavailable|cannot reach|in progress|is being changed|DeploymentActive|wait for it to finish|connection (reset|refused)|\bEOF\b`)
+	planName  = regexp.MustCompile(`approval of plan ([0-9a-f]+)`)
 	plainWord = regexp.MustCompile(`^[\w./:=@,-]+$`)
 )
 
@@ -115,7 +112,11 @@ func (r *run) radial(user string, args ...string) (p printed) {
 	}
 	r.eventually("the command", func() string {
 		p = r.radialOnce(args)
-		return when(p.code == exitUnreachable || p.code != 0 && !r.once && temporary.MatchString(p.outcome().message), "it says "+p.err)
+		repeatable := p.code != 0 && !r.once
+		if p.code == exitUnreachable || (repeatable && outage.MatchString(p.outcome().message)) {
+			return r.tolerate(p.err)
+		}
+		return when(repeatable && busy.MatchString(p.outcome().message), "it says "+p.err)
 	})
 	r.report(oracle.CheckSecrecy("the output of radial "+args[0]+" "+when(args[0] != "deploy", args[1]), p.out+p.err)...)
 	return p
@@ -166,13 +167,21 @@ func (r *run) kubectlWith(input string, s *site, args ...string) {
 }
 
 // apply applies objects to a site's namespace.
-func (r *run) apply(s *site, objects ...any) {
+func (r *run) apply(s *site, objects ...any) { r.applyAs("", s, objects...) }
+
+// applyAs is [run.apply] with the rights of a user of Kubernetes, if one is named.
+func (r *run) applyAs(user string, s *site, objects ...any) {
+	args := []string{"apply", "--server-side", "--validate=false", "-f", "-"}
+	if user != "" {
+		args = append(args, "--as", user)
+	}
+
 	var input string
 	for _, o := range objects {
 		input += toJSON(o) + "\n"
 	}
 	if input != "" {
-		r.kubectlWith(input, s, "apply", "--server-side", "--validate=false", "-f", "-")
+		r.kubectlWith(input, s, args...)
 	}
 }
 
@@ -228,9 +237,14 @@ func (r *run) request(user, method, path string, body any) (status int, text str
 	r.eventually("the request", func() string {
 		var err error
 		if status, text, err = r.exchange(r.Transports[user], method, r.URL+path, content); err != nil {
-			return err.Error()
+			return r.tolerate(err.Error())
 		}
-		return when(status == http.StatusServiceUnavailable || status == http.StatusConflict && temporary.MatchString(text), "it gets "+text)
+
+		conflict := status == http.StatusConflict
+		if status == http.StatusServiceUnavailable || (conflict && outage.MatchString(text)) {
+			return r.tolerate(text)
+		}
+		return when(conflict && busy.MatchString(text), "it gets "+text)
 	})
 	r.report(oracle.CheckSecrecy("an answer of the API", text)...)
 	return status, text
@@ -251,6 +265,10 @@ type apiError struct{ Code, Message string }
 // write sends a change to the API, and waits for its operation.
 func (r *run) write(user, method, path string, body any) outcome {
 	status, text := r.request(user, method, path, body)
+	if r.hasty && status == http.StatusAccepted {
+		return outcome{state: succeeded}
+	}
+
 	var answer struct {
 		Status string
 		Error  apiError
@@ -285,7 +303,7 @@ func (r *run) mustWrite(method, path string, body any) {
 	}
 }
 
-type plan struct{ Name, Kind string }
+type plan struct{ Name string }
 
 // about returns the entries of a list that mention a site.
 func about[T any](r *run, s *site, path string) (found []T) {
@@ -324,11 +342,7 @@ func (r *run) decide(name string) bool {
 	case r.rejecting:
 		r.radial(approver, "plan", "reject", name)
 	case r.approving:
-		var p plan
-		if r.read(systemPath+"/plans/"+name, &p); r.radial(approver, "plan", "approve", name).code == 0 {
-			r.count("approvals of a plan of the kind %s", p.Kind)
-		}
-		r.approved = true
+		r.approve(name)
 	}
 	return r.rejecting || r.approving
 }

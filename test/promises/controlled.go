@@ -58,13 +58,20 @@ func (r *run) answer(s *site, w *watched) outcome {
 			out.state = failed
 		}
 	default:
-		out.state = failed
+		retried := r.place.Verb == "cancel" && strings.Contains(strings.ToLower(out.message), "canceled")
+		if !retried {
+			out.state = failed
+		}
 	}
 	return out
 }
 
 // await polls until there is an answer.
 func (r *run) await(what string, poll func() outcome) (out outcome) {
+	if r.hasty {
+		return out
+	}
+
 	r.eventually(what, func() string {
 		if out = poll(); out.state == "" {
 			return "it says " + out.message
@@ -80,6 +87,9 @@ func (u use) recipeManifest(retries int) object {
 	maps.Copy(parameters, u.recipeParameters())
 	parameters["attempt"] = retries // A new value makes the controller retry at once.
 	spec := object{"type": typeThing, "environment": u.site.environment, "recipe": u.driver.name, "parameters": parameters}
+	if u.driver.bundled != "" {
+		spec = object{"type": u.driver.bundled, "environment": u.site.environment, "parameters": object{"size": u.size(), "replicas": u.shards()}}
+	}
 	if u.has("retain") {
 		spec["deletionPolicy"] = "Retain"
 	}
@@ -104,7 +114,7 @@ func (r *run) sendManifests(o *owner) outcome {
 			manifests = append(manifests, u.recipeManifest(o.retries))
 		}
 	}
-	r.apply(o.site, manifests...)
+	r.declare(o.site, manifests...)
 	for _, it := range o.dropped() {
 		r.kubectl(o.site, "delete", it.collection(), it.name, "--wait=false", "--ignore-not-found")
 	}
@@ -115,7 +125,7 @@ func (r *run) sendManifests(o *owner) outcome {
 			var out outcome
 			switch {
 			case w == nil && declared: // It was applied while it was being deleted.
-				r.apply(o.site, manifests...)
+				r.declare(o.site, manifests...)
 			case w == nil, it.driver.manifest != nil && worst.state != succeeded:
 				continue
 			case it.driver.manifest != nil:
@@ -150,7 +160,8 @@ func (r *run) awaitReplacements(o *owner) {
 					Status struct{ ReplacedOutputs []string }
 				}
 			}
-			if r.read(o.resourceID(it), &stored); len(stored.Properties.Status.ReplacedOutputs) == 0 {
+			r.read(o.resourceID(it)+when(it.driver.bundled != "", "?api-version="+coreAPIVersion), &stored)
+			if len(stored.Properties.Status.ReplacedOutputs) == 0 {
 				return ""
 			}
 			w := r.watch(o.site, it.collection(), it.name)
@@ -282,7 +293,7 @@ func (r *run) applyTemplate(o *owner, spec object) outcome {
 	}
 	request := strconv.Itoa(o.requests)
 	o.detaches = o.design.detach
-	r.apply(o.site, object{
+	r.declare(o.site, object{
 		"apiVersion": "radapp.io/v1alpha3", "kind": "DeploymentTemplate", "spec": spec,
 		"metadata": object{"name": o.name, "annotations": object{requestedAt: request}},
 	})

@@ -155,7 +155,11 @@ func (r *run) awaitRepair(o *owner, it item) (report driftReport) {
 		r.snapshot(o.site)
 		report = driftReport{}
 		status, text := r.request(Root, http.MethodPost, systemPath+"/drift/check?id="+r.driftID(o, it), nil)
-		if r.note("%s", text); status != http.StatusOK || json.Unmarshal([]byte(text), &report) != nil || temporary.MatchString(text) {
+		r.note("%s", text)
+		if outage.MatchString(text) {
+			return r.tolerate(text)
+		}
+		if status != http.StatusOK || json.Unmarshal([]byte(text), &report) != nil || busy.MatchString(text) {
 			return "the check says " + text
 		}
 		if report.Mode != "repair" {

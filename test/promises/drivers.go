@@ -35,6 +35,8 @@ type driver struct {
 	// recipe is the path of its recipe in the folder recipes. Parameters are the flags with which that is registered.
 	recipe     string
 	parameters []string
+	// bundled is the resource type of a database with a bundled recipe.
+	bundled string
 	// connects is set if its items connect to one that has a recipe.
 	connects bool
 	// provisioned is set if the deletion policy of an environment covers its items.
@@ -94,6 +96,8 @@ var drivers = []*driver{
 		name: "azure", covers: []string{"internal/engine/extension/azure"}, options: []string{"stateless", "keep", "bare"},
 		declare: azureResources, facts: azureFacts,
 	},
+	database("postgresql", "Radius.Data/postgreSqlDatabases", [3]string{"256Mi", "1Gi", "2Gi"}, "retain", "small"),
+	database("redis", "Radius.Data/redisCaches", [3]string{"64Mi", "512Mi", "1Gi"}, "retain"),
 }
 
 func driverNamed(name string) *driver {

@@ -13,6 +13,9 @@ type Profile struct {
 	Without []string
 	// First has the steps with which every history begins, such as settings. Without does not apply to them.
 	First History
+	// Calm leaves out the rough verbs, the bundled databases, and registrations after a change by hand or a failure. Adding to those
+	// does not change the history of a seed.
+	Calm bool
 }
 
 // generator draws the steps of one history.
@@ -29,10 +32,19 @@ type generator struct {
 // Generate returns the history of a seed. Each history uses only some of the ways, drivers and verbs, which differ with the seed.
 func Generate(seed uint64, p Profile) History {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), profile: p, model: newModel("")}
+	for _, d := range drivers {
+		if p.Calm && d.bundled != "" {
+			g.profile.Without = append(slices.Clone(g.profile.Without), d.name)
+		}
+	}
+
 	for len(g.ways) == 0 || !g.combine() {
 		g.ways, g.drivers = g.some(wayNames(), 2), g.some(driverNames(), 2)
 	}
 	for _, v := range verbs {
+		if p.Calm && v.rough {
+			continue
+		}
 		if (v.name == "edit" || v.name == "undelete" || g.IntN(4) > 0) && !slices.Contains(p.Without, v.name) {
 			g.verbs = append(g.verbs, slices.Repeat([]*verb{v}, v.weight)...)
 		}
@@ -65,6 +77,10 @@ func (g *generator) combine() bool {
 func (g *generator) try(s Step) bool {
 	v := verbNamed(s.Verb)
 	p, exists := g.model.locate(v, s)
+	if exists && g.profile.Calm && s.Verb == "register" && p.site.isTroubled() {
+		return false
+	}
+
 	excluded := slices.Contains(g.profile.Without, s.Verb) || slices.Contains(g.profile.Without, s.Arg)
 	if !exists || excluded && !slices.Contains(g.profile.First, s) || !v.plan(p) {
 		return false
@@ -77,6 +93,8 @@ func (g *generator) try(s Step) bool {
 func (g *generator) begin() {
 	if g.IntN(2) == 0 {
 		g.try(Step{Verb: "tenants"})
+	} else if !g.profile.Calm && g.IntN(2) == 0 {
+		g.try(Step{Verb: "teams"})
 	}
 	for _, s := range g.profile.First {
 		g.try(s)
@@ -140,7 +158,7 @@ func (g *generator) step(v *verb) {
 			s.Item = g.itemFor(v, s, when(near, last.Item))
 		}
 		switch {
-		case v.name == "add" || v.name == "register" || v.name == "rollout":
+		case v.name == "add" || v.name == "reuse" || v.name == "register" || v.name == "rollout":
 			s.Arg = pick(g, g.drivers)
 		case v.name == "move":
 			s.Arg = pick(g, g.ways) + pick(g, []string{"", "2"})

@@ -73,7 +73,7 @@ func Shorten(h History, fails func(History) bool) History {
 	last := h[len(h)-1]
 	try(func(_ int, s Step) bool { return s.Site != last.Site && last.Site != "" })
 	for _, tail := range []int{1, 2} {
-		try(func(i int, s Step) bool { return i < len(h)-tail && s.Verb != "add" && s.Verb != "tenants" })
+		try(func(i int, s Step) bool { return i < len(h)-tail && s.Verb != "add" && s.Site != "" })
 	}
 	for _, step := range slices.Clone(h) {
 		if step.Verb == "add" && (step.Item != last.Item || step.Site != last.Site) {

@@ -130,6 +130,8 @@ type site struct {
 	// name is that of the namespace and of the resource groups in Radial and in Azure.
 	name   string
 	owners map[string]*owner
+	// team is the name of the team that has the site, if any.
+	team string
 	// used has the driver of every item that was ever added.
 	used map[string]*driver
 	// approval, retain and drift are settings of the environment.
@@ -148,6 +150,9 @@ type site struct {
 	remains oracle.Excuses
 	// sources has the item to which each workload was last connected, which outlasts the workload's declaration.
 	sources map[string]string
+	// recoverable has the claim of each volume that has entered the recovery window. Expiring is set while that is too short to observe.
+	recoverable map[string]string
+	expiring    bool
 }
 
 func (s *site) sortedOwners() (all []*owner) {
@@ -160,6 +165,11 @@ func (s *site) sortedOwners() (all []*owner) {
 // any reports whether an owner meets a condition.
 func (s *site) any(condition func(*owner) bool) bool {
 	return slices.ContainsFunc(s.sortedOwners(), condition)
+}
+
+// hasFailure reports whether an owner's last request has not succeeded.
+func (s *site) hasFailure() bool {
+	return s.any(func(o *owner) bool { return o.state != succeeded || o.design.any("broken") })
 }
 
 // owner returns the owner of a name, which exists without items until it is used. It is nil if no way has that name.
@@ -183,7 +193,7 @@ func newModel(prefix string) *model {
 	for _, letter := range []string{"a", "b"} {
 		m.sites[letter] = &site{
 			name: prefix + letter, owners: map[string]*owner{}, used: map[string]*driver{}, approval: "None", drift: "report",
-			touched: map[string]bool{}, remains: oracle.Excuses{}, sources: map[string]string{},
+			touched: map[string]bool{}, remains: oracle.Excuses{}, sources: map[string]string{}, recoverable: map[string]string{},
 		}
 	}
 	return m

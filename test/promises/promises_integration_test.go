@@ -32,7 +32,7 @@ func TestSampleOfHistoriesKeepsThePromises(t *testing.T) {
 	s := Start(t, Options{})
 	inLanes(func(i int) bool { return i < len(ways) }, func(i int) {
 		others := slices.Delete(wayNames(), i, i+1)
-		profile := Profile{Steps: 3, Without: append(others, "terraform", "kill", "cascade", "mode", "broken", "move", "undelete")}
+		profile := Profile{Steps: 3, Calm: true, Without: append(others, "terraform", "kill", "cascade", "mode", "broken", "move", "undelete")}
 		if ways[i].name == "stack" {
 			profile.First = History{{Verb: "approval", Site: "a", Arg: "All"}}
 		}

@@ -31,7 +31,7 @@ func TestGeneratedHistoriesKeepThePromises(t *testing.T) {
 		t.Fatalf("invalid PROMISESTIME: %v", err)
 	}
 	patience, _ := time.ParseDuration(os.Getenv("RADIAL_PATIENCE")) // Without it, the default applies.
-	s, shorten := Start(t, Options{Terraform: true, Patience: patience}), os.Getenv("RADIAL_SHORTEN") != "0"
+	s, shorten := Start(t, Options{Terraform: true, EveryKind: true, Patience: patience}), os.Getenv("RADIAL_SHORTEN") != "0"
 	defer s.LogCounts(t)
 	if file := os.Getenv("RADIAL_HISTORY"); file != "" {
 		text, err := os.ReadFile(file)
@@ -49,6 +49,7 @@ func TestGeneratedHistoriesKeepThePromises(t *testing.T) {
 		return
 	}
 	first, end := firstSeed(uint64(time.Now().Unix())*1000), time.Now().Add(duration)
+	defer s.LogMissingPairs(t)
 	t.Logf("the first seed is %d", first)
 	profile := Profile{Steps: 10, Without: strings.Fields(os.Getenv("RADIAL_WITHOUT"))}
 	inLanes(func(i int) bool { return i == 0 || time.Now().Before(end) }, func(i int) {
@@ -101,7 +102,7 @@ func TestMendedHistoriesKeepThePromises(t *testing.T) {
 // Changes by hand alternate with checks, repairs and releases. RADIAL_SEED selects other seeds.
 func TestHistoriesWithManualChangesKeepThePromises(t *testing.T) {
 	const count = 12
-	s, profile := Start(t, Options{Terraform: true}), Profile{Steps: 8, Without: []string{
+	s, profile := Start(t, Options{Terraform: true}), Profile{Steps: 8, Calm: true, Without: []string{
 		"toggle", "rename", "remove", "restore", "delete", "detach", "implicit", "move", "truncate", "kill", "undelete", "approval",
 		"retention", "approve", "reject", "register-secret", "cascade",
 	}}
@@ -113,7 +114,7 @@ func TestHistoriesWithManualChangesKeepThePromises(t *testing.T) {
 }
 
 // previews has the steps that have a preview, in the ways that have one, without those that are known to fail.
-var previews = Profile{Steps: 12, Without: []string{
+var previews = Profile{Steps: 12, Calm: true, Without: []string{
 	"api", "recipe", "inline", "git", "config", "adopted", "terraform", "kill", "cascade", "move", "register-secret", "why", "mode",
 	"approve", "reject", "undelete",
 	"hand", "check", "check-stack", "repair", "repair-stack", "hook", "extra", "tier",

@@ -3,6 +3,7 @@ package promises
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -45,6 +46,15 @@ func TestShortenLeavesOnlyTheStepsThatAFailureNeeds(t *testing.T) {
 	})
 	if !slices.Equal(got, needed) {
 		t.Errorf("got\n%swant\n%s", got, needed)
+	}
+}
+
+func TestPairOfVerbsCountsOnlyWithinASite(t *testing.T) {
+	lines := missingPairs([]History{parse(t, "add a/api/owl helm\nremove b/api/owl\nedit a/api/owl")})
+
+	afterAdd := strings.Fields(lines[0])
+	if slices.Contains(afterAdd, "edit") || !slices.Contains(afterAdd, "remove") || !slices.Contains(lines, "remove: any verb") {
+		t.Errorf("got the missing pairs %q", lines)
 	}
 }
 

@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/radial-project/radial/test/promises/oracle"
@@ -25,47 +26,62 @@ func (r *run) entryWith(s *site, volume string) string {
 // checkRecovery checks that the volumes which a site has lost since a snapshot still exist, and that Radial offers them.
 func (r *run) checkRecovery(s *site, before oracle.Snapshot) {
 	for _, key := range oracle.LostVolumes(before, s.seen) {
-		if s.remains.Of(key) == oracle.PlainDeployment {
+		if s.remains.Of(key) == oracle.PlainDeployment || s.expiring {
 			continue
 		}
 		volume := before.Objects[key].Volume
 		if obstacle := r.poll(func() string {
-			if kept, err := r.reader.KeepsVolume(r.t.Context(), volume); !kept {
-				r.check(err)
+			if !r.keepsVolume(volume) {
 				r.end(oracle.Violation{Promise: oracle.Recovery, Subject: key, Text: "has lost its volume for good"})
 			}
 			return when(r.entryWith(s, volume) == "", "has lost a volume that is not in the list")
 		}); obstacle != "" {
 			r.end(oracle.Violation{Promise: oracle.Recovery, Subject: key, Text: obstacle})
 		}
+		s.recoverable[volume] = key
 	}
 }
 
 // planUndelete applies to an item whose removal deletes its volume and its password.
 func planUndelete(p place) bool {
-	return healthy(p) && !touched(p) && p.item.driver.recipe != "" && p.item.described() && p.site.approval == "None" && !p.site.retain &&
+	return healthy(p) && !touched(p) && p.item.driver.hasData() && p.item.described() &&
 		!p.item.has("stateless", "keep", "retain", "hook") && !p.owner.design.detach && p.site.restless() == ""
 }
 
 // undelete removes an item by mistake, declares it again, and brings its data back. The argument names a program to kill meanwhile.
 func (r *run) undelete(p place) {
-	s, o, whole, before := p.site, p.owner, p.owner.design, p.site.seen
-	name := p.Item + when(p.item.driver.name == "nested", "-inner")
-	claim, login := "PersistentVolumeClaim/"+name+"-data", "Secret/"+name+"-login"
-	o.design = whole.without(p.Item)
-	r.release(o)
-	o.design = whole
-	r.release(o)
+	s, before := p.site, p.site.seen
+	r.approving = true
+
+	retains := s.retain
+	if retains { // The loss precedes the policy.
+		s.retain = false
+		r.configure(s)
+	}
+	r.removeAndRestore(p)
+	if retains {
+		s.retain = true
+		r.configure(s)
+	}
+
+	user := s.user
+	if p.owner.way.manifests { // A tenant has no role in the group of a namespace's Recipes.
+		user = Root
+	}
+	r.bringBack(p, user, before)
+}
+
+// bringBack undeletes the volume and the password that an item had in a snapshot.
+func (r *run) bringBack(p place, user string, before oracle.Snapshot) {
+	s, o := p.site, p.owner
+	claim, login := p.item.dataKeys()
 	volume := before.Objects[claim].Volume
 	entry := r.entryWith(s, volume)
 	if entry == "" { // The claim has stayed, or was not bound yet. Otherwise checkRecovery has ended the run.
 		return
 	}
 	var answer printed
-	user := s.user
-	if o.way.manifests { // A tenant has no role in the group of a namespace's Recipes.
-		user = Root
-	}
+	r.approvals = nil
 	if command := func() { answer = r.radial(user, "recovery", "undelete", entry) }; p.Arg == "" {
 		command()
 	} else {
@@ -80,6 +96,11 @@ func (r *run) undelete(p place) {
 	case now[login].Fields[oracle.PasswordField] != before.Objects[login].Fields[oracle.PasswordField]:
 		r.end(oracle.Violation{Promise: oracle.Recovery, Subject: login, Text: "does not get the password of its data back"})
 	}
+	if s.approval != "None" {
+		r.report(r.approvedPlans().CheckLosses(displaced, map[string]oracle.Action{claim: oracle.Replaced})...)
+	}
+
+	maps.DeleteFunc(s.recoverable, func(volume, key string) bool { return s.seen.Objects[key].Volume == volume })
 	r.count("undeletions with the driver %s", p.item.driver.name)
 	r.checkRecovery(s, displaced)
 	r.release(o)

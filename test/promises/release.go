@@ -88,16 +88,18 @@ func (r *run) replan(o *owner) bool {
 func (r *run) askAgain(o *owner) bool {
 	rejected := about[plan](r, o.site, systemPath+"/plans?state=Rejected")
 	for _, p := range rejected {
-		r.must(r.radial(o.site.user, "plan", "delete", p.Name))
+		r.must(r.radial(o.site.governor(), "plan", "delete", p.Name))
 	}
 	return len(rejected) > 0
 }
 
 // attempt previews and sends an owner's design once, and checks what follows.
 func (r *run) attempt(o *owner) outcome {
-	s, calm := o.site, o.site.restless() == ""
+	s, calm := o.site, o.site.restless() == "" && !r.overlapping
+	earlierApprovals := len(r.approvals)
 	o.noteRequest()
 	preview, refusal := r.preview(o)
+	r.overlapping = false
 	out := o.way.send(r, o)
 	r.count("requests by %s that ended as %s", o.way.name, out.state)
 	if o.state = out.state; out.state == succeeded {
@@ -120,7 +122,12 @@ func (r *run) attempt(o *owner) outcome {
 		}
 		r.report(preview.CheckOutcome(before, s.seen)...)
 	}
-	if r.checkSuccess(o, before); r.approved && len(o.design.items) > 0 {
+	if calm {
+		r.checkPlans(s, before, r.approvals[earlierApprovals:])
+	}
+
+	r.checkSuccess(o, before)
+	if len(r.approvals) > 0 && len(o.design.items) > 0 {
 		r.count("requests by %s that were approved", o.way.name)
 	}
 	return out
@@ -149,7 +156,7 @@ func (o *owner) noteRequest() {
 
 // preview runs the what-if of an owner's design, if its way has one. It returns the error of one that fails.
 func (r *run) preview(o *owner) (*oracle.Preview, string) {
-	if o.way.preview == nil || len(o.design.items) == 0 {
+	if o.way.preview == nil || len(o.design.items) == 0 || r.overlapping {
 		return nil, ""
 	}
 	preview, refusal := r.whatIf(o.site, o.site.user, o.way.preview(r, o))
@@ -171,7 +178,7 @@ func (r *run) whatIf(s *site, user string, command []string) (*oracle.Preview, s
 	if p.code != 0 {
 		return nil, p.outcome().message
 	}
-	preview, err := oracle.ParsePreview([]byte(p.out))
+	preview, err := oracle.ParsePreview([]byte(r.aliases().Replace(p.out)))
 	r.check(err)
 	r.note("objects %v, resources %v, unknown %v", preview.Actions, preview.Resources, slices.Sorted(maps.Keys(preview.Unknown)))
 	r.count("previews that are %s", map[bool]string{false: "complete", true: "partly unknown"}[len(preview.Unknown) > 0])
@@ -298,7 +305,7 @@ func (r *run) repeat(o *owner) {
 
 // approveAll approves the changes that wait in a site, and sees each to its end.
 func (r *run) approveAll(s *site) {
-	defer func(p place) { r.place, r.approving, r.approved = p, false, false }(r.place)
+	defer r.enter(r.place)
 	for _, o := range s.sortedOwners() {
 		if o.state == waiting {
 			r.record("# The change of %s is approved.", o.name)
@@ -360,6 +367,8 @@ func (r *run) move(p place) {
 func (r *run) kill(p place) { r.killDuring(p, func() { r.release(p.owner) }) }
 
 func (r *run) killDuring(p place, request func()) {
+	defer r.Disturb()()
+
 	released, killed := make(chan struct{}), make(chan struct{})
 	observer := r.Suite.newRun()
 	go func() {

@@ -21,8 +21,11 @@ type run struct {
 	result     Result
 	// place is that of the current step.
 	place place
-	// approving and rejecting say what the step does with plans that wait. Approved is set once it has approved one.
-	approving, rejecting, approved bool
+	// approving and rejecting say what the step does with plans that wait. Approvals has those that it has approved.
+	approving, rejecting bool
+	approvals            []approval
+	// hasty makes requests return once they are accepted. Overlapping is set if the next request meets another, so that no preview can hold.
+	hasty, overlapping bool
 	// once makes a command's answer count even if it asks to try again.
 	once bool
 }
@@ -161,6 +164,7 @@ func (s *Suite) runSteps(h History) Result {
 			r.guard(func() { r.abandon(site) })
 		}
 	}
+	s.remember(result.Steps)
 	_ = os.WriteFile(r.dir+"/transcript.sh", []byte(result.String()), 0o600) // It is only for reading afterwards.
 	return result
 }
@@ -181,7 +185,7 @@ func (r *run) step(s Step) {
 	earlier := r.result.Steps
 	r.result.Steps = append(earlier, s)
 	r.record("\n## %s", s)
-	r.place, r.approving, r.rejecting, r.approved, r.once = p, false, false, false, false
+	r.enter(p)
 	if p.site != nil {
 		r.create(p.site)
 		// A change can wait while its owner is edited further. Before anything else in its environment, it is approved.
@@ -203,6 +207,14 @@ func (r *run) step(s Step) {
 	v.do(r, p)
 }
 
+// enter begins the work at a place, and forgets the decisions of the work before it.
+func (r *run) enter(p place) {
+	r.place = p
+	r.approving, r.rejecting = false, false
+	r.approvals = nil
+	r.once = false
+}
+
 // snapshot reads a site once its operations have ended and Kubernetes has caught up with them.
 func (r *run) snapshot(s *site) (now oracle.Snapshot) {
 	r.eventually("the work in the environment", func() string {
@@ -221,8 +233,16 @@ func (r *run) snapshot(s *site) (now oracle.Snapshot) {
 }
 
 // look reads a site as it is.
-func (r *run) look(s *site) oracle.Snapshot {
-	now, err := r.reader.Read(r.t.Context(), s.name)
+func (r *run) look(s *site) oracle.Snapshot { return r.lookAt(s, r.options.EveryKind) }
+
+func (r *run) lookAt(s *site, everyKind bool) oracle.Snapshot {
+	reader := r.reader
+	reader.Aliases = r.aliases()
+	if everyKind {
+		reader.Others = r.otherKinds
+	}
+
+	now, err := reader.Read(r.t.Context(), s.name)
 	r.check(err)
 	return now
 }
@@ -241,7 +261,7 @@ func (r *run) judge(s *site, preview *oracle.Preview) (before oracle.Snapshot) {
 	before, s.seen = s.seen, r.snapshot(s)
 	change := oracle.Change{
 		Before: before, After: s.seen, Preview: preview, Declared: oracle.Facts{}, Retained: oracle.Excuses{},
-		Unapproved: s.approval != "None" && !r.approved,
+		Unapproved: s.approval != "None" && len(r.approvals) == 0,
 	}
 	for _, o := range s.sortedOwners() {
 		for _, it := range o.design.items {
@@ -259,6 +279,9 @@ func (r *run) judge(s *site, preview *oracle.Preview) (before oracle.Snapshot) {
 		}
 	}
 	r.report(change.CheckData()...)
+	if s.approval != "None" {
+		r.report(r.approvedPlans().CheckLosses(before, oracle.Losses(before, s.seen))...)
+	}
 	r.checkRecovery(s, before)
 	r.report(oracle.CheckSecrecy("an object, a status or an event", s.seen.Public)...)
 	r.checkSeparation(s)

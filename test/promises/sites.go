@@ -19,15 +19,42 @@ func (r *run) create(s *site) {
 		return
 	}
 	group, name := "default", s.name
-	if s.user = Root; r.tenants {
-		group, name, s.user = s.name, "prod", map[bool]string{true: Red, false: Blue}[s == r.sites["a"]]
+	if r.tenants {
+		group, name = s.name, "prod"
 	}
+
+	s.user = Root
+	if r.tenants || s.team != "" {
+		s.user = map[bool]string{true: Red, false: Blue}[s == r.sites["a"]]
+	}
+
 	s.exists, s.environment = true, groupID(group)+"/providers/Applications.Core/environments/"+name
+	r.azure.AddGroup(armtest.GroupID(s.name))
+	r.createNamespace(s)
+	if s.team == "" {
+		r.createEnvironment(s)
+	}
+
+	member := object{"properties": object{"environment": s.environment}}
+	r.mustWrite(http.MethodPut, s.id("Applications.Core/applications", "shop"), member)
+	r.mustWrite(http.MethodPut, s.id("Radius.Core/applications", "store")+"?api-version="+coreAPIVersion, member)
+	s.seen = r.look(s)
+}
+
+// createNamespace makes a site's namespace, with the Secret of its parameters.
+func (r *run) createNamespace(s *site) {
+	if s.team != "" {
+		r.createTeam(s)
+	}
+
 	r.apply(s, object{"apiVersion": "v1", "kind": "Namespace", "metadata": object{"name": s.name}}, object{
 		"apiVersion": "v1", "kind": "Secret", "stringData": object{"token": s.token()},
 		"metadata": object{"name": "input", "labels": object{oracle.UserLabel: "true"}},
 	})
-	r.azure.AddGroup(armtest.GroupID(s.name))
+}
+
+// createEnvironment makes a site's group and environment, and assigns their roles.
+func (r *run) createEnvironment(s *site) {
 	r.mustWrite(http.MethodPut, groupID(s.name), object{})
 	r.mustWrite(http.MethodPut, s.environment, object{"properties": object{
 		"compute": object{"kind": "kubernetes", "namespace": s.name}, "allowedNamespaces": []string{s.name}, "defaultGroup": s.name,
@@ -44,10 +71,6 @@ func (r *run) create(s *site) {
 	} else {
 		assign(s.environmentRole(), "namespace", s.name, "Contributor", s.environment)
 	}
-	member := object{"properties": object{"environment": s.environment}}
-	r.mustWrite(http.MethodPut, s.id("Applications.Core/applications", "shop"), member)
-	r.mustWrite(http.MethodPut, s.id("Radius.Core/applications", "store")+"?api-version="+coreAPIVersion, member)
-	s.seen = r.look(s)
 }
 
 const typeRole = "System.Authorization/roleAssignments"
@@ -62,6 +85,11 @@ func (r *run) allowAzure(s *site) {
 	if !s.inAzure {
 		r.must(r.credential(s, "grant", "--allow-templates"))
 		s.inAzure = true
+
+		if s.team != "" { // Only the Contributors of an environment may use its identity in templates.
+			r.must(r.radial(Root, "role", "assign", "serviceAccount:default/"+s.user, "Contributor", "--scope", s.environment))
+			r.must(r.radial(Root, "role", "assign", "namespace:"+s.name, "Contributor", "--scope", s.environment))
+		}
 	}
 }
 
@@ -97,19 +125,28 @@ func (r *run) setParameter(p place, d *driver, name, value string) {
 	s.parameters[d] = append(earlier, "--parameter="+name+"="+value)
 	recipe := slices.Concat([]string{d.name, "-e", s.environment, "--resource-type", typeThing}, s.parameters[d])
 	command := append([]string{"recipe", "what-if"}, recipe...)
-	preview, refusal := r.whatIf(s, s.user, command)
+	preview, refusal := r.whatIf(s, s.governor(), command)
 	if preview != nil && slices.Contains(preview.Resources, "") { // A tenant may not read the group of a namespace's Recipes.
 		preview, refusal = r.whatIf(s, Root, command)
 	}
 	if preview == nil {
 		r.end(oracle.Violation{Promise: oracle.WayOn, Text: "the preview of a recipe's parameter fails: " + refusal})
 	}
+
+	troubled := s.troubledOwners()
+	for _, o := range troubled {
+		for name := range o.sent { // Their refresh may fail, or not take place.
+			preview.Unknown[name] = oracle.Retrying
+			preview.Resources = slices.DeleteFunc(preview.Resources, func(resource string) bool { return strings.HasPrefix(resource, name) })
+		}
+	}
+
 	history := r.operations(s)
 	if p.Verb != "rollout" {
 		r.registerWith(s, d, recipe)
 	} else {
 		r.approving = true
-		r.must(r.radial(s.user, slices.Concat([]string{"recipe", "rollout", "--force"}, recipe)...))
+		r.must(r.radial(s.governor(), slices.Concat([]string{"recipe", "rollout", "--force"}, recipe)...))
 	}
 	r.eventually("the refresh", func() string { // It starts after the registration has been answered.
 		r.snapshot(s) // It approves the plans that wait.
@@ -124,7 +161,24 @@ func (r *run) setParameter(p place, d *driver, name, value string) {
 	r.poll(func() string {
 		return when(len(preview.CheckOutcome(s.seen, r.snapshot(s))) > 0, "a resource has not been refreshed")
 	})
-	r.report(preview.CheckOutcome(r.judge(s, preview), s.seen)...)
+
+	if len(troubled) == 0 {
+		before := r.judge(s, preview)
+		r.report(preview.CheckOutcome(before, s.seen)...)
+		r.checkPlans(s, before, r.approvals)
+		return
+	}
+
+	r.report(preview.CheckOutcome(r.judge(s, nil), s.seen)...) // Nothing that is declared may be lost, whatever the preview says.
+	for _, o := range troubled {
+		r.place.owner, r.overlapping = o, true
+		r.release(o)
+	}
+}
+
+// troubledOwners returns the owners that have failed, or whose objects a person has changed.
+func (s *site) troubledOwners() []*owner {
+	return slices.DeleteFunc(s.sortedOwners(), func(o *owner) bool { return o.state == succeeded && !touched(place{site: s, owner: o}) })
 }
 
 type operation struct{ Name, ResourceID string }
@@ -146,7 +200,7 @@ func (r *run) registerSecret(p place) {
 func (r *run) registerWith(s *site, d *driver, arguments []string) {
 	registered := r.recipes[typeThing].(object)[d.name].(object)
 	r.approving = true
-	r.must(r.radial(s.user, slices.Concat([]string{"recipe", "register"}, arguments, d.parameters, []string{
+	r.must(r.radial(s.governor(), slices.Concat([]string{"recipe", "register"}, arguments, d.parameters, []string{
 		"--plain-http", "--template-kind", fmt.Sprint(registered["templateKind"]), "--template-path", fmt.Sprint(registered["templatePath"]),
 	})...))
 }
@@ -208,7 +262,11 @@ func (r *run) remove(s *site) {
 			r.mustDelete("resource", "delete", stored.ID, "--force", "--yes")
 		}
 	}
-	if !r.tenants {
+	if s.team != "" {
+		for _, role := range about[struct{ ID string }](r, s, groupID("default")+"/providers/"+typeRole) {
+			r.mustWrite(http.MethodDelete, role.ID, nil)
+		}
+	} else if !r.tenants {
 		r.mustWrite(http.MethodDelete, s.environmentRole(), nil)
 	}
 	r.mustDelete("env", "delete", s.environment, "--cascade", "--yes")
@@ -220,7 +278,7 @@ func (r *run) remove(s *site) {
 	maps.DeleteFunc(s.remains, func(name string, _ oracle.Exception) bool { return s.used[name].declare == nil })
 	var leftovers []oracle.Violation
 	r.poll(func() string { // Kubernetes collects what deleted objects have owned.
-		s.seen = r.look(s)
+		s.seen = r.lookAt(s, true)
 		leftovers = oracle.Leftovers(s.seen, s.seen.Keys(), s.remains, "everything was deleted")
 		return when(len(leftovers) > 0, "objects remain")
 	})

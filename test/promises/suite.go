@@ -50,6 +50,8 @@ type Options struct {
 	Env, Flags []string
 	// Terraform turns on that driver, which needs the slow tier.
 	Terraform bool
+	// EveryKind reads all kinds of the cluster after each request, which is slow. Otherwise only the search for leftovers does.
+	EveryKind bool
 	// Patience ends a wait that hangs. The default is [wait.Timeout].
 	Patience time.Duration
 }
@@ -64,6 +66,7 @@ type Suite struct {
 	Transports map[string]http.RoundTripper
 
 	reader                    oracle.Reader
+	otherKinds                oracle.Kinds
 	azure                     *armtest.Server
 	registry                  string
 	artifacts, artifactURL    string
@@ -75,9 +78,12 @@ type Suite struct {
 	shortened, exposed sync.Map
 	// steps is held exclusively by a step that kills a program, so that the histories beside it do not depend on its timing.
 	steps sync.RWMutex
-	// mu guards counts.
-	mu     sync.Mutex
-	counts map[string]int
+	// disturbances counts the faults that are going on.
+	disturbances atomic.Int64
+	// mu guards counts and histories, which has the steps that were carried out.
+	mu        sync.Mutex
+	counts    map[string]int
+	histories []History
 }
 
 // Start runs an installation until the test ends, and then checks its logs and its store for secrets.
@@ -108,6 +114,9 @@ func Start(t *testing.T, o Options) *Suite {
 		t.Fatal(err)
 	}
 	s.artifactURL, s.reader = files.URL, oracle.Reader{Client: client, Cluster: s.Cluster.Config.Host, Cloud: s.azure}
+	if s.otherKinds, err = s.reader.Discover(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 
 	r := s.newRun()
 	if result := r.guard(r.prepare); result.Failed() {
@@ -148,7 +157,8 @@ func (r *run) prepare() {
 	}
 	r.read(groupID("default")+"/providers/Applications.Core/environments/base", &base)
 	r.recipes = base.Properties.Recipes
-	maps.DeleteFunc(r.recipes, func(name string, _ any) bool { return name != typeThing && name != typeCompute })
+	used := append(names(drivers, func(d *driver) string { return d.bundled }), typeThing, typeCompute)
+	maps.DeleteFunc(r.recipes, func(name string, _ any) bool { return !slices.Contains(used, name) })
 	r.must(r.radial(Root, "credential", "register", "azure", "sp", "--tenant-id", armtest.Tenant, "--client-id", armtest.Application,
 		"--client-secret", armtest.Password))
 }

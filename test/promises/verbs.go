@@ -27,6 +27,8 @@ type verb struct {
 	args   []string
 	// whileWaiting is set if it leaves its owner's change waiting for approval. Exclusive is set if no other history may run beside it.
 	whileWaiting, exclusive bool
+	// rough is set if a calm profile leaves it out.
+	rough bool
 	// plan changes the model, and reports whether the step applies. If not, it changes nothing.
 	plan func(p place) bool
 	do   func(r *run, p place)
@@ -41,6 +43,7 @@ func init() {
 	always := func(place) bool { return true }
 	verbs = []*verb{
 		{name: "tenants", plan: planTenants, do: func(*run, place) {}},
+		{name: "teams", rough: true, plan: planTeams, do: func(*run, place) {}},
 		{name: "finish", plan: always, do: (*run).finish},
 
 		{name: "add", scope: ofOwner, weight: 3, whileWaiting: true, plan: planAdd, do: (*run).add},
@@ -83,6 +86,15 @@ func init() {
 		{name: "repair", scope: ofItem, weight: 1, plan: planDrift, do: (*run).repairDrift},
 		{name: "repair-stack", scope: ofOwner, weight: 1, plan: planDrift, do: (*run).repairDrift},
 		{name: "why", scope: ofItem, weight: 1, plan: planWhy, do: (*run).why},
+
+		{
+			name: "overlap", scope: ofItem, weight: 6, args: []string{"edit", "remove", "revert", "other"}, rough: true,
+			plan: planInterruption, do: (*run).overlap,
+		},
+		{name: "cancel", scope: ofItem, weight: 4, args: []string{"edit", "remove"}, rough: true, plan: planInterruption, do: (*run).cancel},
+		{name: "expire", scope: ofItem, weight: 2, rough: true, plan: planExpire, do: (*run).expire},
+		{name: "reuse", scope: ofItem, weight: 2, rough: true, plan: planReuse, do: (*run).reuse},
+		{name: "delete-namespace", scope: ofSite, weight: 2, rough: true, plan: planNamespaceDeletion, do: (*run).deleteNamespace},
 	}
 }
 
@@ -243,15 +255,16 @@ func planMode(p place) bool {
 	return changes
 }
 
-// planRegister applies if the recipe is in use, and nothing stands in the way of running it again.
+// planRegister applies if the recipe is in use. A rollout would stop at a change by hand or at a failure.
 func planRegister(p place) bool {
 	d := driverNamed(p.Arg)
-	return d != nil && d.recipe != "" && len(p.site.touched) == 0 &&
-		!p.site.any(func(o *owner) bool { return o.state != succeeded || o.design.any("broken") }) &&
+	return d != nil && d.recipe != "" && (p.Verb == "register" || !p.site.isTroubled()) &&
 		p.site.any(func(o *owner) bool {
 			return slices.ContainsFunc(o.design.items, func(it item) bool { return it.driver == d })
 		})
 }
+
+func (s *site) isTroubled() bool { return len(s.touched) > 0 || s.hasFailure() }
 
 func planCascade(p place) bool {
 	p.site.gone = p.site.any(func(o *owner) bool { return len(o.design.items) > 0 })

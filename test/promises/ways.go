@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -56,7 +57,7 @@ var ways = []*way{
 // carries reports whether the way can ask for items of a driver.
 func (w *way) carries(d *driver) bool {
 	if w.manifests {
-		return d.manifest != nil || d.recipe != ""
+		return d.manifest != nil || d.hasData()
 	}
 	return d.resource != nil || d.declare != nil && w.templates
 }
@@ -90,7 +91,7 @@ func (o *owner) dropped() (all []item) {
 func (o *owner) resourceID(it item) string {
 	s := o.site
 	if o.way.manifests {
-		return s.derivedGroup() + "/providers/" + typeThing + "/" + it.name
+		return s.derivedGroup() + "/providers/" + cmp.Or(it.driver.bundled, typeThing) + "/" + it.name
 	}
 	return s.id(it.driver.resource(use{it, o.design, s}).resourceType, it.name)
 }

@@ -38,6 +38,7 @@ func TestMixedWorkSurvivesFaults(t *testing.T) {
 	ctx, stopWork := context.WithCancel(t.Context())
 	var working sync.WaitGroup
 	t.Cleanup(working.Wait) // A fault may end the test.
+	endFaults := s.Disturb()
 	working.Go(func() { s.runHistories(ctx, t, seed) })
 	s.injectFaults(t, rand.New(rand.NewPCG(seed, 0)), duration)
 
@@ -48,6 +49,7 @@ func TestMixedWorkSurvivesFaults(t *testing.T) {
 		s.checkStreams(t, lasting, moving)
 		s.checkStore(t)
 		s.CheckRecords(t)
+		endFaults()
 	})
 	working.Wait()
 

@@ -18,6 +18,7 @@ const lanes = 4
 // work has only steps that must succeed, so that a failed operation is always the result of a fault.
 var work = promises.Profile{
 	Steps: 8,
+	Calm:  true,
 	First: promises.History{{Verb: "mode", Site: "a", Arg: "repair"}, {Verb: "mode", Site: "b", Arg: "repair"}},
 	Without: []string{
 		"kill", "mode", "retention", "retain", "broken", "existing", "move", "reject", "cascade", "truncate", "implicit", "register-secret",

@@ -120,7 +120,8 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 		got, want := happened[key], p.Actions[key]
 		_, existed := before.Objects[key]
 		switch {
-		case got == want || p.Unknown.excuse(key) != "" || !observed(key):
+		case got == want || p.Unknown.excuse(key) != "":
+		case got == "" && !existed && !observed(key):
 		case got == "" && want == Modified: // Snapshots leave out labels and annotations.
 		case got == "" && want == Deleted && !existed:
 		case got == "" && want == Created && !existed && slices.Contains(p.hooks, key):
@@ -139,7 +140,7 @@ func (p *Preview) changesList(parent string, child Action) bool {
 	return parent != "" && (action == child || action == Modified && child != Deleted && child != Replaced || p.Unknown.Of(parent) != "")
 }
 
-// observed reports whether snapshots have objects of a key's kind.
+// observed reports whether all snapshots have objects of a key's kind.
 func observed(key string) bool {
 	kind, _, _ := strings.Cut(key, "/")
 	return kind == "Azure" && !isSetting(key) ||

@@ -68,6 +68,10 @@ type Reader struct {
 	Client  *http.Client
 	Cluster string
 	Cloud   Cloud
+	// Others are the kinds that it reads besides the usual ones; see [Reader.Discover].
+	Others Kinds
+	// Aliases, if set, replaces generated names in all that it reads from the cluster.
+	Aliases *strings.Replacer
 }
 
 // collections has the paths of the kinds that drivers create. Secrets come first, because Deployments refer to them.
@@ -121,6 +125,9 @@ func (r Reader) Read(ctx context.Context, name string) (Snapshot, error) {
 			fmt.Fprintln(public, m.Metadata.Name, m.Message, string(m.Status))
 		}
 	}
+	if err := r.readOthers(ctx, s, name, public); err != nil {
+		return s, err
+	}
 	r.readCloud(s, name)
 	s.Public = public.String()
 	return s, nil
@@ -134,22 +141,31 @@ func (r Reader) KeepsVolume(ctx context.Context, name string) (bool, error) {
 }
 
 func (r Reader) list(ctx context.Context, path string) ([]manifest, error) {
+	var list struct{ Items []manifest }
+	err := r.get(ctx, path, &list)
+	return list.Items, err
+}
+
+func (r Reader) get(ctx context.Context, path string, into any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.Cluster+"/"+path, nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	response, err := r.Client.Do(request)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer response.Body.Close()
+
 	body, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("cannot list %s: %s: %s (error %v)", request.URL.Path, response.Status, body, err)
+		return fmt.Errorf("cannot list %s: %s: %s (error %v)", request.URL.Path, response.Status, body, err)
 	}
-	var list struct{ Items []manifest }
-	err = json.Unmarshal(body, &list)
-	return list.Items, err
+
+	if r.Aliases != nil {
+		body = []byte(r.Aliases.Replace(string(body)))
+	}
+	return json.Unmarshal(body, into)
 }
 
 // describe interprets an object. The snapshot has the kinds that it may refer to.
@@ -170,6 +186,10 @@ func (s Snapshot) describe(kind string, m manifest) Object {
 	}
 	o.Content = fmt.Sprint(o.Fields, string(m.Spec))
 	switch kind {
+	case "Secret":
+		if o.Fields["internalKey"] != "" { // It belongs to a bundled database.
+			o.Fields[PasswordField] = o.Fields["password"]
+		}
 	case "Service":
 		var spec struct{ ClusterIP string }
 		_ = json.Unmarshal(m.Spec, &spec) // The API server has validated it.
@@ -191,8 +211,9 @@ func (s Snapshot) describe(kind string, m manifest) Object {
 }
 
 type container struct {
-	Image string
-	Env   []struct {
+	Image     string
+	Resources struct{ Requests struct{ Memory string } }
+	Env       []struct {
 		Name, Value string
 		ValueFrom   struct{ SecretKeyRef struct{ Name, Key string } }
 	}
@@ -217,6 +238,7 @@ func (s Snapshot) describeWorkload(o *Object, m manifest) {
 	o.Busy = o.Busy || !rolledOut && !spec.Paused
 	c := spec.Template.Spec.Containers[0]
 	o.Fields["image"], o.Fields["replicas"], o.Fields["paused"] = c.Image, fmt.Sprint(spec.Replicas), fmt.Sprint(spec.Paused)
+	o.Fields["memory"] = c.Resources.Requests.Memory
 	for _, source := range c.EnvFrom {
 		for key, value := range s.Objects["Secret/"+source.SecretRef.Name].Fields {
 			o.Fields["$"+source.Prefix+key] = value

@@ -1,0 +1,147 @@
+package promises
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/test/promises/oracle"
+)
+
+// removeAndRestore removes an item by mistake and declares it again.
+func (r *run) removeAndRestore(p place) {
+	o, whole := p.owner, p.owner.design
+	o.design = whole.without(p.Item)
+	r.release(o)
+
+	o.design = whole
+	r.release(o)
+}
+
+func planExpire(p place) bool { return planUndelete(p) && !p.site.retain }
+
+// expire loses an item's volumes under a window of one second. Those must go with their entry, and every other volume must stay.
+func (r *run) expire(p place) {
+	s, before := p.site, p.site.seen
+	setWindow := func(window string) {
+		r.mustWrite(http.MethodPatch, s.environment, object{"properties": object{"recovery": object{"window": window}}})
+	}
+
+	r.approving, s.expiring = true, true
+	setWindow("1s")
+	r.removeAndRestore(p)
+
+	for _, key := range oracle.LostVolumes(before, s.seen) {
+		volume := before.Objects[key].Volume
+		remains := func() string {
+			return when(r.keepsVolume(volume) || r.entryWith(s, volume) != "", "has a volume that outlasts its recovery window")
+		}
+		if obstacle := r.poll(remains); obstacle != "" {
+			r.end(oracle.Violation{Promise: oracle.Cleanliness, Subject: key, Text: obstacle})
+		}
+		r.count("volumes that have expired")
+	}
+
+	for volume, key := range s.recoverable {
+		if !r.keepsVolume(volume) {
+			r.end(oracle.Violation{Promise: oracle.Recovery, Subject: key, Text: "has lost an earlier volume when another window ended"})
+		}
+	}
+
+	s.expiring = false
+	setWindow("7d")
+	r.judge(s, nil)
+}
+
+func (r *run) keepsVolume(name string) bool {
+	kept, err := r.reader.KeepsVolume(r.t.Context(), name)
+	r.check(err)
+	return kept
+}
+
+// planNamespaceDeletion edits every item, because a release that changes nothing does not recreate what has held data.
+func planNamespaceDeletion(p place) bool {
+	s := p.site
+	retains := s.retain || s.any(func(o *owner) bool { return o.design.detach || o.design.any("retain") })
+	undescribed := s.any(func(o *owner) bool { return o.design.any("manual", "existing", "once") })
+	if retains || undescribed || s.hasFailure() || len(s.used) == 0 {
+		return false
+	}
+
+	for _, o := range s.sortedOwners() {
+		for _, it := range o.design.items {
+			it.version++
+			o.design = o.design.with(it)
+		}
+	}
+	return true
+}
+
+// deleteNamespace deletes a site's namespace with kubectl, and follows the manual to bring back the namespace, the items and their data.
+func (r *run) deleteNamespace(p place) {
+	s, before := p.site, p.site.seen
+	r.approving = true
+	r.kubectl(s, "delete", "namespace", s.name, "--wait=false")
+	r.eventually("the deletion of the namespace", func() string {
+		for _, waiting := range r.waitingPlans(s) {
+			r.decide(waiting.Name)
+		}
+
+		status, text, err := r.exchange(r.reader.Client.Transport, http.MethodGet, r.reader.Cluster+"/api/v1/namespaces/"+s.name, "")
+		r.check(err)
+		return when(status != http.StatusNotFound, text[max(strings.LastIndex(text, `"message"`), 0):])
+	})
+
+	s.seen = r.snapshot(s)
+	r.checkRecovery(s, before)
+	r.checkSeparation(s)
+
+	r.createNamespace(s)
+	clear(s.sources)
+	for _, o := range s.sortedOwners() {
+		o.revision = ""
+		if len(o.design.items) > 0 {
+			r.place.owner, r.overlapping = o, s.drift == "repair"
+			r.release(o)
+		}
+	}
+
+	for _, o := range s.sortedOwners() {
+		for _, it := range o.design.items {
+			if it.driver.hasData() && !it.has("stateless", "hook") {
+				r.place.owner, r.place.item = o, it
+				r.bringBack(r.place, Root, before)
+			}
+		}
+	}
+}
+
+// planReuse gives the name of an item to a new one with another driver. The owner cannot go back to a design from before that.
+func planReuse(p place) bool {
+	o, d := p.owner, driverNamed(p.Arg)
+	if d == nil || d == p.item.driver || !o.way.carries(d) || !planExpire(p) || p.site.remains[p.Item] != "" {
+		return false
+	}
+
+	o.design = o.design.with(item{name: p.Item, driver: d, version: 1})
+	o.earlier, o.removed = nil, nil
+	return true
+}
+
+// reuse removes an item, and adds its successor while the volumes are in their recovery window.
+func (r *run) reuse(p place) {
+	o, next := p.owner, p.owner.design
+	r.approving = true
+	o.design = next.without(p.Item)
+	r.release(o)
+
+	o.design = next
+	if slices.ContainsFunc(p.site.seen.Keys(), func(key string) bool { return strings.Contains(key, p.Item) }) {
+		o.design = next.with(p.item) // An object was kept or detached, so the name is not free.
+		r.release(o)
+		return
+	}
+
+	p.site.used[p.Item] = driverNamed(p.Arg)
+	r.add(p)
+}
