@@ -247,6 +247,13 @@ soak: opentofu ## Run generated histories on three replicas with faults for SOAK
 	rm -rf $(BIN)/soak && mkdir $(BIN)/soak
 	$(TEST_ENV) RADIAL_SOAK=$(SOAKTIME) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/soak ./test/soak
 
+.PHONY: promises-breaks
+promises-breaks: core-programs $(BIN)/devcluster $(BIN)/registry $(if $(WIDE),opentofu)
+promises-breaks: postgresql ## Break ten guards in turn, and count the histories that it takes to notice; also BREAK, SEED and WIDE
+	rm -rf $(BIN)/$@ && mkdir $(BIN)/$@
+	$(TEST_ENV) RADIAL_BREAKS=$(if $(WIDE),wide,narrow) RADIAL_SEED=$(SEED) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 \
+	  -artifacts -outputdir=$(BIN)/$@ -run='^TestGeneratedHistoriesCatchEachBreak$$/$(BREAK)' ./test/promises
+
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s)
 	@$(TEST_ENV) tools/fuzz.sh $(FUZZTIME) $(SLOW_TAGS)
