@@ -219,15 +219,15 @@ fault: slow-programs ## Run the crash and race tests at every fault injection po
 
 # PROGRAMS_DIR is a directory with the programs of another version. If it is named after a commit, the manifests are that commit's too.
 PROMISES_ENV = RADIAL_PROMISES=$(PROMISESTIME) RADIAL_PROGRAMS=$(abspath $(PROGRAMS_DIR)) RADIAL_HISTORY=$(abspath $(HISTORY)) \
-	RADIAL_WITHOUT='$(WITHOUT)' $(if $(SEED),RADIAL_SEED=$(SEED))
+	RADIAL_WITHOUT='$(WITHOUT)' RADIAL_UPGRADE=$(UPGRADE) RADIAL_TEST_STORE=$(STORE) $(if $(SEED),RADIAL_SEED=$(SEED))
 
 other-manifests = if [ -n "$(PROGRAMS_DIR)" ] && git cat-file -e "$(notdir $(abspath $(PROGRAMS_DIR)))^{commit}" 2>/dev/null; then \
 	git archive $(notdir $(abspath $(PROGRAMS_DIR))) ':(glob)installation/*.yaml' | tar -x -C $(BIN)/$@; \
 	export RADIAL_MANIFESTS=$(BIN)/$@/installation; fi
 
 .PHONY: promises
-promises: $(if $(PROGRAMS_DIR),,core-programs) $(BIN)/devcluster $(BIN)/registry postgresql
-promises: opentofu ## Check the promises with generated histories for PROMISESTIME (10m); also SEED, WITHOUT, HISTORY and PROGRAMS_DIR
+promises: $(if $(PROGRAMS_DIR),$(if $(UPGRADE),core-programs),core-programs) $(BIN)/devcluster $(BIN)/registry postgresql
+promises: opentofu ## Check the promises with generated histories for PROMISESTIME (10m); also SEED, WITHOUT, HISTORY, STORE, UPGRADE and PROGRAMS_DIR
 	rm -rf $(BIN)/promises && mkdir $(BIN)/promises
 	@$(other-manifests); \
 	$(TEST_ENV) $(PROMISES_ENV) go test -tags=$(SLOW_TAGS) -vet=off -v -count=1 -timeout=0 -artifacts -outputdir=$(BIN)/promises \

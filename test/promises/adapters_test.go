@@ -86,7 +86,7 @@ func TestEveryDriverAndWayInHasAnAdapter(t *testing.T) {
 func TestHistoriesUseEveryVerbAndCombineEveryDriverWithEveryWay(t *testing.T) {
 	used := map[string]bool{"finish": true}
 	for seed := range uint64(1000) {
-		for _, s := range Generate(seed, Profile{Steps: 10}) {
+		for _, s := range Generate(seed, Profile{Steps: 10, Upgrade: true}) {
 			used[s.Verb], used[s.Verb+" "+s.Arg], used[s.Owner+" "+s.Arg] = true, true, true
 		}
 	}

@@ -154,7 +154,10 @@ func thing(u use) resource {
 }
 
 func thingFacts(u use, name string) oracle.Facts {
-	f := oracle.Facts{"ConfigMap/" + name: {"version": u.versionText()}, "Service/" + name: {}}
+	f := oracle.Facts{
+		"ConfigMap/" + name: {"version": u.versionText(), "label version": u.versionText(), "annotation version": u.versionText()},
+		"Service/" + name:   {},
+	}
 	if !u.has("hook") {
 		f["Secret/"+name+"-login"] = map[string]string{"token": u.site.token()}
 	}

@@ -16,6 +16,8 @@ type Profile struct {
 	// Calm leaves out the rough verbs, the bundled databases, and registrations after a change by hand or a failure. Adding to those
 	// does not change the history of a seed.
 	Calm bool
+	// Upgrade puts the step upgrade somewhere after the first items and settings.
+	Upgrade bool
 }
 
 // generator draws the steps of one history.
@@ -42,7 +44,7 @@ func Generate(seed uint64, p Profile) History {
 		g.ways, g.drivers = g.some(wayNames(), 2), g.some(driverNames(), 2)
 	}
 	for _, v := range verbs {
-		if p.Calm && v.rough {
+		if (p.Calm && v.rough) || v.name == "upgrade" {
 			continue
 		}
 		if (v.name == "edit" || v.name == "undelete" || g.IntN(4) > 0) && !slices.Contains(p.Without, v.name) {
@@ -50,10 +52,16 @@ func Generate(seed uint64, p Profile) History {
 		}
 	}
 	g.begin()
+	first := len(g.history)
 	for end, tries := len(g.history)+p.Steps, 0; len(g.history) < end && tries < 100*p.Steps; tries++ {
 		if v := g.nextVerb(); v.name != "cascade" || len(g.history) == end-1 { // It ends the history of its site.
 			g.step(v)
 		}
+	}
+
+	if p.Upgrade {
+		at := first + g.IntN(len(g.history)-first+1)
+		return slices.Insert(g.history, at, Step{Verb: "upgrade"})
 	}
 	return g.history
 }

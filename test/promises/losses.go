@@ -62,9 +62,8 @@ func (r *run) keepsVolume(name string) bool {
 // planNamespaceDeletion edits every item, because a release that changes nothing does not recreate what has held data.
 func planNamespaceDeletion(p place) bool {
 	s := p.site
-	retains := s.retain || s.any(func(o *owner) bool { return o.design.detach || o.design.any("retain") })
 	undescribed := s.any(func(o *owner) bool { return o.design.any("manual", "existing", "once") })
-	if retains || undescribed || s.hasFailure() || len(s.used) == 0 {
+	if undescribed || s.hasFailure() || len(s.used) == 0 {
 		return false
 	}
 
@@ -86,6 +85,7 @@ func (r *run) deleteNamespace(p place) {
 		for _, waiting := range r.waitingPlans(s) {
 			r.decide(waiting.Name)
 		}
+		r.detachRefused(s)
 
 		status, text, err := r.exchange(r.reader.Client.Transport, http.MethodGet, r.reader.Cluster+"/api/v1/namespaces/"+s.name, "")
 		r.check(err)
@@ -112,6 +112,18 @@ func (r *run) deleteNamespace(p place) {
 				r.place.owner, r.place.item = o, it
 				r.bringBack(r.place, Root, before)
 			}
+		}
+	}
+}
+
+// detachRefused sets the policy Retain on each DeploymentTemplate that may not delete a retained resource, as the manual advises.
+func (r *run) detachRefused(s *site) {
+	for _, o := range s.sortedOwners() {
+		w := r.watch(s, "deploymenttemplates", o.templateName())
+		if w != nil && !o.detaches && strings.Contains(toJSON(w.Status.Conditions), "DeletionRefused") {
+			o.design.detach = true
+			o.noteRequest()
+			r.setPolicy(o)
 		}
 	}
 }

@@ -31,7 +31,10 @@ func TestGeneratedHistoriesKeepThePromises(t *testing.T) {
 		t.Fatalf("invalid PROMISESTIME: %v", err)
 	}
 	patience, _ := time.ParseDuration(os.Getenv("RADIAL_PATIENCE")) // Without it, the default applies.
-	s, shorten := Start(t, Options{Terraform: true, EveryKind: true, Patience: patience}), os.Getenv("RADIAL_SHORTEN") != "0"
+	s := Start(t, Options{Terraform: true, EveryKind: true, Patience: patience, SQLite: os.Getenv("RADIAL_TEST_STORE") == "sqlite"})
+
+	upgrades := os.Getenv("RADIAL_UPGRADE") != ""
+	shorten := os.Getenv("RADIAL_SHORTEN") != "0" && !upgrades // An upgrade cannot be repeated.
 	defer s.LogCounts(t)
 	if file := os.Getenv("RADIAL_HISTORY"); file != "" {
 		text, err := os.ReadFile(file)
@@ -51,9 +54,9 @@ func TestGeneratedHistoriesKeepThePromises(t *testing.T) {
 	first, end := firstSeed(uint64(time.Now().Unix())*1000), time.Now().Add(duration)
 	defer s.LogMissingPairs(t)
 	t.Logf("the first seed is %d", first)
-	profile := Profile{Steps: 10, Without: strings.Fields(os.Getenv("RADIAL_WITHOUT"))}
 	inLanes(func(i int) bool { return i == 0 || time.Now().Before(end) }, func(i int) {
 		seed := first + uint64(i)
+		profile := Profile{Steps: 10, Without: strings.Fields(os.Getenv("RADIAL_WITHOUT")), Upgrade: upgrades && i < lanes}
 		s.Check(t, fmt.Sprint("SEED=", seed), Generate(seed, profile), shorten)
 	})
 }

@@ -154,8 +154,15 @@ func (s *Suite) Run(h History) Result {
 // runSteps carries out only the steps of a history, and abandons the sites that remain.
 func (s *Suite) runSteps(h History) Result {
 	r := s.newRun()
+	arrive := s.barrier.join()
+	defer arrive()
+
 	result := r.guard(func() {
 		for _, step := range h {
+			if step.Verb == "upgrade" {
+				arrive()
+				s.awaitUpgrade()
+			}
 			r.step(step)
 		}
 	})

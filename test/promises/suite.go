@@ -52,6 +52,8 @@ type Options struct {
 	Terraform bool
 	// EveryKind reads all kinds of the cluster after each request, which is slow. Otherwise only the search for leftovers does.
 	EveryKind bool
+	// SQLite is the store in place of PostgreSQL. It allows one replica.
+	SQLite bool
 	// Patience ends a wait that hangs. The default is [wait.Timeout].
 	Patience time.Duration
 }
@@ -77,7 +79,8 @@ type Suite struct {
 	// shortened has the failures whose histories were shortened, and exposed the sites in which a history has found a secret.
 	shortened, exposed sync.Map
 	// steps is held exclusively by a step that kills a program, so that the histories beside it do not depend on its timing.
-	steps sync.RWMutex
+	steps   sync.RWMutex
+	barrier upgradeBarrier
 	// disturbances counts the faults that are going on.
 	disturbances atomic.Int64
 	// mu guards counts and histories, which has the steps that were carried out.
@@ -101,7 +104,7 @@ func Start(t *testing.T, o Options) *Suite {
 		flags = append(flags, tofutest.ServerFlags(t)...)
 	}
 	s.Installation = replicated.Start(t, replicated.Options{
-		Dir: t.ArtifactDir(), Replicas: max(o.Replicas, 1), LogLevel: "info", Flags: flags,
+		Dir: t.ArtifactDir(), Replicas: max(o.Replicas, 1), LogLevel: "info", Flags: flags, SQLite: o.SQLite,
 		Env:      append([]string{"SSL_CERT_FILE=" + s.azure.CAFile(t), "AZURE_AUTHORITY_HOST=" + s.azure.URL + "/"}, o.Env...),
 		Programs: os.Getenv("RADIAL_PROGRAMS"), Manifests: os.Getenv("RADIAL_MANIFESTS"),
 	})

@@ -45,6 +45,7 @@ func init() {
 		{name: "tenants", plan: planTenants, do: func(*run, place) {}},
 		{name: "teams", rough: true, plan: planTeams, do: func(*run, place) {}},
 		{name: "finish", plan: always, do: (*run).finish},
+		{name: "upgrade", rough: true, plan: always, do: (*run).checkUpgrade},
 
 		{name: "add", scope: ofOwner, weight: 3, whileWaiting: true, plan: planAdd, do: (*run).add},
 		{name: "edit", scope: ofItem, weight: 3, whileWaiting: true, plan: planEdit, do: release},

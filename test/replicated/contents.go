@@ -21,8 +21,14 @@ func (i *Installation) Logs() (map[string]string, error) {
 	return logs, failures
 }
 
-// Dump returns the values of all tables of the store.
+// Dump returns the values of all tables of the store, or the bytes of SQLite's files.
 func (i *Installation) Dump(ctx context.Context) (string, error) {
+	if i.options.SQLite {
+		pages, err := os.ReadFile(i.Store)
+		log, _ := os.ReadFile(i.Store + "-wal") // It exists only while the store is open.
+		return string(pages) + string(log), err
+	}
+
 	conn, err := pgx.Connect(ctx, i.Store)
 	if err != nil {
 		return "", err

@@ -37,6 +37,8 @@ type Options struct {
 	Dir      string
 	Replicas int
 	LogLevel string
+	// SQLite keeps the store of a single replica in a file. The installation then has no Database and no Address.
+	SQLite bool
 	// Env and Flags are added to each server's.
 	Env, Flags []string
 	// Programs and Manifests are directories with those of another version. If they are empty, this tree's are used.
@@ -74,15 +76,15 @@ type Program struct {
 // Start runs an installation until the test ends.
 func Start(t *testing.T, o Options) *Installation {
 	t.Helper()
-	i := &Installation{options: o, Cluster: clustertest.Dedicated(t, 1)[0], Database: pgtest.Start(t)}
-	i.Admin, i.Address = kubernetes.NewForConfigOrDie(i.Cluster.Config), pgtest.NewAddress(t, i.Database)
+	i := &Installation{options: o, Cluster: clustertest.Dedicated(t, 1)[0]}
+	i.Admin = kubernetes.NewForConfigOrDie(i.Cluster.Config)
 	clustertest.WriteKubeconfig(t, i.File("kubeconfig"), i.Cluster.Config)
 	manifests := fs.FS(installation.Files)
 	if o.Manifests != "" {
 		manifests = os.DirFS(o.Manifests)
 	}
 	_, installErr := setup.Install(t.Context(), i.Cluster.Config, manifests)
-	store, storeErr := i.Database.CreateDatabase("radial")
+	store, storeErr := i.createStore(t)
 	listener, listenErr := net.Listen("tcp", "127.0.0.1:0")
 	if err := errors.Join(installErr, storeErr, listenErr, os.Mkdir(i.File("logs"), 0o700)); err != nil {
 		t.Fatal(err)
@@ -102,6 +104,35 @@ func Start(t *testing.T, o Options) *Installation {
 	}
 	i.StartController(t)
 	return i
+}
+
+// createStore returns the location of a new store.
+func (i *Installation) createStore(t *testing.T) (string, error) {
+	if i.options.SQLite {
+		return i.File("radial.db"), nil
+	}
+
+	i.Database = pgtest.Start(t)
+	i.Address = pgtest.NewAddress(t, i.Database)
+	return i.Database.CreateDatabase("radial")
+}
+
+// Upgrade applies this tree's manifests, and then replaces each server and the controller with this tree's.
+func (i *Installation) Upgrade(t *testing.T) {
+	t.Helper()
+	if _, err := setup.Install(t.Context(), i.Cluster.Config, installation.Files); err != nil {
+		t.Fatal(err)
+	}
+	i.options.Programs = ""
+
+	for _, old := range i.Replicas() {
+		old.Terminate()
+		i.AddReplica(t)
+		i.Remove(old)
+	}
+
+	i.Controller.Terminate()
+	i.StartController(t)
 }
 
 // File returns the path of a file in the installation's directory.
@@ -179,8 +210,13 @@ func (i *Installation) LaunchController(t *testing.T) {
 // AddReplica starts a server, which gets connections as soon as it is ready.
 func (i *Installation) AddReplica(t *testing.T) {
 	t.Helper()
+	store := i.Store
+	if !i.options.SQLite {
+		store = pgtest.URL(i.Address.DSN("radial"))
+	}
+
 	p := i.start(t, "server", i.options.Env, slices.Concat(i.options.Flags, []string{
-		"--listen", "127.0.0.1:0", "--store", pgtest.URL(i.Address.DSN("radial")), "--key-file", i.File("key"),
+		"--listen", "127.0.0.1:0", "--store", store, "--key-file", i.File("key"),
 		"--tls-self-made", i.File("tls"), "--kubeconfig", i.File(installation.ServerAccount),
 		"--controllers", "local=serviceAccount:" + installation.Namespace + "/" + installation.ControllerAccount,
 	})...)

@@ -53,7 +53,7 @@ func (r Reader) Discover(ctx context.Context) (Kinds, error) {
 	return found, nil
 }
 
-// readOthers adds the objects of the discovered kinds. Their content is all but their metadata and their status.
+// readOthers adds the objects of the discovered kinds. Their content is all but their status and their bookkeeping.
 func (r Reader) readOthers(ctx context.Context, s Snapshot, namespace string, public io.Writer) error {
 	for kind, path := range r.Others {
 		var list struct{ Items []map[string]json.RawMessage }
@@ -75,7 +75,7 @@ func (r Reader) readOthers(ctx context.Context, s Snapshot, namespace string, pu
 			delete(fields, "status")
 
 			o := s.describe(kind, m)
-			o.Content = fmt.Sprintf("%s", fields)
+			o.Content = fmt.Sprintf("%s %s", o.Fields, fields)
 			s.Objects[kind+"/"+m.Metadata.Name] = o
 		}
 	}

@@ -40,3 +40,20 @@ func TestLeftoverOfADiscoveredKindIsFound(t *testing.T) {
 	}
 	want(t, Leftovers(s, s.Keys(), nil, "the end"), "Cleanliness: RoleBinding/web remains after the end")
 }
+
+func TestLabelsAndAnnotationsCountUnlessTheyAreBookkeeping(t *testing.T) {
+	for key, counts := range map[string]bool{
+		"team": true, "helm.sh/resource-policy": true, "pv.kubernetes.io/bind-completed": false, "radapp.io/status": false,
+	} {
+		var plain, labeled, annotated manifest
+		labeled.Metadata.Labels = map[string]string{key: "a"}
+		annotated.Metadata.Annotations = map[string]string{key: "a"}
+
+		content := func(m manifest) string { return Snapshot{}.describe("PersistentVolumeClaim", m).Content }
+		for _, m := range []manifest{labeled, annotated} {
+			if changed := content(m) != content(plain); changed != counts {
+				t.Errorf("%+v changes the content: %t, want %t", m.Metadata, changed, counts)
+			}
+		}
+	}
+}

@@ -122,7 +122,7 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 		switch {
 		case got == want || p.Unknown.excuse(key) != "":
 		case got == "" && !existed && !observed(key):
-		case got == "" && want == Modified: // Snapshots leave out labels and annotations.
+		case got == "" && want == Modified: // Snapshots leave out some labels and annotations.
 		case got == "" && want == Deleted && !existed:
 		case got == "" && want == Created && !existed && slices.Contains(p.hooks, key):
 		case got == Created && want == "" && after.Objects[key].Derived:

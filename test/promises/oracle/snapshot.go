@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -22,7 +23,7 @@ type Object struct {
 	UID string
 	// Fields has the values that templates set, such as the keys of a Secret or the image of a Deployment.
 	Fields map[string]string
-	// Content changes with every write that a workload could notice.
+	// Content changes with every write that a workload could notice, and with the labels and annotations of users.
 	Content string
 	// Kept is set if an annotation or a tag, also that of a parent, asks Radial to leave the object.
 	Kept bool
@@ -184,6 +185,8 @@ func (s Snapshot) describe(kind string, m manifest) Object {
 		}
 		o.Fields[key] = text
 	}
+	o.addMetadata("label ", m.Metadata.Labels)
+	o.addMetadata("annotation ", m.Metadata.Annotations)
 	o.Content = fmt.Sprint(o.Fields, string(m.Spec))
 	switch kind {
 	case "Secret":
@@ -200,7 +203,7 @@ func (s Snapshot) describe(kind string, m manifest) Object {
 		var spec struct{ VolumeName string }
 		_ = json.Unmarshal(m.Spec, &spec) // The API server has validated it.
 		o.Volume = spec.VolumeName
-		o.Content = "" // Kubernetes fills in the spec when it binds the claim.
+		o.Content = fmt.Sprint(o.Fields) // Kubernetes fills in the spec when it binds the claim.
 		for _, owner := range m.Metadata.OwnerReferences {
 			_, exists := s.Objects[owner.Kind+"/"+owner.Name]
 			o.Derived = o.Derived || owner.Kind == "StatefulSet"
@@ -208,6 +211,18 @@ func (s Snapshot) describe(kind string, m manifest) Object {
 		}
 	}
 	return o
+}
+
+// bookkeeping matches the labels and annotations that Kubernetes and Radial write for themselves, at times of their own.
+var bookkeeping = regexp.MustCompile(`^([^/]+\.)?(kubernetes|radapp)\.io/`)
+
+// addMetadata adds labels or annotations to the fields.
+func (o Object) addMetadata(prefix string, values map[string]string) {
+	for key, value := range values {
+		if !bookkeeping.MatchString(key) {
+			o.Fields[prefix+key] = value
+		}
+	}
 }
 
 type container struct {

@@ -14,7 +14,7 @@ var name = context.resource.name
 var properties = context.resource.properties
 
 resource settings 'core/ConfigMap@v1' = {
-  metadata: { name: name }
+  metadata: { name: name, labels: { version: properties.version }, annotations: { version: properties.version } }
   data: { version: properties.version, note: note }
 }
 

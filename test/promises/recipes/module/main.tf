@@ -17,8 +17,10 @@ resource "random_password" "main" {
 
 resource "kubernetes_config_map_v1" "settings" {
   metadata {
-    name      = local.name
-    namespace = local.namespace
+    name        = local.name
+    namespace   = local.namespace
+    labels      = { version = local.properties.version }
+    annotations = { version = local.properties.version }
   }
   data = { version = local.properties.version, note = var.note }
 }

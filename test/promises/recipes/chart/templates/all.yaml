@@ -4,6 +4,8 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}{{ if has "broken" $properties.options }}_Broken{{ end }}
+  labels: {version: {{ quote $properties.version }}}
+  annotations: {version: {{ quote $properties.version }}}
 data:
   version: {{ quote $properties.version }}
   note: {{ quote .Values.note }}
