@@ -30,7 +30,7 @@ func (s *Suite) awaitUpgrade() {
 	})
 }
 
-// checkUpgrade checks that the upgrade has changed nothing, that the plans from before it can be approved, and that every owner can release.
+// checkUpgrade checks that the upgrade has changed nothing, that earlier plans can be approved, and that every owner can release.
 func (r *run) checkUpgrade(p place) {
 	for _, s := range []*site{r.sites["a"], r.sites["b"]} {
 		if !s.exists {

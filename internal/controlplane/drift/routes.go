@@ -42,7 +42,10 @@ func (s API) Routes(add auth.AddRoute) {
 // driftShower returns the function that limits a report to what the request's caller may see. The values of fields need the
 // right to inspect their objects.
 func (s API) driftShower(ctx context.Context) func(core.ID, wire.DriftReport) (wire.DriftReport, bool) {
-	reads, inspects, rights := auth.Viewer(ctx), auth.May(ctx, auth.Inspect), s.RightsOf(ctx)
+	reads := auth.Viewer(ctx)
+	inspects := auth.May(ctx, auth.Inspect)
+	rights := s.RightsOf(ctx)
+
 	return func(id core.ID, r wire.DriftReport) (wire.DriftReport, bool) {
 		if !reads(id) {
 			return wire.DriftReport{}, false

@@ -137,7 +137,8 @@ func (s *Service) checkAcceptable(ctx context.Context, c admission.Pending) erro
 func (s *Service) PreviewPending(ctx context.Context, p *preview.Prediction, changes ...admission.Pending) (v Preview, err error) {
 	var parents []core.ID
 	for _, c := range changes {
-		if p.Add(preview.RowOf(c)); c.Write == nil {
+		p.Add(preview.RowOf(c))
+		if c.Write == nil {
 			continue
 		}
 		for _, parent := range c.Write.Parents {

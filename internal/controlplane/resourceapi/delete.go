@@ -65,8 +65,13 @@ func (s *API) hasDeletingDependents(ctx context.Context, id core.ID, depth int) 
 	dependents, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: id, Limit: resource.MaxListedDependents})
 	return err == nil && slices.ContainsFunc(dependents.IDs, func(dependent core.ID) bool {
 		_, live, err := s.Store.Get(ctx, dependent)
-		return core.IsCode(err, core.CodeNotFound) || live != nil && live.Kind == core.KindDelete ||
-			depth > 1 && s.Provider.RefusesDeleteInUse(dependent.Type()) && s.hasDeletingDependents(ctx, dependent, depth-1)
+		gone := core.IsCode(err, core.CodeNotFound)
+		deleting := live != nil && live.Kind == core.KindDelete
+		if gone || deleting {
+			return true
+		}
+
+		return depth > 1 && s.Provider.RefusesDeleteInUse(dependent.Type()) && s.hasDeletingDependents(ctx, dependent, depth-1)
 	})
 }
 

@@ -36,7 +36,8 @@ func (s API) watchGraph(w http.ResponseWriter, r *armhttp.Request) error {
 	if text := r.Query("root"); text != "" {
 		id, err := core.ParseID(text)
 		kind, _ := s.Types.Canonical(id.Type())
-		if err != nil || !id.IsResource() || !core.IsApplication(kind) && !core.IsEnvironment(kind) {
+		hasGraph := core.IsApplication(kind) || core.IsEnvironment(kind)
+		if err != nil || !id.IsResource() || !hasGraph {
 			return core.Errorf(core.CodeBadRequest, "invalid value %.80q for root: must be the id of an application or an environment", text).
 				WithTarget("root")
 		}
