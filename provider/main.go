@@ -13,10 +13,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/platform/config"
 	"github.com/radial-project/radial/internal/platform/kube"
 	"github.com/radial-project/radial/internal/platform/kubeconfig"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // Connect creates the Cloud from validated settings. ctx is cancelled on shutdown.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // Error messages from clouds appear in statuses and logs. Package redact removes known secrets from them, and

@@ -134,7 +134,7 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 	for name, rule := range map[string]struct{ packages, forbidden, except []string }{
 		"pure packages do no I/O": {
 			packages: []string{
-				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/core/redact",
+				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/runtime/redact",
 				"internal/text/document", "internal/core/workload", "internal/engine/template", "internal/controlplane/graph", "internal/cli/adopt",
 			},
 			forbidden: []string{"os", "net", "database/sql"},

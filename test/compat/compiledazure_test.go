@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/testenv/armtest"
 	"github.com/radial-project/radial/internal/testenv/cloudauthtest"
 	"github.com/radial-project/radial/recipes"

@@ -13,11 +13,14 @@ var repository = os.DirFS("../..")
 
 // withoutAdapter has the parts of the product that need no adapter, each with the reason.
 var withoutAdapter = map[string]string{
-	"internal/engine/extension/contract": "It is the protocol of third parties' extensions, which keep their own promises.",
-	"internal/engine/extension/local":    "It starts such an extension.",
-	"internal/engine/extension/remote":   "It calls such an extension.",
-	"internal/engine/extension/registry": "It finds extensions, and creates nothing.",
-	"DeploymentResource":                 "It only shows a resource of a DeploymentTemplate.",
+	"internal/engine/extension/contract":  "It is the protocol of third parties' extensions, which keep their own promises.",
+	"internal/engine/extension/local":     "It starts such an extension.",
+	"internal/engine/extension/remote":    "It calls such an extension.",
+	"internal/engine/extension/registry":  "It finds extensions, and creates nothing.",
+	"internal/engine/extension/azureid":   "It parses ids, and creates nothing.",
+	"internal/engine/extension/cloudauth": "It describes the sign-in to a cloud, and creates nothing.",
+	"internal/engine/recipe/imagebuild":   "It builds images for a driver, and deletes nothing.",
+	"DeploymentResource":                  "It only shows a resource of a DeploymentTemplate.",
 }
 
 // productParts returns the drivers and the ways in that the source tree has.

@@ -57,7 +57,7 @@
   only: [hand, check, repair]
 
 - name: preview-omits-an-update
-  file: internal/controlplane/whatif/effects.go
+  file: internal/controlplane/preview/effects.go
   old: case o.Action != string(change.None)
   new: case o.Action != string(change.None) && !(BROKEN && o.Action == string(change.Update))
   failure: "Truth: .* was modified, but the (preview|approved plan) said unchanged"

@@ -12,9 +12,9 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/diagnose"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // literals are the texts in the containers of a workload that a resource has created, by where they are.

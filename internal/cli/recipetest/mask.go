@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // minEmbeddedLength is the length from which a secret is also masked inside other text. Shorter ones occur by chance.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/pmezard/go-difflib/difflib"
 
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/platform/atomicfile"
+	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/text/document"
 )
 

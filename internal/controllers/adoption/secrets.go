@@ -20,7 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // A connection Secret is immutable and named by a hash of its content, so that an old revision, or a rollback

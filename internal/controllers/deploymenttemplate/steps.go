@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/controllers/flux"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // pass is the state of one reconcile.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/engine/signin"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 var _ cloudauth.Broker = (*Service)(nil)

@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 )
 
 // EnvironmentAnnotation holds the ID of the environment whose cloud identity the ServiceAccount is.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 func TestReportHidesWhatWasSetByHandIfItMayBeASecret(t *testing.T) {

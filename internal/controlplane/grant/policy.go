@@ -8,7 +8,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
-	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 )
 
 // Policy is what the owner of an environment has decided about grants. The zero value allows nothing.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // Format returns the nodes of root in the format "mermaid" or "dot", or else as text.

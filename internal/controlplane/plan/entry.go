@@ -7,8 +7,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // entry is a change as a plan stores and shows it. Every release compares its previews with the entries that others have saved, so

@@ -9,8 +9,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // Effects returns what follows from the write or deletion of a resource, in the form of [arm.ResourceDiff].Effects.

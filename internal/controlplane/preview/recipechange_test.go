@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"reflect"
 	"strconv"
-
-	"github.com/radial-project/radial/internal/core/redact"
 )
 
 // Level says how a value is treated.
@@ -129,7 +127,7 @@ func (t Tree) Replace(v any, f func(part any) any) any {
 }
 
 // Placeholder stands for a hidden field in an object that is shown in part. It is not null, which is a value with a meaning of its own.
-const Placeholder = redact.Mark
+const Placeholder = "[secret]"
 
 // Show returns a value as its readers get it: with a [Placeholder] for each hidden field, or nil if nothing of it is public.
 func (t Tree) Show(v any) any {

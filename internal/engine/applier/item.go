@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extensionid"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // Producer supplies what the applier cannot know about an item. A resource of a template evaluates it on demand.

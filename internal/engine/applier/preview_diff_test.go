@@ -3,7 +3,7 @@ package applier
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 func TestSecretDataIsRedactedWholeWhenItContainsAKnownSecret(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extensionid"
+	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 

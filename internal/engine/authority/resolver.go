@@ -3,8 +3,8 @@ package authority
 import (
 	"context"
 
-	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 )
 
 // None allows nothing.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/engine/applier"
-	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 	"github.com/radial-project/radial/internal/engine/template"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/engine/applier"
-	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // EventText formats an event as one human-readable line.

@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/template"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // isStaleRefusal reports whether the error of a dry run comes from the rules or locks of a stored environment that the

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 const secretParameters = `"parameters":{"pw":{"type":"securestring","defaultValue":"canary-password"},

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // maxCloudFacts limits the entries of [arm.Explanation.Cloud].

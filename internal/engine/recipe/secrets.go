@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // registerPublic names the parts of a context that are no secrets, even if a weak secret equals one of them.

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
-	"github.com/radial-project/radial/internal/engine/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // dockerConfigKey is the key of a Kubernetes image pull Secret.

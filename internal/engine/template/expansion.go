@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // SecretReference identifies a secret in a key vault. Its JSON is that of a parameter's "reference". As the value of a parameter,

@@ -7,7 +7,7 @@ import (
 	"io"
 	"log/slog"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // Environment sets the flags that were not on the command line from the variables <prefix><FLAG>, with _ for -.

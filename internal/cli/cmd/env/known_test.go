@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 )
 
 func TestNewContradictionNeedsAConfirmationInATerminal(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // This file compares the body of a request with a live resource, which also has read-only and default values, lacks

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // This file handles the children that are also items of a list in their parent. Azure deletes those that a PUT of the parent lacks,

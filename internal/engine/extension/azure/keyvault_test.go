@@ -6,7 +6,7 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 
-	"github.com/radial-project/radial/internal/engine/cloudauth"
+	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 )
 
 func TestTokensGoOnlyToTheVaultsOwnAddress(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core/deletion"
-	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // This file applies the protection, replacement or change of owner of a parent to its children, most of which have no tags of their own.

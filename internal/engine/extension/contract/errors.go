@@ -10,8 +10,8 @@ import (
 
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // The contract defines no codes for a missing resource or a wrong target. These are the codes that existing

@@ -14,8 +14,8 @@ import (
 
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // Transport sends calls to an extension. It returns an [*sdk.Error] if the extension rejects a call, and a

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // faultyTarget is a target for [faultyExtension] over one transport.

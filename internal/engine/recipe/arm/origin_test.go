@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // The template gets its secret through the expression SECRET. The values in lower case do not depend on it.

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/core/secrecy"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 func TestValuesAreSecretsByTheirNames(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/core/redact"
+	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 )
 

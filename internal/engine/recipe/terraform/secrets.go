@@ -9,8 +9,8 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core/redact"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
+	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/engine/azureid"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // These limit the number and the length of the IDs that [Content.CloudResources] returns.

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/azureid"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // Attach returns a scope with the identities of a source, if its target may sign in to a cloud. Those are the targets of

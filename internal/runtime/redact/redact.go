@@ -18,12 +18,13 @@ import (
 	"unicode"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
 // Mark is the replacement for a redacted secret.
-const Mark = "[secret]"
+const Mark = secrecy.Placeholder
 
 const (
 	// minUnquotedLength is the length below which a value is redacted only inside quotes, because it would
