@@ -197,30 +197,27 @@ func (s *Service) checkChildren(ctx context.Context, parent string) (running boo
 	var failed store.Dependents
 	var details []core.Error
 	q := store.OperationQuery{Parent: parent, Limit: scanPageSize}
-	for {
-		page, err := s.Store.Operations(ctx, q)
+	for op, err := range store.AllOperations(ctx, s.Store, q) {
 		if err != nil {
 			return false, err
 		}
-		for _, op := range page.Operations {
-			if !op.State.Terminal() {
-				return true, nil
-			}
-			if op.State != core.StateFailed && op.State != core.StateCanceled {
-				continue
-			}
-			if failed.Count++; failed.Count <= resource.MaxListedDependents {
-				failed.IDs = append(failed.IDs, op.ResourceID)
-				if op.Error != nil {
-					details = append(details, *op.Error)
-				}
+
+		if !op.State.Terminal() {
+			return true, nil
+		}
+		if op.State != core.StateFailed && op.State != core.StateCanceled {
+			continue
+		}
+
+		failed.Count++
+		if failed.Count <= resource.MaxListedDependents {
+			failed.IDs = append(failed.IDs, op.ResourceID)
+			if op.Error != nil {
+				details = append(details, *op.Error)
 			}
 		}
-		if page.Next == "" {
-			break
-		}
-		q.After = page.Next
 	}
+
 	if failed.Count == 0 {
 		return false, nil
 	}

@@ -119,30 +119,27 @@ func (s *Manifests) validateStoredResources(ctx context.Context, current, next *
 	var invalid store.Dependents
 	var details []core.Error
 	q := store.Query{Scope: armhttp.LocalPlane, Type: next.Type, Limit: scanPageSize}
-	for {
-		page, err := s.Store.List(ctx, q)
+	for r, err := range store.All(ctx, s.Store, q) {
 		if err != nil {
 			return err
 		}
-		for _, r := range page.Resources {
-			if !strings.EqualFold(r.APIVersion, next.APIVersion) {
-				continue
-			}
-			err := s.Provider.CheckCompatible(r, current, next)
-			if err == nil {
-				continue
-			}
-			if invalid.Count++; invalid.Count > resource.MaxListedDependents {
-				continue
-			}
-			invalid.IDs = append(invalid.IDs, r.ID)
-			details = append(details, *core.AsError(err).WithTarget(r.ID.String()))
+
+		if !strings.EqualFold(r.APIVersion, next.APIVersion) {
+			continue
 		}
-		if page.Next == "" {
-			break
+		err := s.Provider.CheckCompatible(r, current, next)
+		if err == nil {
+			continue
 		}
-		q.After = page.Next
+
+		invalid.Count++
+		if invalid.Count > resource.MaxListedDependents {
+			continue
+		}
+		invalid.IDs = append(invalid.IDs, r.ID)
+		details = append(details, *core.AsError(err).WithTarget(r.ID.String()))
 	}
+
 	if invalid.Count == 0 {
 		return nil
 	}

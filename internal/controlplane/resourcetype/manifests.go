@@ -38,12 +38,12 @@ type Options struct {
 // Manifests edits the stored manifests and keeps this process's type registry in sync with them.
 type Manifests struct {
 	Options
+	// registry updates Types in place. It takes mu for that, so a holder of mu must not use it.
+	registry *changefeed.Cache[*manifest.Registry]
+
 	mu sync.Mutex
 	// loaded holds the stored manifests, keyed by lower-case namespace.
 	loaded map[string]loadedManifest
-	// changes holds the changes that are not loaded yet. stale means that some were lost, or that their load failed.
-	changes *changefeed.Subscription
-	stale   bool
 }
 
 // loadedManifest is the result of reading a stored manifest.
@@ -58,52 +58,54 @@ var manifestSeed = maphash.MakeSeed()
 
 // Load adds the stored manifests to the registry.
 func Load(ctx context.Context, o Options) (*Manifests, error) {
-	s := &Manifests{Options: o, loaded: map[string]loadedManifest{}, changes: o.Feed.Subscribe(0)}
-	_, err := s.loadTypes(ctx)
-	return s, err
+	s := &Manifests{Options: o, loaded: map[string]loadedManifest{}}
+	s.registry = changefeed.NewCache(o.Feed, changefeed.Source[*manifest.Registry]{
+		Concerns: func(c store.Change) bool { return c.Kind == store.ChangeManifests },
+		Load:     func(ctx context.Context) (*manifest.Registry, error) { return s.updateRegistry(ctx, s.Types, nil) },
+		Update:   s.updateRegistry,
+	})
+	return s, s.Sync(ctx)
 }
 
 // Watch reloads the registered types whenever any process changes them, until ctx is done.
 func (s *Manifests) Watch(ctx context.Context) {
 	changed, stop := s.Feed.Watch(store.ChangeManifests, "")
 	defer stop()
-	var retry <-chan time.Time
+
 	for {
+		var retry <-chan time.Time
+		if err := s.Sync(ctx); err != nil && ctx.Err() == nil {
+			s.Log.Warn("failed to reload the registered types", "error", err.Error())
+			retry = time.After(time.Second)
+		}
+
 		select {
 		case <-ctx.Done():
 			return
 		case <-changed:
 		case <-retry:
 		}
-		retry = nil
-		if err := s.Sync(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("failed to reload the registered types", "error", err.Error())
-			retry = time.After(time.Second)
-		}
 	}
 }
 
-// Sync reloads the registered types whose changes the feed has published since the last call.
+// Sync reloads the registered types that are known to have changed since the last call.
 func (s *Manifests) Sync(ctx context.Context) error {
+	_, err := s.registry.Get(ctx)
+	return err
+}
+
+// updateRegistry reloads the types of some resource providers, or of all if none is given.
+func (s *Manifests) updateRegistry(ctx context.Context, types *manifest.Registry, providers []core.ID) (*manifest.Registry, error) {
+	var namespaces []string
+	for _, provider := range providers {
+		namespaces = append(namespaces, provider.Name())
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	done, cancel := context.WithCancel(ctx)
-	cancel()
-	batch, _ := s.changes.Next(done) // The batch is empty if nothing has changed.
-	var namespaces []string
-	for _, c := range batch.Changes {
-		if c.Kind == store.ChangeManifests && !slices.Contains(namespaces, c.ID.Name()) {
-			namespaces = append(namespaces, c.ID.Name())
-		}
-	}
-	if s.stale || batch.Reset {
-		namespaces = nil // All are loaded.
-	} else if namespaces == nil {
-		return nil
-	}
+
 	_, err := s.loadTypes(ctx, namespaces...)
-	s.stale = err != nil
-	return err
+	return types, err
 }
 
 // loadTypes makes the registry match the stored manifests of some namespaces, or of all if none is given, and returns
