@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
-	"github.com/radial-project/radial/internal/controlplane/inspect"
+	"github.com/radial-project/radial/internal/controlplane/freetext"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -49,7 +49,7 @@ func maySetSecret(d extension.Difference) bool {
 	if strings.EqualFold(name, "key") { // On its own, it is the name of a label or of an entry.
 		name = ""
 	}
-	return d.Actual != nil && (inspect.HasFreeText(d.Path, d.Actual) || !secrecy.Guess{Named: secrecy.Hidden}.Value(name, d.Actual).IsPublic())
+	return d.Actual != nil && (freetext.At(d.Path, d.Actual) || !secrecy.Guess{Named: secrecy.Hidden}.Value(name, d.Actual).IsPublic())
 }
 
 func jsonText(v any) string {

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/freetext"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -155,6 +156,6 @@ func (s *Service) YAML(ctx context.Context, resource, object core.ID) (arm.Objec
 	if err != nil {
 		return arm.ObjectYAML{}, err
 	}
-	text, err := document.MarshalYAML(withoutSecrets(live))
+	text, err := document.MarshalYAML(freetext.Hide(live))
 	return arm.ObjectYAML{YAML: string(text)}, err
 }

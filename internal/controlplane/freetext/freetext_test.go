@@ -1,4 +1,4 @@
-package inspect
+package freetext
 
 import (
 	"strings"
@@ -33,7 +33,7 @@ func TestYAMLHasNoValueThatMayBeASecret(t *testing.T) {
 		if err := yaml.Unmarshal([]byte(text), &o.Object); err != nil {
 			t.Fatal(err)
 		}
-		raw, err := document.MarshalYAML(withoutSecrets(&o))
+		raw, err := document.MarshalYAML(Hide(&o))
 		if got := string(raw); err != nil || strings.Contains(got, "SECRET") || strings.Contains(got, "31337") ||
 			strings.Contains(got, "last-applied") || strings.Count(got, "SHOWN") != strings.Count(text, "SHOWN") {
 			t.Errorf("got %v and:\n%s\nwant every SHOWN and no secret", err, got)

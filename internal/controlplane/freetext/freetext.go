@@ -1,4 +1,5 @@
-package inspect
+// Package freetext finds and hides the values of a Kubernetes object that its author chooses freely, and that may thus be secrets.
+package freetext
 
 import (
 	"reflect"
@@ -34,13 +35,13 @@ var (
 	// plainAnnotations are the prefixes of the annotations that hold no secret. Others may have a copy of the whole object.
 	plainAnnotations = []string{
 		"deployment.kubernetes.io/", "meta.helm.sh/", "pv.kubernetes.io/", "volume.kubernetes.io/", "kubectl.kubernetes.io/restartedAt",
-		defaultContainerAnnotation, radapp.AnnotationOwner, radapp.AnnotationEnabled, radapp.AnnotationApplication,
+		"kubectl.kubernetes.io/default-container", radapp.AnnotationOwner, radapp.AnnotationEnabled, radapp.AnnotationApplication,
 		radapp.AnnotationEnvironment, radapp.AnnotationContainers, radapp.AnnotationReadyCondition,
 	}
 )
 
-// withoutSecrets returns the fields of an object with every value hidden that may be a secret. It changes the object.
-func withoutSecrets(o *unstructured.Unstructured) map[string]any {
+// Hide returns the fields of an object with every value hidden that may be a secret. It changes the object.
+func Hide(o *unstructured.Unstructured) map[string]any {
 	gk := o.GroupVersionKind().GroupKind()
 	known := workload.KindOf(gk.Group, gk.Kind) != nil || slices.Contains(knownKinds, gk.String())
 	unstructured.RemoveNestedField(o.Object, "metadata", "managedFields")
@@ -54,8 +55,8 @@ func withoutSecrets(o *unstructured.Unstructured) map[string]any {
 	return o.Object
 }
 
-// HasFreeText reports whether the value at a JSON pointer of an object is or has free text, such as the value of a variable.
-func HasFreeText(pointer string, value any) bool {
+// At reports whether the value at a JSON pointer of an object is or has free text, such as the value of a variable.
+func At(pointer string, value any) bool {
 	for _, name := range slices.Backward(strings.Split(pointer, "/")[1:]) {
 		value = map[string]any{pointerEscapes.Replace(name): value}
 	}
