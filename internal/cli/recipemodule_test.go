@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
+	"github.com/radial-project/radial/internal/cli/recipesource"
 )
 
 func TestModuleAddressIsCheckedBeforeItIsRegistered(t *testing.T) {
@@ -13,7 +13,7 @@ func TestModuleAddressIsCheckedBeforeItIsRegistered(t *testing.T) {
 		dir: "file://" + dir, ".": "file:///", "acme/redis/kubernetes": "acme/redis/kubernetes", "./missing": "not a directory",
 		"registry.example.com/redis:1": "oci://", "git::https://user:hunter2@example.com/redis": "contains a password",
 	} {
-		got, err := recipe.RegisteredPath("terraform", path)
+		got, err := recipesource.RegisteredPath("terraform", path)
 		if err != nil {
 			got = err.Error()
 		}

@@ -2,10 +2,13 @@ package cmdutil
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -119,4 +122,24 @@ func CompletePacks(ctx context.Context, r CompletionRequest) ([]string, error) {
 func CompleteClusters(ctx context.Context, r CompletionRequest) ([]string, error) {
 	return FromServer(r, func(cp *ControlPlane) ([]arm.Cluster, error) { return cp.API.Clusters(ctx) },
 		func(c arm.Cluster) string { return c.Name })
+}
+
+// CompleteOperations completes the latest operations.
+func CompleteOperations(ctx context.Context, r CompletionRequest) ([]string, error) {
+	return OperationCandidates(ctx, r, client.OperationQuery{}, nil)
+}
+
+// OperationCandidates describes the latest operations of a query. omit, if not nil, leaves some out.
+func OperationCandidates(
+	ctx context.Context, r CompletionRequest, query client.OperationQuery, omit func(arm.Operation) bool,
+) ([]string, error) {
+	if query.Limit = 50; r.Word != "" {
+		query.Limit = MaxCompletions
+	}
+	return FromServer(r, func(cp *ControlPlane) ([]arm.Operation, error) {
+		all, err := cp.API.Operations(ctx, query)
+		return slices.DeleteFunc(all, func(op arm.Operation) bool { return omit != nil && omit(op) }), err
+	}, func(op arm.Operation) string {
+		return op.Name + "\t" + op.Verb + " " + ui.NameFromID(op.ResourceID) + ": " + op.Status
+	})
 }

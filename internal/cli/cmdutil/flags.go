@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -95,4 +96,23 @@ func (f *Factory) EnvironmentFlag(c *cobra.Command, environment *string, usage s
 func (f *Factory) ApplicationFlag(c *cobra.Command, application *string, usage string) {
 	c.Flags().StringVarP(application, "application", "a", "", usage)
 	f.CompleteFlag(c, "application", CompleteKind(resolve.Application))
+}
+
+// optionalBool is the value of a boolean flag that leaves its setting nil unless it is given.
+type optionalBool struct{ setting **bool }
+
+func (b optionalBool) Type() string { return "bool" }
+
+func (b optionalBool) String() string { return strconv.FormatBool(*b.setting != nil && **b.setting) }
+
+func (b optionalBool) Set(text string) error {
+	value, err := strconv.ParseBool(text)
+	*b.setting = &value
+	return err
+}
+
+// ConnectionSecretsFlag adds the flag with which a registration asks for the secret values of connections.
+func ConnectionSecretsFlag(c *cobra.Command, setting **bool) {
+	c.Flags().VarPF(optionalBool{setting}, "connection-secrets", "",
+		"give the recipe the secret values of connections, not only references; the same source keeps its setting").NoOptDefVal = "true"
 }

@@ -88,3 +88,47 @@ func FromProjectAPI[T any](ctx context.Context, r CompletionRequest, path string
 		return page.Value, err
 	}, func(item T) string { return ui.NameOf(item) })
 }
+
+// CompleteOrganizations completes the user's organizations.
+func CompleteOrganizations(ctx context.Context, r CompletionRequest) ([]string, error) {
+	return FromProjectAPI[arm.Organization](ctx, r, "/organizations")
+}
+
+// ProjectFlag adds --project. Before the command runs, it validates the project name and the first argument, if
+// any. noun describes that argument in errors.
+func ProjectFlag(f *Factory, c *cobra.Command, project *string, noun string) {
+	c.Flags().StringVarP(project, "project", "p", "", "`project` to use (default: $RADIAL_PROJECT)")
+	f.CompleteFlag(c, "project", CompleteProjects)
+	c.PreRunE = func(_ *cobra.Command, args []string) error {
+		if *project = cmp.Or(*project, f.Getenv("RADIAL_PROJECT")); *project == "" {
+			return exit.Usagef("a project is required: set --project or RADIAL_PROJECT")
+		}
+		if err := ValidateName("project", *project); err != nil || len(args) == 0 {
+			return err
+		}
+		return ValidateName(noun, args[0])
+	}
+}
+
+// CompleteProjects completes the user's projects.
+func CompleteProjects(ctx context.Context, r CompletionRequest) ([]string, error) {
+	return FromProjectAPI[arm.Project](ctx, r, "/projects")
+}
+
+// SelectedProject returns the project of a command line that is being completed.
+func SelectedProject(r CompletionRequest) (string, error) {
+	project := cmp.Or(r.Flag("project"), r.Getenv("RADIAL_PROJECT"))
+	return project, ValidateName("project", project)
+}
+
+// ServicePath returns the path of a service in the API.
+func ServicePath(project, name string) string { return "/services/" + project + "/" + name }
+
+// CompleteServices completes the services of the selected project.
+func CompleteServices(ctx context.Context, r CompletionRequest) ([]string, error) {
+	project, err := SelectedProject(r)
+	if err != nil {
+		return nil, err
+	}
+	return FromProjectAPI[arm.Service](ctx, r, "/services/"+project)
+}

@@ -14,8 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/cli/cmd/projects"
-	"github.com/radial-project/radial/internal/cli/cmd/wait"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -47,12 +45,12 @@ type Selector struct {
 // AddFlags adds the flags and completes the first argument. projectShorthand is the letter of --project, if it has one.
 func (o *Selector) AddFlags(f *cmdutil.Factory, c *cobra.Command, projectShorthand string) {
 	o.Cluster.Development, o.ReadOnly = true, true
-	c.ValidArgsFunction = f.CompleteArgs(wait.CompleteTargets(&o.Cluster, "pod", "service"))
+	c.ValidArgsFunction = f.CompleteArgs(CompleteTargets(&o.Cluster, "pod", "service"))
 	o.Cluster.Add(f, c)
 	o.Cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
 	f.FilterFlags(c, &o.Filter)
 	c.Flags().StringVarP(&o.project, "project", projectShorthand, "", "`project` of a service (default: $RADIAL_PROJECT)")
-	f.CompleteFlag(c, "project", projects.Complete)
+	f.CompleteFlag(c, "project", cmdutil.CompleteProjects)
 }
 
 // Find returns the id of what the arguments name. An object in the selected cluster has an id without a cluster name. In developer

@@ -74,3 +74,9 @@ func containsWord(text, name string) bool {
 
 // OneLine replaces each run of white space with one space.
 func OneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
+
+// FirstLine returns the first line of a text that is not blank.
+func FirstLine(s string) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(s), "\n")
+	return line
+}

@@ -65,6 +65,10 @@ func NameOf(object any) string {
 		return v.Name
 	case arm.Organization:
 		return v.ID
+	case arm.Project:
+		return v.ID
+	case arm.Service:
+		return v.Name
 	case arm.Member:
 		return v.Principal
 	case arm.ProjectSecret:

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -101,10 +101,10 @@ func withProperty(path ...string) func(*installation) string {
 // recipeOfKind finds an environment or a recipe pack with a recipe of one of the kinds.
 func recipeOfKind(kinds ...string) func(*installation) string {
 	return anyResource(func(r arm.Resource) bool {
-		registered := recipe.Registrations(&r)
+		registered := recipeset.Registrations(&r)
 		if hasType(r, resolve.PackType) {
-			registered = recipe.PackRecipes(resolve.Resource{Resource: &r})
+			registered = recipeset.PackRecipes(resolve.Resource{Resource: &r})
 		}
-		return slices.ContainsFunc(registered, func(one recipe.Registered) bool { return slices.Contains(kinds, strings.ToLower(one.Kind)) })
+		return slices.ContainsFunc(registered, func(one recipeset.Registered) bool { return slices.Contains(kinds, strings.ToLower(one.Kind)) })
 	})
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/graph"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -26,7 +25,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	}
 	group := f.PersistentGroupFlag(c, "resource group (default: all groups)")
 	c.AddCommand(applicationList(f, group), applicationDelete(f, group))
-	cmdutil.AddAliases(c, applicationShow(f, group), graph.NewApplicationCommand(f, group))
+	cmdutil.AddAliases(c, applicationShow(f, group), applicationGraph(f, group))
 	return c
 }
 

@@ -15,8 +15,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/await"
 	"github.com/radial-project/radial/internal/cli/backups"
-	"github.com/radial-project/radial/internal/cli/cmd/wait"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -205,7 +205,7 @@ func (o *restoreOptions) createRecipe(ctx context.Context, _ *cmdutil.ControlPla
 	o.factory.Term.PrintLine(fmt.Sprintf("Created the Recipe %s/%s.", owner.Namespace, name))
 	inNamespace := o.kubernetes
 	inNamespace.Namespace = owner.Namespace
-	if err := wait.ForRecipe(ctx, o.factory, &inNamespace, name); err != nil {
+	if err := await.Recipe(ctx, o.factory, &inNamespace, name); err != nil {
 		return core.ID{}, notProvisioned(name, err)
 	}
 	if recipe, err = recipes.Get(ctx, name, metav1.GetOptions{}); err != nil {

@@ -46,7 +46,7 @@ func listCommand(f *cmdutil.Factory) *cobra.Command {
 				}
 				for _, credential := range found {
 					p := credential.Properties
-					t.Add(cloud, credential.Name, p.Kind, principal(p), strings.Join(environments(p), ","), p.TenantID, p.Audience)
+					t.Add(cloud, credential.Name, p.Kind, ui.CredentialPrincipal(p), strings.Join(environments(p), ","), p.TenantID, p.Audience)
 				}
 				all = append(all, found...)
 			}
@@ -128,11 +128,6 @@ func checkName(name string) error {
 	return nil
 }
 
-// principal returns the name of what a credential signs in as.
-func principal(p arm.CredentialProperties) string {
-	return cmp.Or(p.ClientID, p.RoleARN, p.AccessKeyID, p.ServiceAccount, p.Provider)
-}
-
 func environmentName(id string) string { return ui.GroupFromID(id) + "/" + ui.NameFromID(id) }
 
 func environments(p arm.CredentialProperties) (names []string) {
@@ -145,7 +140,7 @@ func environments(p arm.CredentialProperties) (names []string) {
 // show prints a credential below a message, which may be empty.
 func show(f *cmdutil.Factory, c arm.Credential, message string) error {
 	p := c.Properties
-	text := ui.Fields("Name", c.Name, "Cloud", p.Cloud, "Kind", p.Kind, "Identity", principal(p), "Tenant", p.TenantID,
+	text := ui.Fields("Name", c.Name, "Cloud", p.Cloud, "Kind", p.Kind, "Identity", ui.CredentialPrincipal(p), "Tenant", p.TenantID,
 		"Provider", p.Provider, "Issuer", p.Issuer, "Audience", p.Audience)
 	t := ui.NewTable("ENVIRONMENT", "TEMPLATES OF")
 	if p.Audience != "" {
@@ -167,17 +162,4 @@ func show(f *cmdutil.Factory, c arm.Credential, message string) error {
 		grants += " -e ENVIRONMENT"
 	}
 	return f.Term.Show(ui.View{Data: c, Text: strings.TrimSpace(message + "\n\n" + strings.TrimRight(text, "\n") + "\n\n" + grants)})
-}
-
-// DescribeIdentity returns the lines with which radial env show lists the credentials of an environment, or "" if it has none.
-func DescribeIdentity(identity arm.CloudIdentity) (text string) {
-	for _, c := range identity.Credentials {
-		p := c.Properties
-		pairs := []string{"Credential", fmt.Sprintf("%s (%s)", c.Name, p.Kind), "Identity", principal(p)}
-		if p.Audience != "" {
-			pairs = append(pairs, "Issuer", p.Issuer, "Subject", identity.Subject, "Audience", p.Audience)
-		}
-		text += "\nIdentity in " + p.Cloud + ":\n  " + strings.ReplaceAll(strings.TrimRight(ui.Fields(pairs...), "\n"), "\n", "\n  ")
-	}
-	return text
 }

@@ -11,14 +11,15 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/initialize"
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envcopy"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/recipeset"
+	"github.com/radial-project/radial/internal/cli/recipesource"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -48,7 +49,7 @@ type createOptions struct {
 	approval                                     string
 	recovery                                     recoveryFlags
 	bundled                                      bool
-	recipes                                      initialize.RecipeSource
+	recipes                                      recipesource.Bundled
 	cluster                                      cmdutil.KubernetesFlags
 }
 
@@ -84,7 +85,7 @@ func environmentCreate(f *cmdutil.Factory, group *string) *cobra.Command {
 func (o *createOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, names []string) error {
 	hasRecipes := o.from != "" || o.bundled
 	switch {
-	case !o.bundled && o.recipes != (initialize.RecipeSource{}):
+	case !o.bundled && o.recipes != (recipesource.Bundled{}):
 		return exit.Usagef("--recipe-registry, --recipes-dir and --plain-http require --bundled-recipes")
 	case len(names) > 1 && (!hasRecipes || o.namespace != "" || o.defaultGroup != ""):
 		return exit.Usagef("several names require --from or --bundled-recipes, and cannot share a --namespace or a --default-group")
@@ -154,7 +155,7 @@ func alreadyExists(id core.ID) error {
 
 // apply sets the properties for which there are flags.
 func (o *createOptions) apply(env *arm.Resource, namespace string, allow []string) {
-	changeNamespaces(env, namespace, allow, nil)
+	envsettings.ChangeNamespaces(env, namespace, allow, nil)
 	o.recovery.apply(env)
 	if o.policy != "" {
 		env.Properties["deletionPolicy"] = o.policy
@@ -168,9 +169,9 @@ func (o *createOptions) apply(env *arm.Resource, namespace string, allow []strin
 type creation struct {
 	*arm.Resource
 	// Created is false if the environment existed.
-	Created   bool           `json:"created"`
-	Namespace namespaceState `json:"namespace"`
-	Omitted   []omission     `json:"omitted"`
+	Created   bool               `json:"created"`
+	Namespace namespaceState     `json:"namespace"`
+	Omitted   []envcopy.Omission `json:"omitted"`
 }
 
 // Argument implements [ui.Named].
@@ -188,21 +189,21 @@ func (o *createOptions) createReady(
 	if err != nil {
 		return result, err
 	}
-	if i := slices.IndexFunc(others, func(r arm.Resource) bool { return strings.EqualFold(r.ID, draft.id.String()) }); i >= 0 {
+	if i := slices.IndexFunc(others, func(r arm.Resource) bool { return strings.EqualFold(r.ID, draft.ID.String()) }); i >= 0 {
 		result.Resource = &others[i]
 	} else if result.Resource, result.Created, err = o.write(ctx, f, cp, draft, others); err != nil {
 		return result, err
 	}
 	if !result.Created {
-		if err := o.checkExisting(draft.id, result.Resource); err != nil {
+		if err := o.checkExisting(draft.ID, result.Resource); err != nil {
 			return result, err
 		}
 		if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(result.Resource)); err != nil {
 			return result, err
 		}
-		draft.omitted = slices.DeleteFunc(draft.omitted, func(o omission) bool { return o.isSet(result.Properties) })
+		draft.Omitted = slices.DeleteFunc(draft.Omitted, func(o envcopy.Omission) bool { return o.IsSet(result.Properties) })
 	}
-	result.Omitted = ui.OrEmpty(draft.omitted)
+	result.Omitted = ui.OrEmpty(draft.Omitted)
 	if result.Namespace, err = o.ensureNamespace(ctx, f, cp, result.Resource); err != nil {
 		return result, err
 	}
@@ -213,10 +214,10 @@ func (o *createOptions) createReady(
 }
 
 // draft returns the new environment without its location.
-func (o *createOptions) draft(ctx context.Context, cp *cmdutil.ControlPlane, name string) (*environmentCopy, error) {
+func (o *createOptions) draft(ctx context.Context, cp *cmdutil.ControlPlane, name string) (*envcopy.Draft, error) {
 	group := resolve.GroupOrDefault(o.group)
 	if o.from == "" {
-		return copyProperties(map[string]any{"compute": map[string]any{"kind": "kubernetes"}}, group.Resource(setup.EnvironmentType, name)), nil
+		return envcopy.FromProperties(map[string]any{"compute": map[string]any{"kind": "kubernetes"}}, group.Resource(setup.EnvironmentType, name)), nil
 	}
 	source, err := cp.Names.EnvironmentFor(ctx, o.group, o.from)
 	if err != nil {
@@ -229,7 +230,7 @@ func (o *createOptions) draft(ctx context.Context, cp *cmdutil.ControlPlane, nam
 	case o.bundled && !strings.EqualFold(id.Type(), setup.EnvironmentType):
 		return nil, exit.Usagef("--bundled-recipes cannot be used with environment %q, which has only recipe packs", source.Name)
 	}
-	return copyEnvironment(ctx, cp.Names, source, id)
+	return envcopy.NewDraft(ctx, cp.Names, source, id)
 }
 
 // checkExisting refuses an environment that this command could not have created.
@@ -241,7 +242,7 @@ func (o *createOptions) checkExisting(id core.ID, env *arm.Resource) error {
 	case o.policy != "" && o.policy != core.StringAt(env.Properties, "deletionPolicy"):
 	case o.approval != "" && o.approval != core.StringAt(env.Properties, "approval"):
 	case o.recovery.differs(env):
-	case slices.ContainsFunc(o.allow, func(n string) bool { return !slices.Contains(AllowedNamespaces(*env), n) }):
+	case slices.ContainsFunc(o.allow, func(n string) bool { return !slices.Contains(envsettings.AllowedNamespaces(*env), n) }):
 	default:
 		return nil
 	}
@@ -250,11 +251,11 @@ func (o *createOptions) checkExisting(id core.ID, env *arm.Resource) error {
 
 // write creates the group and then the environment. If another client has just created that, it returns that one.
 func (o *createOptions) write(
-	ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, draft *environmentCopy, others []arm.Resource,
+	ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, draft *envcopy.Draft, others []arm.Resource,
 ) (env *arm.Resource, created bool, err error) {
-	id, version := draft.id, setup.EnvironmentVersion(draft.id)
-	env = &arm.Resource{Type: id.Type(), Location: "global", Properties: draft.properties}
-	own := core.Namespace{Cluster: computeCluster(*env)}
+	id, version := draft.ID, setup.EnvironmentVersion(draft.ID)
+	env = &arm.Resource{Type: id.Type(), Location: "global", Properties: draft.Properties}
+	own := core.Namespace{Cluster: envsettings.Cluster(*env)}
 	if own.Name, err = namespaceFor(o.namespace, id.Name()); err != nil {
 		return nil, false, err
 	}
@@ -271,54 +272,12 @@ func (o *createOptions) write(
 	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
 		return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
 	}
-	env, err = draft.create(ctx, cp, env)
+	env, err = draft.Create(ctx, cp, env)
 	if core.IsCode(err, core.CodePrecondition) {
 		env, _, err = cp.API.Get(ctx, id, version)
 		return env, false, err
 	}
 	return env, true, err
-}
-
-// create stores the copy with the given body, unless it exists.
-func (c *environmentCopy) create(ctx context.Context, cp *cmdutil.ControlPlane, env *arm.Resource) (_ *arm.Resource, err error) {
-	if c.signatureKeys != nil {
-		if env.Properties["bicepSettings"], err = writeSignatureKeys(ctx, cp, c); err != nil {
-			return nil, err
-		}
-	}
-	return cp.Write(ctx, c.id, setup.EnvironmentVersion(c.id), env, "creating the environment", client.Precondition{IfNoneMatch: "*"})
-}
-
-// Copy is an environment as radial env create --from would create it.
-type Copy struct {
-	arm.Resource
-	draft *environmentCopy
-}
-
-// NewCopy prepares a copy of source whose default group has its name. It writes nothing.
-func NewCopy(ctx context.Context, res *resolve.Resolver, source resolve.Resource, id core.ID, namespace core.Namespace) (*Copy, error) {
-	draft, err := copyEnvironment(ctx, res, source, id)
-	if err != nil {
-		return nil, err
-	}
-	c := &Copy{arm.Resource{ID: id.String(), Name: id.Name(), Type: id.Type(), Location: "global", Properties: draft.properties}, draft}
-	changeNamespaces(&c.Resource, namespace.Name, []string{namespace.String()}, nil)
-	c.Properties["defaultGroup"] = id.Name()
-	return c, nil
-}
-
-// Create stores the environment, but neither its group nor its namespace. It fails if the environment exists.
-func (c *Copy) Create(ctx context.Context, cp *cmdutil.ControlPlane) error {
-	_, err := c.draft.create(ctx, cp, &c.Resource)
-	return err
-}
-
-// Omitted describes each setting that the copy does not get, and how to set it.
-func (c *Copy) Omitted() (texts []string) {
-	for _, left := range c.draft.omitted {
-		texts = append(texts, left.What+": "+left.Remedy)
-	}
-	return texts
 }
 
 // checkCollisions refuses what the new environment would share with another, unless a flag asks for it.
@@ -329,7 +288,7 @@ func (o *createOptions) checkCollisions(id core.ID, env arm.Resource, others []a
 		case strings.EqualFold(name, id.Name()) && (o.group == "" || strings.EqualFold(group, id.Group())):
 			return fmt.Errorf("environment %q already exists in group %q, and two of one name could not be told apart: choose another name",
 				name, group)
-		case o.namespace == "" && Namespace(other) == Namespace(env):
+		case o.namespace == "" && envsettings.Namespace(other) == envsettings.Namespace(env):
 			return fmt.Errorf("environment %q already uses the namespace %s: set --namespace", name, resolve.NamespaceOf(env))
 		case o.defaultGroup == "" && strings.EqualFold(resolve.DefaultGroup(&other), resolve.DefaultGroup(&env)):
 			return fmt.Errorf("environment %q already has the default group %q: set --default-group", name, resolve.DefaultGroup(&other))
@@ -348,7 +307,7 @@ func (o *createOptions) addBundled(ctx context.Context, f *cmdutil.Factory, cp *
 	if err != nil {
 		return err
 	}
-	clients, err := Clients(ctx, f, cp, &o.cluster, computeCluster(*env))
+	clients, err := cmdutil.EnvironmentClients(ctx, f, cp, &o.cluster, envsettings.Cluster(*env))
 	if err == nil {
 		err = setup.FitStorage(ctx, clients.Config, local)
 	}
@@ -356,30 +315,12 @@ func (o *createOptions) addBundled(ctx context.Context, f *cmdutil.Factory, cp *
 	case err != nil:
 		f.Term.PrintLine(ui.Printable("Warning: the recipes need a default StorageClass, which was not checked: " + err.Error()))
 	case setup.Created{Recipes: local}.WithoutVolumes():
-		f.Term.PrintLine("Warning: " + initialize.NoVolumes)
+		f.Term.PrintLine("Warning: " + recipesource.NoVolumes)
 	}
 	for _, r := range local {
 		setup.Register(env, r, false)
 	}
 	return ctx.Err()
-}
-
-// writeSignatureKeys gives a copy settings of its own, so that it checks the same signatures without sharing logins. It
-// returns their id.
-func writeSignatureKeys(ctx context.Context, cp *cmdutil.ControlPlane, draft *environmentCopy) (string, error) {
-	id, version := draft.id.Scope().Resource("Radius.Core/bicepSettings", draft.id.Name()), setup.EnvironmentVersion(draft.id)
-	body := arm.Resource{Location: "global", Properties: map[string]any{"signatureKeys": draft.signatureKeys}}
-	_, err := cp.Write(ctx, id, version, body, "copying the signature keys", client.Precondition{IfNoneMatch: "*"})
-	if !core.IsCode(err, core.CodePrecondition) {
-		return id.String(), err
-	}
-	stored, _, err := cp.API.Get(ctx, id, version)
-	if err == nil && (stored.Properties["registryAuthentications"] != nil ||
-		!sameValue(stored.Properties["signatureKeys"], draft.signatureKeys)) {
-		err = fmt.Errorf("cannot copy the signature keys, because %s exists with other content: delete it, or choose another name",
-			ui.Describe(id.String(), ""))
-	}
-	return id.String(), err
 }
 
 func (o *createOptions) text(c creation) string {
@@ -396,13 +337,13 @@ func (o *createOptions) text(c creation) string {
 	if !strings.EqualFold(ui.GroupFromID(c.ID), setup.DefaultName) {
 		forObjects = c.ID + " (they find only environments of the group default by name)"
 	}
-	recipes, packs := fmt.Sprint(len(recipe.Registrations(c.Resource))), packNames(c.Resource)
+	recipes, packs := fmt.Sprint(len(recipeset.Registrations(c.Resource))), packNames(c.Resource)
 	if recipes == "0" && packs != "" {
 		recipes = "those of its packs"
 	}
 	text := head + "\n" + ui.Fields(
 		"Recipes", recipes, "Recipe packs", packs,
-		"Namespace", c.Namespace.text(), "Allowed namespaces", strings.Join(AllowedNamespaces(*c.Resource), ", "),
+		"Namespace", c.Namespace.text(), "Allowed namespaces", strings.Join(envsettings.AllowedNamespaces(*c.Resource), ", "),
 		"Default group", resolve.DefaultGroup(c.Resource)+" (it keeps this environment's resources apart from others of the same name)",
 		"Kubernetes objects use", forObjects)
 	if len(c.Omitted) > 0 {

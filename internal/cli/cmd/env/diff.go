@@ -9,10 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/preview"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 )
@@ -93,7 +94,7 @@ func readSide(ctx context.Context, cp *cmdutil.ControlPlane, name, group string)
 	if err != nil {
 		return side{}, err
 	}
-	recipes, unread, err := recipe.InEffect(ctx, cp.Names, env)
+	recipes, unread, err := recipeset.InEffect(ctx, cp.Names, env)
 	return sideOf(env, recipes), cmp.Or(err, cmp.Or(unread...))
 }
 
@@ -103,13 +104,13 @@ var notCompared = []string{
 	"recipes", "recipePacks", "recipeParameters", "provisioningState", "status",
 }
 
-func sideOf(env resolve.Resource, recipes []recipe.Registered) side {
+func sideOf(env resolve.Resource, recipes []recipeset.Registered) side {
 	s := side{
-		ID: env.ID, Name: env.Name, Cluster: computeCluster(*env.Resource), Namespace: resolve.NamespaceOf(*env.Resource),
+		ID: env.ID, Name: env.Name, Cluster: envsettings.Cluster(*env.Resource), Namespace: resolve.NamespaceOf(*env.Resource),
 		DefaultGroup: resolve.DefaultGroup(env.Resource), settings: map[string]setting{},
 	}
-	own := Namespace(*env.Resource).String()
-	others := slices.DeleteFunc(slices.Sorted(slices.Values(AllowedNamespaces(*env.Resource))), func(n string) bool { return n == own })
+	own := envsettings.Namespace(*env.Resource).String()
+	others := slices.DeleteFunc(slices.Sorted(slices.Values(envsettings.AllowedNamespaces(*env.Resource))), func(n string) bool { return n == own })
 	if len(others) > 0 {
 		s.add(setting{name: "other allowed namespaces", value: strings.Join(others, ", ")})
 	}
@@ -122,9 +123,9 @@ func sideOf(env resolve.Resource, recipes []recipe.Registered) side {
 
 func (s side) add(v setting) { s.settings[strings.ToLower(v.name)] = v }
 
-func (s side) addRecipe(r recipe.Registered) {
+func (s side) addRecipe(r recipeset.Registered) {
 	name := "recipe " + r.ResourceType + "/" + r.Name
-	s.add(setting{name: name, value: strings.TrimSpace(r.Path + " " + r.Version), hidden: hasLogin(r.Path)})
+	s.add(setting{name: name, value: strings.TrimSpace(r.Path + " " + r.Version), hidden: envsettings.HasLogin(r.Path)})
 	details := map[string]string{"kind": r.Kind, "deletion policy": r.DeletionPolicy}
 	if r.Kind == "bicep" {
 		details["kind"] = "template" // It is a synonym.
@@ -142,10 +143,10 @@ func (s side) addRecipe(r recipe.Registered) {
 		details["rules"] = preview.JSONText(r.Rules)
 	}
 	if r.Outputs != nil {
-		text, hidden := preview.JSONText(r.Outputs), outputsHaveLogin(r.Outputs)
+		text, hidden := preview.JSONText(r.Outputs), envsettings.OutputsHaveLogin(r.Outputs)
 		s.add(setting{name: name + " outputs", value: text, hidden: hidden, recipe: strings.ToLower(name)})
 	}
-	if hasSealedOutput(r.Outputs) {
+	if envsettings.HasSealedOutput(r.Outputs) {
 		s.add(setting{name: name + " secret outputs", sealed: true, recipe: strings.ToLower(name)})
 	}
 	for detail, value := range details {
@@ -154,8 +155,8 @@ func (s side) addRecipe(r recipe.Registered) {
 		}
 	}
 	for parameter, v := range r.Parameters {
-		public, sealed := withoutSealedFields([]string{parameter}, v)
-		s.add(setting{name: name + " parameter " + parameter, value: public, sealed: v == nil, hidden: hasUser(v), recipe: strings.ToLower(name)})
+		public, sealed := envsettings.WithoutSealedFields([]string{parameter}, v)
+		s.add(setting{name: name + " parameter " + parameter, value: public, sealed: v == nil, hidden: envsettings.HasUser(v), recipe: strings.ToLower(name)})
 		for _, field := range sealed {
 			s.add(setting{name: name + " parameter " + strings.Join(field, "."), sealed: true, recipe: strings.ToLower(name)})
 		}
@@ -167,11 +168,11 @@ func (s side) addObject(parent []string, object map[string]any) {
 	for name, v := range object {
 		path := append(slices.Clip(parent), name)
 		switch nested, isObject := v.(map[string]any); {
-		case matchesAny(notCompared, path, false):
+		case envsettings.MatchesAny(notCompared, path, false):
 		case isObject:
 			s.addObject(path, nested)
 		default:
-			s.add(setting{name: strings.Join(path, "."), value: v, sealed: v == nil, hidden: path[0] == "recipeConfig" || hasUser(v)})
+			s.add(setting{name: strings.Join(path, "."), value: v, sealed: v == nil, hidden: path[0] == "recipeConfig" || envsettings.HasUser(v)})
 		}
 	}
 }
@@ -203,7 +204,7 @@ func compare(a, b side) comparison {
 		case of != "" && (a.settings[of].name == "" || b.settings[of].name == ""): // The missing recipe is the difference.
 		case one.sealed && other.sealed:
 			c.NotCompared = append(c.NotCompared, one.name)
-		case inA != inB || !sameValue(one.value, other.value):
+		case inA != inB || !envsettings.SameValue(one.value, other.value):
 			if one.sealed || other.sealed { // What one environment seals may be a secret in the other too.
 				one.hidden, other.hidden = inA, inB
 			}
@@ -212,8 +213,6 @@ func compare(a, b side) comparison {
 	}
 	return c
 }
-
-func sameValue(a, b any) bool { return preview.JSONText(a) == preview.JSONText(b) }
 
 func (c comparison) text() string {
 	var b strings.Builder

@@ -9,13 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/graph"
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/client/contexts"
@@ -30,7 +28,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	group := f.PersistentGroupFlag(c, "resource group (default: search all groups, create in \"default\")")
 	c.AddCommand(environmentList(f, group), environmentShow(f, group), environmentCreate(f, group), environmentUpdate(f, group),
 		environmentDiff(f, group), environmentExport(f, group), environmentDelete(f, group), environmentSwitch(f, group))
-	cmdutil.AddAliases(c, graph.NewEnvironmentCommand(f, group))
+	cmdutil.AddAliases(c, environmentGraph(f, group))
 	return c
 }
 
@@ -47,8 +45,8 @@ func environmentList(f *cmdutil.Factory, group *string) *cobra.Command {
 				"DELETION POLICY", "DEFAULT GROUP")
 			for _, r := range all {
 				packs, _ := r.Properties["recipePacks"].([]any)
-				t.Add(r.Name, ui.GroupFromID(r.ID), resolve.NamespaceOf(r), strings.Join(AllowedNamespaces(r), ","), ui.State(r),
-					r.Type, fmt.Sprint(len(recipe.Registrations(&r))), fmt.Sprint(len(packs)), core.StringAt(r.Properties, "deletionPolicy"),
+				t.Add(r.Name, ui.GroupFromID(r.ID), resolve.NamespaceOf(r), strings.Join(envsettings.AllowedNamespaces(r), ","), ui.State(r),
+					r.Type, fmt.Sprint(len(recipeset.Registrations(&r))), fmt.Sprint(len(packs)), core.StringAt(r.Properties, "deletionPolicy"),
 					resolve.DefaultGroup(&r))
 			}
 			return ui.ShowList(f.Term, all, t, "There are no environments. Create one with radial env create NAME.")
@@ -102,40 +100,6 @@ then waits for the environment.`,
 	cmdutil.ConfirmFlag(c, &yes)
 	cmdutil.CascadeFlag(c, &cascade, "first delete the applications and resources that use the environment")
 	return c
-}
-
-// AllowedNamespaces returns the namespaces whose objects may use an environment.
-func AllowedNamespaces(env arm.Resource) []string {
-	var names []string
-	switch list := env.Properties["allowedNamespaces"].(type) {
-	case []any:
-		for _, n := range list {
-			names = append(names, fmt.Sprint(n))
-		}
-	case []string:
-		names = list
-	}
-	return names
-}
-
-// computeCluster returns the name of the cluster in which an environment's recipes create objects.
-func computeCluster(env arm.Resource) string {
-	return strings.ToLower(cmp.Or(core.StringAt(env.Properties, "providers", "kubernetes", "cluster"),
-		core.StringAt(env.Properties, "compute", "cluster"), core.LocalCluster))
-}
-
-// Namespace returns the namespace in which an environment's recipes create objects.
-func Namespace(env arm.Resource) core.Namespace {
-	return core.Namespace{Cluster: computeCluster(env), Name: resolve.NamespaceOf(env)}
-}
-
-// setComputeNamespace sets the namespace property, whose path depends on the environment's type.
-func setComputeNamespace(env *arm.Resource, namespace string) {
-	if strings.HasPrefix(env.Type, "Radius.Core/") {
-		setup.Object(setup.Object(env.Properties, "providers"), "kubernetes")["namespace"] = namespace
-	} else {
-		setup.Object(env.Properties, "compute")["namespace"] = namespace
-	}
 }
 
 func environmentSwitch(f *cmdutil.Factory, group *string) *cobra.Command {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
@@ -147,7 +147,7 @@ func writable(r resolve.Resource) map[string]any {
 
 // usedBy returns the resources of the control plane that a resource refers to, in a stable order.
 func usedBy(r resolve.Resource) []core.ID {
-	ids := recipe.PackIDs(r.Resource)
+	ids := recipeset.PackIDs(r.Resource)
 	replaceLeaves(nil, writable(r), func(_ []string, v any) any {
 		text, _ := v.(string)
 		if id, err := core.ParseID(text); err == nil && id.IsResource() && strings.EqualFold(id.Plane.Type, "radius") {

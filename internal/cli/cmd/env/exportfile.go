@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -118,9 +118,9 @@ func (f *exportFile) link(r resolve.Resource, properties map[string]any) (linked
 // markInheritedConnectionSecrets shows which recipes get the secrets of connections only because an earlier release has stored them.
 // Stating that would be a change, and leaving it out would hide that another installation behaves differently.
 func (f *exportFile) markInheritedConnectionSecrets(r resolve.Resource, properties map[string]any) {
-	registered, isPack := recipe.Registrations(r.Resource), strings.EqualFold(r.Type, resolve.PackType)
+	registered, isPack := recipeset.Registrations(r.Resource), strings.EqualFold(r.Type, resolve.PackType)
 	if isPack {
-		registered = recipe.PackRecipes(r)
+		registered = recipeset.PackRecipes(r)
 	}
 	n := 0
 	for _, one := range registered {

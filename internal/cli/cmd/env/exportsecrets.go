@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
@@ -96,7 +97,7 @@ func isPlainSecret(path []string, v any) bool {
 	text, _ := v.(string)
 	within := func(patterns ...string) bool {
 		for n := range path {
-			if matchesAny(patterns, path[:n+1], false) {
+			if envsettings.MatchesAny(patterns, path[:n+1], false) {
 				return true
 			}
 		}
@@ -106,10 +107,10 @@ func isPlainSecret(path []string, v any) bool {
 	case text == "", within("recipeConfig.terraform.providers.*.*.secrets", "providers.*.*.secrets"):
 		return false
 	case within("recipes.*.*.templatePath", "recipes.*.source"):
-		return hasLogin(strings.Replace(text, "://git@", "://", 1)) // The user git is no secret.
+		return envsettings.HasLogin(strings.Replace(text, "://git@", "://", 1)) // The user git is no secret.
 	case within("recipeConfig.env", "env", "recipeConfig.terraform.providers", "providers"):
 		return slices.ContainsFunc(path, secrecy.NamesSecret) || secrecy.InText(text)
 	}
 	written, _, _ := strings.Cut(text, "{{") // The output of a chart reads the rest from its objects.
-	return hasUser(written) && secrecy.InText(written)
+	return envsettings.HasUser(written) && secrecy.InText(written)
 }

@@ -12,15 +12,11 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/dev"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/core"
 )
-
-// GroupsAnnotation lists the resource groups to which a namespace is granted. Package confine reads it.
-const GroupsAnnotation = "radapp.io/resource-groups"
 
 // namespaceState says what became of the namespace of a new environment.
 type namespaceState struct {
@@ -42,37 +38,6 @@ func (n namespaceState) text() string {
 	return n.Name + " (not created)"
 }
 
-// Clients returns the user's clients for the cluster of an environment. It refuses a kubeconfig that is known to be
-// that of another cluster.
-func Clients(
-	ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, flags *cmdutil.KubernetesFlags, cluster string,
-) (*kube.Clients, error) {
-	selected := flags.Kubeconfig != "" || flags.Context != ""
-	if cluster == core.LocalCluster {
-		if flags.PreferDevelopmentCluster(f) && !selected { // $KUBECONFIG may name a cluster that this server does not know.
-			dir, _, _ := f.StateDir() // Developer mode was found in it.
-			flags.Kubeconfig = dev.Dir(dir).Kubeconfig()
-		}
-		return flags.Clients("reach")
-	}
-	clients, err := flags.Clients("reach")
-	if err != nil || selected {
-		return clients, err
-	}
-	typed, err := clients.Typed()
-	if err != nil {
-		return nil, err
-	}
-	members, _ := cp.API.Clusters(ctx) // Without them, the cluster counts as another.
-	system, err := typed.CoreV1().Namespaces().Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{})
-	if err != nil || !slices.ContainsFunc(members, func(m arm.Cluster) bool {
-		return core.SameCluster(m.Name, cluster) && m.Fingerprint == string(system.UID)
-	}) {
-		return nil, fmt.Errorf("the current context is not known to be that of cluster %q: select it with --kube-context", cluster)
-	}
-	return clients, nil
-}
-
 // ensureNamespace creates the namespace of an environment with the user's rights, and grants it to the environment's groups.
 // It never changes an existing one. The namespace may be somebody else's to create, so a failure is only a warning.
 func (o *createOptions) ensureNamespace(
@@ -80,8 +45,8 @@ func (o *createOptions) ensureNamespace(
 ) (namespaceState, error) {
 	state := namespaceState{Name: resolve.NamespaceOf(*env), Result: "unknown"}
 	groups := slices.Compact([]string{ui.GroupFromID(env.ID), resolve.DefaultGroup(env)})
-	grant := fmt.Sprintf("kubectl annotate namespace %s %s=%s", state.Name, GroupsAnnotation, strings.Join(groups, ","))
-	clients, err := Clients(ctx, f, cp, &o.cluster, computeCluster(*env))
+	grant := fmt.Sprintf("kubectl annotate namespace %s %s=%s", state.Name, envsettings.GroupsAnnotation, strings.Join(groups, ","))
+	clients, err := cmdutil.EnvironmentClients(ctx, f, cp, &o.cluster, envsettings.Cluster(*env))
 	var namespace *corev1.Namespace
 	if err == nil {
 		state.Cluster = clients.Config.Host
@@ -109,7 +74,7 @@ func createNamespace(ctx context.Context, clients *kube.Clients, name string, gr
 	namespaces := typed.CoreV1().Namespaces()
 	namespace, err := namespaces.Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
-		meta := metav1.ObjectMeta{Name: name, Annotations: map[string]string{GroupsAnnotation: strings.Join(groups, ",")}}
+		meta := metav1.ObjectMeta{Name: name, Annotations: map[string]string{envsettings.GroupsAnnotation: strings.Join(groups, ",")}}
 		if namespace, err = namespaces.Create(ctx, &corev1.Namespace{ObjectMeta: meta}, metav1.CreateOptions{}); err == nil {
 			return namespace, "created", nil
 		}
@@ -124,7 +89,7 @@ func createNamespace(ctx context.Context, clients *kube.Clients, name string, gr
 }
 
 func isGranted(namespace *corev1.Namespace, group string) bool {
-	return slices.ContainsFunc(strings.Split(namespace.Annotations[GroupsAnnotation], ","), func(listed string) bool {
+	return slices.ContainsFunc(strings.Split(namespace.Annotations[envsettings.GroupsAnnotation], ","), func(listed string) bool {
 		return strings.EqualFold(strings.TrimSpace(listed), group)
 	})
 }

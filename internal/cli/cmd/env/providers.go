@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/credential"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -99,7 +99,7 @@ func showWithIdentity(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.R
 		if core.IsCode(err, core.CodeUnavailable) || core.IsCode(err, core.CodeInternal) { // Older servers refuse the request.
 			fmt.Fprintf(cp.Term.Err, "Warning: cannot read the environment's cloud identity: %v\n", err)
 		}
-		if text := credential.DescribeIdentity(identity); text != "" {
+		if text := ui.DescribeIdentity(identity); text != "" {
 			view.Text = strings.TrimRight(view.Text, "\n") + text
 		}
 	}

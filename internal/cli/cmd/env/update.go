@@ -10,10 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -111,7 +112,7 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 			invalid = known.confirm(f.Term, o.yes, before, env.Properties)
 		}
 		settings.apply(env.Properties)
-		return invalid == nil && (len(settings) > 0 || !sameValue(json.RawMessage(before), env.Properties))
+		return invalid == nil && (len(settings) > 0 || !envsettings.SameValue(json.RawMessage(before), env.Properties))
 	})
 	if err = cmp.Or(err, invalid); err != nil {
 		return err
@@ -132,13 +133,13 @@ func (o *updateOptions) apply(ctx context.Context, res *resolve.Resolver, env *a
 	if o.approval != "" {
 		env.Properties["approval"] = o.approval
 	}
-	changeNamespaces(env, o.namespace, o.allow, o.disallow)
+	envsettings.ChangeNamespaces(env, o.namespace, o.allow, o.disallow)
 	o.providers.apply(env)
 	o.recovery.apply(env)
 	for _, name := range o.removePacks {
-		for _, id := range recipe.PackIDs(env) {
+		for _, id := range recipeset.PackIDs(env) {
 			if strings.EqualFold(id.Name(), name) || strings.EqualFold(id.String(), name) {
-				recipe.RemovePack(env, id)
+				recipeset.RemovePack(env, id)
 			}
 		}
 	}
@@ -150,7 +151,7 @@ func (o *updateOptions) apply(ctx context.Context, res *resolve.Resolver, env *a
 		if err != nil {
 			return err
 		}
-		recipe.AddPack(env, pack.ParsedID)
+		recipeset.AddPack(env, pack.ParsedID)
 	}
 	if err := o.roles.apply(env.Properties); err != nil {
 		return err
@@ -167,12 +168,12 @@ func (o *updateOptions) checkPacks(ctx context.Context, res *resolve.Resolver, e
 		return nil
 	}
 	packOf := map[string]string{} // by lower-case type
-	for _, id := range recipe.PackIDs(env) {
-		pack, err := recipe.ReadPack(ctx, res, id)
+	for _, id := range recipeset.PackIDs(env) {
+		pack, err := recipeset.ReadPack(ctx, res, id)
 		if err != nil {
 			return err
 		}
-		for _, r := range recipe.PackRecipes(pack) {
+		for _, r := range recipeset.PackRecipes(pack) {
 			if other := packOf[strings.ToLower(r.ResourceType)]; other != "" {
 				return core.Errorf(core.CodeConflict, "the recipe packs %q and %q both have a recipe for %s: use only one of them",
 					other, pack.Name, r.ResourceType)
@@ -205,10 +206,10 @@ func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource,
 	if err != nil {
 		return exit.Usagef("--recipe-parameter %s: %w", path, err)
 	}
-	isOwn := func(r recipe.Registered) bool {
+	isOwn := func(r recipeset.Registered) bool {
 		return r.Name == setup.DefaultName && strings.EqualFold(r.ResourceType, t.Name)
 	}
-	if value != nil && (packOf[strings.ToLower(t.Name)] == "" || slices.ContainsFunc(recipe.Registrations(env), isOwn)) {
+	if value != nil && (packOf[strings.ToLower(t.Name)] == "" || slices.ContainsFunc(recipeset.Registrations(env), isOwn)) {
 		return exit.Usagef("environment %q does not get its recipe for %s from a pack: set the parameter with "+
 			"radial recipe rollout %[2]s/default -e %[1]s -p %[3]s=VALUE", env.Name, t.Name, name)
 	}
@@ -216,7 +217,7 @@ func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource,
 	ofType := setup.Object(all, setup.KeyOf(all, t.Name))
 	// A null for a whole parameter removes the environment's setting, also for a chart.
 	if isNested := strings.Contains(name, "."); (value != nil || isNested) &&
-		recipe.UsesChart(ctx, res, resolve.Resource{Resource: env}, t.Name, "") {
+		recipeset.UsesChart(ctx, res, resolve.Resource{Resource: env}, t.Name, "") {
 		return input.AssignValues("recipe-parameter", ofType, []string{name + "=" + text})
 	}
 	delete(ofType, setup.KeyOf(ofType, name))
@@ -228,7 +229,7 @@ func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource,
 
 // describe summarizes an environment after radial env update.
 func (o *updateOptions) describe(env *arm.Resource, settings registryChanges) string {
-	text := "allowed namespaces: " + cmp.Or(strings.Join(AllowedNamespaces(*env), ", "), "none")
+	text := "allowed namespaces: " + cmp.Or(strings.Join(envsettings.AllowedNamespaces(*env), ", "), "none")
 	if o.policy != "" {
 		text += "; deletion policy: " + o.policy
 	}
@@ -253,25 +254,8 @@ func (o *updateOptions) describe(env *arm.Resource, settings registryChanges) st
 
 func packNames(env *arm.Resource) string {
 	var names []string
-	for _, id := range recipe.PackIDs(env) {
+	for _, id := range recipeset.PackIDs(env) {
 		names = append(names, id.Name())
 	}
 	return strings.Join(names, ", ")
-}
-
-// changeNamespaces sets the namespace of an environment unless that is empty, and changes its allowed namespaces.
-func changeNamespaces(env *arm.Resource, namespace string, allow, disallow []string) {
-	before := AllowedNamespaces(*env)
-	now := slices.DeleteFunc(slices.Clone(before), func(n string) bool { return slices.Contains(disallow, n) })
-	for _, n := range allow {
-		if !slices.Contains(now, n) {
-			now = append(now, n)
-		}
-	}
-	if !slices.Equal(before, now) {
-		env.Properties["allowedNamespaces"] = now
-	}
-	if namespace != "" {
-		setComputeNamespace(env, namespace)
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/recipesource"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
@@ -32,7 +33,7 @@ type initResult struct {
 // initOptions are the flags of radial init.
 type initOptions struct {
 	cluster     cmdutil.KubernetesFlags
-	recipes     RecipeSource
+	recipes     recipesource.Bundled
 	webhookURL  string
 	skipRecipes bool
 }
@@ -72,7 +73,7 @@ registered.`,
 }
 
 func runInit(ctx context.Context, f *cmdutil.Factory, o initOptions) error {
-	if o.recipes.registry != "" && (o.skipRecipes || o.recipes.dir != "") {
+	if o.recipes.Registry != "" && (o.skipRecipes || o.recipes.Dir != "") {
 		return exit.Usagef("--recipe-registry cannot be used with --recipes-dir or --skip-recipes")
 	}
 	if u, err := url.Parse(o.webhookURL); o.webhookURL != "" && (err != nil || u.Scheme != "https" || u.Hostname() == "") {
@@ -132,7 +133,7 @@ func (d initResult) text() string {
 		fmt.Fprintf(&b, "  recipe %s for %s registered\n", r.Name, r.ResourceType)
 	}
 	if d.WithoutVolumes() {
-		b.WriteString("  warning: " + NoVolumes + "\n")
+		b.WriteString("  warning: " + recipesource.NoVolumes + "\n")
 	}
 	if d.needsRegistry {
 		b.WriteString("  no recipes added, because this control plane cannot read local files: " +

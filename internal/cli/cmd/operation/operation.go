@@ -123,7 +123,7 @@ func listOperations(
 func operationShow(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "show OPERATION", Aliases: []string{"get"}, Short: "Show an operation's status and error", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteOperations),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			op, err := cp.Names.FindOperation(ctx, args[0])
 			if err != nil {
@@ -193,7 +193,7 @@ func operationLogs(f *cmdutil.Factory) *cobra.Command {
 	var follow bool
 	c := &cobra.Command{
 		Use: "logs OPERATION", Aliases: []string{"log"}, Short: "Show the log of an operation", Args: cobra.ExactArgs(1),
-		ValidArgsFunction: f.CompleteArgs(Complete),
+		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteOperations),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			if follow && f.Term.Output != "table" {
 				return exit.Usagef("--follow cannot be used with --output")
@@ -289,32 +289,12 @@ including sensitive ones.`,
 	}
 }
 
-// Complete completes the latest operations.
-func Complete(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return operationCandidates(ctx, r, client.OperationQuery{}, nil)
-}
-
 func completeLive(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return operationCandidates(ctx, r, client.OperationQuery{Live: true}, nil)
+	return cmdutil.OperationCandidates(ctx, r, client.OperationQuery{Live: true}, nil)
 }
 
 func completeRetryable(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return operationCandidates(ctx, r, client.OperationQuery{}, func(op arm.Operation) bool {
+	return cmdutil.OperationCandidates(ctx, r, client.OperationQuery{}, func(op arm.Operation) bool {
 		return op.EndTime == nil || core.State(op.Status) == core.StateSucceeded
-	})
-}
-
-// operationCandidates describes the latest operations of a query. omit, if not nil, leaves some out.
-func operationCandidates(
-	ctx context.Context, r cmdutil.CompletionRequest, query client.OperationQuery, omit func(arm.Operation) bool,
-) ([]string, error) {
-	if query.Limit = 50; r.Word != "" {
-		query.Limit = cmdutil.MaxCompletions
-	}
-	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Operation, error) {
-		all, err := cp.API.Operations(ctx, query)
-		return slices.DeleteFunc(all, func(op arm.Operation) bool { return omit != nil && omit(op) }), err
-	}, func(op arm.Operation) string {
-		return op.Name + "\t" + op.Verb + " " + ui.NameFromID(op.ResourceID) + ": " + op.Status
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/role"
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -49,7 +49,7 @@ can run workloads in the cluster. The id cannot be reused, even after the organi
 		PreRunE: cmdutil.CheckName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if in.Owner != "" {
-				kind, name, err := role.ParsePrincipal(in.Owner)
+				kind, name, err := access.ParsePrincipal(in.Owner)
 				if err != nil {
 					return err
 				}
@@ -89,7 +89,7 @@ func organizationsList(f *cmdutil.Factory) *cobra.Command {
 func organizationsGet(f *cmdutil.Factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "get ID", Aliases: []string{"show"}, Short: "Show an organization with its members", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteOrganizations),
 		PreRunE: cmdutil.CheckName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var o arm.Organization
@@ -114,7 +114,7 @@ func organizationsDelete(f *cmdutil.Factory) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "delete ID", Aliases: []string{"rm"}, Short: "Delete an organization that has no projects", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteOrganizations),
 		PreRunE: cmdutil.CheckName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.Term.Confirm(yes, "Delete organization "+args[0]+"?"); err != nil {
@@ -134,7 +134,7 @@ func membersCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{Use: "members", Aliases: []string{"member"}, Short: "Manage the members of an organization"}
 	list := &cobra.Command{
 		Use: "list ORGANIZATION", Aliases: []string{"ls"}, Short: "List the members of an organization", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("wide", "name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("wide", "name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteOrganizations),
 		PreRunE: cmdutil.CheckName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var all arm.Page[arm.Member]
@@ -154,12 +154,12 @@ func memberChange(f *cmdutil.Factory, use, short, method string) *cobra.Command 
 	var memberRole string
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(2),
-		ValidArgsFunction: f.CompleteArgs(Complete, completeMembers),
+		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteOrganizations, completeMembers),
 		Example: "  radial organizations members " + strings.ReplaceAll(strings.ReplaceAll(use, "ORGANIZATION", "acme"),
 			"PRINCIPAL", "user:bob@example.com"),
 		PreRunE: cmdutil.CheckName("organization"),
 		RunE: func(c *cobra.Command, args []string) error {
-			kind, name, err := role.ParsePrincipal(args[1])
+			kind, name, err := access.ParsePrincipal(args[1])
 			if err != nil {
 				return err
 			}
@@ -194,18 +194,13 @@ func memberChange(f *cmdutil.Factory, use, short, method string) *cobra.Command 
 		},
 	}
 	if method == http.MethodPost { // The principal is not a member yet.
-		c.ValidArgsFunction = f.CompleteArgs(Complete)
+		c.ValidArgsFunction = f.CompleteArgs(cmdutil.CompleteOrganizations)
 	}
 	if method != http.MethodDelete {
 		c.Flags().StringVar(&memberRole, "role", "", "role to assign: owner or member (default for new members: member)")
 		f.CompleteFlag(c, "role", cmdutil.OneOf("member", "owner"))
 	}
 	return c
-}
-
-// Complete completes the user's organizations.
-func Complete(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return cmdutil.FromProjectAPI[arm.Organization](ctx, r, "/organizations")
 }
 
 func completeMembers(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/organizations"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
@@ -52,22 +51,6 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	return c
 }
 
-// Flag adds --project. Before the command runs, it validates the project name and the first argument, if
-// any. noun describes that argument in errors.
-func Flag(f *cmdutil.Factory, c *cobra.Command, project *string, noun string) {
-	c.Flags().StringVarP(project, "project", "p", "", "`project` to use (default: $RADIAL_PROJECT)")
-	f.CompleteFlag(c, "project", Complete)
-	c.PreRunE = func(_ *cobra.Command, args []string) error {
-		if *project = cmp.Or(*project, f.Getenv("RADIAL_PROJECT")); *project == "" {
-			return exit.Usagef("a project is required: set --project or RADIAL_PROJECT")
-		}
-		if err := cmdutil.ValidateName("project", *project); err != nil || len(args) == 0 {
-			return err
-		}
-		return cmdutil.ValidateName(noun, args[0])
-	}
-}
-
 func projectsCreate(f *cmdutil.Factory) *cobra.Command {
 	var in arm.ProjectRequest
 	c := &cobra.Command{
@@ -97,7 +80,7 @@ The id cannot be reused, because a project's cloud resources remain after it is 
 	}
 	flags := c.Flags()
 	flags.StringVarP(&in.Organization, "organization", "O", "", "`organization` that owns the project")
-	f.CompleteFlag(c, "organization", organizations.Complete)
+	f.CompleteFlag(c, "organization", cmdutil.CompleteOrganizations)
 	flags.StringVar(&in.DisplayName, "name", "", "display name")
 	flags.BoolVar(&in.Backups, "backups", false, "enable database backups for the project")
 	flags.BoolVar(&in.Keyring, "keyring", false, "enable a keyring for the project")
@@ -126,7 +109,7 @@ func projectsList(f *cmdutil.Factory) *cobra.Command {
 		},
 	}
 	c.Flags().StringVarP(&organization, "organization", "O", "", "filter by `organization`")
-	f.CompleteFlag(c, "organization", organizations.Complete)
+	f.CompleteFlag(c, "organization", cmdutil.CompleteOrganizations)
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
 }
@@ -134,7 +117,7 @@ func projectsList(f *cmdutil.Factory) *cobra.Command {
 func projectsGet(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "get ID", Aliases: []string{"show"}, Short: "Show a project", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteProjects),
 		PreRunE: cmdutil.CheckName("project"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var p projectView
@@ -149,7 +132,7 @@ func projectsGet(f *cmdutil.Factory) *cobra.Command {
 			if st := p.Status; st != nil {
 				detail = cmp.Or(detail, st.Detail)
 				if b := st.Backups; b != nil {
-					backups = StorageText(&v1alpha1.ObjectStorageStatus{Phase: b.Phase, Bucket: b.Bucket, Detail: b.Detail}, "backups")
+					backups = ui.StorageText(&v1alpha1.ObjectStorageStatus{Phase: b.Phase, Bucket: b.Bucket, Detail: b.Detail}, "backups")
 				}
 			}
 			return f.Term.Show(ui.View{Data: p, Text: ui.Fields("Project", p.ID, "Name", p.DisplayName, "Organization", p.Organization,
@@ -165,7 +148,7 @@ func projectsDelete(f *cmdutil.Factory) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "delete ID", Aliases: []string{"rm"}, Short: "Delete a project that has no services", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteProjects),
 		Long: `Delete a project. You must be an owner of its organization. The project's namespace, the Secrets in
 it and its cloud resources are retained: the platform is not permitted to delete them.`,
 		PreRunE: cmdutil.CheckName("project"),
@@ -221,7 +204,7 @@ and set their values in that account.`,
 			return f.Term.ShowResult(map[string]any{"name": args[0]}, "Secret %q of project %q has no entries.", args[0], project)
 		},
 	}
-	Flag(f, c, &project, "secret")
+	cmdutil.ProjectFlag(f, c, &project, "secret")
 	c.Flags().StringArrayVar(&o.files, "from-file", nil,
 		"read a value from a file, as `ENTRY=FILE`; use - for standard input (may be repeated)")
 	c.Flags().StringArrayVar(&o.remove, "remove", nil, "`ENTRY` to remove (may be repeated)")
@@ -297,7 +280,7 @@ func secretsList(f *cmdutil.Factory) *cobra.Command {
 			return ui.ShowList(f.Term, p.Secrets, t, "The project has no secrets.")
 		},
 	}
-	Flag(f, c, &project, "secret")
+	cmdutil.ProjectFlag(f, c, &project, "secret")
 	return c
 }
 
@@ -317,46 +300,13 @@ func secretsDelete(f *cmdutil.Factory) *cobra.Command {
 			return f.Term.ShowResult(map[string]string{"deleted": args[0]}, "Secret %q of project %q deleted.", args[0], project)
 		},
 	}
-	Flag(f, c, &project, "secret")
+	cmdutil.ProjectFlag(f, c, &project, "secret")
 	cmdutil.ConfirmFlag(c, &yes)
 	return c
 }
 
-// StorageText formats the status of a bucket with the provider's detail. It never mentions the underlying cloud
-// request, which is internal to the platform.
-func StorageText(o *v1alpha1.ObjectStorageStatus, what string) string {
-	if o == nil {
-		return ""
-	}
-	out := map[string]string{
-		"Waiting": "waiting", "Provisioned": "provisioned", "Recovered": "recovered existing bucket", "Supplied": "supplied",
-		"Failed": what + " provisioning failed",
-	}[string(o.Phase)]
-	if out == "" {
-		out = strings.ToLower(string(o.Phase))
-	}
-	if o.Bucket != "" {
-		out += " (" + o.Bucket + ")"
-	}
-	if o.Detail != "" {
-		out += ": " + o.Detail
-	}
-	return out
-}
-
-// Complete completes the user's projects.
-func Complete(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return cmdutil.FromProjectAPI[projectView](ctx, r, "/projects")
-}
-
-// Selected returns the project of a command line that is being completed.
-func Selected(r cmdutil.CompletionRequest) (string, error) {
-	project := cmp.Or(r.Flag("project"), r.Getenv("RADIAL_PROJECT"))
-	return project, cmdutil.ValidateName("project", project)
-}
-
 func completeSecrets(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	project, err := Selected(r)
+	project, err := cmdutil.SelectedProject(r)
 	if err != nil {
 		return nil, err
 	}

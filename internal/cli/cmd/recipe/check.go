@@ -11,58 +11,11 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/core"
 )
-
-// Checked is what the server has found out about recipes that are about to be registered.
-type Checked struct {
-	recipeSet core.ID
-	// recipes is nil if the server has not checked them.
-	recipes []arm.RecipeCheck
-}
-
-// CheckRecipes has the server check recipes before they are written to an environment or a recipe pack, and prints its
-// warnings.
-func CheckRecipes(
-	ctx context.Context, cp *cmdutil.ControlPlane, recipeSet core.ID, version string, recipes map[string]any,
-) (Checked, error) {
-	var checks arm.RecipeChecks
-	stop := cp.Term.StartSpinner("checking the templates")
-	err := cp.API.Action(ctx, recipeSet, "checkRecipes", version, arm.RecipeCheckRequest{Recipes: recipes}, &checks)
-	stop()
-	if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) {
-		return Checked{}, nil // An older server has no such action, and the write reports any other cause.
-	}
-	for _, c := range checks.Recipes {
-		if c.Warning != "" {
-			fmt.Fprintln(cp.Term.Err, ui.Printable(fmt.Sprintf("Warning: recipe %q for %s affects %s, and %s",
-				c.Name, c.ResourceType, ui.Pluralize(c.AffectedResources, "resource"), c.Warning)))
-		}
-	}
-	return Checked{recipeSet, ui.OrEmpty(checks.Recipes)}, err
-}
-
-// Affected returns the lines for the result of a command that is about to register the checked recipes. They say how many
-// resources that affects, and what to do about those that the change does not reach.
-func Affected(ctx context.Context, res *resolve.Resolver, all ...Checked) string {
-	count, known := 0, false
-	var lines []string
-	for _, checked := range all {
-		known = known || checked.recipes != nil
-		for _, c := range checked.recipes {
-			if count += c.AffectedResources; c.AffectedResources > 0 {
-				lines = append(lines, unreached(ctx, res, checked.recipeSet, c.RecipeRef)...)
-			}
-		}
-	}
-	if !known {
-		return ""
-	}
-	return strings.Join(append([]string{"\nThis affects " + ui.Pluralize(count, "resource") + "."}, lines...), "\n")
-}
 
 // registering returns the environments that -e selects for a registration. It rejects those that get recipes only from recipe packs.
 func (o *recipeOptions) registering(ctx context.Context, res *resolve.Resolver) (all []resolve.Resource, err error) {
@@ -86,19 +39,19 @@ func (o *recipeOptions) registering(ctx context.Context, res *resolve.Resolver) 
 	return all, nil
 }
 
-// register checks a recipe in every environment, and only then adds it to each. It returns the lines of [Affected].
+// register checks a recipe in every environment, and only then adds it to each. It returns the lines of [recipeset.Affected].
 func register(ctx context.Context, cp *cmdutil.ControlPlane, environments []resolve.Resource, r setup.Registration) (string, error) {
 	alone := &arm.Resource{Properties: map[string]any{}}
 	setup.Register(alone, r, true)
-	var all []Checked
+	var all []recipeset.Checked
 	for _, env := range environments {
-		checked, err := CheckRecipes(ctx, cp, env.ParsedID, setup.CoreVersion, setup.Object(alone.Properties, "recipes"))
+		checked, err := recipeset.Check(ctx, cp, env.ParsedID, setup.CoreVersion, setup.Object(alone.Properties, "recipes"))
 		if err != nil {
 			return "", err
 		}
 		all = append(all, checked)
 	}
-	affected := Affected(ctx, cp.Names, all...)
+	affected := recipeset.Affected(ctx, cp.Names, all...)
 	for i, env := range environments {
 		var warnings []string
 		err := setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {

@@ -15,6 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/preview"
+	"github.com/radial-project/radial/internal/cli/recipeset"
+	"github.com/radial-project/radial/internal/cli/recipesource"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -93,7 +95,7 @@ func describeRecipes(all []selectedRecipe) string {
 
 // candidates returns the recipes of the selected pack, or those that the selected environment uses.
 func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) (all []selectedRecipe, err error) {
-	var registered []Registered
+	var registered []recipeset.Registered
 	var env resolve.Resource
 	if s.pack != "" {
 		pack, err := res.FindKind(ctx, resolve.Pack, cmp.Or(ui.GroupFromID(s.pack), s.group), s.pack)
@@ -103,22 +105,22 @@ func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) 
 		if len(s.environments) > 0 {
 			if env, err := s.environment(ctx, res); err != nil {
 				return nil, err
-			} else if !slices.ContainsFunc(PackIDs(env.Resource), pack.ParsedID.Equal) {
+			} else if !slices.ContainsFunc(recipeset.PackIDs(env.Resource), pack.ParsedID.Equal) {
 				return nil, exit.Usagef("environment %q does not use the recipe pack %q: omit --environment or --pack", env.Name, pack.Name)
 			}
 		}
-		registered = PackRecipes(pack)
+		registered = recipeset.PackRecipes(pack)
 	} else {
 		if env, err = s.environment(ctx, res); err != nil {
 			return nil, err
 		}
 		var unread []error
-		if registered, unread, err = InEffect(ctx, res, env); err != nil || len(unread) > 0 {
+		if registered, unread, err = recipeset.InEffect(ctx, res, env); err != nil || len(unread) > 0 {
 			return nil, cmp.Or(err, cmp.Or(unread...))
 		}
 	}
 	for _, r := range registered {
-		all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, r.recipeSet, env.ParsedID, r.Kind})
+		all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, r.In, env.ParsedID, r.Kind})
 	}
 	return all, nil
 }
@@ -128,11 +130,11 @@ func inUse(ctx context.Context, res *resolve.Resolver, all []selectedRecipe) (us
 	for _, r := range all {
 		environments := []core.ID{r.environment}
 		if r.environment.IsZero() {
-			if environments, err = environmentsOf(ctx, res, r.in.ParsedID, r.RecipeRef); err != nil {
+			if environments, err = recipeset.EnvironmentsOf(ctx, res, r.in.ParsedID, r.RecipeRef); err != nil {
 				return nil, err
 			}
 		}
-		users, err := usersOf(ctx, res, environments, r.RecipeRef)
+		users, err := recipeset.UsersOf(ctx, res, environments, r.RecipeRef)
 		if err != nil {
 			return nil, err
 		}
@@ -166,7 +168,7 @@ func (o *changeOptions) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	o.parameters.addTo(c, "parameter to set as name=value, or to remove as name=null (may be repeated)")
 	flags.StringSliceVar(&o.unset, "unset-parameter", nil, "`names` of registered parameters that return to the template's defaults")
 	f.CompleteFlag(c, "unset-parameter", nil)
-	ConnectionSecretsFlag(c, &o.template.ConnectionSecrets)
+	cmdutil.ConnectionSecretsFlag(c, &o.template.ConnectionSecrets)
 	f.LockedFlag(c)
 	o.changed = flags.Changed
 }
@@ -187,11 +189,11 @@ func (o *changeOptions) read(
 	}
 	t := &o.template
 	t.Parameters = map[string]any{}
-	if err := ResolveBicepRecipe(ctx, cli, t); err != nil {
+	if err := recipesource.ResolveBicep(ctx, cli, t); err != nil {
 		return f, err
 	}
-	if isLocalPath(t.Path) { // Any other local path is a module or a chart, whether or not the kind changes.
-		if t.Path, err = RegisteredPath(cmp.Or(t.Kind, localKind(t.Path), terraform.Kind), t.Path); err != nil {
+	if recipesource.IsLocalPath(t.Path) { // Any other local path is a module or a chart, whether or not the kind changes.
+		if t.Path, err = recipesource.RegisteredPath(cmp.Or(t.Kind, localKind(t.Path), terraform.Kind), t.Path); err != nil {
 			return f, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/templatefile"
@@ -119,7 +120,7 @@ func pinnedPath(ctx context.Context, cp *cmdutil.ControlPlane, env resolve.Resou
 }
 
 // currentDigest has the server fetch a recipe with the environment's login and keys, and returns its digest.
-func currentDigest(ctx context.Context, cp *cmdutil.ControlPlane, env resolve.Resource, r Registered) (string, error) {
+func currentDigest(ctx context.Context, cp *cmdutil.ControlPlane, env resolve.Resource, r recipeset.Registered) (string, error) {
 	var metadata struct {
 		Digest string `json:"digest"`
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/preview"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -148,14 +149,14 @@ func isRecipeName(arg, typeName, name string) bool {
 
 // findRecipe finds a recipe by name. typeName may be empty if the name is unique.
 func findRecipe(
-	ctx context.Context, res *resolve.Resolver, environment string, all []Registered, typeName, name string,
-) (Registered, error) {
+	ctx context.Context, res *resolve.Resolver, environment string, all []recipeset.Registered, typeName, name string,
+) (recipeset.Registered, error) {
 	if typeName != "" {
 		if _, err := res.FindTypes(ctx, typeName); err != nil {
-			return Registered{}, err
+			return recipeset.Registered{}, err
 		}
 	}
-	var found []Registered
+	var found []recipeset.Registered
 	var names []string
 	for _, r := range all {
 		names = append(names, r.Name)
@@ -167,16 +168,16 @@ func findRecipe(
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) == 0 && typeName != "":
-		return Registered{}, core.Errorf(core.CodeNotFound,
+		return recipeset.Registered{}, core.Errorf(core.CodeNotFound,
 			"environment %q has no recipe %q for %s (see radial recipe list -e %s)", environment, name, typeName, environment)
 	case len(found) == 0:
-		return Registered{}, resolve.NotFound("recipe", name, names, "radial recipe list -e "+environment)
+		return recipeset.Registered{}, resolve.NotFound("recipe", name, names, "radial recipe list -e "+environment)
 	}
 	var types []string
 	for _, r := range found {
 		types = append(types, r.ResourceType)
 	}
-	return Registered{}, exit.Usagef("recipe %q is registered for more than one type: set --resource-type to one of %s",
+	return recipeset.Registered{}, exit.Usagef("recipe %q is registered for more than one type: set --resource-type to one of %s",
 		name, strings.Join(types, ", "))
 }
 
@@ -239,7 +240,7 @@ func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	c.Flags().StringVar(&r.target, "publish", "", "push the local template to this `HOST/REPOSITORY:TAG`, and register it from there")
 	f.CompleteFlag(c, "publish", nil)
 	r.parameters.addTo(c, "recipe parameter as name=value; the value may be JSON (may be repeated)")
-	ConnectionSecretsFlag(c, &r.template.ConnectionSecrets)
+	cmdutil.ConnectionSecretsFlag(c, &r.template.ConnectionSecrets)
 	c.Flags().BoolVar(&r.pin, "pin", false, "add the current digest to the path, so that no other content can run")
 	r.constraints.addTo(f, c)
 	f.DeletionPolicyFlag(c, &r.template.DeletionPolicy)

@@ -1,17 +1,12 @@
 package recipe
 
 import (
-	"cmp"
-	"context"
 	"io"
-	"slices"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
-	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
@@ -48,30 +43,4 @@ func (o *parameterFlags) apply(kind string, parameters map[string]any, in io.Rea
 		}
 	}
 	return values, err
-}
-
-// UsesChart reports whether an environment is known to provision a type with a Helm chart. name may be empty for the default recipe.
-func UsesChart(ctx context.Context, res *resolve.Resolver, env resolve.Resource, resourceType, name string) bool {
-	all, _, _ := InEffect(ctx, res, env) // A user who may not read a pack may still use it.
-	return slices.ContainsFunc(all, func(r Registered) bool {
-		return r.Name == cmp.Or(name, recipe.DefaultName) && sameType(r.ResourceType, resourceType) && recipe.IsChart(r.Kind)
-	})
-}
-
-// optionalBool is the value of a boolean flag that leaves its setting nil unless it is given.
-type optionalBool struct{ setting **bool }
-
-func (b optionalBool) Type() string   { return "bool" }
-func (b optionalBool) String() string { return strconv.FormatBool(*b.setting != nil && **b.setting) }
-
-func (b optionalBool) Set(text string) error {
-	value, err := strconv.ParseBool(text)
-	*b.setting = &value
-	return err
-}
-
-// ConnectionSecretsFlag adds the flag with which a registration asks for the secret values of connections.
-func ConnectionSecretsFlag(c *cobra.Command, setting **bool) {
-	c.Flags().VarPF(optionalBool{setting}, "connection-secrets", "",
-		"give the recipe the secret values of connections, not only references; the same source keeps its setting").NoOptDefVal = "true"
 }

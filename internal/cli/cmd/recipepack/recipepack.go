@@ -11,11 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/preview"
+	"github.com/radial-project/radial/internal/cli/recipeset"
+	"github.com/radial-project/radial/internal/cli/recipesource"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -64,7 +65,7 @@ func packShow(f *cmdutil.Factory, group *string) *cobra.Command {
 				return err
 			}
 			rows := ui.Table{Columns: []string{"TYPE", "KIND", "TEMPLATE", "PARAMETERS", "LOCKED"}, Empty: "(no recipes)"}
-			for _, one := range recipe.PackRecipes(r) {
+			for _, one := range recipeset.PackRecipes(r) {
 				var parameters []string
 				for _, name := range slices.Sorted(maps.Keys(one.Parameters)) {
 					parameters = append(parameters, name+"="+preview.ValueText(one.Parameters[name]))
@@ -119,11 +120,11 @@ in the environment replaces that of the pack.`,
 			if err != nil {
 				return err
 			}
-			checked, err := recipe.CheckRecipes(ctx, cp, id, t.Version(), all)
+			checked, err := recipeset.Check(ctx, cp, id, t.Version(), all)
 			if err != nil {
 				return err
 			}
-			affected := recipe.Affected(ctx, cp.Names, checked)
+			affected := recipeset.Affected(ctx, cp.Names, checked)
 			r, err := cp.Write(ctx, id, t.Version(), *body, "writing the recipe pack")
 			if err != nil {
 				return err
@@ -137,7 +138,7 @@ in the environment replaces that of the pack.`,
 	c.Flags().StringVar(&common.Kind, "template-kind", "template", "kind of the templates in --recipe: template, bicep, terraform or helm")
 	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "helm", "template", "terraform"))
 	c.Flags().BoolVar(&common.PlainHTTP, "plain-http", false, "connect to the registries in --recipe without TLS")
-	recipe.ConnectionSecretsFlag(c, &common.ConnectionSecrets)
+	cmdutil.ConnectionSecretsFlag(c, &common.ConnectionSecrets)
 	f.LockedFlag(c)
 	return c
 }
@@ -156,7 +157,7 @@ func replacedCharts(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, v
 	}
 
 	templates := map[string]setup.Template{}
-	for _, r := range recipe.PackRecipes(resolve.Resource{Resource: pack, ParsedID: id}) {
+	for _, r := range recipeset.PackRecipes(resolve.Resource{Resource: pack, ParsedID: id}) {
 		templates[strings.ToLower(r.ResourceType)] = r.Template
 	}
 	return templates, nil
@@ -178,10 +179,10 @@ func addPackRecipes(
 			return err
 		}
 		t := setup.Template{Kind: common.Kind, Path: template, Parameters: map[string]any{}}
-		if err := recipe.ResolveBicepRecipe(ctx, f, &t); err != nil {
+		if err := recipesource.ResolveBicep(ctx, f, &t); err != nil {
 			return err
 		}
-		if template, err = recipe.RegisteredPath(common.Kind, t.Path); err != nil {
+		if template, err = recipesource.RegisteredPath(common.Kind, t.Path); err != nil {
 			return err
 		}
 		entry := map[string]any{"kind": common.Kind, "source": template}
@@ -242,7 +243,7 @@ func detachPack(ctx context.Context, cp *cmdutil.ControlPlane, pack core.ID) err
 		return err
 	}
 	for _, env := range environments {
-		if !slices.ContainsFunc(recipe.PackIDs(&env), pack.Equal) {
+		if !slices.ContainsFunc(recipeset.PackIDs(&env), pack.Equal) {
 			continue
 		}
 		id, err := core.ParseID(env.ID)
@@ -253,7 +254,7 @@ func detachPack(ctx context.Context, cp *cmdutil.ControlPlane, pack core.ID) err
 		if err != nil {
 			return err
 		}
-		err = setup.UpdateEnvironment(ctx, cp.API, id, t.Version(), func(env *arm.Resource) bool { return recipe.RemovePack(env, pack) })
+		err = setup.UpdateEnvironment(ctx, cp.API, id, t.Version(), func(env *arm.Resource) bool { return recipeset.RemovePack(env, pack) })
 		if err != nil {
 			return fmt.Errorf("cannot remove the recipe pack from environment %q: %w", env.Name, err)
 		}

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -39,5 +39,5 @@ func usesChart(ctx context.Context, cp *cmdutil.ControlPlane, resourceType strin
 		return false
 	}
 	env, err := cp.Names.FindEnvironment(ctx, "", environment)
-	return err == nil && recipe.UsesChart(ctx, cp.Names, env, resourceType, core.StringAt(properties, "recipe", "name"))
+	return err == nil && recipeset.UsesChart(ctx, cp.Names, env, resourceType, core.StringAt(properties, "recipe", "name"))
 }

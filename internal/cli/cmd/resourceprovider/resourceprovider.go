@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/resourcetype"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/typeregistry"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
 )
@@ -57,7 +57,7 @@ func providerShow(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return f.Term.Show(ui.View{Data: p, Table: resourcetype.TypeTable(resolve.TypesOf(p), "(no types)")})
+			return f.Term.Show(ui.View{Data: p, Table: typeregistry.Table(resolve.TypesOf(p), "(no types)")})
 		}),
 	}
 	watch.AddFlag(f, c, "/resourceproviders")
@@ -65,7 +65,7 @@ func providerShow(f *cmdutil.Factory) *cobra.Command {
 }
 
 func providerCreate(f *cmdutil.Factory) *cobra.Command {
-	return resourcetype.WithRegistration(f, &cobra.Command{
+	return typeregistry.WithRegistration(f, &cobra.Command{
 		Use: "create -f MANIFEST", Aliases: []string{"apply"}, Short: "Register a resource provider with all types of a manifest",
 		Args: cobra.NoArgs,
 		Long: `Register the namespace and all types of a YAML or JSON manifest, like radial resource-type create.
@@ -87,7 +87,7 @@ fails and lists them. Use --cascade to first delete them and everything that the
 				return err
 			}
 			return cp.RemoveWith(ctx, cmdutil.Removal{
-				ID: resolve.Plane.Resource(resourcetype.ProviderType, p.Name), Version: setup.GroupVersion,
+				ID: resolve.Plane.Resource(typeregistry.ProviderType, p.Name), Version: setup.GroupVersion,
 				What:    fmt.Sprintf("resource provider %q", p.Name),
 				Cascade: cascade, Yes: yes, Dependents: cmdutil.OfTypes(cp.Names, resolve.TypesOf(p)...),
 			})

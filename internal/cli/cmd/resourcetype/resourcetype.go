@@ -11,17 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/typeregistry"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
-	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/schema/outline"
 )
 
@@ -41,22 +37,11 @@ func typeList(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: TypeTable(all, "There are no resource types.")})
+			return f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: typeregistry.Table(all, "There are no resource types.")})
 		}),
 	}
 	watch.AddFlag(f, c, "/resourceproviders")
 	return c
-}
-
-// TypeTable lists types. empty is the message for a table without rows.
-func TypeTable(all []resolve.Type, empty string) ui.Table {
-	t := ui.NewTable("TYPE", "API VERSIONS", "CAPABILITIES").WithWide("DEFAULT VERSION", "DESCRIPTION")
-	t.Empty = empty
-	for _, one := range all {
-		t.Add(one.Name, strings.Join(one.Versions(), ","), strings.Join(one.Capabilities, ","), one.DefaultAPIVersion,
-			firstLine(one.Description))
-	}
-	return t
 }
 
 func typeShow(f *cmdutil.Factory) *cobra.Command {
@@ -118,7 +103,7 @@ func addProperties(rows *ui.Table, prefix string, object outline.Outline, depth 
 		p := object.Properties[name]
 		kind, _ := p.Keywords["type"].(string)
 		description, _ := p.Keywords["description"].(string)
-		rows.Add(prefix+name, cmp.Or(kind, "any"), propertyAttributes(p, slices.Contains(object.Required, name)), firstLine(description))
+		rows.Add(prefix+name, cmp.Or(kind, "any"), propertyAttributes(p, slices.Contains(object.Required, name)), ui.FirstLine(description))
 		if depth == maxDepth || len(rows.Rows) > maxRows {
 			continue
 		}
@@ -161,16 +146,8 @@ func propertyAttributes(p outline.Property, required bool) string {
 	return strings.Join(marks, ", ")
 }
 
-func firstLine(s string) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(s), "\n")
-	return line
-}
-
-// ProviderType is the resource type under which types are registered.
-const ProviderType = "System.Resources/resourceProviders"
-
 func typeCreate(f *cmdutil.Factory) *cobra.Command {
-	return WithRegistration(f, &cobra.Command{
+	return typeregistry.WithRegistration(f, &cobra.Command{
 		Use: "create -f MANIFEST [TYPE]", Aliases: []string{"apply"}, Short: "Register resource types from a manifest",
 		Args: cobra.MaximumNArgs(1),
 		Long: `Register all types of a YAML or JSON manifest, or only TYPE. Existing types of the same name are
@@ -179,33 +156,6 @@ replaced. The whole manifest is validated before anything is sent.
 If existing resources do not conform to a new schema, the command fails and lists them. Use --force
 to replace the schema anyway; the resources must then conform on their next update.`,
 	})
-}
-
-// WithRegistration adds flags and a RunE to c that register all types of a manifest, or the one named by the
-// argument.
-func WithRegistration(f *cmdutil.Factory, c *cobra.Command) *cobra.Command {
-	var file string
-	var force bool
-	c.RunE = func(c *cobra.Command, args []string) error {
-		ctx := c.Context()
-		raw, err := input.File(file, f.Term.In)
-		if err != nil {
-			return err
-		}
-		m, err := manifest.Parse(raw)
-		if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
-		}
-		cp, err := f.Connect()
-		if err != nil {
-			return err
-		}
-		return register(ctx, cp, m, args, force)
-	}
-	c.Flags().StringVarP(&file, "file", "f", "", "manifest file, or - for standard input")
-	c.Flags().BoolVar(&force, "force", false, "replace schemas even if existing resources do not conform to them")
-	cmdutil.RequireFlags(c, "file")
-	return c
 }
 
 func typeDelete(f *cmdutil.Factory) *cobra.Command {
@@ -221,7 +171,7 @@ func typeDelete(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			namespace, short, _ := strings.Cut(t.Name, "/")
-			id := childID(resolve.Plane.Resource(ProviderType, namespace), "resourceTypes", short)
+			id := typeregistry.ChildID(resolve.Plane.Resource(typeregistry.ProviderType, namespace), "resourceTypes", short)
 			return cp.RemoveWith(ctx, cmdutil.Removal{
 				ID: id, Version: setup.GroupVersion, What: fmt.Sprintf("resource type %q", t.Name), Cascade: cascade, Yes: yes,
 				Dependents: cmdutil.OfTypes(cp.Names, t),
@@ -231,102 +181,4 @@ func typeDelete(f *cmdutil.Factory) *cobra.Command {
 	cmdutil.ConfirmFlag(c, &yes)
 	cmdutil.CascadeFlag(c, &cascade, "first delete all resources of the type")
 	return c
-}
-
-// register sends the types of a manifest to the control plane. If they cover the whole namespace, they replace it.
-// Otherwise they are added to its other types.
-func register(ctx context.Context, cp *cmdutil.ControlPlane, m *manifest.Manifest, only []string, force bool) error {
-	types := slices.Sorted(maps.Keys(m.Types))
-	if len(only) == 1 {
-		_, short, ok := strings.Cut(only[0], "/")
-		if !ok {
-			short = only[0]
-		}
-		if m.Types[short] == nil {
-			return resolve.NotFound("resource type", only[0], types, "the manifest")
-		}
-		types = []string{short}
-	}
-	known, err := cp.API.TypeNames(ctx, m.Namespace)
-	if err != nil {
-		return err
-	}
-	send := cp.API.MergeManifest
-	if len(types) < len(m.Types) {
-		m = &manifest.Manifest{Namespace: m.Namespace, Description: m.Description, Types: map[string]*manifest.Type{types[0]: m.Types[types[0]]}}
-	} else if !slices.ContainsFunc(known, func(name string) bool { return m.Types[name] == nil }) {
-		send = cp.API.PutManifest
-	}
-	raw, err := manifest.Encode(m)
-	if err == nil {
-		err = send(ctx, m.Namespace, raw, force)
-	}
-	if core.IsCode(err, core.CodeMethodNotAllowed) {
-		err = registerEach(ctx, cp, m, types, force)
-	}
-	if err != nil {
-		return withForceHint(err)
-	}
-	var names []string
-	for _, name := range types {
-		names = append(names, m.Namespace+"/"+name)
-	}
-	return cp.Term.ShowResult(map[string]any{"registered": names}, "Registered: %s.", strings.Join(names, ", "))
-}
-
-// withForceHint mentions --force in the error for a schema that conflicts with stored resources.
-func withForceHint(err error) error {
-	if core.IsCode(err, core.CodeConflict) && len(core.AsError(err).Details) > 0 { // The details are those resources.
-		return fmt.Errorf("%w (on the command line, use --force)", err)
-	}
-	return err
-}
-
-// registerEach registers types with a server that cannot merge a manifest. It sends the namespace, the types, their
-// versions, and finally the location, which lists the others.
-func registerEach(ctx context.Context, cp *cmdutil.ControlPlane, m *manifest.Manifest, types []string, force bool) error {
-	send := func(id core.ID, properties map[string]any) error {
-		a, err := cp.API.Put(ctx, id, setup.GroupVersion, arm.Resource{Location: "global", Properties: properties},
-			client.Precondition{Force: force})
-		if err != nil {
-			return err
-		}
-		return cp.Wait(ctx, "registering "+id.Name(), a.Token)
-	}
-	namespace := resolve.Plane.Resource(ProviderType, m.Namespace)
-	if err := send(namespace, map[string]any{"description": m.Description}); err != nil {
-		return err
-	}
-	location := map[string]any{}
-	for _, name := range types {
-		t := m.Types[name]
-		id := childID(namespace, "resourceTypes", name)
-		err := send(id, map[string]any{"capabilities": ui.OrEmpty(t.Capabilities), "defaultApiVersion": t.Default(),
-			"description": t.Description})
-		if err != nil {
-			return err
-		}
-		versions := map[string]any{}
-		for _, v := range slices.Sorted(maps.Keys(t.APIVersions)) {
-			properties := map[string]any{}
-			if raw := t.APIVersions[v].Schema; len(raw) > 0 {
-				properties["schema"] = raw
-			}
-			if own := t.APIVersions[v].Capabilities; len(own) > 0 {
-				properties["capabilities"] = own
-			}
-			if err := send(childID(id, "apiVersions", v), properties); err != nil {
-				return err
-			}
-			versions[v] = map[string]any{}
-		}
-		location[name] = map[string]any{"apiVersions": versions}
-	}
-	return send(childID(namespace, "locations", "global"), map[string]any{"resourceTypes": location})
-}
-
-// childID returns the id of a child resource of id.
-func childID(id core.ID, kind, name string) core.ID {
-	id.Types = append(slices.Clone(id.Types), core.Segment{Type: kind, Name: name})
-	return id
 }

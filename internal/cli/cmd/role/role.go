@@ -2,17 +2,13 @@
 package role
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -20,14 +16,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
 )
-
-// assignmentType is the type of role assignments.
-const assignmentType = "System.Authorization/roleAssignments"
-
-// principalKinds maps the prefixes of principals on the command line to the API's kinds.
-var principalKinds = map[string]string{
-	"user": "user", "group": "group", "serviceaccount": "serviceAccount", "sa": "serviceAccount", "namespace": "namespace",
-}
 
 // NewCommand returns radial role.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
@@ -46,52 +34,6 @@ everything below it: the plane, a resource group (-g) or a single resource.
 	return c
 }
 
-// Assignment is a role assignment as the CLI prints it.
-type Assignment struct {
-	Name      string `json:"name"`
-	Principal string `json:"principal"`
-	Role      string `json:"role"`
-	Scope     string `json:"scope"`
-	Cluster   string `json:"cluster,omitempty"`
-	ID        string `json:"id"`
-}
-
-// Argument implements [ui.Named].
-func (a Assignment) Argument() string { return a.ID }
-
-func assignmentOf(r arm.Resource) Assignment {
-	a := Assignment{
-		Name: r.Name, ID: r.ID, Role: core.StringAt(r.Properties, "role"), Cluster: core.StringAt(r.Properties, "cluster"),
-		Scope:     core.StringAt(r.Properties, "scope"),
-		Principal: core.StringAt(r.Properties, "principal", "kind") + ":" + core.StringAt(r.Properties, "principal", "name"),
-	}
-	if id, err := core.ParseID(r.ID); err == nil && a.Scope == "" {
-		a.Scope = id.Scope().String()
-	}
-	return a
-}
-
-// ListAssignments returns the role assignments that apply within a group, or all for "", and their type.
-func ListAssignments(ctx context.Context, res *resolve.Resolver, group string) ([]Assignment, resolve.Type, error) {
-	t, err := res.FindType(ctx, assignmentType)
-	if err != nil {
-		return nil, t, err
-	}
-	// An assignment at the plane can have a resource group as its scope.
-	scope := resolve.GroupScope(group)
-	list, err := res.API.List(ctx, core.ID{Plane: scope.Plane}.Resource(assignmentType, "").String(), t.Version())
-	var all []Assignment
-	for _, r := range list {
-		if a := assignmentOf(r); strings.HasPrefix(strings.ToLower(a.Scope)+"/", scope.Key()+"/") {
-			all = append(all, a)
-		}
-	}
-	slices.SortFunc(all, func(a, b Assignment) int {
-		return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Role, b.Role), cmp.Compare(a.ID, b.ID))
-	})
-	return all, t, err
-}
-
 var roleNames = []string{"Reader", "Approver", "Contributor", "Owner", "Controller"}
 
 func roleList(f *cmdutil.Factory) *cobra.Command {
@@ -100,7 +42,7 @@ func roleList(f *cmdutil.Factory) *cobra.Command {
 		Use: "list", Aliases: []string{"ls"}, Short: "List the role assignments", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
-			all, _, err := ListAssignments(ctx, cp.Names, group)
+			all, _, err := access.ListAssignments(ctx, cp.Names, group)
 			if err != nil {
 				return err
 			}
@@ -131,17 +73,6 @@ func roleScope(group, scope string) (core.ID, error) {
 	return id, nil
 }
 
-// ParsePrincipal splits KIND:NAME, and returns the kind as the API spells it.
-func ParsePrincipal(word string) (kind, name string, err error) {
-	kind, name, ok := strings.Cut(word, ":")
-	known := principalKinds[strings.ToLower(kind)]
-	if !ok || known == "" || name == "" {
-		return "", "", exit.Usagef(
-			"%q is not a principal: use user:NAME, group:NAME, serviceAccount:NAMESPACE/NAME or namespace:[CLUSTER/]NAME", word)
-	}
-	return known, name, nil
-}
-
 func roleAssign(f *cmdutil.Factory) *cobra.Command {
 	var group string
 	var scope, name, cluster string
@@ -160,7 +91,7 @@ that namespace.`,
   radial role assign serviceAccount:radial-system/radial-controller Controller --cluster edge`,
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
-			kind, principal, err := ParsePrincipal(args[0])
+			kind, principal, err := access.ParsePrincipal(args[0])
 			if err != nil {
 				return err
 			}
@@ -173,11 +104,11 @@ that namespace.`,
 			if err != nil {
 				return err
 			}
-			r, err := Grant{Kind: kind, Principal: principal, Role: role, Cluster: cluster, Scope: scopeID}.Assign(ctx, cp, name)
+			r, err := access.Grant{Kind: kind, Principal: principal, Role: role, Cluster: cluster, Scope: scopeID}.Assign(ctx, cp, name)
 			if err != nil {
 				return err
 			}
-			return f.Term.ShowResult(assignmentOf(*r), "%s is %s at %s.", args[0], role, scopeID)
+			return f.Term.ShowResult(access.AssignmentOf(*r), "%s is %s at %s.", args[0], role, scopeID)
 		},
 	}
 	f.GroupFlag(c, &group, "resource group that the role applies to")
@@ -186,43 +117,6 @@ that namespace.`,
 	f.CompleteFlag(c, "cluster", cmdutil.CompleteClusters)
 	c.Flags().StringVar(&name, "name", "", "name of the assignment (default: derived from its contents)")
 	return c
-}
-
-// Grant is a role for a principal at a scope.
-type Grant struct {
-	Kind, Principal, Role, Cluster string
-	Scope                          core.ID
-}
-
-// Assign writes the role assignment of a grant, whose name may be empty.
-func (g Grant) Assign(ctx context.Context, cp *cmdutil.ControlPlane, name string) (*arm.Resource, error) {
-	t, err := cp.Names.FindType(ctx, assignmentType)
-	if err != nil {
-		return nil, err
-	}
-	id, body := g.resource(name)
-	return cp.Write(ctx, id, t.Version(), body, "assigning the role")
-}
-
-// resource returns the role assignment of a grant. If name is empty, it derives one, so that equal grants have
-// the same name.
-func (g Grant) resource(name string) (core.ID, arm.Resource) {
-	properties := map[string]any{"principal": map[string]any{"kind": g.Kind, "name": g.Principal}, "role": g.Role}
-	parent := g.Scope.Scope()
-	if g.Role == "Controller" { // Only Owners of the plane may assign this role.
-		parent = core.ID{Plane: g.Scope.Plane}
-	}
-	if !g.Scope.Equal(parent) {
-		properties["scope"] = g.Scope.String()
-	}
-	if g.Cluster != "" {
-		properties["cluster"] = g.Cluster
-	}
-	if name == "" {
-		sum := sha256.Sum256([]byte(strings.Join([]string{g.Kind, g.Principal, g.Role, g.Scope.Key(), g.Cluster}, "\x00")))
-		name = strings.ToLower(g.Role) + "-" + hex.EncodeToString(sum[:6])
-	}
-	return parent.Resource(assignmentType, name), arm.Resource{Location: "global", Properties: properties}
 }
 
 // canonicalRole corrects the case of a built-in role's name.
@@ -245,7 +139,7 @@ func roleRevoke(f *cmdutil.Factory) *cobra.Command {
 		Long: `Revoke a principal's role at a scope, or revoke an assignment by name or id. The scope is the plane
 unless --group or --scope is set. The change takes effect with the next request.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			all, t, err := ListAssignments(ctx, cp.Names, group)
+			all, t, err := access.ListAssignments(ctx, cp.Names, group)
 			if err != nil {
 				return err
 			}
@@ -281,8 +175,8 @@ unless --group or --scope is set. The change takes effect with the next request.
 
 // selectAssignments returns the assignments that match NAME or PRINCIPAL ROLE. It returns an error if there are
 // none.
-func selectAssignments(all []Assignment, args []string, group, scope string) ([]Assignment, error) {
-	var found []Assignment
+func selectAssignments(all []access.Assignment, args []string, group, scope string) ([]access.Assignment, error) {
+	var found []access.Assignment
 	if len(args) == 1 {
 		var names []string
 		for _, a := range all {
@@ -299,7 +193,7 @@ func selectAssignments(all []Assignment, args []string, group, scope string) ([]
 		}
 		return found, nil
 	}
-	kind, principal, err := ParsePrincipal(args[0])
+	kind, principal, err := access.ParsePrincipal(args[0])
 	if err != nil {
 		return nil, err
 	}
@@ -319,8 +213,8 @@ func selectAssignments(all []Assignment, args []string, group, scope string) ([]
 }
 
 func completePrincipals(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]Assignment, error) {
-		all, _, err := ListAssignments(ctx, cp.Names, r.Flag("group"))
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]access.Assignment, error) {
+		all, _, err := access.ListAssignments(ctx, cp.Names, r.Flag("group"))
 		return all, err
-	}, func(a Assignment) string { return a.Principal })
+	}, func(a access.Assignment) string { return a.Principal })
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/projects"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
@@ -68,7 +67,7 @@ func (v serviceView) storage() string {
 	if v.Status == nil {
 		return ""
 	}
-	return projects.StorageText(v.Status.ObjectStorage, "object storage")
+	return ui.StorageText(v.Status.ObjectStorage, "object storage")
 }
 
 // NewCommand returns radial services.
@@ -87,9 +86,6 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 func waitFlag(c *cobra.Command, wait *bool) {
 	c.Flags().BoolVar(wait, "wait", false, "wait until the service is ready or has failed")
 }
-
-// Path returns the path of a service in the API.
-func Path(project, name string) string { return "/services/" + project + "/" + name }
 
 func servicesApply(f *cmdutil.Factory) *cobra.Command {
 	var project, file string
@@ -113,7 +109,7 @@ A descriptor cannot set environment variables that the platform reserves, such a
 			var text strings.Builder
 			for _, d := range all {
 				var v serviceView
-				if err := f.CallProjectAPI(c.Context(), http.MethodPut, Path(project, d.Name), nil, d, &v); err != nil {
+				if err := f.CallProjectAPI(c.Context(), http.MethodPut, cmdutil.ServicePath(project, d.Name), nil, d, &v); err != nil {
 					return err
 				}
 				message := fmt.Sprintf("Service %q of project %q applied (generation %d).\n", v.Name, project, v.Generation)
@@ -132,7 +128,7 @@ A descriptor cannot set environment variables that the platform reserves, such a
 			return f.Term.Show(ui.View{Data: applied, Text: text.String()})
 		},
 	}
-	projects.Flag(f, c, &project, "service")
+	cmdutil.ProjectFlag(f, c, &project, "service")
 	c.Flags().StringVarP(&file, "file", "f", "", "`file` with descriptors, or - for standard input")
 	waitFlag(c, &wait)
 	return c
@@ -205,7 +201,7 @@ func servicesGet(f *cmdutil.Factory) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
 		Use: "get NAME", Aliases: []string{"show"}, Short: "Show the status of a service", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteServices),
 		Long: `Show a service and its status. If it is waiting for a cloud resource, the status includes the cloud
 provider's message.`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -214,7 +210,7 @@ provider's message.`,
 			if wait {
 				v, err = waitService(c.Context(), f, project, args[0])
 			} else {
-				err = f.CallProjectAPI(c.Context(), http.MethodGet, Path(project, args[0]), nil, nil, &v)
+				err = f.CallProjectAPI(c.Context(), http.MethodGet, cmdutil.ServicePath(project, args[0]), nil, nil, &v)
 			}
 			if err != nil {
 				return err
@@ -224,7 +220,7 @@ provider's message.`,
 			return f.Term.Show(ui.View{Data: v, Text: text, Watch: serviceHints(f, project, args[0])})
 		},
 	}
-	projects.Flag(f, c, &project, "service")
+	cmdutil.ProjectFlag(f, c, &project, "service")
 	waitFlag(c, &wait)
 	watch.AddFlag(f, c, watch.AnyType, "wait")
 	return c
@@ -249,7 +245,7 @@ func servicesList(f *cmdutil.Factory) *cobra.Command {
 			return f.Term.Show(ui.View{Data: ui.OrEmpty(list.Value), Table: t, Watch: ui.WatchHints{Project: project}})
 		},
 	}
-	projects.Flag(f, c, &project, "service")
+	cmdutil.ProjectFlag(f, c, &project, "service")
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
 }
@@ -259,7 +255,7 @@ func servicesDelete(f *cmdutil.Factory) *cobra.Command {
 	var yes, wait bool
 	c := &cobra.Command{
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a service and retain its cloud resources", Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteServices),
 		Long: `Delete a service and its workloads. Its bucket, the bucket's contents and the Secret with its
 credential are retained, and a new service with the same name reuses them.`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -267,7 +263,7 @@ credential are retained, and a new service with the same name reuses them.`,
 				return err
 			}
 			var deletion arm.PendingDeletion
-			if err := f.CallProjectAPI(c.Context(), http.MethodDelete, Path(project, args[0]), nil, nil, &deletion); err != nil {
+			if err := f.CallProjectAPI(c.Context(), http.MethodDelete, cmdutil.ServicePath(project, args[0]), nil, nil, &deletion); err != nil {
 				return err
 			}
 			if deletion.Operation != "" && !wait {
@@ -295,7 +291,7 @@ credential are retained, and a new service with the same name reuses them.`,
 			return f.Term.ShowNamed(args[0], map[string]string{"deleted": args[0]}, "Service %q of project %q deleted.", args[0], project)
 		},
 	}
-	projects.Flag(f, c, &project, "service")
+	cmdutil.ProjectFlag(f, c, &project, "service")
 	cmdutil.ConfirmFlag(c, &yes)
 	c.Flags().BoolVar(&wait, "wait", false, "wait until the service is deleted")
 	return c
@@ -306,10 +302,10 @@ func servicesChange(f *cmdutil.Factory, verb, short, outcome string) *cobra.Comm
 	var wait bool
 	c := &cobra.Command{
 		Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(Complete),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteServices),
 		RunE: func(c *cobra.Command, args []string) error {
 			var v serviceView
-			if err := f.CallProjectAPI(c.Context(), http.MethodPost, Path(project, args[0])+"/"+verb, nil, nil, &v); err != nil {
+			if err := f.CallProjectAPI(c.Context(), http.MethodPost, cmdutil.ServicePath(project, args[0])+"/"+verb, nil, nil, &v); err != nil {
 				return err
 			}
 			if wait {
@@ -322,7 +318,7 @@ func servicesChange(f *cmdutil.Factory, verb, short, outcome string) *cobra.Comm
 			return f.Term.ShowResult(v, "Service %q of project %q is %s.", v.Name, project, outcome)
 		},
 	}
-	projects.Flag(f, c, &project, "service")
+	cmdutil.ProjectFlag(f, c, &project, "service")
 	waitFlag(c, &wait)
 	return c
 }
@@ -335,13 +331,4 @@ func serviceHints(f *cmdutil.Factory, project, name string) ui.WatchHints {
 			return false, nil
 		})
 	}}
-}
-
-// Complete completes the services of the selected project.
-func Complete(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	project, err := projects.Selected(r)
-	if err != nil {
-		return nil, err
-	}
-	return cmdutil.FromProjectAPI[serviceView](ctx, r, "/services/"+project)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/why"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/explain"
 	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/subject"
@@ -82,7 +82,7 @@ func summarize(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFla
 			return s, err
 		}
 	}
-	e, err := why.Explain(ctx, f, k, id)
+	e, err := explain.Subject(ctx, f, k, id)
 	if err != nil {
 		return summary{}, err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
-	"github.com/radial-project/radial/internal/cli/cmd/env"
-	"github.com/radial-project/radial/internal/cli/cmd/role"
+	"github.com/radial-project/radial/internal/cli/access"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
@@ -26,7 +26,7 @@ type existing struct {
 	storedGroup     *arm.Resource
 	groupETag       string
 	environments    []arm.Resource
-	assigned        []role.Grant
+	assigned        []access.Grant
 }
 
 func (t *team) isTeamEnvironment(e arm.Resource) bool {
@@ -59,7 +59,7 @@ func (t *team) checkMark(what string, marks map[string]string) error {
 }
 
 func (t *team) checkEnvironment(other arm.Resource) error {
-	hasNamespace, hasGroup := env.Namespace(other) == t.namespace, strings.EqualFold(resolve.DefaultGroup(&other), t.group.Name())
+	hasNamespace, hasGroup := envsettings.Namespace(other) == t.namespace, strings.EqualFold(resolve.DefaultGroup(&other), t.group.Name())
 	switch owner := other.Tags[teamKey]; {
 	case t.own && t.isTeamEnvironment(other):
 		if !hasNamespace || !hasGroup {
@@ -84,7 +84,7 @@ func (t *team) checkNamespace(e existing) error {
 		return fmt.Errorf("namespace %s belongs to the platform: choose another with --namespace", name)
 	}
 	if stored == nil {
-		i := slices.IndexFunc(e.assigned, func(g role.Grant) bool {
+		i := slices.IndexFunc(e.assigned, func(g access.Grant) bool {
 			n, err := core.ParseNamespace(g.Principal)
 			return g.Kind == "namespace" && err == nil && n.Contains(t.namespace) && !g.Scope.Equal(t.group)
 		})
@@ -106,7 +106,7 @@ func (t *team) checkNamespace(e existing) error {
 	case stored.Labels[teamKey] == t.name:
 		return nil
 	}
-	for group := range strings.SplitSeq(stored.Annotations[env.GroupsAnnotation], ",") {
+	for group := range strings.SplitSeq(stored.Annotations[envsettings.GroupsAnnotation], ",") {
 		if id := core.GroupID(strings.TrimSpace(group)); id.Name() != "" && !id.Equal(t.group) && !id.Equal(t.environment.Scope()) {
 			return fmt.Errorf("namespace %s is granted to group %s: choose another with --namespace", name, id.Name())
 		}
@@ -145,23 +145,23 @@ func (t *team) checkIsolation(e existing, after arm.Resource) (warnings []string
 type reach struct {
 	namespace   core.Namespace
 	environment string
-	as          role.Grant
+	as          access.Grant
 }
 
 // reachOf returns the namespaces that a principal reaches. Whoever may write a container anywhere can run it in each namespace that
 // an environment names, if they may read that environment.
-func reachOf(principal string, grants []role.Grant, environments []arm.Resource) (all []reach) {
-	grants = slices.DeleteFunc(slices.Clone(grants), func(g role.Grant) bool { return principalOf(g) != principal || g.Role == "Controller" })
-	writes := slices.DeleteFunc(slices.Clone(grants), func(g role.Grant) bool { return g.Role != "Contributor" && g.Role != "Owner" })
+func reachOf(principal string, grants []access.Grant, environments []arm.Resource) (all []reach) {
+	grants = slices.DeleteFunc(slices.Clone(grants), func(g access.Grant) bool { return principalOf(g) != principal || g.Role == "Controller" })
+	writes := slices.DeleteFunc(slices.Clone(grants), func(g access.Grant) bool { return g.Role != "Contributor" && g.Role != "Owner" })
 	if len(writes) == 0 {
 		return nil
 	}
-	widest := slices.MinFunc(writes, func(a, b role.Grant) int { return cmp.Compare(len(a.Scope.Scopes), len(b.Scope.Scopes)) })
+	widest := slices.MinFunc(writes, func(a, b access.Grant) int { return cmp.Compare(len(a.Scope.Scopes), len(b.Scope.Scopes)) })
 	for _, e := range environments {
-		if !slices.ContainsFunc(grants, func(g role.Grant) bool { return strings.HasPrefix(strings.ToLower(e.ID)+"/", g.Scope.Key()+"/") }) {
+		if !slices.ContainsFunc(grants, func(g access.Grant) bool { return strings.HasPrefix(strings.ToLower(e.ID)+"/", g.Scope.Key()+"/") }) {
 			continue
 		}
-		for _, entry := range append([]string{env.Namespace(e).String()}, env.AllowedNamespaces(e)...) {
+		for _, entry := range append([]string{envsettings.Namespace(e).String()}, envsettings.AllowedNamespaces(e)...) {
 			if n, err := core.ParseNamespace(entry); err == nil && n.Name != "*" {
 				all = append(all, reach{n, e.Name, widest})
 			}

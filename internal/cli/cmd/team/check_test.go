@@ -10,8 +10,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/cli/cmd/env"
-	"github.com/radial-project/radial/internal/cli/cmd/role"
+	"github.com/radial-project/radial/internal/cli/access"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -68,12 +68,12 @@ func TestTeamUsesOnlyWhatIsItsOwn(t *testing.T) {
 		"an unlabelled namespace":      {existing: namespace(nil, nil), want: "--use-existing"},
 		"the same, vouched for":        {vouched, namespace(nil, nil), ""},
 		"another team's namespace":     {vouched, namespace(theirs, nil), `belongs to team "shop"`},
-		"a namespace of another group": {vouched, namespace(nil, marks{env.GroupsAnnotation: "default, shop"}), "granted to group shop"},
+		"a namespace of another group": {vouched, namespace(nil, marks{envsettings.GroupsAnnotation: "default, shop"}), "granted to group shop"},
 		"its namespace for staging":    {vouched, namespace(ours, marks{radapp.AnnotationFixedEnvironment: "staging"}), "fixed to"},
 		"the platform's namespace":     {in("kube-system"), existing{}, "belongs to the platform"},
 		"an environment's namespace":   {in("production"), environments(environment("production", nil)), "is that of environment"},
 		"a name that has a role": {want: "which the team would get", existing: existing{
-			assigned: []role.Grant{{Kind: "namespace", Principal: "billing", Role: "Owner", Scope: core.GroupID("shop")}},
+			assigned: []access.Grant{{Kind: "namespace", Principal: "billing", Role: "Owner", Scope: core.GroupID("shop")}},
 		}},
 		"an untagged group":          {existing: existing{storedGroup: &arm.Resource{}}, want: "group production-billing exists"},
 		"another team's group":       {vouched, existing{storedGroup: &arm.Resource{Tags: theirs}}, `belongs to team "shop"`},
@@ -89,23 +89,23 @@ func TestTeamUsesOnlyWhatIsItsOwn(t *testing.T) {
 
 func TestTeamGetsNoWayIntoAnotherNamespace(t *testing.T) {
 	production, copied := environment("production", nil, "shop", "billing"), environment("billing-production", nil)
-	has := func(user, name string, scope core.ID) role.Grant {
-		return role.Grant{Kind: "user", Principal: user, Role: name, Scope: scope}
+	has := func(user, name string, scope core.ID) access.Grant {
+		return access.Grant{Kind: "user", Principal: user, Role: name, Scope: scope}
 	}
 	shared, elsewhere := environmentID("production"), core.GroupID("elsewhere")
-	deploys := []role.Grant{has("bob", "Reader", shared), has("bob", "Contributor", elsewhere)}
+	deploys := []access.Grant{has("bob", "Reader", shared), has("bob", "Contributor", elsewhere)}
 	for name, c := range map[string]struct {
 		own           bool
-		assigned      []role.Grant
+		assigned      []access.Grant
 		want, warning string
 	}{
 		"a new member who shares":            {},
 		"a new member with a copy":           {own: true},
-		"a Contributor who would share":      {assigned: []role.Grant{has("ann", "Contributor", elsewhere)}, want: "could run pods"},
-		"a Reader who would be Contributor":  {own: true, assigned: []role.Grant{has("ann", "Reader", shared)}, want: "could run pods"},
-		"a member who already reaches all":   {assigned: []role.Grant{has("ann", "Owner", resolve.Plane)}},
-		"another Owner of the plane":         {assigned: []role.Grant{has("bob", "Owner", resolve.Plane)}},
-		"another team that only reads":       {assigned: []role.Grant{has("bob", "Reader", shared), has("bob", "Reader", elsewhere)}},
+		"a Contributor who would share":      {assigned: []access.Grant{has("ann", "Contributor", elsewhere)}, want: "could run pods"},
+		"a Reader who would be Contributor":  {own: true, assigned: []access.Grant{has("ann", "Reader", shared)}, want: "could run pods"},
+		"a member who already reaches all":   {assigned: []access.Grant{has("ann", "Owner", resolve.Plane)}},
+		"another Owner of the plane":         {assigned: []access.Grant{has("bob", "Owner", resolve.Plane)}},
+		"another team that only reads":       {assigned: []access.Grant{has("bob", "Reader", shared), has("bob", "Reader", elsewhere)}},
 		"another team that deploys there":    {assigned: deploys, warning: "user:bob"},
 		"the same, but the team has its own": {own: true, assigned: deploys},
 	} {

@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/cli/cmd/env"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/setup"
 )
 
@@ -47,7 +47,7 @@ func (p *planner) namespaceStep() step {
 	s.run = func(ctx context.Context) error {
 		_, err := namespaces.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 			Name: p.namespace.Name, Labels: p.marked(nil),
-			Annotations: map[string]string{radapp.AnnotationFixedEnvironment: p.fixedEnvironment(), env.GroupsAnnotation: groups},
+			Annotations: map[string]string{radapp.AnnotationFixedEnvironment: p.fixedEnvironment(), envsettings.GroupsAnnotation: groups},
 		}}, metav1.CreateOptions{})
 		return err
 	}

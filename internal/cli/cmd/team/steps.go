@@ -10,9 +10,10 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/env"
-	"github.com/radial-project/radial/internal/cli/cmd/role"
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envcopy"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
@@ -109,14 +110,14 @@ func (p *planner) read(ctx context.Context) (err error) {
 	if p.environments, err = p.cp.Names.ListKind(ctx, resolve.Environment, resolve.AnyGroup); err != nil {
 		return err
 	}
-	assignments, _, err := role.ListAssignments(ctx, p.cp.Names, resolve.AnyGroup)
+	assignments, _, err := access.ListAssignments(ctx, p.cp.Names, resolve.AnyGroup)
 	if err != nil {
 		return err
 	}
 	for _, a := range assignments {
 		kind, principal, _ := strings.Cut(a.Principal, ":")
 		if scope, err := core.ParseID(a.Scope); err == nil { // The server ignores an assignment with an invalid scope.
-			p.assigned = append(p.assigned, role.Grant{Kind: kind, Principal: principal, Role: a.Role, Scope: scope})
+			p.assigned = append(p.assigned, access.Grant{Kind: kind, Principal: principal, Role: a.Role, Scope: scope})
 		}
 	}
 	p.storedNamespace, err = orNil(p.cluster.CoreV1().Namespaces().Get(ctx, p.namespace.Name, metav1.GetOptions{}))
@@ -155,7 +156,7 @@ func (p *planner) allowStep(shared resolve.Resource) (step, arm.Resource) {
 // allow adds a namespace to those that may use an environment, and reports whether that was needed. One that a wildcard covers is
 // not added, because its name would also open it to the environment's Contributors.
 func allow(environment *arm.Resource, n core.Namespace) bool {
-	entries := env.AllowedNamespaces(*environment)
+	entries := envsettings.AllowedNamespaces(*environment)
 	if slices.ContainsFunc(entries, func(entry string) bool {
 		listed, err := core.ParseNamespace(entry)
 		return entry == "*" || err == nil && (listed.Contains(n) || listed.Name == "*" && core.SameCluster(listed.Cluster, n.Cluster))
@@ -173,7 +174,7 @@ func (p *planner) copyStep(ctx context.Context, source resolve.Resource) (s step
 	if i := slices.IndexFunc(p.environments, p.isTeamEnvironment); i >= 0 {
 		return s, p.environments[i], nil, nil
 	}
-	c, err := env.NewCopy(ctx, p.cp.Names, source, p.environment, p.namespace)
+	c, err := envcopy.New(ctx, p.cp.Names, source, p.environment, p.namespace)
 	if err != nil {
 		return s, after, nil, err
 	}
@@ -192,7 +193,7 @@ func (p *planner) roleSteps() (steps []step) {
 			at = "group "
 		}
 		s := step{What: fmt.Sprintf("%s is %s at %s", principalOf(g), g.Role, at+g.Scope.Name()), Action: create}
-		if slices.ContainsFunc(p.assigned, func(other role.Grant) bool { return sameGrant(g, other) }) {
+		if slices.ContainsFunc(p.assigned, func(other access.Grant) bool { return sameGrant(g, other) }) {
 			s.Action = none
 		}
 		s.run = func(ctx context.Context) error {

@@ -12,9 +12,9 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/radial-project/radial/internal/cli/cmd/env"
-	"github.com/radial-project/radial/internal/cli/cmd/role"
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -83,7 +83,7 @@ type team struct {
 	// environment is the one that the team uses. With own it is the copy.
 	environment      core.ID
 	own, useExisting bool
-	grants           []role.Grant
+	grants           []access.Grant
 	// subjects are the members in Kubernetes.
 	subjects []rbacv1.Subject
 }
@@ -97,7 +97,7 @@ func (o *options) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.Contr
 	if err != nil {
 		return err
 	}
-	clients, err := env.Clients(ctx, f, cp, &o.cluster, t.namespace.Cluster)
+	clients, err := cmdutil.EnvironmentClients(ctx, f, cp, &o.cluster, t.namespace.Cluster)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (o *options) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.Contr
 // team derives the names and the roles of a team.
 func (o *options) team(name string, source resolve.Resource) (t team, err error) {
 	t = team{name: name, environment: source.ParsedID, own: o.own, useExisting: o.useExisting}
-	t.namespace = core.Namespace{Cluster: env.Namespace(*source.Resource).Cluster, Name: cmp.Or(o.cluster.Namespace, name)}
+	t.namespace = core.Namespace{Cluster: envsettings.Namespace(*source.Resource).Cluster, Name: cmp.Or(o.cluster.Namespace, name)}
 	t.group = core.GroupID(core.ImplicitGroup(t.namespace.Cluster, source.Name, t.namespace.Name))
 	groupRole := "Reader"
 	if o.own {
@@ -143,11 +143,11 @@ func (o *options) team(name string, source resolve.Resource) (t team, err error)
 		if err != nil {
 			return t, err
 		}
-		t.grant(role.Grant{Kind: kind, Principal: principal, Role: groupRole, Scope: t.group})
-		t.grant(role.Grant{Kind: kind, Principal: principal, Role: "Reader", Scope: t.environment})
+		t.grant(access.Grant{Kind: kind, Principal: principal, Role: groupRole, Scope: t.group})
+		t.grant(access.Grant{Kind: kind, Principal: principal, Role: "Reader", Scope: t.environment})
 	}
 	if o.own { // The team's DeploymentTemplates act with this role.
-		t.grant(role.Grant{Kind: "namespace", Principal: t.namespace.String(), Role: groupRole, Scope: t.group})
+		t.grant(access.Grant{Kind: "namespace", Principal: t.namespace.String(), Role: groupRole, Scope: t.group})
 	}
 	inKubernetes := o.kubeMembers
 	if len(inKubernetes) == 0 {
@@ -164,21 +164,21 @@ func (o *options) team(name string, source resolve.Resource) (t team, err error)
 }
 
 // grant adds a role, unless the team has it.
-func (t *team) grant(g role.Grant) {
-	if !slices.ContainsFunc(t.grants, func(other role.Grant) bool { return sameGrant(g, other) }) {
+func (t *team) grant(g access.Grant) {
+	if !slices.ContainsFunc(t.grants, func(other access.Grant) bool { return sameGrant(g, other) }) {
 		t.grants = append(t.grants, g)
 	}
 }
 
-func sameGrant(a, b role.Grant) bool {
+func sameGrant(a, b access.Grant) bool {
 	return principalOf(a) == principalOf(b) && a.Role == b.Role && a.Scope.Equal(b.Scope)
 }
 
-func principalOf(g role.Grant) string { return g.Kind + ":" + g.Principal }
+func principalOf(g access.Grant) string { return g.Kind + ":" + g.Principal }
 
 // parseMember returns the kind and the name of a principal that both Radial and Kubernetes know.
 func parseMember(word string) (kind, name string, err error) {
-	kind, name, err = role.ParsePrincipal(word)
+	kind, name, err = access.ParsePrincipal(word)
 	namespace, account, _ := strings.Cut(name, "/")
 	isAccount := len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(account)) == 0
 	switch {

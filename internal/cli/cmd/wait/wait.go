@@ -2,52 +2,27 @@
 package wait
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/await"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/cli/subject"
 )
 
 // defaultWaitTimeout is the default --timeout of radial wait. It exceeds the ten minutes after which a recipe
 // or a rollout fails, so that their own error is shown.
 const defaultWaitTimeout = 15 * time.Minute
 
-// waitResult is the final state of one target of radial wait.
-type waitResult struct {
-	Name string `json:"name"`
-	// ID is set for an application and a resource.
-	ID string `json:"id,omitempty"`
-	// State is Ready, or the provisioning state of a resource.
-	State   string `json:"state"`
-	Message string `json:"message,omitempty"`
-}
-
-// options are the flags of radial wait.
-type options struct {
-	cluster cmdutil.KubernetesFlags
-	filter  resolve.Filter
-	settle  time.Duration
-}
-
 // NewCommand returns radial wait.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	o := options{filter: resolve.Filter{ReadOnly: true}}
+	o := await.Options{Filter: resolve.Filter{ReadOnly: true}}
 	c := &cobra.Command{
 		Use: "wait NAME | KIND/NAME | TYPE/NAME | ID ...", Args: cobra.MinimumNArgs(1),
 		Short:             "Wait for applications, workloads, Recipes, resources or operations",
-		ValidArgsFunction: f.CompleteEachArg(CompleteTargets(&o.cluster, "operation")),
+		ValidArgsFunction: f.CompleteEachArg(subject.CompleteTargets(&o.Cluster, "operation")),
 		Long: `Wait for each target in the order given. If a target fails, the command exits immediately with the
 reason. It watches the cluster and the control plane instead of polling them.
 
@@ -78,154 +53,12 @@ waiting is printed to standard error. The default --timeout is 15 minutes.`,
 			return c.Root().PersistentPreRunE(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			return runWait(c.Context(), f, &o, args)
+			return await.Run(c.Context(), f, &o, args)
 		},
 	}
-	o.cluster.Add(f, c)
-	o.cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
-	f.FilterFlags(c, &o.filter)
-	c.Flags().DurationVar(&o.settle, "settle", defaultSettle, "how long an application must stay ready, or a failure must last, to count")
+	o.Cluster.Add(f, c)
+	o.Cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
+	f.FilterFlags(c, &o.Filter)
+	c.Flags().DurationVar(&o.Settle, "settle", await.DefaultSettle, "how long an application must stay ready, or a failure must last, to count")
 	return c
-}
-
-func runWait(ctx context.Context, f *cmdutil.Factory, o *options, args []string) error {
-	if o.settle < 0 {
-		return exit.Usagef("--settle %s is negative", o.settle)
-	}
-	targets, err := parseTargets(ctx, f, args)
-	if err != nil {
-		return err
-	}
-	if err := o.assignFlags(f, targets); err != nil {
-		return err
-	}
-	all := []waitResult{}
-	text := ""
-	for _, t := range targets {
-		stop := f.Term.StartSpinner("waiting for " + t.text)
-		w, err := t.wait(ctx, f, o)
-		stop()
-		if err != nil {
-			return err
-		}
-		f.Term.Progress = ""
-		all = append(all, w)
-		verb := "is "
-		if w.State == string(core.StateSucceeded) {
-			verb = "has "
-		}
-		text += fmt.Sprintf("%s %s%s.\n", w.Name, verb, strings.ToLower(w.State[:1])+w.State[1:])
-	}
-	return f.Term.Show(ui.View{Data: all, Text: text})
-}
-
-func waitOperation(ctx context.Context, f *cmdutil.Factory, t target) (waitResult, error) {
-	cp, err := f.Connect()
-	if err != nil {
-		return waitResult{}, err
-	}
-	op, err := cp.Names.FindOperation(ctx, t.Name)
-	if id, parseErr := core.ParseID(op.ResourceID); err == nil && parseErr == nil {
-		_, err = cp.Names.Identify(ctx, t.filter, resolve.RefTo(id), resolve.Member)
-	}
-	if err != nil {
-		return waitResult{}, err
-	}
-	if op.EndTime == nil {
-		log := waitReporter{factory: f}
-		defer log.stop()
-		log.follow(ctx, fmt.Sprintf("operation %s is %s", op.Name, op.Status), op.Name)
-	}
-	if op, err = cp.API.AwaitOperation(ctx, op.Name); err != nil {
-		return waitResult{}, err
-	}
-	return waitResult{Name: "Operation " + op.Name, State: op.Status}, cmdutil.OperationError(op)
-}
-
-// errSettled stops a watch when the resource has reached a terminal state.
-var errSettled = errors.New("settled")
-
-// waitResource watches the change stream until the resource reaches a terminal state.
-func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resource) (waitResult, error) {
-	cp, id := f.Connection, found.ParsedID
-	log := waitReporter{factory: f}
-	defer log.stop()
-	var last *arm.Resource
-	check := func() error {
-		r, _, err := cp.API.Get(ctx, id, found.APIVersion)
-		if err != nil {
-			return err
-		}
-		last = r
-		if stateOf(r).Terminal() {
-			return errSettled
-		}
-		log.follow(ctx, fmt.Sprintf("%s is %s", ui.NameAndType(id.String()), ui.State(*r)), liveOperation(ctx, cp.API, id))
-		return nil
-	}
-	// Check once before watching, so that a missing resource or an unreachable server is reported immediately.
-	err := check()
-	if err == nil {
-		err = watchResource(ctx, cp.API, id, check)
-	}
-	switch {
-	case core.IsCode(err, core.CodeNotFound) && last != nil:
-		return waitResult{}, core.Errorf(core.CodeNotFound, "%s was deleted", ui.NameAndType(id.String()))
-	case !errors.Is(err, errSettled):
-		return waitResult{}, err
-	}
-	w := waitResult{Name: ui.Capitalize(ui.NameAndType(id.String())), ID: found.ID, State: string(stateOf(last))}
-	if st := stateOf(last); st == core.StateFailed || st == core.StateCanceled {
-		return w, lastFailure(ctx, cp, id, st)
-	}
-	if w.State == "" {
-		w.State = string(core.StateSucceeded)
-	}
-	return w, nil
-}
-
-// stateOf returns the provisioning state of a resource, or of a stack, which writes it in lower case.
-func stateOf(r *arm.Resource) core.State { return core.State(ui.Capitalize(ui.State(*r))) }
-
-// watchResource calls check whenever a resource may have changed, until check returns an error.
-func watchResource(ctx context.Context, c *client.Client, id core.ID, check func() error) error {
-	watching, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	err := c.Watch(watching, func(ch arm.Change) {
-		changed, _ := core.ParseID(ch.ID)
-		if !ch.Reset && !changed.Equal(id) {
-			return
-		}
-		// Outages are ignored here: the stream reconnects and then sends a Reset.
-		if err := check(); err != nil && !core.IsCode(err, core.CodeUnavailable) {
-			stop(err)
-		}
-	}, client.WatchOptions{})
-	if ctx.Err() == nil {
-		err = context.Cause(watching)
-	}
-	return err
-}
-
-// liveOperation returns the name of a resource's running operation, or "" if none can be found.
-func liveOperation(ctx context.Context, c *client.Client, id core.ID) string {
-	live, err := c.Operations(ctx, client.OperationQuery{Resource: id, Live: true, Limit: 1})
-	if err != nil || len(live) == 0 {
-		return ""
-	}
-	return live[0].Name
-}
-
-// lastFailure returns the error of the latest operation that left a resource failed or canceled.
-func lastFailure(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, st core.State) error {
-	all, err := cp.API.Operations(ctx, client.OperationQuery{Resource: id, Limit: 10})
-	if err != nil {
-		return err
-	}
-	ended := slices.IndexFunc(all, func(op arm.Operation) bool { return core.State(op.Status) == st })
-	if ended < 0 {
-		return core.Errorf(core.CodeInternal, "%s is %s, and the operation that recorded the cause has expired: send its request again",
-			ui.NameAndType(id.String()), st)
-	}
-	return fmt.Errorf("%s is %s: %w", ui.NameAndType(id.String()), st, cmdutil.OperationError(all[ended]))
 }

@@ -3,21 +3,15 @@ package why
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/explain"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
@@ -54,7 +48,7 @@ func runWhy(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg st
 		return err
 	}
 	stop := f.Term.StartSpinner("examining " + arg)
-	explanation, err := Explain(ctx, f, &o.Cluster, id)
+	explanation, err := explain.Subject(ctx, f, &o.Cluster, id)
 	stop()
 	if err != nil {
 		return err
@@ -63,61 +57,4 @@ func runWhy(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg st
 		return err
 	}
 	return exit.ErrNotReady
-}
-
-// Explain explains a subject with the user's own rights. The error for one that does not exist suggests similar names.
-func Explain(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, id core.ID) (arm.Explanation, error) {
-	sources := whySources(f, k)
-	explanation, err := diagnose.Explain(ctx, sources, id)
-	if f.Connection != nil && err == nil {
-		diagnose.AddWaiting(&explanation, waitingPlans(ctx, f.Connection.API))
-	}
-	if err == nil && explanation.Chain[0].Reason == diagnose.ReasonNotFound {
-		err = core.Errorf(core.CodeNotFound, "%s does not exist", diagnose.Describe(explanation.Chain[0]))
-	}
-	if core.IsCode(err, core.CodeNotFound) {
-		err = subject.WithHint(id, suggestSubject(ctx, f, sources, id, err))
-	}
-	return explanation, err
-}
-
-// maxReadPlans limits the plans whose changes one explanation reads.
-const maxReadPlans = 20
-
-// waitingPlans returns the plans that wait for approval, with the changes of those that delete something. It ignores errors, because
-// the explanation says if the server cannot be reached.
-func waitingPlans(ctx context.Context, api *client.Client) []arm.Plan {
-	waiting, _ := api.Plans(ctx, arm.PlanWaiting)
-	for i, read := 0, 0; i < len(waiting) && read < maxReadPlans; i++ {
-		if waiting[i].Destructive {
-			whole, _ := api.Plan(ctx, waiting[i].Name)
-			waiting[i].Changes, read = whole.Changes, read+1
-		}
-	}
-	return waiting
-}
-
-// suggestSubject adds similar names to the error for a subject that does not exist, if they can be listed.
-func suggestSubject(ctx context.Context, f *cmdutil.Factory, sources diagnose.Sources, id core.ID, err error) error {
-	var known []string
-	if id.Plane.Name == "" {
-		namespace, gk := id.Scopes[0].Name, schema.GroupKind{Group: id.APIGroup(), Kind: id.Types[0].Type}
-		if cluster, err := sources.Kubeconfig(); err == nil {
-			objects, _ := cluster.InspectAll(ctx, gk, namespace, metav1.ListOptions{Limit: 500})
-			for _, o := range objects {
-				known = append(known, o.GetName())
-			}
-		}
-		return resolve.NotFound(gk.Kind, id.Name(), known,
-			fmt.Sprintf("kubectl -n %s get %ss, or select another namespace with -n", namespace, strings.ToLower(gk.Kind)))
-	}
-	cp, connectErr := f.Connect()
-	if connectErr != nil || id.Plane != resolve.Plane.Plane {
-		return err
-	}
-	var all []arm.Resource
-	if t, err := cp.Names.FindType(ctx, id.Type()); err == nil {
-		all, _ = resolve.Gather(ctx, cp.API.Sample, id.Group(), []resolve.Type{t})
-	}
-	return resolve.NotFound(id.Type(), id.Name(), resolve.Names(all), "radial resource list "+id.Type())
 }

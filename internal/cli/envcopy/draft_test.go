@@ -1,4 +1,4 @@
-package env
+package envcopy
 
 import (
 	"encoding/json"
@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -48,19 +48,13 @@ func TestCopyTakesOnlyListedProperties(t *testing.T) {
 		if json.Unmarshal([]byte(c.source), &source) != nil || json.Unmarshal([]byte(c.want), &want) != nil {
 			t.Fatalf("%s: invalid JSON", name)
 		}
-		got := copyProperties(source, core.GroupID("g").Resource("Applications.Core/environments", "e"))
+		got := FromProperties(source, core.GroupID("g").Resource("Applications.Core/environments", "e"))
 		var omitted []string
-		for _, o := range got.omitted {
+		for _, o := range got.Omitted {
 			omitted = append(omitted, o.Property)
 		}
-		if !sameValue(got.properties, want) || !slices.Equal(omitted, strings.Fields(c.omitted)) {
-			t.Errorf("%s: got %v without %q, want %s without %q", name, got.properties, omitted, c.want, c.omitted)
+		if !envsettings.SameValue(got.Properties, want) || !slices.Equal(omitted, strings.Fields(c.omitted)) {
+			t.Errorf("%s: got %v without %q, want %s without %q", name, got.Properties, omitted, c.want, c.omitted)
 		}
-	}
-}
-
-func TestNamespaceIsGrantedByTheAnnotationThatTheServerReads(t *testing.T) {
-	if GroupsAnnotation != confine.GroupsAnnotation {
-		t.Errorf("got %s, want %s", GroupsAnnotation, confine.GroupsAnnotation)
 	}
 }

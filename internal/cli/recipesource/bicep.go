@@ -1,4 +1,4 @@
-package recipe
+package recipesource
 
 import (
 	"context"
@@ -25,19 +25,19 @@ func localBicepFile(templatePath string) (string, bool) {
 	return templatePath, workspace.IsSource(templatePath) && !strings.Contains(templatePath, ":")
 }
 
-// ResolveBicepRecipe checks a recipe whose path names a local Bicep file, and sets the path from which the server reads
+// ResolveBicep checks a recipe whose path names a local Bicep file, and sets the path from which the server reads
 // it. A .bicepparam file is replaced by the template that it uses, and adds its values to t.Parameters.
-func ResolveBicepRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template) error {
+func ResolveBicep(ctx context.Context, f *cmdutil.Factory, t *setup.Template) error {
 	_, local := localBicepFile(t.Path)
-	err := compileBicepRecipe(ctx, f, t)
+	err := CompileBicep(ctx, f, t)
 	if err == nil && local && strings.HasPrefix(t.Path, "file:") {
 		fmt.Fprintln(f.Term.Err, "Note: only developer mode reads recipes from files. For another server, use radial recipe publish.")
 	}
 	return err
 }
 
-// compileBicepRecipe is [ResolveBicepRecipe] without its note.
-func compileBicepRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template) error {
+// CompileBicep is [ResolveBicep] without its note.
+func CompileBicep(ctx context.Context, f *cmdutil.Factory, t *setup.Template) error {
 	file, ok := localBicepFile(t.Path)
 	if !ok {
 		return nil

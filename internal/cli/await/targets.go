@@ -1,15 +1,10 @@
-package wait
+package await
 
 import (
 	"context"
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/operation"
-	"github.com/radial-project/radial/internal/cli/cmd/services"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -59,11 +54,11 @@ func isTypeWord(ctx context.Context, f *cmdutil.Factory, word string) bool {
 
 // assignFlags gives each flag to the targets that need it: --namespace to the objects of the cluster, and the others to the names.
 // If there are none, it goes to the other targets, which must then agree with it.
-func (o *options) assignFlags(f *cmdutil.Factory, targets []target) error {
+func (o *Options) assignFlags(f *cmdutil.Factory, targets []target) error {
 	isObject := func(t target) bool { return t.Kind == resolve.Object }
 	isName := func(t target) bool { return !isObject(t) && t.Kind != resolve.Operation && t.ID.IsZero() }
-	filter := o.filter
-	filter.Namespace = o.cluster.Namespace
+	filter := o.Filter
+	filter.Namespace = o.Cluster.Namespace
 	if !slices.ContainsFunc(targets, func(t target) bool { return !isObject(t) }) {
 		return f.CheckObjectFlags(filter, targets[0].Object.Kind)
 	}
@@ -84,56 +79,14 @@ func (t target) mayBeApplication() bool {
 	return t.Is(resolve.Application) && !strings.HasPrefix(text, "resource/") && !strings.HasPrefix(text, "resources/")
 }
 
-func (t target) wait(ctx context.Context, f *cmdutil.Factory, o *options) (waitResult, error) {
+func (t target) wait(ctx context.Context, f *cmdutil.Factory, o *Options) (waitResult, error) {
 	switch {
 	case t.Object == resolve.RecipeKind:
-		return waitRecipe(ctx, f, &o.cluster, t.Name, o.settle)
+		return waitRecipe(ctx, f, &o.Cluster, t.Name, o.Settle)
 	case t.Kind == resolve.Object:
 		return waitWorkload(ctx, f, o, workload.ParseKind(t.Type), t.Name)
 	case t.Kind == resolve.Operation:
 		return waitOperation(ctx, f, t)
 	}
-	return waitNamed(ctx, f, t, o.settle)
-}
-
-// CompleteTargets completes KIND/NAME: first the kind, and then the names of that kind. The kinds are the workloads,
-// app, recipe, resource and moreKinds.
-func CompleteTargets(k *cmdutil.KubernetesFlags, moreKinds ...string) cmdutil.Completer {
-	kinds := slices.Concat(moreKinds, workload.Singulars(), []string{"app", "recipe", "resource"})
-	return func(ctx context.Context, r cmdutil.CompletionRequest) (words []string, err error) {
-		kind, name, hasKind := strings.Cut(r.Word, "/")
-		if !hasKind {
-			for _, kind := range kinds {
-				words = append(words, kind+"/")
-			}
-		} else if slices.Contains(kinds, kind) {
-			r.Word = name
-			words, err = targetNames(ctx, r, k, kind)
-			for i, name := range words {
-				words[i] = kind + "/" + name
-			}
-		}
-		return words, err
-	}
-}
-
-func targetNames(ctx context.Context, r cmdutil.CompletionRequest, k *cmdutil.KubernetesFlags, kind string) ([]string, error) {
-	resource := schema.GroupVersionResource{Version: "v1", Resource: kind + "s"}
-	switch kind {
-	case "app":
-		return cmdutil.CompleteKindInGroup(resolve.Application)(ctx, r)
-	case "operation":
-		return operation.Complete(ctx, r)
-	case "service":
-		return services.Complete(ctx, r)
-	case "resource":
-		return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Resource, error) { return r.Members(ctx, cp) },
-			func(resource arm.Resource) string { return resource.Type + "/" + resource.Name })
-	case "recipe":
-		resource = cmdutil.RecipesGVR
-	}
-	if k := workload.ParseKind(kind); k != nil {
-		resource = k.GroupVersionResource()
-	}
-	return k.CompleteObjects(ctx, r, resource)
+	return waitNamed(ctx, f, t, o.Settle)
 }

@@ -1,4 +1,4 @@
-package wait
+package await
 
 import (
 	"context"
@@ -17,18 +17,18 @@ import (
 )
 
 // waitWorkload waits until an adopted workload is ready.
-func waitWorkload(ctx context.Context, f *cmdutil.Factory, o *options, kind *workload.Kind, name string) (waitResult, error) {
+func waitWorkload(ctx context.Context, f *cmdutil.Factory, o *Options, kind *workload.Kind, name string) (waitResult, error) {
 	return objectWait[unstructured.Unstructured]{
-		gvr: kind.GroupVersionResource(), kind: kind.Name, name: name, settle: o.settle,
+		gvr: kind.GroupVersionResource(), kind: kind.Name, name: name, settle: o.Settle,
 		check: func(u *unstructured.Unstructured) (bool, string, error) {
 			done, reason, err := workloadProgress(u)
-			if err == nil && !done && waitsInVain(ctx, &o.cluster, workload.Of(u)) {
+			if err == nil && !done && waitsInVain(ctx, &o.Cluster, workload.Of(u)) {
 				err = refusal{core.Errorf(core.CodeConflict, "%s", reason)}
 			}
 			return done, reason, err
 		},
 		report: func(_ *unstructured.Unstructured, reason string) { f.Term.ReportWaiting(reason) },
-	}.run(ctx, f.Term, &o.cluster)
+	}.run(ctx, f.Term, &o.Cluster)
 }
 
 // waitsInVain reports whether a workload is held for a Recipe that cannot become ready without intervention. A Recipe that the user

@@ -1,4 +1,5 @@
-package env
+// Package envcopy copies an environment without its secrets and identities.
+package envcopy
 
 import (
 	"cmp"
@@ -9,9 +10,13 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/recipe"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envsettings"
+	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/secrecy"
 )
@@ -34,37 +39,39 @@ var ownPaths = []string{
 	"provisioningState", "status",
 }
 
-// omission is a setting that a copy does not get.
-type omission struct {
+// Omission is a setting that a copy does not get.
+type Omission struct {
 	// Property is the dotted path of the setting in the properties.
 	Property string `json:"property"`
 	What     string `json:"what"`
 	// Remedy says how to set it in the copy.
 	Remedy string `json:"remedy"`
 
-	// isSet reports whether the properties of an environment have the setting.
-	isSet func(properties map[string]any) bool
+	// IsSet reports whether the properties of an environment have the setting.
+	IsSet func(properties map[string]any) bool `json:"-"`
 }
 
-// environmentCopy holds what a new environment gets from another.
-type environmentCopy struct {
-	id                 core.ID
-	source, properties map[string]any
+// Draft holds what a new environment gets from another.
+type Draft struct {
+	ID         core.ID
+	Properties map[string]any
+	Omitted    []Omission
+
+	source map[string]any
 	// signatureKeys come from the bicepSettings of the source environment. The copy gets them in bicepSettings of its own.
 	signatureKeys any
-	omitted       []omission
 }
 
-// copyEnvironment prepares a copy of source with the given id. It writes nothing.
-func copyEnvironment(ctx context.Context, res *resolve.Resolver, source resolve.Resource, id core.ID) (*environmentCopy, error) {
-	for _, r := range recipe.Registrations(source.Resource) {
+// NewDraft prepares a copy of source with the given id. It writes nothing.
+func NewDraft(ctx context.Context, res *resolve.Resolver, source resolve.Resource, id core.ID) (*Draft, error) {
+	for _, r := range recipeset.Registrations(source.Resource) {
 		if r.ConnectionSecrets != nil { // A new registration has it only if it states it.
 			setup.Object(setup.Object(setup.Object(source.Properties, "recipes"), r.ResourceType), r.Name)["connectionSecrets"] = true
 		}
 	}
-	c := copyProperties(source.Properties, id)
-	for _, packID := range recipe.PackIDs(source.Resource) {
-		pack, err := recipe.ReadPack(ctx, res, packID)
+	c := FromProperties(source.Properties, id)
+	for _, packID := range recipeset.PackIDs(source.Resource) {
+		pack, err := recipeset.ReadPack(ctx, res, packID)
 		if err != nil {
 			return nil, fmt.Errorf("cannot read recipe pack %q of environment %q: %w", packID.Name(), source.Name, err)
 		}
@@ -77,7 +84,7 @@ func copyEnvironment(ctx context.Context, res *resolve.Resolver, source resolve.
 		}
 		c.signatureKeys = settings.Properties["signatureKeys"]
 		if settings.Properties["registryAuthentications"] == nil {
-			c.omitted = slices.DeleteFunc(c.omitted, func(o omission) bool { return o.Property == "bicepSettings" })
+			c.Omitted = slices.DeleteFunc(c.Omitted, func(o Omission) bool { return o.Property == "bicepSettings" })
 		}
 	}
 	c.omitCredentials(ctx, res, source.ParsedID)
@@ -85,25 +92,25 @@ func copyEnvironment(ctx context.Context, res *resolve.Resolver, source resolve.
 }
 
 // omitCredentials names the clouds in which source has an identity and the copy has none. Their grants are no properties.
-func (c *environmentCopy) omitCredentials(ctx context.Context, res *resolve.Resolver, source core.ID) {
+func (c *Draft) omitCredentials(ctx context.Context, res *resolve.Resolver, source core.ID) {
 	theirs, _ := res.API.CloudIdentity(ctx, source) // An older server has no identities.
 	if len(theirs.Credentials) == 0 {
 		return
 	}
-	own, _ := res.API.CloudIdentity(ctx, c.id) // The copy may not exist yet.
+	own, _ := res.API.CloudIdentity(ctx, c.ID) // The copy may not exist yet.
 	for _, credential := range theirs.Credentials {
 		cloud := credential.Properties.Cloud
 		if !slices.ContainsFunc(own.Credentials, func(other arm.Credential) bool { return other.Properties.Cloud == cloud }) {
 			c.omit([]string{"credentials", cloud}, "the identity in "+cloud,
 				fmt.Sprintf("register a credential for it, or share this one with radial credential grant %s --name %s -e %s",
-					cloud, credential.Name, c.id.Name()))
+					cloud, credential.Name, c.ID.Name()))
 		}
 	}
 }
 
-// copyProperties copies the properties that need no other resource.
-func copyProperties(source map[string]any, id core.ID) *environmentCopy {
-	c := &environmentCopy{id: id, source: source, properties: map[string]any{}}
+// FromProperties copies the properties that need no other resource.
+func FromProperties(source map[string]any, id core.ID) *Draft {
+	c := &Draft{ID: id, source: source, Properties: map[string]any{}}
 	c.copyObject(nil, source)
 	extensions, _ := source["extensions"].([]any)
 	var labels []any
@@ -116,22 +123,22 @@ func copyProperties(source map[string]any, id core.ID) *environmentCopy {
 		}
 	}
 	if labels != nil {
-		c.properties["extensions"] = labels
+		c.Properties["extensions"] = labels
 	}
 	return c
 }
 
-func (c *environmentCopy) copyObject(parent []string, object map[string]any) {
+func (c *Draft) copyObject(parent []string, object map[string]any) {
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		path, v := append(slices.Clip(parent), name), object[name]
 		nested, isObject := v.(map[string]any)
 		switch {
-		case matchesAny(ownPaths, path, false), isObject && len(nested) == 0 && !matchesAny(copiedPaths, path, false):
-		case len(path) == 3 && path[0] == "recipes" && hasLogin(core.StringAt(nested, "templatePath")):
+		case envsettings.MatchesAny(ownPaths, path, false), isObject && len(nested) == 0 && !envsettings.MatchesAny(copiedPaths, path, false):
+		case len(path) == 3 && path[0] == "recipes" && envsettings.HasLogin(core.StringAt(nested, "templatePath")):
 			c.omit(path, fmt.Sprintf("the recipe %s for %s, whose address has a login", path[2], path[1]), c.registerRemedy(path))
-		case matchesAny(copiedPaths, path, false):
+		case envsettings.MatchesAny(copiedPaths, path, false):
 			c.copySetting(path, v)
-		case isObject && (matchesAny(copiedPaths, path, true) || matchesAny(ownPaths, path, true) || matchesAny(describedPaths(), path, true)):
+		case isObject && (envsettings.MatchesAny(copiedPaths, path, true) || envsettings.MatchesAny(ownPaths, path, true) || envsettings.MatchesAny(describedPaths(), path, true)):
 			c.copyObject(path, nested)
 		default:
 			c.omitSetting(path)
@@ -140,143 +147,46 @@ func (c *environmentCopy) copyObject(parent []string, object map[string]any) {
 }
 
 // copySetting copies the parts of a setting that are no secrets.
-func (c *environmentCopy) copySetting(path []string, v any) {
-	public, sealed := withoutSealedFields(path, v)
-	if isSecretAt(path, public) {
+func (c *Draft) copySetting(path []string, v any) {
+	public, sealed := envsettings.WithoutSealedFields(path, v)
+	if envsettings.IsSecretAt(path, public) {
 		c.omitParameter(path, len(path)-1)
 		return
 	}
 	for _, field := range sealed {
 		c.omitParameter(field, len(path)-1)
 	}
-	into := c.properties
+	into := c.Properties
 	for _, name := range path[:len(path)-1] {
 		into = setup.Object(into, name)
 	}
 	into[path[len(path)-1]] = public
 }
 
-// withoutSealedFields returns a setting without the fields that the server hides, and their paths.
-func withoutSealedFields(path []string, v any) (public any, sealed [][]string) {
-	object, ok := v.(map[string]any)
-	if !ok {
-		return v, nil
-	}
-	rest := map[string]any{}
-	for _, name := range slices.Sorted(maps.Keys(object)) {
-		at := append(slices.Clip(path), name)
-		if object[name] == secrecy.Placeholder || object[name] == nil && matchesAny([]string{"recipes.*.*.outputs.secrets.*"}, at, false) {
-			sealed = append(sealed, at)
-			continue
-		}
-		var inner [][]string
-		rest[name], inner = withoutSealedFields(at, object[name])
-		sealed = append(sealed, inner...)
-	}
-	return rest, sealed
-}
-
-// matchesAny reports whether a path matches one of the dotted patterns, or with asParent whether it leads to one.
-func matchesAny(patterns, path []string, asParent bool) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		names := strings.Split(pattern, ".")
-		if asParent && len(names) <= len(path) {
-			return false
-		} else if asParent {
-			names = names[:len(path)]
-		}
-		return slices.EqualFunc(names, path, func(want, name string) bool { return want == "*" || want == name })
-	})
-}
-
-// isSecretAt is like isSecret for the value of a property.
-func isSecretAt(path []string, v any) bool {
-	switch {
-	case matchesAny([]string{"rules", "recipes.*.*.rules"}, path, false):
-		return false
-	case matchesAny([]string{"recipes.*.*.outputs"}, path, false):
-		return outputsHaveLogin(v)
-	}
-	return isSecret(v)
-}
-
-// outputsHaveLogin reports whether a mapping of outputs has a URL whose login is written out, and not read from a chart's objects.
-func outputsHaveLogin(outputs any) bool {
-	return anyText(outputs, func(text string) bool {
-		written, _, _ := strings.Cut(text, "{{")
-		return hasUser(written)
-	})
-}
-
-// hasSealedOutput reports whether a mapping of outputs has a secret that is written out, which the server shows as null.
-func hasSealedOutput(outputs any) bool {
-	mapping, _ := outputs.(map[string]any)
-	secrets, _ := mapping["secrets"].(map[string]any)
-	return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), func(entry any) bool { return entry == nil })
-}
-
-// isSecret reports whether a value is sealed, which the server shows as null, or leads to secrets. The id of a resource
-// does, because recipes may read what their environment refers to.
-func isSecret(v any) bool {
-	return v == nil || hasUser(v) || anyText(v, func(text string) bool { return strings.HasPrefix(strings.ToLower(text), "/planes/radius/") })
-}
-
-// hasUser reports whether a value has a URL with a user, which may be a token or come with a password.
-func hasUser(v any) bool {
-	return anyText(v, func(text string) bool {
-		_, rest, _ := strings.Cut(text, "://")
-		host, _, _ := strings.Cut(rest, "/")
-		return strings.Contains(host, "@")
-	})
-}
-
-// anyText reports whether a JSON value has a string that matches.
-func anyText(v any, matches func(string) bool) bool {
-	inside := func(v any) bool { return anyText(v, matches) }
-	switch v := v.(type) {
-	case string:
-		return matches(v)
-	case []any:
-		return slices.ContainsFunc(v, inside)
-	case map[string]any:
-		return slices.ContainsFunc(slices.Collect(maps.Values(v)), inside)
-	}
-	return false
-}
-
-// hasLogin reports whether the address of a template has a user, or a query that may be a token.
-func hasLogin(address string) bool {
-	_, query, _ := strings.Cut(address, "?")
-	return hasUser(address) || slices.ContainsFunc(strings.Split(query, "&"), func(pair string) bool {
-		name, _, _ := strings.Cut(pair, "=")
-		return !slices.Contains([]string{"", "ref", "depth", "archive", "checksum", "tag", "digest", "version"}, name)
-	})
-}
-
 // addPack lets the copy use a pack, unless that would give it secrets.
-func (c *environmentCopy) addPack(pack resolve.Resource) {
-	if !slices.ContainsFunc(recipe.PackRecipes(pack), func(r recipe.Registered) bool {
-		return hasLogin(r.Path) || hasSealedOutput(r.Outputs) || secrecy.HasPlaceholder(r.Parameters) ||
-			slices.ContainsFunc(slices.Collect(maps.Values(r.Parameters)), isSecret)
+func (c *Draft) addPack(pack resolve.Resource) {
+	if !slices.ContainsFunc(recipeset.PackRecipes(pack), func(r recipeset.Registered) bool {
+		return envsettings.HasLogin(r.Path) || envsettings.HasSealedOutput(r.Outputs) || secrecy.HasPlaceholder(r.Parameters) ||
+			slices.ContainsFunc(slices.Collect(maps.Values(r.Parameters)), envsettings.IsSecret)
 	}) {
-		packs, _ := c.properties["recipePacks"].([]any)
-		c.properties["recipePacks"] = append(packs, pack.ID)
+		packs, _ := c.Properties["recipePacks"].([]any)
+		c.Properties["recipePacks"] = append(packs, pack.ID)
 		return
 	}
-	c.omitted = append(c.omitted, omission{
+	c.Omitted = append(c.Omitted, Omission{
 		Property: "recipePacks", What: fmt.Sprintf("the recipe pack %s, which has secrets", pack.Name),
-		Remedy: fmt.Sprintf("to share them, run radial env update %s --recipe-pack %s", c.id.Name(), pack.Name),
-		isSet: func(properties map[string]any) bool {
+		Remedy: fmt.Sprintf("to share them, run radial env update %s --recipe-pack %s", c.ID.Name(), pack.Name),
+		IsSet: func(properties map[string]any) bool {
 			packs, _ := properties["recipePacks"].([]any)
 			return slices.Contains(packs, any(pack.ID))
 		},
 	})
 }
 
-func (c *environmentCopy) omit(path []string, what, remedy string) {
-	c.omitted = append(c.omitted, omission{
+func (c *Draft) omit(path []string, what, remedy string) {
+	c.Omitted = append(c.Omitted, Omission{
 		Property: strings.Join(path, "."), What: what, Remedy: remedy,
-		isSet: func(properties map[string]any) bool {
+		IsSet: func(properties map[string]any) bool {
 			for _, name := range path[:len(path)-1] {
 				properties, _ = properties[name].(map[string]any)
 			}
@@ -287,7 +197,7 @@ func (c *environmentCopy) omit(path []string, what, remedy string) {
 }
 
 // omitParameter notes a secret that is left out. The name of its parameter starts at path[first].
-func (c *environmentCopy) omitParameter(path []string, first int) {
+func (c *Draft) omitParameter(path []string, first int) {
 	name := strings.Join(path[first:], ".")
 	switch {
 	case path[0] == "recipes" && first < len(path)-1 && (path[3] != "parameters" || !c.isChart(path)):
@@ -295,22 +205,22 @@ func (c *environmentCopy) omitParameter(path []string, first int) {
 			c.registerRemedy(path)+", with all its parameters and results")
 	case path[0] == "recipes":
 		c.omit(path, fmt.Sprintf("the secret parameter %s of the recipe %s for %s", name, path[2], path[1]),
-			fmt.Sprintf("radial recipe rollout %s/%s -e %s -p %s=VALUE", path[1], path[2], c.id.Name(), name))
+			fmt.Sprintf("radial recipe rollout %s/%s -e %s -p %s=VALUE", path[1], path[2], c.ID.Name(), name))
 	case path[0] == "recipeParameters":
 		c.omit(path, fmt.Sprintf("the secret parameter %s for %s", name, path[1]),
-			fmt.Sprintf("radial env update %s --recipe-parameter %s/%s=VALUE", c.id.Name(), path[1], name))
+			fmt.Sprintf("radial env update %s --recipe-parameter %s/%s=VALUE", c.ID.Name(), path[1], name))
 	default:
 		c.omitSetting(path)
 	}
 }
 
 // isChart reports whether a path is within the registration of a chart, in which a rollout can set one field of a parameter.
-func (c *environmentCopy) isChart(path []string) bool {
+func (c *Draft) isChart(path []string) bool {
 	return strings.EqualFold(core.StringAt(c.source, path[0], path[1], path[2], "templateKind"), "helm")
 }
 
-func (c *environmentCopy) registerRemedy(path []string) string {
-	return fmt.Sprintf("radial recipe register %s -e %s --resource-type %s --template-path PATH", path[2], c.id.Name(), path[1])
+func (c *Draft) registerRemedy(path []string) string {
+	return fmt.Sprintf("radial recipe register %s -e %s --resource-type %s --template-path PATH", path[2], c.ID.Name(), path[1])
 }
 
 // described says what some settings are, and which flag of radial env update sets them if there is one.
@@ -338,19 +248,47 @@ func describedPaths() (paths []string) {
 	return paths
 }
 
-func (c *environmentCopy) omitSetting(path []string) {
+func (c *Draft) omitSetting(path []string) {
 	dotted := strings.Join(path, ".")
 	what, remedy := "", c.editRemedy(dotted)
 	for _, d := range described {
 		if d.path == dotted {
 			if what = d.what; d.flag != "" {
-				remedy = "radial env update " + c.id.Name() + " " + d.flag
+				remedy = "radial env update " + c.ID.Name() + " " + d.flag
 			}
 		}
 	}
 	c.omit(path, cmp.Or(what, "the property "+dotted), remedy)
 }
 
-func (c *environmentCopy) editRemedy(path string) string {
-	return fmt.Sprintf("radial env update %s --set %s=VALUE", c.id.Name(), path)
+func (c *Draft) editRemedy(path string) string {
+	return fmt.Sprintf("radial env update %s --set %s=VALUE", c.ID.Name(), path)
+}
+
+// Create stores the copy with the given body, unless it exists.
+func (c *Draft) Create(ctx context.Context, cp *cmdutil.ControlPlane, env *arm.Resource) (_ *arm.Resource, err error) {
+	if c.signatureKeys != nil {
+		if env.Properties["bicepSettings"], err = writeSignatureKeys(ctx, cp, c); err != nil {
+			return nil, err
+		}
+	}
+	return cp.Write(ctx, c.ID, setup.EnvironmentVersion(c.ID), env, "creating the environment", client.Precondition{IfNoneMatch: "*"})
+}
+
+// writeSignatureKeys gives a copy settings of its own, so that it checks the same signatures without sharing logins. It
+// returns their id.
+func writeSignatureKeys(ctx context.Context, cp *cmdutil.ControlPlane, draft *Draft) (string, error) {
+	id, version := draft.ID.Scope().Resource("Radius.Core/bicepSettings", draft.ID.Name()), setup.EnvironmentVersion(draft.ID)
+	body := arm.Resource{Location: "global", Properties: map[string]any{"signatureKeys": draft.signatureKeys}}
+	_, err := cp.Write(ctx, id, version, body, "copying the signature keys", client.Precondition{IfNoneMatch: "*"})
+	if !core.IsCode(err, core.CodePrecondition) {
+		return id.String(), err
+	}
+	stored, _, err := cp.API.Get(ctx, id, version)
+	if err == nil && (stored.Properties["registryAuthentications"] != nil ||
+		!envsettings.SameValue(stored.Properties["signatureKeys"], draft.signatureKeys)) {
+		err = fmt.Errorf("cannot copy the signature keys, because %s exists with other content: delete it, or choose another name",
+			ui.Describe(id.String(), ""))
+	}
+	return id.String(), err
 }

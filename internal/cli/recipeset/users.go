@@ -1,4 +1,4 @@
-package recipe
+package recipeset
 
 import (
 	"cmp"
@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// environmentsOf returns the environments in which a recipe of a recipe set runs: the recipe set itself, or those that use the pack.
-func environmentsOf(ctx context.Context, res *resolve.Resolver, recipeSet core.ID, ref arm.RecipeRef) (ids []core.ID, err error) {
+// EnvironmentsOf returns the environments in which a recipe of a recipe set runs: the recipe set itself, or those that use the pack.
+func EnvironmentsOf(ctx context.Context, res *resolve.Resolver, recipeSet core.ID, ref arm.RecipeRef) (ids []core.ID, err error) {
 	if core.IsEnvironment(recipeSet.Type()) {
 		return []core.ID{recipeSet}, nil
 	}
@@ -31,8 +31,8 @@ func environmentsOf(ctx context.Context, res *resolve.Resolver, recipeSet core.I
 	return ids, err
 }
 
-// usersOf returns the resources in some environments that select a recipe, as far as the user may read them.
-func usersOf(ctx context.Context, res *resolve.Resolver, environments []core.ID, ref arm.RecipeRef) ([]arm.Resource, error) {
+// UsersOf returns the resources in some environments that select a recipe, as far as the user may read them.
+func UsersOf(ctx context.Context, res *resolve.Resolver, environments []core.ID, ref arm.RecipeRef) ([]arm.Resource, error) {
 	t, err := res.FindType(ctx, ref.ResourceType)
 	if core.IsCode(err, core.CodeNotFound) {
 		return nil, nil
@@ -63,8 +63,8 @@ const maxUnreached = 5
 // unreached returns advice for the users of a recipe that a new registration does not provision again automatically. A running operation
 // keeps the recipe with which it started. The advice is optional, so errors only shorten it.
 func unreached(ctx context.Context, res *resolve.Resolver, recipeSet core.ID, ref arm.RecipeRef) (lines []string) {
-	environments, _ := environmentsOf(ctx, res, recipeSet, ref)
-	users, _ := usersOf(ctx, res, environments, ref)
+	environments, _ := EnvironmentsOf(ctx, res, recipeSet, ref)
+	users, _ := UsersOf(ctx, res, environments, ref)
 	users = slices.DeleteFunc(users, func(r arm.Resource) bool { return client.State(&r) == core.StateSucceeded })
 	for i, r := range users {
 		if i == maxUnreached {

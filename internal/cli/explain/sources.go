@@ -1,4 +1,4 @@
-package why
+package explain
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/cli/cmd/services"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -67,7 +66,7 @@ func (p *remotePlane) Resource(ctx context.Context, id core.ID) (*arm.Resource, 
 // service reads a service as a member of its organization, who needs no role for that.
 func (p *remotePlane) service(ctx context.Context, id core.ID) (*arm.Resource, error) {
 	var s arm.Service
-	path := services.Path(strings.TrimPrefix(id.Group(), v1alpha1.NamespacePrefix), id.Name())
+	path := cmdutil.ServicePath(strings.TrimPrefix(id.Group(), v1alpha1.NamespacePrefix), id.Name())
 	err := p.api.CallJSON(ctx, http.MethodGet, path, nil, nil, &s)
 	return &arm.Resource{ID: id.String(), Name: id.Name(), Type: id.Type(), Properties: map[string]any{
 		"provisioningState": s.State, "status": map[string]any{"computedValues": map[string]any{"observed": s.Status}},

@@ -1,4 +1,4 @@
-package wait
+package await
 
 import (
 	"context"
@@ -104,9 +104,9 @@ func (o objectWait[T]) watch(ctx context.Context, term *ui.Terminal, objects dyn
 	return w, err
 }
 
-// ForRecipe waits until a Recipe in the selected namespace is ready, as radial wait does.
-func ForRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, name string) error {
-	_, err := waitRecipe(ctx, f, k, name, defaultSettle)
+// Recipe waits until a Recipe in the selected namespace is ready, as radial wait does.
+func Recipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, name string) error {
+	_, err := waitRecipe(ctx, f, k, name, DefaultSettle)
 	return err
 }
 

@@ -1,4 +1,4 @@
-package wait
+package await
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ import (
 
 const (
 	// defaultSettle is longer than the moment for which a container without a readiness probe counts as ready before it crashes.
-	defaultSettle = 5 * time.Second
+	DefaultSettle = 5 * time.Second
 	// explainTimeout limits the search for the cause after the wait has ended.
 	explainTimeout = 10 * time.Second
 )

@@ -1,4 +1,4 @@
-package initialize
+package recipesource
 
 import (
 	"context"
@@ -18,26 +18,26 @@ import (
 const NoVolumes = "the cluster has no default StorageClass, so these recipes use no volumes and lose their data " +
 	"with the pod: set storage and storageClass (docs/guides/bundled-recipes.md)"
 
-// RecipeSource has the flags that say from where the control plane reads the bundled recipes.
-type RecipeSource struct {
-	dir, registry string
+// Bundled has the flags that say from where the control plane reads the bundled recipes.
+type Bundled struct {
+	Dir, Registry string
 	plainHTTP     bool
 }
 
 // AddFlags adds --recipes-dir, --recipe-registry and --plain-http.
-func (s *RecipeSource) AddFlags(c *cobra.Command) {
-	c.Flags().StringVar(&s.dir, "recipes-dir", "", "directory for the local recipes' templates (default: recipes/ in the state directory)")
-	c.Flags().StringVar(&s.registry, "recipe-registry", "", "HOST/REPOSITORY to push the local recipes' templates to and register them from")
+func (s *Bundled) AddFlags(c *cobra.Command) {
+	c.Flags().StringVar(&s.Dir, "recipes-dir", "", "directory for the local recipes' templates (default: recipes/ in the state directory)")
+	c.Flags().StringVar(&s.Registry, "recipe-registry", "", "HOST/REPOSITORY to push the local recipes' templates to and register them from")
 	c.Flags().BoolVar(&s.plainHTTP, "plain-http", false, "connect to the recipe registry without TLS")
 }
 
 // NeedsRegistry reports whether the flags name no location that the control plane can read. Developer mode is plain HTTP.
-func (s *RecipeSource) NeedsRegistry(cp *cmdutil.ControlPlane) bool {
-	return s.registry == "" && s.dir == "" && strings.HasPrefix(cp.API.URL(), "https:")
+func (s *Bundled) NeedsRegistry(cp *cmdutil.ControlPlane) bool {
+	return s.Registry == "" && s.Dir == "" && strings.HasPrefix(cp.API.URL(), "https:")
 }
 
 // Registrations publishes or writes the templates of the bundled recipes, and returns their registrations.
-func (s *RecipeSource) Registrations(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane) ([]setup.Registration, error) {
+func (s *Bundled) Registrations(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane) ([]setup.Registration, error) {
 	local, err := s.provide(ctx, f)
 	if err == nil && setup.FitServer(ctx, cp.API, local) {
 		f.Term.PrintLine("Warning: this server cannot lock parameters, so every requester can set the image of the bundled recipes: " +
@@ -47,12 +47,12 @@ func (s *RecipeSource) Registrations(ctx context.Context, f *cmdutil.Factory, cp
 }
 
 // provide puts the templates where the control plane can read them.
-func (s *RecipeSource) provide(ctx context.Context, f *cmdutil.Factory) ([]setup.Registration, error) {
-	if s.registry != "" {
+func (s *Bundled) provide(ctx context.Context, f *cmdutil.Factory) ([]setup.Registration, error) {
+	if s.Registry != "" {
 		defer f.Term.StartSpinner("publishing the local recipes")()
-		return setup.PublishRecipes(ctx, oci.NewPublisher(nil), s.registry, s.plainHTTP)
+		return setup.PublishRecipes(ctx, oci.NewPublisher(nil), s.Registry, s.plainHTTP)
 	}
-	dir, err := makeRecipesDir(f, s.dir)
+	dir, err := makeRecipesDir(f, s.Dir)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package graph
+package graphview
 
 import (
 	"context"
@@ -24,9 +24,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// acceptFile lets a command take a template in place of a name, and adds the flags for that. The flags in onlyForFile, like those of
+// AcceptFile lets a command take a template in place of a name, and adds the flags for that. The flags in onlyForFile, like those of
 // parameters and comparisons, are refused with a name.
-func acceptFile(f *cmdutil.Factory, c *cobra.Command, group *string, onlyForFile ...string) {
+func AcceptFile(f *cmdutil.Factory, c *cobra.Command, group *string, onlyForFile ...string) {
 	var diff, exitCode bool
 	var o templatefile.ParameterOptions
 	o.AddFlags(c)

@@ -1,0 +1,13 @@
+package envsettings
+
+import (
+	"testing"
+
+	"github.com/radial-project/radial/internal/controlplane/confine"
+)
+
+func TestNamespaceIsGrantedByTheAnnotationThatTheServerReads(t *testing.T) {
+	if GroupsAnnotation != confine.GroupsAnnotation {
+		t.Errorf("got %s, want %s", GroupsAnnotation, confine.GroupsAnnotation)
+	}
+}

@@ -1,0 +1,41 @@
+// Package graphview prints the graph of deployed resources or of a file, with the flags that select it.
+package graphview
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// FilterOf returns the filter of a command whose flags [AcceptFile] has added.
+func FilterOf(c *cobra.Command, group string) resolve.Filter {
+	return resolve.Filter{
+		Group: group, Environment: c.Flag("environment").Value.String(), Application: c.Flag("application").Value.String(), ReadOnly: true,
+	}
+}
+
+// WithFormats adds the output formats and the help text that the graph commands share.
+func WithFormats(c *cobra.Command) *cobra.Command {
+	c.Annotations = cmdutil.Formats("text", "mermaid", "dot", "name")
+	c.Long = c.Short + `.
+
+Select the format with -o text (the default), json, yaml, jsonpath, name, mermaid or dot. Health is
+the same as in the dashboard: it covers a resource's provisioning state, its pods and all that it
+uses. JSON and YAML write Provisioned for Ready.`
+	return c
+}
+
+// Show prints the graph of root. JSON and YAML have health only if healthInData is set.
+func Show(ctx context.Context, cp *cmdutil.ControlPlane, root core.ID, version string, healthInData bool) error {
+	o := ui.GraphOptions{Root: root, HealthInData: healthInData}
+	g, err := cp.API.Graph(ctx, root, version, o.ShowsHealth(cp.Term))
+	if err != nil {
+		return err
+	}
+	return cp.Term.Show(o.View(cp.Term, g.Resources))
+}
