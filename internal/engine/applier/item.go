@@ -58,7 +58,7 @@ type Item struct {
 	// hook reports that the item is a hook of a chart.
 	hook bool
 
-	// Bound reports whether dest, id and ref have been determined. Only an item with an import has an id.
+	// Bound reports whether Dest, ID and Ref have been determined. Only an item with an import has an ID.
 	Bound bool
 	Dest  *Destination
 	ID    extensionid.ID

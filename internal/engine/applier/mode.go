@@ -12,6 +12,8 @@ const (
 	// Estimate takes each dry run for the result of the real write, as the previews of recipes do. The changes have paths in place
 	// of values. With [Settings].Applied, the dry runs override the changes of other clients.
 	Estimate
+	// Validate only binds the items, with the dry runs that precede the first write.
+	Validate
 	// Write writes and deletes.
 	Write
 )
@@ -25,7 +27,7 @@ func (s Settings) in(mode Mode) Settings {
 		return s
 	}
 
-	s.Preflight = mode == WhatIf
+	s.Preflight = mode == WhatIf || mode == Validate
 	s.Park = false
 	s.Run = ""
 	s.Record = nil

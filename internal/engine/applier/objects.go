@@ -89,7 +89,7 @@ func (a *Applier) Check(ctx context.Context, q Request, tolerate func(name strin
 		return err
 	}
 
-	s := &objectSource{r: a.NewRun(q.Settings, Write), objects: q.Objects} // These are the dry runs that precede a write.
+	s := &objectSource{r: a.NewRun(q.Settings, Validate), objects: q.Objects}
 	if err := s.readItems(ctx); err != nil {
 		return err
 	}

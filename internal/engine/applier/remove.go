@@ -44,12 +44,12 @@ type RemoveRequest struct {
 }
 
 // deleterOf returns the deleter of a request's outputs.
-func (a *Applier) deleterOf(ctx context.Context, q RemoveRequest) (*deleter, error) {
+func (a *Applier) deleterOf(ctx context.Context, q RemoveRequest, mode Mode) (*deleter, error) {
 	if q.Cause == deletion.HookPolicy && q.During == nil {
 		return nil, core.Errorf(core.CodeInternal, "a hook cannot be deleted without the stored inventory of its run")
 	}
 
-	r := a.NewRun(Settings{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets, Previous: q.Outputs}, Write)
+	r := a.NewRun(Settings{Park: q.Park, Parallel: q.Parallel, Resources: q.Resources, Secrets: q.Secrets, Previous: q.Outputs}, mode)
 	if q.Run != "" { // The journal must not take a write by the same operation for the deletion.
 		r.req.Run = q.Run + "/delete"
 	}
@@ -100,7 +100,7 @@ func (a *Applier) Remove(ctx context.Context, q RemoveRequest) (waiting bool, er
 
 	runCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d, err := a.deleterOf(runCtx, q)
+	d, err := a.deleterOf(runCtx, q, Write)
 	if err != nil {
 		return false, err
 	}
@@ -161,7 +161,7 @@ func (a *Applier) CheckRemove(ctx context.Context, q RemoveRequest) error {
 		return err
 	}
 
-	d, err := a.deleterOf(ctx, q)
+	d, err := a.deleterOf(ctx, q, WhatIf)
 	if err != nil {
 		return err
 	}
@@ -188,7 +188,7 @@ func (a *Applier) PreviewRemove(ctx context.Context, q RemoveRequest) ([]change.
 		return nil, err
 	}
 
-	d, err := a.deleterOf(ctx, q)
+	d, err := a.deleterOf(ctx, q, WhatIf)
 	if err != nil {
 		return nil, err
 	}

@@ -56,8 +56,8 @@ func (e *Engine) dryRun(ctx context.Context, q Request) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Preflight, q.Previous = true, nil
-	r, err := e.start(ctx, q, applier.Write) // These are the steps that precede the first write.
+	q.Previous = nil
+	r, err := e.start(ctx, q, applier.Validate)
 	if err != nil {
 		return nil, err
 	}
