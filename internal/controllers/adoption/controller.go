@@ -232,7 +232,7 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 			Client: r.Client, Reader: r.Reader, API: r.API, Runner: r.Runner, Waker: r.Waker, Events: r.Events, Log: r.Log,
 			Cluster: r.Cluster, Namespace: r.Namespace, Now: r.Now, DeletionTimeout: r.DeletionTimeout, kind: kind, parent: r,
 		}
-		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return other.setupWhenAllowed(ctx, mgr) })); err != nil {
+		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return other.runWhenAllowed(ctx, mgr) })); err != nil {
 			return err
 		}
 	}
@@ -242,9 +242,9 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 	return r.setupTombstones(mgr)
 }
 
-// setupWhenAllowed registers the controller once its role allows listing the kind. A watch without that permission
+// runWhenAllowed runs the controller once its role allows listing the kind. A watch without that permission
 // would stop the whole process, which must keep working under the role of an earlier release.
-func (r *Reconciler) setupWhenAllowed(ctx context.Context, mgr manager.Manager) error {
+func (r *Reconciler) runWhenAllowed(ctx context.Context, mgr manager.Manager) error {
 	for retry := 0; ; retry++ {
 		err := r.Reader.List(ctx, r.kind.newList(), client.Limit(1))
 		if err == nil {
@@ -257,10 +257,8 @@ func (r *Reconciler) setupWhenAllowed(ctx context.Context, mgr manager.Manager) 
 			return nil
 		}
 	}
-	if err := r.setupKind(ctx, mgr); ctx.Err() == nil {
-		return err
-	}
-	return nil
+
+	return pairing.RunLate(ctx, mgr, func(mgr manager.Manager) error { return r.setupKind(ctx, mgr) })
 }
 
 func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/utils/ptr"
@@ -66,5 +67,16 @@ func TestRestartSendsOneRequestFor20WorkloadsAndWritesNothing(t *testing.T) {
 	}
 	if sent := slices.Concat(s.calls.matching("PUT /"), s.calls.matching("DELETE /"), s.writes.matching()); len(sent) > 0 {
 		t.Errorf("the restart sent the writes %q", sent)
+	}
+}
+
+// The controllers of most kinds start after the manager. The test fails if a manager does not stop within its grace period.
+func TestControllersStopWhileTheyAreStarting(t *testing.T) {
+	t.Parallel()
+	s := prepare(t)
+	for i := 0; i < 30 && !t.Failed(); i++ {
+		s.startControllers(t)
+		time.Sleep(time.Duration(i*i) * 100 * time.Microsecond)
+		s.stop()
 	}
 }

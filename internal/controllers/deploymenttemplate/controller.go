@@ -122,9 +122,6 @@ func (r *reconciler) run(ctx context.Context, mgr manager.Manager, kinds *kindWa
 		return nil
 	}
 	toTemplates, toRepositories := make(chan event.GenericEvent), make(chan event.GenericEvent)
-	if err := errors.Join(r.addTemplates(mgr, toTemplates), r.addRepositories(mgr, toRepositories)); err != nil && ctx.Err() == nil {
-		return err
-	}
 	for _, kind := range flux.Kinds {
 		running.Go(func() {
 			follow(ctx, kinds.sourceLoop(kind), func(namespace, name string) {
@@ -136,8 +133,10 @@ func (r *reconciler) run(ctx context.Context, mgr manager.Manager, kinds *kindWa
 			})
 		})
 	}
-	<-ctx.Done()
-	return nil
+
+	return pairing.RunLate(ctx, mgr, func(mgr manager.Manager) error {
+		return errors.Join(r.addTemplates(mgr, toTemplates), r.addRepositories(mgr, toRepositories))
+	})
 }
 
 func send(ctx context.Context, to chan<- event.GenericEvent, o kube.Object) {
