@@ -22,6 +22,8 @@ type Progress struct {
 	Message string
 	// Unapproved means that the refresh waits for an approval in the resource's environment, or was rejected there.
 	Unapproved bool
+	// Running means that the resource is pending until its operation ends.
+	Running bool
 }
 
 // ProgressState is the state of a [Progress].
@@ -45,7 +47,7 @@ func (s *Service) CatchUp(ctx context.Context, id core.ID, recipeName string) (P
 	progress := Progress{State: ProgressSkipped}
 	stored, live, err := s.provider.Store.Get(ctx, id)
 	if live != nil {
-		progress.State = ProgressPending
+		progress = Progress{State: ProgressPending, Running: true}
 	} else if err == nil && stored.Tags[radapp.TagRetained] == "" && registration.New(s.provider).UsesRecipe(stored, recipeName) {
 		progress, err = s.catchUpIdle(ctx, stored)
 	}
@@ -55,7 +57,8 @@ func (s *Service) CatchUp(ctx context.Context, id core.ID, recipeName string) (P
 	case core.IsCode(err, core.CodeApprovalRequired):
 		return Progress{State: ProgressPending, Unapproved: true}, nil
 	case errors.Is(err, ErrBrokenByChange), core.IsCode(err, core.CodePlanStale), core.IsCode(err, core.CodePlanRejected):
-		return Progress{ProgressFailed, redact.Text(ctx, err.Error()), core.IsCode(err, core.CodePlanRejected)}, nil
+		rejected := core.IsCode(err, core.CodePlanRejected)
+		return Progress{State: ProgressFailed, Message: redact.Text(ctx, err.Error()), Unapproved: rejected}, nil
 	case err != nil: // Any other error means that the resource cannot be refreshed.
 		return Progress{State: ProgressSkipped}, nil
 	}

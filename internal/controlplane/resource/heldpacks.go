@@ -105,6 +105,10 @@ func (p *Provider) withOpenPacks(ctx context.Context, environment core.Resource)
 		return environment, nil
 	}
 	held := recipe.HeldPacks(environment)
+	if len(held) == 0 {
+		return environment, nil
+	}
+
 	for i, h := range held {
 		name := heldSecret(h.ID)
 		if environment.Secrets[name] == nil {

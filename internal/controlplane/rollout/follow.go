@@ -19,11 +19,12 @@ type rollouts struct {
 	// active holds their IDs by key. It is incomplete while stale is set.
 	active map[string]core.ID
 	stale  bool
+	known  knownProgress
 }
 
 // Run advances the rollouts of recipes until ctx is done. Any number of processes can call it.
 func (s *Service) Run(ctx context.Context) {
-	r := &rollouts{Service: s, active: map[string]core.ID{}}
+	r := &rollouts{Service: s, active: map[string]core.ID{}, known: knownProgress{}}
 	changes := s.Feed.Subscribe(0) // The first batch is a reset.
 	for failed := false; ctx.Err() == nil; {
 		wait, cancel := ctx, func() {}
@@ -45,6 +46,7 @@ func (s *Service) Run(ctx context.Context) {
 
 // observe reports whether a batch of changes may let a rollout advance.
 func (r *rollouts) observe(batch changefeed.Batch) (relevant bool) {
+	r.known.forget(batch)
 	r.stale = r.stale || batch.Reset
 	for _, c := range batch.Changes {
 		if c.Kind != store.ChangeState || !c.State.Terminal() && !c.Deleted {
@@ -74,7 +76,7 @@ func (r *rollouts) advanceAll(ctx context.Context) (failure error) {
 		r.stale = false
 	}
 	for key, id := range r.active {
-		if active, err := r.advanceRecipeSet(ctx, id); err != nil {
+		if active, err := r.advanceRecipeSet(ctx, id, r.known); err != nil {
 			failure = err
 		} else if !active {
 			delete(r.active, key)

@@ -17,7 +17,7 @@ import (
 // advanceRecipeSet takes the next step of each rollout in a recipe set, and reports whether one is in progress. It must
 // then be called again when a resource or the recipe set changes. It decides from the stored state alone, so any number
 // of processes can call it.
-func (s *Service) advanceRecipeSet(ctx context.Context, recipeSet core.ID) (active bool, err error) {
+func (s *Service) advanceRecipeSet(ctx context.Context, recipeSet core.ID, known knownProgress) (active bool, err error) {
 	ctx, secrets := redact.With(ctx)
 	stored, _, err := s.Store.Get(ctx, recipeSet)
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
@@ -27,13 +27,13 @@ func (s *Service) advanceRecipeSet(ctx context.Context, recipeSet core.ID) (acti
 	for _, rollout := range rollouts {
 		active = active || rollout.State == arm.RolloutRunning || rollout.State == arm.RolloutUndoing
 		if rollout.Applies() || rollout.State == arm.RolloutUndoing {
-			err = cmp.Or(err, store.Retry(ctx, "", recipeSet, func() error { return s.advance(ctx, recipeSet, rollout.RecipeRef) }))
+			err = cmp.Or(err, store.Retry(ctx, "", recipeSet, func() error { return s.advance(ctx, recipeSet, rollout.RecipeRef, known) }))
 		}
 	}
 	return active, secrets.Error(err)
 }
 
-func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef) error {
+func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.RecipeRef, known knownProgress) error {
 	r, err := s.Registrations.LoadRollout(ctx, recipeSet, ref)
 	switch {
 	case err != nil:
@@ -46,13 +46,10 @@ func (s *Service) advance(ctx context.Context, recipeSet core.ID, ref arm.Recipe
 	case r.State != arm.RolloutRunning:
 		return nil
 	}
-	var stage stageResult
-	for _, id := range r.Current {
-		progress, err := s.catchUp(ctx, r, id)
-		if err != nil {
-			return err
-		}
-		stage.add(id, progress)
+
+	stage, err := known.sumUp(r.Current, func(id core.ID) (refresh.Progress, error) { return s.catchUp(ctx, r, id) })
+	if err != nil {
+		return err
 	}
 	switch {
 	case !endStage(r.Rollout, stage):
