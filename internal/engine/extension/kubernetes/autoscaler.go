@@ -16,7 +16,13 @@ import (
 // through the subresource, nor for any scale that follows.
 func hasUnmanagedReplicas(o *unstructured.Unstructured) bool {
 	replicas, _ := locate(o.Object, replicasPath)
-	return replicas != nil && !managedFields(o).Has(replicasPath)
+	return replicas != nil && !slices.ContainsFunc(managersOf(o), manager.ownsReplicas)
+}
+
+// ownsReplicas looks at one path, because parsing all fields of a workload is slow.
+func (m manager) ownsReplicas() bool {
+	_, found, _ := unstructured.NestedFieldNoCopy(m.entry, "fieldsV1", "f:spec", "f:replicas")
+	return found
 }
 
 // isScaled reports whether the last manager of an object's replicas is an autoscaler. wasScaled is the answer at an earlier time.

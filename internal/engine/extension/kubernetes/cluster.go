@@ -81,7 +81,7 @@ func New(name string, config *rest.Config, o Options) (*Cluster, error) {
 		return nil, invalidConfigError(name)
 	}
 	c := &Cluster{name: name, host: config.Host, o: o, kinds: map[schema.GroupVersion]map[string]kind{}}
-	if c.dynamic, err = dynamic.NewForConfigAndClient(config, client); err != nil {
+	if c.dynamic, err = newDynamicClient(config, client); err != nil {
 		return nil, invalidConfigError(name)
 	}
 	raw := dynamic.ConfigFor(config)

@@ -50,12 +50,15 @@ type Options struct {
 }
 
 // Driver runs templates.
-type Driver struct{ o Options }
+type Driver struct {
+	o         Options
+	templates templates
+}
 
 var _ recipe.Driver = (*Driver)(nil)
 
 // New returns a Driver.
-func New(o Options) *Driver { return &Driver{o} }
+func New(o Options) *Driver { return &Driver{o: o, templates: newTemplates()} }
 
 // engine returns the deployment engine of a run. It creates control plane resources in the resource group of the recipe's resource.
 func (d *Driver) engine(run recipe.Run) *deploy.Engine {
@@ -76,7 +79,7 @@ func (d *Driver) load(ctx context.Context, def recipe.Definition) (*lang.Templat
 	if err != nil {
 		return nil, "", err
 	}
-	t, err := lang.Parse(c.Data)
+	t, err := d.templates.parse(c.Data)
 	return t, c.Digest, wrapRecipeError(err, core.CodeRecipeInvalid, def)
 }
 

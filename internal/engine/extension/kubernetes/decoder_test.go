@@ -1,0 +1,42 @@
+package kubernetes
+
+import (
+	"fmt"
+	"reflect"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
+)
+
+func TestObjectDecoderAnswersLikeTheDynamicClients(t *testing.T) {
+	general := dynamic.ConfigFor(&rest.Config{}).NegotiatedSerializer.SupportedMediaTypes()[0].Serializer
+	targets := []func() runtime.Object{
+		func() runtime.Object { return nil },
+		func() runtime.Object { return &unstructured.Unstructured{} },
+		func() runtime.Object { return &unstructured.UnstructuredList{} },
+		func() runtime.Object { return &metav1.Status{} },
+	}
+	for _, text := range []string{
+		`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{"replicas":9007199254740993,"x":1.5}}`,
+		`{"apiVersion":"example.com/v1","kind":"Cart","metadata":{"name":"a"},"items":[{"count":1}]}`,
+		`{"apiVersion":"v1","kind":"Pod","metadata":{"resourceVersion":"7"}}`,
+		`{"apiVersion":"v1","kind":"PodList","items":[{"metadata":{"name":"a"}}]}`,
+		`{"apiVersion":"v1","kind":"Status","metadata":{"name":"a"},"status":"Failure","code":410}`,
+		`{"apiVersion":"a/b/c","kind":"Pod","metadata":{"name":"a"}}`,
+		`{"kind":"Pod","metadata":{"name":"a"}}`,
+		`{"apiVersion":"v1","metadata":{"name":"a"}}`,
+		`null`, `[]`, `{"kind":`, ``,
+	} {
+		for _, target := range targets {
+			want, wantKind, wantErr := general.Decode([]byte(text), nil, target())
+			got, kind, err := objectDecoder{general}.Decode([]byte(text), nil, target())
+			if !reflect.DeepEqual(got, want) || !reflect.DeepEqual(kind, wantKind) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
+				t.Errorf("%s into %T is %v, %v, %v; want %v, %v, %v", text, target(), got, kind, err, want, wantKind, wantErr)
+			}
+		}
+	}
+}
