@@ -100,6 +100,12 @@ func (b *bench) fleet() error {
 	addRate(fmt.Sprintf("%d adopted Deployments: ", fleetSize), fleetSize/adoption.Seconds(), .5)
 	name := fmt.Sprintf("%d connected Deployments: ", fleetSize)
 	addRate(name, connected.rate, .75)
+	b.addUsage(name, connected.usage, bare.usage)
+	return b.fleetAtRest(name)
+}
+
+// addUsage reports what each Deployment has cost, with Radial and without.
+func (b *bench) addUsage(name string, connected, bare usage) {
 	for _, program := range slices.Sorted(maps.Keys(connected.cpu)) {
 		if used := connected.cpu[program]; used >= 1 {
 			b.add(result{Name: name + "CPU time for each, " + program, Value: used, Unit: "ms",
@@ -109,7 +115,6 @@ func (b *bench) fleet() error {
 	b.add(result{Name: name + "Kubernetes requests for each", Value: connected.requests,
 		Baseline: bare.requests, BaselineName: withoutRadial})
 	b.add(result{Name: name + "writes of the controller for each", Value: connected.writes})
-	return b.fleetAtRest(name)
 }
 
 // fleetCost is the rate of a rollout, and its usage for each Deployment.
@@ -177,13 +182,24 @@ func (b *bench) rotation() error {
 		}
 	}
 	times := map[bool][]float64{}
+	used := map[bool]usage{}
 	for revision := 2; revision <= 4; revision++ {
 		password := fmt.Sprintf("password-%d", revision)
 		for _, w := range sides {
+			before, err := b.usage(cs)
+			if err != nil {
+				return err
+			}
 			took, err := w.timeUntil(b.ctx, rotationSize, atRevision(revision), func() error { return w.rotate(b.ctx, password) })
 			if err != nil {
 				return err
 			}
+			after, err := b.usage(cs)
+			if err != nil {
+				return err
+			}
+
+			used[w.connected] = after.since(before, rotationSize)
 			times[w.connected] = append(times[w.connected], took.Seconds())
 			if err := w.checkPassword(b.ctx, password); err != nil {
 				return err
@@ -192,7 +208,8 @@ func (b *bench) rotation() error {
 	}
 	with, bare := quantile(times[true], .5), quantile(times[false], .5)
 	b.add(result{Name: fmt.Sprintf("rotated secret to new pods of %d Deployments, median", rotationSize), Value: with, Unit: "s",
-		Baseline: bare, BaselineName: withoutRadial})
+		Baseline: bare, BaselineName: withoutRadial}.ratioAtMost(1.2))
+	b.addUsage("Deployments of the last rotation: ", used[true], used[false])
 	return nil
 }
 

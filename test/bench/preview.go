@@ -33,6 +33,11 @@ func (b *bench) preview() error {
 	}
 	api, count := client.New(url, client.Options{}), b.n*5/2
 	environment := core.GroupID(setup.DefaultName).Resource(setup.EnvironmentType, setup.DefaultName)
+	idle, err := b.usage(cs)
+	if err != nil {
+		return err
+	}
+
 	err = parallel(count, 32, func(i int) error {
 		id := environment.Scope().Resource(cacheType, fmt.Sprintf("cache-%d", i))
 		put, err := api.Put(b.ctx, id, setup.CoreVersion, arm.Resource{Properties: map[string]any{
@@ -66,6 +71,15 @@ func (b *bench) preview() error {
 	if err != nil {
 		return err
 	}
+
+	used, err := b.usage(cs)
+	if err != nil {
+		return err
+	}
+	each := used.since(idle, float64(count)).cpu
+	b.add(result{Name: "the server's CPU time to create, preview and change a cache", Value: each["radial-server"], Unit: "ms",
+		Baseline: each["devcluster kube-apiserver"], BaselineName: "the API server's"}.ratioAtMost(0.3))
+
 	after, err := b.objectVersions(cs)
 	b.add(result{Name: "objects that the rollout changed otherwise than previewed", Value: mispredicted(resources, before, after)}.atMost(0))
 	return err
