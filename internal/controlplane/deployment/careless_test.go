@@ -4,6 +4,7 @@ package deployment_test
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/engine/applier"
@@ -19,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // carelessDriver makes no check of its own, and cannot preview. The name of a recipe says what it does.
@@ -41,7 +44,9 @@ func (*carelessDriver) Parameters(context.Context, recipe.Definition) (map[strin
 	return map[string]json.RawMessage{"namespace": json.RawMessage(`{}`), "password": json.RawMessage(`{"secure":true}`)}, nil
 }
 
-func (*carelessDriver) Delete(context.Context, recipe.Deletion) error { return nil }
+func (d *carelessDriver) Delete(ctx context.Context, q recipe.Deletion) error {
+	return q.Apply(ctx, d.clusters)
+}
 
 func (d *carelessDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
 	d.runs.Add(1)
@@ -58,6 +63,8 @@ func (d *carelessDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Re
 		for range 1 + budget.Request.Bytes/len(large) {
 			run.Progress(large)
 		}
+	case "database":
+		return d.createDatabase(ctx, run)
 	case "create":
 		body := map[string]any{"metadata": map[string]any{"name": run.Owner.Name(), "namespace": run.Parameters["namespace"]}}
 		request := armrecipe.ApplyRequest(run, []applier.Object{{Name: "map", Type: "core/ConfigMap", APIVersion: "v1", Body: body}})
@@ -67,11 +74,36 @@ func (d *carelessDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Re
 	return recipe.Result{}, nil
 }
 
+// createDatabase creates a claim, and a password that is nowhere but in the state.
+func (d *carelessDriver) createDatabase(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+	password, err := run.State.Read(ctx, recipe.GeneratedState)
+	if err == nil && password == nil {
+		password = []byte(rand.Text())
+		err = run.State.Write(ctx, map[string][]byte{recipe.GeneratedState: password})
+	}
+	if err != nil {
+		return recipe.Result{}, err
+	}
+
+	body := map[string]any{
+		"metadata": map[string]any{"name": "data", "namespace": run.Parameters["namespace"]},
+		"spec": map[string]any{
+			"accessModes": []any{"ReadWriteOnce"}, "resources": map[string]any{"requests": map[string]any{"storage": "1Mi"}},
+		},
+	}
+	request := armrecipe.Deployment(run, []deploy.Item{{Name: "data", Type: "core/PersistentVolumeClaim", APIVersion: "v1", Body: body}})
+	deployed, err := deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.clusters}).Deploy(ctx, request)
+	if err != nil {
+		return recipe.Result{}, err
+	}
+	return recipe.Result{Outputs: deployed.Journal, Secrets: map[string]any{"password": string(password)}}, nil
+}
+
 // carelessEnvironment has the Owner create an environment with the recipes of [carelessDriver].
 func (w *tenants) carelessEnvironment(name, approval string) {
 	w.Helper()
 	var recipes []string
-	for _, name := range []string{"default", "echo", "fail", "flood", "create"} {
+	for _, name := range []string{"default", "echo", "fail", "flood", "create", "database"} {
 		recipes = append(recipes, `"`+name+`":{"templateKind":"bicep","templatePath":"recipes.invalid/careless:1"}`)
 	}
 	w.token = w.tokens["owner"]
@@ -136,5 +168,60 @@ func TestDriverWithoutChecksOfItsOwnIsGuarded(t *testing.T) {
 		if ran := w.careless.runs.Load() > runs; ran == moved {
 			t.Errorf("with moved content = %v, the recipe ran = %v", moved, ran)
 		}
+	}
+}
+
+func TestDriverWithoutRecoveryOfItsOwnGetsItsPasswordBack(t *testing.T) {
+	t.Parallel()
+	const id = group + "/providers/Applications.Core/extenders/db"
+	w := newTenants(t)
+	w.setMetadata(w.namespace, "annotations", "radapp.io/resource-groups", "default")
+	w.carelessEnvironment("open", "None")
+	w.token = w.tokens["root"]
+	claims := w.client.CoreV1().PersistentVolumeClaims(w.namespace)
+
+	succeed := func(status int, method, path, body string) {
+		t.Helper()
+		if end := w.await(w.must(status, method, path+ucp, body).header.Get("Azure-AsyncOperation")); end.body["status"] != "Succeeded" {
+			t.Fatalf("%s %s: %s", method, path, end.raw)
+		}
+	}
+	password := func() string { return asString(w.must(200, "POST", id+"/listSecrets"+ucp, "").body["password"]) }
+	create := func() string {
+		succeed(201, "PUT", id, `{"properties":{"environment":"`+environments+`open",
+			"recipe":{"name":"database","parameters":{"namespace":"`+w.namespace+`"}}}}`)
+		wait.For(t, "the claim is bound", func() error {
+			claim, err := claims.Get(t.Context(), "data", metav1.GetOptions{})
+			return wait.Unless(err == nil && claim.Status.Phase == "Bound", "got %v, %v", claim, err)
+		})
+		return password()
+	}
+	undelete := func() string {
+		var list arm.DeletedList
+		wait.For(t, "the data is listed", func() error {
+			raw := w.must(200, "GET", arm.DeletedPath+ucp+"&id="+id, "").raw
+			return wait.Unless(json.Unmarshal([]byte(raw), &list) == nil && len(list.Value) == 1, "got %s", raw)
+		})
+		succeed(202, "POST", arm.DeletedPath+"/"+list.Value[0].Name+"/undelete", "")
+		return password()
+	}
+
+	first := create()
+	succeed(202, "DELETE", id, "")
+	if got := undelete(); got != first {
+		t.Fatalf("the undeleted resource has the password %q, want %q", got, first)
+	}
+
+	// A new claim makes way even if it asks to be kept, because its volume is.
+	succeed(202, "DELETE", id, "")
+	if create() == first {
+		t.Fatal("a new resource has the password of the deleted one")
+	}
+	keep := []byte(`{"metadata":{"annotations":{"helm.sh/resource-policy":"keep"}}}`)
+	if _, err := claims.Patch(t.Context(), "data", types.MergePatchType, keep, metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := undelete(); got != first {
+		t.Errorf("after the exchange, the resource has the password %q, want %q", got, first)
 	}
 }

@@ -33,24 +33,18 @@ const (
 	otherCluster      = "it is in a cluster that Radial reaches only during a run"
 )
 
-// statelessResources are the prefixes of the Terraform resource types whose deletion loses no data outside Kubernetes.
-var statelessResources = []string{"kubernetes_", "kubectl_", "helm_", "random_", "tls_", "time_", "null_", "terraform_data"}
-
 // undoOutside returns why the deletion of an object other than a claim or a StatefulSet cannot be undone, or nil if it holds no
 // data that is known. address is its name in a module.
 func undoOutside(id core.ID, address string) *arm.Undo {
+	onlySymbolicName := id.IsZero() && !strings.Contains(address, ".") // Nothing says where such an object is.
+
 	switch plane, kind := strings.ToLower(id.Plane.Type), strings.ToLower(id.Type()); {
 	case plane == "kubernetes" && (kind == "core/persistentvolume" || kind == "core/namespace"):
 		return &arm.Undo{Reason: notCovered}
-	case plane == "kubernetes", plane == "radius", plane == "terraform":
+	case plane == "kubernetes", plane == "radius":
 		return nil
-	case id.IsZero():
-		parts := strings.Split(address, ".")
-		if len(parts) < 2 || slices.ContainsFunc(parts, func(part string) bool {
-			return slices.ContainsFunc(statelessResources, func(prefix string) bool { return strings.HasPrefix(part, prefix) })
-		}) {
-			return nil
-		}
+	case onlySymbolicName:
+		return nil
 	}
 	return &arm.Undo{Reason: outsideKubernetes}
 }
@@ -107,7 +101,7 @@ func (s *Service) Explain(ctx context.Context, owner core.ID, changes []change.C
 	var ofClaims []*change.Change
 	for i := range changes {
 		switch c := &changes[i]; {
-		case !c.LosesData() || c.Undo != nil:
+		case !c.LosesData(), c.Stateless, c.Undo != nil:
 		case hasVolumes(core.Output{ID: c.ID, Managed: true}):
 			ofClaims = append(ofClaims, c)
 		default:
@@ -215,7 +209,7 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 			undo = &arm.Undo{Reason: otherCluster}
 		}
 		switch {
-		case !output.Managed:
+		case !output.Managed, !o.o.Drivers.HoldsData(id, output):
 		case undo != nil:
 			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: azureid.PublicID(output.ID), Undo: undo})
 		case strings.EqualFold(output.ID.Plane.Type, "radius"):

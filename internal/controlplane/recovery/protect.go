@@ -18,22 +18,11 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/helm"
-	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
-
-// generators lists the drivers that keep generated values in their state, by the kind of their recipes.
-var generators = map[string]struct {
-	read    func(context.Context, recipe.StateStore, []core.Output) (map[string][]byte, error)
-	restore func(context.Context, recipe.StateStore, map[string][]byte) error
-}{
-	recipe.KindHelm: {helm.Generated, helm.RestoreGenerated},
-	"terraform":     {tfstate.Generated, tfstate.RestoreGenerated},
-}
 
 // maxSecretBytes limits the Secrets in one record.
 const maxSecretBytes = 4 << 20
@@ -287,17 +276,14 @@ func (p *protection) collectContent(ctx context.Context) (c content, _ error) {
 		if r, _ := p.o.Provider.Open(ctx, p.resource); r != nil {
 			c.Request = &request{r.APIVersion, r.Location, r.Tags, r.Plaintext}
 		}
-		c.Generated = map[string]map[string][]byte{}
-		for kind, g := range generators {
-			values, err := g.read(ctx, p.state(nil), p.outputs)
-			if err != nil && !core.IsCode(err, core.CodeInvalidContent) { // What cannot be decrypted is lost already.
-				return c, err
-			}
-			if len(values) > 0 {
-				c.Generated[kind] = values
-			}
+
+		generated, err := p.o.Drivers.SaveGenerated(ctx, p.resource.ID, p.state(nil), p.outputs)
+		if err != nil {
+			return c, err
 		}
+		c.Generated = generated
 	}
+
 	for _, claim := range p.survey.current() {
 		c.Claims = append(c.Claims, manifestFrom(claim.ref, claim.live))
 	}

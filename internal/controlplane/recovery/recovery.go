@@ -37,6 +37,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -54,7 +55,14 @@ type Stacks interface {
 	Resubmit(w http.ResponseWriter, r *armhttp.Request, id core.ID, body []byte, u admission.Undeletion) error
 }
 
-// Options configures a [Service]. Resolver, Auth, Confine, Window and Metrics may be nil.
+// Drivers is what a [Service] asks the drivers of recipes. [recipe.Engine] describes the methods.
+type Drivers interface {
+	SaveGenerated(ctx context.Context, owner core.ID, state recipe.StateStore, outputs []core.Output) (recipe.Generated, error)
+	RestoreGenerated(ctx context.Context, owner core.ID, state recipe.StateStore, saved recipe.Generated) error
+	HoldsData(owner core.ID, o core.Output) bool
+}
+
+// Options configures a [Service]. Drivers, Resolver, Auth, Confine, Window and Metrics may be nil.
 type Options struct {
 	Store    store.Store
 	Feed     *changefeed.Broker
@@ -62,6 +70,7 @@ type Options struct {
 	Provider *resource.Provider
 	Plans    *plan.Service
 	Stacks   Stacks
+	Drivers  Drivers
 	// CheckCascade returns the reason why the cascading deletion of a resource or a group would be refused, or nil.
 	CheckCascade func(context.Context, core.ID) error
 	// Resolver reaches clusters, of which Cluster is the server's own. Without it, nothing is protected.
@@ -87,6 +96,10 @@ type Service struct {
 
 // New returns a Service.
 func New(o Options) *Service {
+	if o.Drivers == nil {
+		o.Drivers = new(recipe.Engine) // It has no drivers.
+	}
+
 	o.Cluster = strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
 	table := records.Table[summary]{Type: recordType, Noun: "recovery record", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
 	return &Service{o: o, table: table, records: records.NewCache(table, recordOf)}

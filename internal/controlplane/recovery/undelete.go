@@ -310,14 +310,7 @@ func (r *run) restorePasswords(ctx context.Context, from *record, c content, e e
 }
 
 func (r *run) restoreGenerated(ctx context.Context, c content) error {
-	for kind, values := range c.Generated {
-		if g, known := generators[kind]; known {
-			if err := g.restore(ctx, r.state(&r.job.Operation), values); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return r.o.Drivers.RestoreGenerated(ctx, r.resource.ID, r.state(&r.job.Operation), c.Generated)
 }
 
 // UndeleteInStack implements [worker.Controller] for the operation that brings back the data of a stack without deploying it. The row

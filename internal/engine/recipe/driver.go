@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/change"
 )
@@ -36,11 +37,19 @@ type Driver interface {
 	CheckValues(ctx context.Context, d Definition) error
 	// ResultNames reads the names of a recipe's results from its source.
 	ResultNames(ctx context.Context, d Definition) (ResultNames, error)
+	// SaveGenerated returns the values in the state without which the data of an inventory is useless, such as passwords. They are
+	// sealed and outlive the resource, so later releases must still read them. The inventory may have the outputs of other drivers.
+	SaveGenerated(ctx context.Context, state StateStore, outputs []core.Output) (map[string][]byte, error)
+	// RestoreGenerated makes the next run use the values that SaveGenerated has returned. The state may be empty, or have newer ones.
+	RestoreGenerated(ctx context.Context, state StateStore, values map[string][]byte) error
+	// HoldsData reports whether data may be lost with one of the driver's objects, which has an ID, an address as in
+	// [change.Change], or both. Package dataloss knows more about the objects of Kubernetes.
+	HoldsData(id core.ID, address string) bool
 }
 
 // Unsupported has the default methods for a [Driver] that knows nothing about a recipe before it runs. A driver embeds it and overrides the
 // methods that it supports.
-type Unsupported struct{}
+type Unsupported struct{ DefaultRecovery }
 
 // Fetch implements [Driver].
 func (Unsupported) Fetch(context.Context, Run) (any, string, error) { return nil, "", nil }

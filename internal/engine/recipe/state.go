@@ -13,7 +13,7 @@ import (
 const TagResetState = "radapp.io/reset-state"
 
 // StateStore holds the values that a driver needs between the runs for one resource. They may contain secrets, and are
-// deleted with the resource.
+// deleted with the resource. An undeletion brings back only [GeneratedState], unless the driver saves others.
 type StateStore interface {
 	// Read returns a value, or nil if there is none.
 	Read(ctx context.Context, name string) ([]byte, error)

@@ -51,6 +51,7 @@ type Options struct {
 
 // Driver runs templates.
 type Driver struct {
+	recipe.DefaultRecovery
 	o         Options
 	templates templates
 }

@@ -178,8 +178,11 @@ func (s *state) uninstalled() {
 	*s = state{Generated: s.Generated, Placed: s.Placed, store: s.store, key: s.key, stored: s.stored}
 }
 
-// Generated returns the values that the charts of an inventory have generated, for [RestoreGenerated]. They are secret.
-func Generated(ctx context.Context, store recipe.StateStore, outputs []core.Output) (map[string][]byte, error) {
+// HoldsData implements [recipe.Driver]. A chart has only objects of Kubernetes.
+func (*Driver) HoldsData(core.ID, string) bool { return true }
+
+// SaveGenerated implements [recipe.Driver]. It returns the values that the templates of each release have generated.
+func (*Driver) SaveGenerated(ctx context.Context, store recipe.StateStore, outputs []core.Output) (map[string][]byte, error) {
 	all := map[string][]byte{}
 	own := slices.DeleteFunc(slices.Clone(outputs), func(o core.Output) bool { return handleOf(o).Kind != Kind })
 	for _, release := range byLocation(own) {
@@ -194,8 +197,8 @@ func Generated(ctx context.Context, store recipe.StateStore, outputs []core.Outp
 	return all, nil
 }
 
-// RestoreGenerated makes the next rendering use earlier generated values.
-func RestoreGenerated(ctx context.Context, store recipe.StateStore, values map[string][]byte) error {
+// RestoreGenerated implements [recipe.Driver].
+func (*Driver) RestoreGenerated(ctx context.Context, store recipe.StateStore, values map[string][]byte) error {
 	for key, generated := range values {
 		s, err := readState(ctx, store, key)
 		if err != nil {

@@ -133,9 +133,6 @@ var actions = map[string]change.Action{
 	"delete,create": change.Replace, "create,delete": change.Replace, "forget": change.Retain,
 }
 
-// disposable matches the resource types that hold no data and can only be changed by replacement.
-var disposable = lazyregexp.New(`^(terraform_data|null_resource|kubernetes_(job|pod)(_v1)?)$`)
-
 // readPlan returns the changes in a plan. If there is a reason for retention, a plan that loses data is an error.
 // So is a plan that replaces what it imports.
 func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {

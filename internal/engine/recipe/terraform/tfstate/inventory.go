@@ -73,6 +73,9 @@ func (s *Session) ID() core.ID {
 	return core.ID{Plane: core.Segment{Type: recipeKind, Name: "local"}}.Resource(workspaceType, s.name)
 }
 
+// IsWorkspace reports whether an output stands for the state of a module.
+func IsWorkspace(id core.ID) bool { return strings.EqualFold(id.Plane.Type, recipeKind) }
+
 func (s *Session) workspaceOutput() core.Output {
 	return handle{Handle: applier.Handle{Kind: recipeKind, Ref: extension.Ref{ID: s.ID()}}, Workspace: s.name, Token: s.token}.output()
 }

@@ -1,0 +1,102 @@
+package recipe
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+)
+
+// GeneratedState is the name in a [StateStore] under which a driver keeps the passwords that it has generated.
+const GeneratedState = "generated"
+
+// DefaultRecovery has the methods of a [Driver] that keeps its generated values in [GeneratedState] or in Secrets, and all of whose
+// objects may hold data.
+type DefaultRecovery struct{}
+
+// SaveGenerated implements [Driver].
+func (DefaultRecovery) SaveGenerated(ctx context.Context, state StateStore, _ []core.Output) (map[string][]byte, error) {
+	value, err := state.Read(ctx, GeneratedState)
+	if err != nil || value == nil {
+		return nil, err
+	}
+	return map[string][]byte{GeneratedState: value}, nil
+}
+
+// RestoreGenerated implements [Driver].
+func (DefaultRecovery) RestoreGenerated(ctx context.Context, state StateStore, values map[string][]byte) error {
+	return state.Write(ctx, values)
+}
+
+// HoldsData implements [Driver].
+func (DefaultRecovery) HoldsData(core.ID, string) bool { return true }
+
+// Generated holds the values that each driver has saved, by the kind of its recipes.
+type Generated = map[string]map[string][]byte
+
+// SaveGenerated returns the generated values of the drivers that have outputs in the inventory of a resource.
+func (e *Engine) SaveGenerated(ctx context.Context, owner core.ID, state StateStore, outputs []core.Output) (Generated, error) {
+	var kinds []string
+	for _, o := range outputs {
+		if kind := recordedKind(o); !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+
+	all := Generated{}
+	for _, kind := range kinds {
+		driver, unknown := e.deleter(kind, owner.Type())
+		if unknown != nil {
+			continue
+		}
+
+		values, err := driver.SaveGenerated(ctx, state, outputs)
+		alreadyLost := core.IsCode(err, core.CodeInvalidContent) // The state cannot be decrypted.
+		if err != nil && !alreadyLost {
+			return nil, err
+		}
+		if len(values) > 0 {
+			all[kind] = values
+		}
+	}
+	return all, nil
+}
+
+// RestoreGenerated gives each driver the values that it has saved. It skips the kinds that the engine cannot run.
+func (e *Engine) RestoreGenerated(ctx context.Context, owner core.ID, state StateStore, saved Generated) error {
+	for kind, values := range saved {
+		driver, unknown := e.deleter(kind, owner.Type())
+		if unknown != nil {
+			continue
+		}
+		if err := driver.RestoreGenerated(ctx, state, values); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// HoldsData reports whether data may be lost with an output of a resource. That is so unless its driver denies it.
+func (e *Engine) HoldsData(owner core.ID, o core.Output) bool {
+	driver, unknown := e.deleter(recordedKind(o), owner.Type())
+	return unknown != nil || driver.HoldsData(o.ID, o.LocalID)
+}
+
+// recordedKind returns the kind of the recipe that has created an output, or "".
+func recordedKind(o core.Output) string {
+	var h handle
+	if json.Unmarshal(o.Handle, &h) != nil {
+		return ""
+	}
+	return strings.ToLower(h.Kind)
+}
+
+// markStateless marks the changes that destroy an object in which its driver knows no data.
+func markStateless(driver Driver, changes []change.Change) {
+	for i, c := range changes {
+		changes[i].Stateless = c.Action.Destroys() && !driver.HoldsData(c.ID, c.Address)
+	}
+}
