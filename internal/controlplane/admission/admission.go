@@ -1,5 +1,6 @@
-// Package admission takes a write from its request to its commit. Resources, deployments and stacks pass the same ordered list of
-// steps. This package implements those that are the same for all, and each sort of subject supplies the others that apply to it.
+// Package admission takes a write or a deletion from its request to its commit. Resources, deployments and stacks pass the same
+// ordered list of steps. This package implements those that are the same for all, and each sort of subject supplies the others that
+// apply to it.
 package admission
 
 import (
@@ -11,24 +12,24 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// Step names one step of the admission of a write.
+// Step names one step of the admission of a write or a deletion.
 type Step int
 
 // These are the steps in their order. A step may rely on all earlier ones. Only Group, Approval and Commit store anything.
 const (
-	// Read reads the stored row and its live operation.
+	// Read reads the stored row and its live operation. The deletion of a missing row ends here.
 	Read Step = iota
 	// Precondition checks If-Match and If-None-Match.
 	Precondition
 	// Body derives the requested state, which for a PATCH depends on the stored one.
 	Body
-	// Owner refuses a write to the resource or the stack of another Kubernetes object.
+	// Owner refuses a change to the resource or the stack of another Kubernetes object.
 	Owner
-	// Idle refuses a write during an operation that does not yield, before costly checks. The store checks that again.
+	// Idle refuses a change during an operation that does not yield, before costly checks. The store checks that again.
 	Idle
 	// Group creates the missing group of a stack that has an owner.
 	Group
-	// SystemData begins the new row, with its authors and the time.
+	// SystemData begins the new row, with its authors and the time. It ties a write or a deletion to the row that was read.
 	SystemData
 	// Retag changes only the tags of a resource whose sealed values cannot be opened, and skips to Approval.
 	Retag
@@ -48,7 +49,7 @@ const (
 	Seed
 	// Authorship records with whose rights recipes will run.
 	Authorship
-	// Retention refuses a misspelled policy, and a write that loses the policy Retain.
+	// Retention refuses a misspelled policy, and a write that loses the policy Retain. It decides what a deletion leaves.
 	Retention
 	// Move refuses a write that would move resources without asking for that.
 	Move
@@ -62,9 +63,9 @@ const (
 	Policy
 	// Operation creates the operation, unless the type has none.
 	Operation
-	// History records in the operation what the write changes.
+	// History records in the operation what a write changes, and on whose behalf a deletion runs.
 	History
-	// Approval binds the operation to a plan, or holds the write back until one is approved. It follows all checks, so that nobody
+	// Approval binds the operation to a plan, or holds the change back until one is approved. It follows all checks, so that nobody
 	// approves a request in vain.
 	Approval
 	// Inputs seals the template and the parameters into the row. It follows Approval, because a plan fixes their generated values.
@@ -86,6 +87,11 @@ type Attempt struct {
 	Undeletion         Undeletion
 	// Synchronous means that the write needs no operation.
 	Synchronous bool
+	// Delete is set for a deletion, and the steps complete it. One that retains the row clears it, and prepares Write instead.
+	Delete *store.Delete
+	// Supersedes and Accept are as in [Pending].
+	Supersedes bool
+	Accept     func(context.Context) error
 
 	// Stored is zero for a new row, and Live is nil for an idle one.
 	Stored core.Resource
@@ -104,14 +110,26 @@ type Attempt struct {
 // SkipTo leaves out the steps between the running one and a later one.
 func (a *Attempt) SkipTo(s Step) { a.next = max(a.next, s) }
 
+// Finish leaves out all later steps, because there is nothing to commit.
+func (a *Attempt) Finish() { a.SkipTo(stepCount) }
+
+// Missing reports whether the step Read has found no row.
+func (a *Attempt) Missing() bool { return a.Stored.ID.IsZero() }
+
 // Pending returns the change that the attempt has prepared.
 func (a *Attempt) Pending() Pending {
-	return Pending{Kind: core.KindWrite, Stored: a.Stored, Live: a.Live, Write: &a.Write, Nested: a.Parent != "", Undeletion: a.Undeletion}
+	c := Pending{Stored: a.Stored, Live: a.Live, Nested: a.Parent != "", Supersedes: a.Supersedes, Undeletion: a.Undeletion, Accept: a.Accept}
+	if a.Delete != nil {
+		c.Kind, c.Delete = core.KindDelete, a.Delete
+	} else {
+		c.Kind, c.Write = core.KindWrite, &a.Write
+	}
+	return c
 }
 
 func (a *Attempt) attempt() *Attempt { return a }
 
-// Subject is the state of a write of one sort. It embeds [Attempt].
+// Subject is the state of a change of one sort. It embeds [Attempt].
 type Subject interface{ attempt() *Attempt }
 
 // Steps holds the steps that a sort of subject supplies. The others do not apply to it, unless the [Admitter] implements them.
@@ -141,10 +159,15 @@ func (steps *Steps[S]) Run(ctx context.Context, m *Admitter, s S, first, last St
 }
 
 func (m *Admitter) read(ctx context.Context, a *Attempt) (err error) {
-	if a.Stored, a.Live, err = m.Store.Get(ctx, a.ID); core.IsCode(err, core.CodeNotFound) {
-		return nil
+	a.Stored, a.Live, err = m.Store.Get(ctx, a.ID)
+	if !core.IsCode(err, core.CodeNotFound) {
+		return err
 	}
-	return err
+
+	if a.Delete != nil {
+		a.Finish()
+	}
+	return nil
 }
 
 func (*Admitter) checkPrecondition(_ context.Context, a *Attempt) error {
@@ -152,6 +175,13 @@ func (*Admitter) checkPrecondition(_ context.Context, a *Attempt) error {
 }
 
 func (m *Admitter) setSystemData(_ context.Context, a *Attempt) error {
+	if d := a.Delete; d != nil {
+		d.ID = a.ID
+		d.Expect = a.Stored.ETag
+		d.Now = m.Now()
+		return nil
+	}
+
 	now, data := m.Now(), a.Stored.SystemData
 	if data.CreatedAt.IsZero() {
 		data = core.SystemData{CreatedBy: a.By.CreatedBy, CreatedByType: a.By.CreatedByType, CreatedAt: cmp.Or(a.By.CreatedAt, now.UTC())}
@@ -162,12 +192,21 @@ func (m *Admitter) setSystemData(_ context.Context, a *Attempt) error {
 }
 
 func (m *Admitter) addOperation(ctx context.Context, a *Attempt) error {
-	if !a.Synchronous {
-		op := m.NewOperation(ctx, a.Write.Resource, a.Verb, core.KindWrite, a.APIVersion, a.By.LastModifiedBy)
-		op.Parent, a.Write.Operation, a.Write.Resource.State = a.Parent, op, core.StateAccepted
-		if record := a.Undeletion.Record; !record.IsZero() {
-			op.Causes = []core.ID{record}
-		}
+	if a.Synchronous {
+		return nil
+	}
+
+	c := a.Pending()
+	op := m.NewOperation(ctx, c.Resource(), a.Verb, c.Kind, a.APIVersion, a.By.LastModifiedBy)
+	op.Parent = a.Parent
+	if record := a.Undeletion.Record; !record.IsZero() {
+		op.Causes = []core.ID{record}
+	}
+
+	if a.Delete != nil {
+		a.Delete.Operation, a.Delete.State = op, core.StateDeleting
+	} else {
+		a.Write.Operation, a.Write.Resource.State = op, core.StateAccepted
 	}
 	return nil
 }

@@ -44,6 +44,8 @@ type Pending struct {
 	// Supersedes means that the change ends Live, whatever its kind.
 	Supersedes bool
 	Undeletion Undeletion
+	// Accept, if set, stores a deletion that is more than one call of AcceptDelete. It also deals with an operation in its way.
+	Accept func(context.Context) error
 }
 
 // Undeletion is the data that the operation of a write brings back before it runs. It is zero for any other write.
@@ -138,6 +140,8 @@ func WithoutQuota(ctx context.Context) context.Context {
 func (m *Admitter) Commit(ctx context.Context, c Pending, clearance Clearance) (r core.Resource, err error) {
 	accept := func() (err error) {
 		switch {
+		case c.Accept != nil:
+			err = c.Accept(ctx)
 		case c.Delete != nil:
 			r, err = m.Store.AcceptDelete(ctx, *c.Delete)
 		case c.Write.StatusOnly:
@@ -152,7 +156,12 @@ func (m *Admitter) Commit(ctx context.Context, c Pending, clearance Clearance) (
 	} else {
 		err = clearance.Commit(ctx, c.Operation(), accept)
 	}
-	if core.IsCode(err, core.CodeConflict) && c.byOwner() && (m.Interrupt(ctx, c.Live) || c.Supersedes && m.end(ctx, c.Live)) {
+
+	mayInterrupt := core.IsCode(err, core.CodeConflict) && c.byOwner() && c.Accept == nil
+	if !mayInterrupt {
+		return r, err
+	}
+	if ended := m.Interrupt(ctx, c.Live) || (c.Supersedes && m.end(ctx, c.Live)); ended {
 		return r, core.Errorf(store.CodeChanged, "a refresh changed %s", c.Stored.ID)
 	}
 	return r, err

@@ -216,14 +216,19 @@ func (s *Service) admitRemoval(
 ) (none plan.Admission, _ error) {
 	source := plan.Source{HTTP: r, Withheld: f.Removal.Withheld}
 	policies, err := s.o.Plans.Policies(ctx)
-	if err != nil || source.Plan() == "" && !policies.Any() {
+	if err != nil {
 		return none, err
 	}
+	namesPlan := source.Plan() != ""
+	if mayNeedPlan := namesPlan || policies.Any(); !mayNeedPlan {
+		return none, nil
+	}
+
 	concerned, err := s.ConcernedByStack(ctx, stored)
 	if err != nil {
 		return none, err
 	}
-	if source.Plan() == "" && !policies.Concern(concerned...) {
+	if needsPlan := namesPlan || policies.Concern(concerned...); !needsPlan {
 		return none, s.o.Plans.WithdrawOwned(ctx, stored.ID, stored.Owner.UID)
 	}
 	return s.o.Plans.Admit(ctx, plan.Proposal{

@@ -81,29 +81,6 @@ func activeError(id core.ID, operation string) error {
 		"or choose another name", id, operation).WithTarget(id.String())
 }
 
-// delete removes a deployment from the history. Its resources are not deleted.
-func (s *Service) delete(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	stored, live, err := s.o.Store.Get(r.Context(), id)
-	if core.IsCode(err, core.CodeNotFound) {
-		w.WriteHeader(http.StatusNoContent)
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err := r.Preconditions().Check(id, stored.ETag); err != nil {
-		return err
-	}
-	if live != nil {
-		return activeError(id, live.ID)
-	}
-	if err := s.Forget(context.WithoutCancel(r.Context()), id); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
-}
-
 // Forget removes a finished deployment from the history without deleting its resources. It fails for a running
 // deployment and succeeds for a missing one.
 func (s *Service) Forget(ctx context.Context, id core.ID) error {

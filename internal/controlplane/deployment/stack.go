@@ -1,10 +1,7 @@
 package deployment
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -18,7 +15,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
-	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -266,129 +262,4 @@ func stackDeploymentID(id core.ID, at time.Time) core.ID {
 		name = name[:64-18]
 	}
 	return id.Scope().Resource(Type, fmt.Sprintf("%s-%s%03d", name, at.UTC().Format("060102150405"), at.UTC().Nanosecond()/1e6))
-}
-
-// deleteStack starts the deletion of a stack. The query parameter unmanageAction.Resources decides whether its
-// resources are deleted or detached, and defaults to the stack's own setting.
-func (s *Service) deleteStack(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	const groups, managementGroups = "unmanageAction.ResourceGroups", "unmanageAction.ManagementGroups"
-	if v := r.Query(managementGroups); v != "" && !strings.EqualFold(v, string(stack.Detach)) {
-		return core.Errorf(core.CodeBadRequest, "%s is %q, but a stack can only delete resources: omit it or use detach", managementGroups, v).
-			WithTarget(managementGroups)
-	}
-	credentials, err := readDeletionBody(w, r)
-	if err == nil {
-		err = s.checkLocalWorkers(id, len(credentials) > 0)
-	}
-	if err != nil {
-		return err
-	}
-	ctx := context.WithoutCancel(r.Context())
-	stored, live, err := s.o.Store.Get(ctx, id)
-	switch {
-	case core.IsCode(err, core.CodeNotFound):
-		uid := r.Header.Get(arm.HeaderOwnerUID)
-		if err := cmp.Or(s.o.Plans.WithdrawOwned(ctx, id, uid), s.StopWaiting(ctx, id, uid)); err != nil {
-			return err
-		}
-		w.WriteHeader(http.StatusNoContent)
-		return nil
-	case err != nil:
-		return err
-	}
-	if err := admitDeletionByOwner(r, stored); err != nil {
-		return err
-	}
-	if live != nil && !live.Kind.Yields() {
-		return stackBusyError(id, live.ID)
-	}
-	if err := r.Preconditions().Check(id, stored.ETag); err != nil {
-		return err
-	}
-	f, _, err := readStack(stored)
-	if err != nil {
-		return err
-	}
-	fallback := cmp.Or(f.Unmanage, stack.Delete)
-	deletion := removal{Caller: caller(r.Context()), Withheld: len(credentials) > 0}
-	if deletion.Unmanage, err = readAction("unmanageAction.Resources", r.Query("unmanageAction.Resources"), fallback); err != nil {
-		return err
-	}
-	if !f.Azure.setGroupAction(r.Query(groups), deletion.Unmanage) {
-		return core.Errorf(core.CodeBadRequest, groups+" "+refusedGroupAction, r.Query(groups)).WithTarget(groups)
-	}
-	f.Removal = &deletion
-	return s.startStackDeletion(w, r, stored, f, credentials)
-}
-
-// startStackDeletion accepts the deletion that f describes, once it is admitted.
-func (s *Service) startStackDeletion(
-	w http.ResponseWriter, r *armhttp.Request, stored core.Resource, f stackSpec, credentials map[string]extension.Secrets,
-) error {
-	ctx := context.WithoutCancel(r.Context())
-	admission, err := s.admitRemoval(ctx, r, stored, f, credentials)
-	if err != nil {
-		return err
-	}
-	op := s.o.Provider.Admitter.NewOperation(ctx, stored, core.VerbDelete, core.KindDelete, r.APIVersion, r.SystemData().LastModifiedBy)
-	if admission.Bind(op); f.Removal.Withheld {
-		f.Removal.CacheKey = op.ID
-		s.cacheInputs(op.ID, inputs{Credentials: credentials})
-	}
-	if err := admission.Commit(ctx, op, func() error { return s.acceptStackDeletion(ctx, stored, f, op) }); err != nil {
-		s.evictInputs(op.ID)
-		return err
-	}
-	armhttp.SetAsync(w, r, stored.ID, op.ID)
-	w.WriteHeader(http.StatusAccepted)
-	return nil
-}
-
-// readDeletionBody returns the credentials in the optional body of a DELETE.
-func readDeletionBody(w http.ResponseWriter, r *armhttp.Request) (map[string]extension.Secrets, error) {
-	if r.ContentLength == 0 {
-		return nil, nil
-	}
-	raw, err := armhttp.ReadLarge(w, r, maxBodyBytes, armhttp.MediaJSON)
-	if err != nil || len(bytes.TrimSpace(raw)) == 0 {
-		return nil, err
-	}
-	if err := stackDeletionFields.check(w, raw, ""); err != nil {
-		return nil, err
-	}
-	var given credentialsBody
-	if err := armhttp.Decode(raw, &given); err != nil {
-		return nil, err
-	}
-	return given.read()
-}
-
-// acceptStackDeletion stores how the stack is to be deleted, and then the operation. It takes two steps because a deletion
-// cannot change its row's properties. The entity tag detects a write between them, which a report or a repair of drift is not.
-func (s *Service) acceptStackDeletion(ctx context.Context, r core.Resource, f stackSpec, op *core.Operation) error {
-	properties, err := json.Marshal(f)
-	if err != nil {
-		return err
-	}
-	return store.Retry(ctx, "deployment stack", r.ID, func() error {
-		r.Properties = properties
-		written, err := s.o.Store.Accept(ctx, store.Write{Resource: r, Expect: r.ETag, ForDeletion: true, Now: op.Created})
-		if err == nil {
-			r.ETag = written.ETag
-			_, err = s.o.Store.AcceptDelete(ctx, store.Delete{ID: r.ID, State: core.StateDeleting, Expect: r.ETag, Now: op.Created, Operation: op})
-		}
-		if !core.IsCode(err, store.CodeChanged) && !core.IsCode(err, core.CodeConflict) {
-			return err
-		}
-		if now, live, readErr := s.getAfterRepair(ctx, r.ID); readErr == nil && live == nil && now.ETag != r.ETag &&
-			store.SameWrite(now.ETag, r.ETag) {
-			r = now
-			return core.Errorf(store.CodeChanged, "%w", err)
-		}
-		if core.IsCode(err, core.CodeConflict) {
-			return err
-		}
-		return core.Errorf(core.CodeConflict, "deployment stack %s was modified concurrently: retry if you still want to delete it",
-			r.ID).WithTarget(r.ID.String())
-	})
 }

@@ -45,11 +45,16 @@ func (s *Service) clear(ctx context.Context, c admission.Pending) (free Admissio
 	if err != nil {
 		return free, err
 	}
+
 	bound, _ := ctx.Value(boundKey{}).(*run)
+	namesPlan := sourceOf(ctx).Plan() != ""
+	mayFollowPlan := isRefresh(c.Kind) && policies.plansExist
+	unguarded := len(concerned) == 0 && !namesPlan && !mayFollowPlan
+
 	switch {
 	case bound != nil:
 		return Admission{binds: bound.name()}, s.checkNested(ctx, bound, c, concerned)
-	case len(concerned) == 0 && sourceOf(ctx).Plan() == "" && !(isRefresh(c.Kind) && policies.plansExist), s.isAdoptionEnd(c.Kind, next):
+	case unguarded, s.isAdoptionEnd(c.Kind, next):
 		return free, nil
 	case c.Nested:
 		return Admission{binds: noPlan}, s.checkNested(ctx, &run{}, c, concerned)

@@ -50,11 +50,14 @@ func (p *Provider) SaveStatus(ctx context.Context, r *Opened, op *core.Operation
 	c := admission.Pending{Stored: r.Resource, Write: &store.Write{
 		Resource: r.Resource, Operation: op, Edges: r.Edges, Expect: r.ETag, StatusOnly: true, Now: p.Now(),
 	}}
-	if op == nil {
-		_, err = p.Admitter.Commit(ctx, c, nil)
-	} else {
+
+	var clearance admission.Clearance
+	if op != nil {
 		c.Kind = op.Kind
-		_, err = p.commit(ctx, c)
+		if clearance, err = p.Gate(ctx, c); err != nil {
+			return err
+		}
 	}
+	_, err = p.Admitter.Commit(ctx, c, clearance)
 	return err
 }

@@ -4,19 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
@@ -158,23 +153,28 @@ func (p *Provider) CheckDeletable(ctx context.Context, id core.ID) error {
 // resource is left, so that no finalizer hangs. Any other deletion of a retained resource is refused unless it is forced.
 func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Request, ownerUID string) (v deletion.Verdict, err error) {
 	c := deletion.Candidate{Cause: cmp.Or(req.Cause, deletion.Named), Made: true}
-	if ownerUID != "" && ownerUID != r.Owner.UID {
+	if byStranger := ownerUID != "" && ownerUID != r.Owner.UID; byStranger {
 		return deletion.Decide(c), nil // The store rejects the request as a name conflict.
 	}
 	keep, err := p.RetentionOf(ctx, r)
 	if err != nil {
 		return v, err
 	}
+
 	byOwner := ownerUID != "" || req.byRecipe || req.Retain
-	if byOwner || !req.Force || isProtected(r) {
+	overridesRetention := req.Force && !byOwner && !isProtected(r)
+	if !overridesRetention {
 		c.Keep = deletion.Keep(keep.Reason)
 	}
 	if req.Retain {
 		c.Keep = cmp.Or(c.Keep, deletion.Retained)
 	}
-	if v = deletion.Decide(c); byOwner || v.Action == deletion.Delete {
+
+	v = deletion.Decide(c)
+	if byOwner || v.Action == deletion.Delete {
 		return v, nil
 	}
+
 	advice := "to delete it and its data, run `radial resource delete " + r.ID.String() + " --force`"
 	if o := r.Owner; isProtected(r) && !o.IsZero() {
 		advice = fmt.Sprintf("first remove that annotation from %s %s/%s", o.Kind, o.Namespace, o.Name)
@@ -182,30 +182,6 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 		advice = "first remove that tag"
 	}
 	return v, core.Errorf(core.CodeDeletionRefused, "cannot delete %s because %s: %s", r.ID, v.Reason, advice).WithTarget(r.ID.String())
-}
-
-// markRetained tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace
-// can read the resource or take it over.
-func (p *Provider) markRetained(ctx context.Context, c admission.Pending, tv *manifest.TypeVersion) (core.Resource, error) {
-	r := c.Stored
-	if r.Tags[radapp.TagRetained] != "" {
-		return r, nil
-	}
-	props, err := p.ReadableProperties(r, tv)
-	if err != nil {
-		return r, err
-	}
-	w := store.Write{Resource: r, Expect: r.ETag, ForDeletion: true, Now: p.Now()}
-	if w.Edges, err = p.Edges(r.ID, tv, props); err != nil {
-		return r, err
-	}
-	tags := map[string]string{}
-	maps.Copy(tags, r.Tags)
-	delete(tags, core.TagAllowedNamespaces) // The owner could no longer withdraw its consent.
-	tags[radapp.TagRetained] = w.Now.UTC().Format(time.RFC3339)
-	w.Resource.Tags = tags
-	c.Kind, c.Write, c.Delete = core.KindWrite, &w, nil
-	return p.commit(ctx, c)
 }
 
 // IsManaged reports whether an output is deleted with its resource.

@@ -3,15 +3,12 @@ package resource
 import (
 	"context"
 	"maps"
-	"slices"
-	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/store"
@@ -152,15 +149,6 @@ func (p *Provider) Prepare(
 	return w.Write, err
 }
 
-// commit stores a deletion or a refresh if the gate allows it.
-func (p *Provider) commit(ctx context.Context, c admission.Pending) (core.Resource, error) {
-	clearance, err := p.Gate(ctx, c)
-	if err != nil {
-		return core.Resource{}, err
-	}
-	return p.Admitter.Commit(ctx, c, clearance)
-}
-
 // checkOwnerPresent rejects a write without an owner to a resource that has one. The values would reach the
 // owner's namespace, secrets included, and the owner's controller would undo the change.
 func checkOwnerPresent(stored core.Resource, owner *arm.Owner) error {
@@ -220,75 +208,6 @@ func (p *Provider) KindOf(tv *manifest.TypeVersion) Kind { return p.Kinds[lower(
 
 // DriverOf returns what the driver of a resource has declared.
 func (p *Provider) DriverOf(id core.ID) Driver { return p.Kinds[lower(id.Type())].Driver }
-
-// Delete deletes a resource as far as its deletion policy allows. If ownerUID is not empty, it must match the UID of
-// the resource's owner.
-func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (resp Response, err error) {
-	err = store.Retry(ctx, "", req.ID, func() error {
-		resp, err = p.deleteOnce(ctx, req, ownerUID)
-		return err
-	})
-	return resp, err
-}
-
-// deleteOnce is one attempt of [Provider.Delete]. It fails if the resource changes after its policy was read.
-func (p *Provider) deleteOnce(ctx context.Context, req Request, ownerUID string) (Response, error) {
-	id, tv, err := p.resolve(req.ID, req.APIVersion)
-	if err != nil {
-		return Response{}, err
-	}
-	r, live, err := p.Store.Get(ctx, id)
-	if core.IsCode(err, core.CodeNotFound) {
-		return Response{Missing: true}, nil
-	}
-	if err != nil {
-		return Response{}, err
-	}
-	if err := req.Preconditions.Check(id, r.ETag); err != nil {
-		return Response{}, err
-	}
-	verdict, err := p.admitDeletion(ctx, r, req, ownerUID)
-	if err != nil {
-		return Response{}, err
-	}
-	retain := verdict.Action != deletion.Delete
-	d := store.Delete{
-		ID: id, State: core.StateDeleting, Expect: r.ETag, RequireUnused: p.KindOf(tv).RefusesDeleteInUse, OwnerUID: ownerUID, Now: p.Now(),
-	}
-	if !tv.Synchronous() && !retain {
-		d.Operation = p.Admitter.NewOperation(ctx, r, core.VerbDelete, core.KindDelete, req.APIVersion, p.deleterOf(ctx, req))
-		d.Operation.Parent = req.Parent
-	}
-	if c := (admission.Pending{Kind: core.KindDelete, Stored: r, Live: live, Delete: &d, Nested: req.Parent != ""}); retain {
-		r, err = p.markRetained(ctx, c, p.StoredVersion(r, tv))
-	} else {
-		c.Supersedes = ownerUID != "" && p.onlyAppliesObjects(ctx, id, live)
-		r, err = p.commit(ctx, c)
-	}
-	switch {
-	case core.IsCode(err, core.CodeNotFound):
-		return Response{Missing: true}, nil
-	case err != nil:
-		return Response{}, err
-	}
-	a := Response{ETag: r.ETag, Verdict: verdict}
-	if d.Operation != nil {
-		a.Operation = d.Operation.ID
-	}
-	return a, nil
-}
-
-// onlyAppliesObjects reports whether an operation, which may be nil, is a write whose outputs are all Kubernetes objects that it
-// records before it creates them. Ending it leaks nothing, and it may be waiting for an object that never becomes ready.
-func (p *Provider) onlyAppliesObjects(ctx context.Context, id core.ID, live *core.Operation) bool {
-	if live == nil || live.Kind != core.KindWrite {
-		return false
-	}
-	outputs, err := p.Store.Outputs(ctx, id)
-	return err == nil && len(outputs) > 0 && !slices.ContainsFunc(outputs, func(o core.Output) bool {
-		return !strings.EqualFold(o.ID.Plane.Type, "kubernetes")
-	})
-}
 
 // onlyResetsState reports whether a patch does nothing but set [recipe.TagResetState].
 func onlyResetsState(patch map[string]any) bool {
