@@ -277,13 +277,13 @@ func (s *Server) createServices() (err error) {
 // newWorkers returns the worker pool, with a controller for each kind of operation.
 func (s *Server) newWorkers() *worker.Pool {
 	o := s.o
-	controllers := &worker.Registry{}
-	controllers.Register(worker.AnyType, s.plans.BindRecipes(s.recovery.Around(s.resources)),
+	controllers := &worker.Registry{PlanCheck: s.plans.Bind, Recovery: s.recovery.Around}
+	controllers.Register(worker.AnyType, s.resources,
 		core.KindWrite, core.KindDelete, core.KindRefresh, core.KindRetry, core.KindRevoke, core.KindRevokeOnly)
-	controllers.Register(worker.AnyType, s.recovery.Around(worker.ControllerFunc(s.drift.Repair)), core.KindRepair)
-	controllers.Register(cascade.Type, s.plans.Bind(s.cascades), core.KindDelete)
-	controllers.Register(deployment.Type, s.plans.Bind(s.deployments), core.KindWrite)
-	controllers.Register(stack.Type, s.plans.Bind(s.recovery.Around(s.deployments)), core.KindWrite, core.KindDelete)
+	controllers.Register(worker.AnyType, worker.ControllerFunc(s.drift.Repair), core.KindRepair)
+	controllers.Register(cascade.Type, s.cascades, core.KindDelete)
+	controllers.Register(deployment.Type, s.deployments, core.KindWrite)
+	controllers.Register(stack.Type, s.deployments, core.KindWrite, core.KindDelete)
 	controllers.Register(stack.Type, worker.ControllerFunc(s.recovery.UndeleteInStack), core.KindUndelete)
 	s.projects.Register(controllers)
 	return worker.New(worker.Options{

@@ -177,27 +177,21 @@ func (r *run) mayDelete(now row) bool {
 		}))
 }
 
-// Bind returns a controller that runs the operations of next within their plans.
-func (s *Service) Bind(next worker.Controller) worker.Controller {
-	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-		ctx, _, err := s.bind(ctx, job)
-		if err != nil {
-			return worker.Outcome{}, err
-		}
-		return next.Run(ctx, job)
-	})
-}
+// Bind is the [worker.Middleware] that runs operations within their plans. One that may run a recipe is also checked against its plan
+// and its approval before it starts; see [Service.checkRun].
+func (s *Service) Bind(resourceType string, next worker.Controller) worker.Controller {
+	runsRecipes := resourceType == worker.AnyType
 
-// BindRecipes is [Service.Bind] for the controller that runs recipes. Before an operation starts, it also checks the operation against its
-// plan and its approval; see [Service.checkRun].
-func (s *Service) BindRecipes(next worker.Controller) worker.Controller {
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 		bound, concerned, err := s.bind(ctx, job)
-		if r, ok := job.PlanCheck.(*run); ok && err == nil {
-			err = s.checkRun(ctx, r, job, concerned)
-		}
 		if err != nil {
 			return worker.Outcome{}, err
+		}
+
+		if r, guarded := job.PlanCheck.(*run); guarded && runsRecipes {
+			if err := s.checkRun(ctx, r, job, concerned); err != nil {
+				return worker.Outcome{}, err
+			}
 		}
 		return next.Run(bound, job)
 	})
@@ -213,25 +207,33 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 	if err != nil {
 		return ctx, nil, err
 	}
-	stored, name, kind := job.Resource, job.Operation.Plan, job.Operation.Kind
+	stored := job.Resource
 	concerned, err := s.policiesOf(ctx, policies, stored)
 	if err != nil {
 		return ctx, nil, err
 	}
-	if name == "" && len(concerned) == 0 || !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored) {
+
+	name, kind := job.Operation.Plan, job.Operation.Kind
+	unguarded := name == "" && len(concerned) == 0
+	neverWaits := !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored)
+	if unguarded || neverWaits {
 		job.PlanCheck = plancheck.None
 		return ctx, nil, nil
 	}
+
 	r := &run{row: row{ID: stored.ID, Stateless: s.o.Provider.DriverOf(stored.ID).Stateless}}
 	if status, err := resource.ReadStatus(stored); err == nil {
 		r.replaced = status.ReplacedOutputs
 	}
-	if name != "" && name != noPlan {
+
+	if hasPlan := name != "" && name != noPlan; hasPlan {
 		if r.plan, err = s.applied(ctx, name); err != nil {
 			return ctx, nil, err
 		}
 		key := stored.ID.Key()
-		r.row.Estimated, r.forecast, r.objects = r.plan.content.Rows[key].Estimated, r.plan.content.Forecasts[key], map[string]entry{}
+		r.forecast = r.plan.content.Forecasts[key]
+		r.objects = map[string]entry{}
+		r.row.Estimated = r.plan.content.Rows[key].Estimated
 		r.row.Deleted = r.plan.content.Rows[key].Deleted && kind == core.KindDelete
 		for _, c := range r.plan.content.Changes {
 			if c.Resource.IsZero() && c.Key != "" {

@@ -37,10 +37,11 @@ type run struct {
 	lent     []object
 }
 
-// Around returns a controller that runs the operations of next. Before one, it brings back the data that the operation undeletes, and
+// Around is the [worker.Middleware] of recovery. Before an operation, it brings back the data that the operation undeletes, and
 // the passwords of data that was left behind. After one, it protects the volumes.
-func (s *Service) Around(next worker.Controller) worker.Controller {
-	if s.o.Resolver == nil {
+func (s *Service) Around(resourceType string, next worker.Controller) worker.Controller {
+	ownsNothing := resourceType == deployment.Type
+	if s.o.Resolver == nil || ownsNothing {
 		return next
 	}
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {

@@ -62,7 +62,16 @@ type ControllerFunc func(ctx context.Context, job *Job) (Outcome, error)
 func (f ControllerFunc) Run(ctx context.Context, job *Job) (Outcome, error) { return f(ctx, job) }
 
 // Registry maps operations to controllers. The zero value has none. It must not be modified after the workers start.
-type Registry struct{ controllers map[registryKey]Controller }
+type Registry struct {
+	// PlanCheck and Recovery, if set, surround every controller for the kinds that get them; see [core.OperationKind]. The plan check
+	// comes first, so that a refused operation brings no data back.
+	PlanCheck, Recovery Middleware
+
+	controllers map[registryKey]Controller
+}
+
+// Middleware returns a controller that runs the operations of next, which is registered for a resource type or for [AnyType].
+type Middleware func(resourceType string, next Controller) Controller
 
 type registryKey struct {
 	resourceType string
@@ -78,8 +87,19 @@ func (r *Registry) Register(resourceType string, c Controller, kinds ...core.Ope
 		r.controllers = map[registryKey]Controller{}
 	}
 	for _, kind := range kinds {
-		r.controllers[registryKey{strings.ToLower(resourceType), kind}] = c
+		r.controllers[registryKey{strings.ToLower(resourceType), kind}] = r.surround(resourceType, kind, c)
 	}
+}
+
+// surround adds to a controller what the table of kinds gives its operations.
+func (r *Registry) surround(resourceType string, kind core.OperationKind, c Controller) Controller {
+	if r.Recovery != nil && kind.Recovery() != core.RecoveryNone {
+		c = r.Recovery(resourceType, c)
+	}
+	if r.PlanCheck != nil && kind.GetsPlanCheck() {
+		c = r.PlanCheck(resourceType, c)
+	}
+	return c
 }
 
 // Run passes a job to its controller. An operation of a kind that has none fails, so that it never runs as something else.
