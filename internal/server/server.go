@@ -61,7 +61,7 @@ type Options struct {
 	Store  store.Store
 	Feed   *changefeed.Broker
 	Sealer *seal.Sealer
-	// Recipes runs recipes. It is called by the workers only.
+	// Recipes runs recipes, which only the workers do, and speaks for their drivers.
 	Recipes provision.Recipes
 	// Types is the type registry, to which the server adds the stored manifests. It defaults to the built-in
 	// types.
@@ -261,7 +261,7 @@ func (s *Server) createServices() (err error) {
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine, Clouds: o.Deployments.Clouds, WhatIf: s.whatIf(), Plans: s.plans,
 	})
 	s.drift = s.newDrift()
-	s.recovery = recovery.New(recovery.Options{
+	s.recovery = recovery.New(o.Recipes, recovery.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Plans: s.plans, Stacks: s.deployments,
 		Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster, Auth: o.Auth, Confine: o.Deployments.Confine,
 		CheckCascade: func(ctx context.Context, id core.ID) error { return s.cascades.Check(ctx, id) },

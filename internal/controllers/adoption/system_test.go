@@ -68,6 +68,7 @@ const brokenRecipe = "broken"
 
 // fakeCloud runs the recipes of a test. It returns fixed values and can block a recipe.
 type fakeCloud struct {
+	servertest.NoDrivers
 	mu       sync.Mutex
 	password string
 	gates    map[string]chan struct{}

@@ -91,8 +91,8 @@ func (d *carelessDriver) createDatabase(ctx context.Context, run recipe.Run) (re
 			"accessModes": []any{"ReadWriteOnce"}, "resources": map[string]any{"requests": map[string]any{"storage": "1Mi"}},
 		},
 	}
-	request := armrecipe.Deployment(run, []deploy.Item{{Name: "data", Type: "core/PersistentVolumeClaim", APIVersion: "v1", Body: body}})
-	deployed, err := deploy.New(run.Execution, deploy.EngineOptions{Resolver: d.clusters}).Deploy(ctx, request)
+	request := armrecipe.ApplyRequest(run, []applier.Object{{Name: "data", Type: "core/PersistentVolumeClaim", APIVersion: "v1", Body: body}})
+	deployed, err := applier.New(run.Execution, applier.Options{Resolver: d.clusters}).Apply(ctx, request)
 	if err != nil {
 		return recipe.Result{}, err
 	}

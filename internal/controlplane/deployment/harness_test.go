@@ -35,6 +35,7 @@ import (
 	"github.com/radial-project/radial/internal/store/sqlite"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
 func TestMain(m *testing.M) { clustertest.Engine.Main(m) }
@@ -84,6 +85,7 @@ type plane struct {
 
 // fakeRecipes creates nothing and returns fixed values, unless a test sets execute.
 type fakeRecipes struct {
+	servertest.NoDrivers
 	mu      sync.Mutex
 	ran     []string
 	execute func(ctx context.Context, r recipe.Request) (recipe.Result, error)

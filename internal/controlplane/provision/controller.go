@@ -29,6 +29,7 @@ import (
 type Recipes interface {
 	Execute(ctx context.Context, r recipe.Request) (recipe.Result, error)
 	Delete(ctx context.Context, r recipe.Request) error
+	recipe.Recoverer
 }
 
 // Controller is the default controller for every type. It stores inert resources unchanged and runs

@@ -79,7 +79,7 @@ func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) 
 			feed.Publish(changes)
 		}}))
 		defer db.Close()
-		s := New(Options{
+		s := New(nil, Options{
 			Store: db, Feed: feed, Sealer: must(seal.Open(ctx, db, must(seal.LoadOrCreateKey(filepath.Join(t.TempDir(), "key"))))),
 			Window: &week, Log: slog.New(slog.DiscardHandler), Now: time.Now,
 			Resolver: scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {

@@ -209,7 +209,8 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 			undo = &arm.Undo{Reason: otherCluster}
 		}
 		switch {
-		case !output.Managed, !o.o.Drivers.HoldsData(id, output):
+		case !output.Managed:
+		case undo != nil && !o.drivers.HoldsData(id, output):
 		case undo != nil:
 			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: azureid.PublicID(output.ID), Undo: undo})
 		case strings.EqualFold(output.ID.Plane.Type, "radius"):

@@ -277,7 +277,7 @@ func (p *protection) collectContent(ctx context.Context) (c content, _ error) {
 			c.Request = &request{r.APIVersion, r.Location, r.Tags, r.Plaintext}
 		}
 
-		generated, err := p.o.Drivers.SaveGenerated(ctx, p.resource.ID, p.state(nil), p.outputs)
+		generated, err := p.drivers.SaveGenerated(ctx, p.resource.ID, p.state(nil), p.outputs)
 		if err != nil {
 			return c, err
 		}

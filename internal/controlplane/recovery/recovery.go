@@ -55,14 +55,7 @@ type Stacks interface {
 	Resubmit(w http.ResponseWriter, r *armhttp.Request, id core.ID, body []byte, u admission.Undeletion) error
 }
 
-// Drivers is what a [Service] asks the drivers of recipes. [recipe.Engine] describes the methods.
-type Drivers interface {
-	SaveGenerated(ctx context.Context, owner core.ID, state recipe.StateStore, outputs []core.Output) (recipe.Generated, error)
-	RestoreGenerated(ctx context.Context, owner core.ID, state recipe.StateStore, saved recipe.Generated) error
-	HoldsData(owner core.ID, o core.Output) bool
-}
-
-// Options configures a [Service]. Drivers, Resolver, Auth, Confine, Window and Metrics may be nil.
+// Options configures a [Service]. Resolver, Auth, Confine, Window and Metrics may be nil.
 type Options struct {
 	Store    store.Store
 	Feed     *changefeed.Broker
@@ -70,7 +63,6 @@ type Options struct {
 	Provider *resource.Provider
 	Plans    *plan.Service
 	Stacks   Stacks
-	Drivers  Drivers
 	// CheckCascade returns the reason why the cascading deletion of a resource or a group would be refused, or nil.
 	CheckCascade func(context.Context, core.ID) error
 	// Resolver reaches clusters, of which Cluster is the server's own. Without it, nothing is protected.
@@ -87,22 +79,19 @@ type Options struct {
 
 // Service protects and recovers volumes. It is safe for concurrent use, also by several processes.
 type Service struct {
-	o     Options
-	table records.Table[summary]
+	o       Options
+	drivers recipe.Recoverer
+	table   records.Table[summary]
 	// records has the records by name and without their content, so that matching a volume with its record reads nothing.
 	// The volumes of an unreadable record count as having none.
 	records *changefeed.Cache[map[string]*record]
 }
 
-// New returns a Service.
-func New(o Options) *Service {
-	if o.Drivers == nil {
-		o.Drivers = new(recipe.Engine) // It has no drivers.
-	}
-
+// New returns a Service that asks drivers for the passwords of the data that it keeps.
+func New(drivers recipe.Recoverer, o Options) *Service {
 	o.Cluster = strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
 	table := records.Table[summary]{Type: recordType, Noun: "recovery record", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
-	return &Service{o: o, table: table, records: records.NewCache(table, recordOf)}
+	return &Service{o: o, drivers: drivers, table: table, records: records.NewCache(table, recordOf)}
 }
 
 var localPlane = core.MustParseID("/planes/radius/local")

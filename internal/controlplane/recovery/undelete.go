@@ -310,7 +310,7 @@ func (r *run) restorePasswords(ctx context.Context, from *record, c content, e e
 }
 
 func (r *run) restoreGenerated(ctx context.Context, c content) error {
-	return r.o.Drivers.RestoreGenerated(ctx, r.resource.ID, r.state(&r.job.Operation), c.Generated)
+	return r.drivers.RestoreGenerated(ctx, r.resource.ID, r.state(&r.job.Operation), c.Generated)
 }
 
 // UndeleteInStack implements [worker.Controller] for the operation that brings back the data of a stack without deploying it. The row

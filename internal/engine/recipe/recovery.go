@@ -37,6 +37,13 @@ func (DefaultRecovery) HoldsData(core.ID, string) bool { return true }
 // Generated holds the values that each driver has saved, by the kind of its recipes.
 type Generated = map[string]map[string][]byte
 
+// Recoverer is what the recovery of data asks of all drivers. [Engine] implements it, and describes the methods.
+type Recoverer interface {
+	SaveGenerated(ctx context.Context, owner core.ID, state StateStore, outputs []core.Output) (Generated, error)
+	RestoreGenerated(ctx context.Context, owner core.ID, state StateStore, saved Generated) error
+	HoldsData(owner core.ID, o core.Output) bool
+}
+
 // SaveGenerated returns the generated values of the drivers that have outputs in the inventory of a resource.
 func (e *Engine) SaveGenerated(ctx context.Context, owner core.ID, state StateStore, outputs []core.Output) (Generated, error) {
 	var kinds []string

@@ -307,6 +307,7 @@ func (p *Plane) Environment(name string) {
 
 // Recipes is a fake recipe engine that the real workers call.
 type Recipes struct {
+	NoDrivers
 	mu      sync.Mutex
 	execute func(context.Context, recipe.Request) (recipe.Result, error)
 	remove  func(context.Context, recipe.Request) error

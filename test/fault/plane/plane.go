@@ -164,6 +164,7 @@ func newRecipeEngine(c Config, st store.Reader, types *manifest.Registry) (*reci
 // Gate is a fake recipe engine. Its recipes block until Open is called and then take a fixed time, so a test
 // can keep any number of operations in flight.
 type Gate struct {
+	servertest.NoDrivers
 	open chan struct{}
 	once sync.Once
 	time time.Duration
