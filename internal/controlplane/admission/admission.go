@@ -1,6 +1,6 @@
 // Package admission takes a write or a deletion from its request to its commit. Resources, deployments and stacks pass the same
-// ordered list of steps. This package implements those that are the same for all, and each sort of subject supplies the others that
-// apply to it.
+// ordered list of steps, as do cascades and the deletions of groups. This package implements the steps that are the same for all, and
+// each sort of subject supplies the others that apply to it.
 package admission
 
 import (
@@ -89,6 +89,8 @@ type Attempt struct {
 	Synchronous bool
 	// Delete is set for a deletion, and the steps complete it. One that retains the row clears it, and prepares Write instead.
 	Delete *store.Delete
+	// RunsOn, if set, is the row of an operation that does not run on the subject itself. Accept must store that row.
+	RunsOn core.ID
 	// Supersedes and Accept are as in [Pending].
 	Supersedes bool
 	Accept     func(context.Context) error
@@ -197,7 +199,12 @@ func (m *Admitter) addOperation(ctx context.Context, a *Attempt) error {
 	}
 
 	c := a.Pending()
-	op := m.NewOperation(ctx, c.Resource(), a.Verb, c.Kind, a.APIVersion, a.By.LastModifiedBy)
+	row := c.Resource()
+	if !a.RunsOn.IsZero() {
+		row = core.Resource{ID: a.RunsOn}
+	}
+
+	op := m.NewOperation(ctx, row, a.Verb, c.Kind, a.APIVersion, a.By.LastModifiedBy)
 	op.Parent = a.Parent
 	if record := a.Undeletion.Record; !record.IsZero() {
 		op.Causes = []core.ID{record}

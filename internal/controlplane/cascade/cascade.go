@@ -3,10 +3,7 @@ package cascade
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
-	"net/http"
 	"strings"
 	"time"
 
@@ -85,45 +82,6 @@ type Service struct {
 	// Unregister deletes a resource provider, a type or an API version. It returns Conflict if that is in use.
 	Unregister func(context.Context, Target) error
 	Now        func() time.Time
-}
-
-// Start accepts a cascading deletion and returns 202 with the headers to poll it.
-func (s *Service) Start(w http.ResponseWriter, r *armhttp.Request, t Target) error {
-	raw, err := json.Marshal(struct {
-		Target
-		deployment.Requester
-	}{t, deployment.RequesterOf(r.Context())})
-	if err != nil {
-		return err
-	}
-	admission, err := s.admit(r, t)
-	if err != nil {
-		return err
-	}
-	sum := sha256.Sum256([]byte(strings.ToLower(t.String())))
-	id := armhttp.LocalPlane.Resource(Type, hex.EncodeToString(sum[:8]))
-	author := r.SystemData().LastModifiedBy
-	op := s.Provider.Admitter.NewOperation(r.Context(), core.Resource{ID: id}, core.VerbDelete, core.KindDelete,
-		armhttp.SystemAPIVersion, author)
-	admission.Bind(op)
-	row := core.Resource{
-		ID: id, APIVersion: armhttp.SystemAPIVersion, Location: "global", Properties: raw, State: core.StateAccepted,
-		Status: store.RecordOwner{Resource: t.subject(), Time: op.Created}.Status(),
-	}
-	err = admission.Commit(r.UncanceledContext(), op, func() error {
-		_, err := s.Store.Accept(r.Context(), store.Write{Resource: row, Operation: op, Expect: "*", ForDeletion: true, Now: op.Created})
-		return err
-	})
-	if core.IsCode(err, core.CodeConflict) {
-		return core.Errorf(core.CodeConflict, "a cascading deletion of %s is already in progress: wait for it to finish", t).
-			WithTarget(t.String())
-	}
-	if err != nil {
-		return err
-	}
-	armhttp.SetAsync(w, r, id, op.ID)
-	w.WriteHeader(http.StatusAccepted)
-	return nil
 }
 
 // Check returns the reason why the cascade of a resource or a group would be refused now. It tells only a caller who may ask for

@@ -18,18 +18,26 @@ import (
 func (s *Service) admit(r *armhttp.Request, t Target) (none plan.Admission, _ error) {
 	ctx, source := r.UncanceledContext(), plan.Source{HTTP: r}
 	policies, err := s.Plans.Policies(ctx)
-	hasPlan := source.Plan() != ""
-	if err != nil || (!hasPlan && !policies.Any()) {
+	if err != nil {
 		return none, err
 	}
+	namesPlan := source.Plan() != ""
+	if mayNeedPlan := namesPlan || policies.Any(); !mayNeedPlan {
+		return none, nil
+	}
+
 	set, err := s.survey(ctx, t, nil)
 	if err != nil {
 		return none, err
 	}
 	concerned, err := s.concernedBy(ctx, set.rows)
-	if err != nil || (!hasPlan && !policies.Concern(concerned...)) {
+	if err != nil {
 		return none, err
 	}
+	if needsPlan := namesPlan || policies.Concern(concerned...); !needsPlan {
+		return none, nil
+	}
+
 	return s.Plans.Admit(ctx, plan.Proposal{
 		Kind: wire.PlanOfDeletion, Target: t.subject(), Source: source, Parts: map[string]any{"what is deleted": t},
 		Preview: func(ctx context.Context, _ plan.Start) (plan.Preview, error) {

@@ -127,9 +127,6 @@ func (s *API) delete(w http.ResponseWriter, r *armhttp.Request) error {
 	if cascade.Requested(r) && s.Provider.RefusesDeleteInUse(req.ID.Type()) {
 		current, err := s.Provider.Get(r.UncanceledContext(), resource.Request{ID: req.ID, APIVersion: req.APIVersion})
 		if err == nil {
-			if err := req.Preconditions.Check(req.ID, current.ETag); err != nil {
-				return err
-			}
 			return s.Cascades.Start(w, r, cascade.Target{ID: current.Resource.ID})
 		}
 		if !core.IsCode(err, core.CodeNotFound) {

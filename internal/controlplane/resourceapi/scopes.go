@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/cascade"
@@ -182,29 +183,36 @@ func (s *API) deleteScope(w http.ResponseWriter, r *armhttp.Request) error {
 		return core.Errorf(core.CodeConflict, "%s is the server's built-in plane and cannot be deleted", armhttp.LocalPlane).
 			WithTarget(armhttp.LocalPlane.String())
 	}
+
 	return store.Retry(r.Context(), "", id, func() error {
-		stored, _, err := s.Store.Get(r.Context(), id)
-		if core.IsCode(err, core.CodeNotFound) {
-			return armhttp.WriteDeleteResult(w, false, nil)
-		}
-		if err != nil {
-			return err
-		}
-		if err := r.Preconditions().Check(id, stored.ETag); err != nil {
-			return err
-		}
 		if cascade.Requested(r) {
-			return s.Cascades.Start(w, r, cascade.Target{ID: stored.ID.String()})
+			return s.Cascades.Start(w, r, cascade.Target{ID: id.String()})
 		}
-		if err := s.deleteDeploymentHistory(r.Context(), stored.ID); err != nil {
+		found, err := s.deleteEmptyGroup(r, id)
+		return armhttp.WriteDeleteResult(w, found, err)
+	})
+}
+
+// groupDeletionSteps has only the general steps. The store refuses a group that has resources, so there is nothing to approve.
+var groupDeletionSteps admission.Steps[*admission.Attempt]
+
+// deleteEmptyGroup makes one attempt to delete a group that has no resources.
+func (s *API) deleteEmptyGroup(r *armhttp.Request, id core.ID) (found bool, _ error) {
+	a := &admission.Attempt{ID: id, Preconditions: r.Preconditions(), Synchronous: true, Delete: &store.Delete{}}
+	a.Accept = func(ctx context.Context) error {
+		if err := s.deleteDeploymentHistory(ctx, a.Stored.ID); err != nil {
 			return err
 		}
-		_, err = s.Store.AcceptDelete(r.Context(), store.Delete{ID: stored.ID, Expect: stored.ETag, Now: s.Now()})
-		if core.IsCode(err, core.CodeNotFound) {
-			return armhttp.WriteDeleteResult(w, false, nil)
-		}
-		return armhttp.WriteDeleteResult(w, true, err)
-	})
+		a.Delete.ID = a.Stored.ID // A refusal spells the group as it is stored.
+		_, err := s.Store.AcceptDelete(ctx, *a.Delete)
+		return err
+	}
+
+	err := groupDeletionSteps.Run(r.Context(), s.Provider.Admitter, a, admission.Read, admission.Commit)
+	if deletedMeanwhile := core.IsCode(err, core.CodeNotFound); deletedMeanwhile {
+		return false, nil
+	}
+	return !a.Missing(), err
 }
 
 // deleteDeploymentHistory deletes the deployment records of a group that contains nothing else, so that history
