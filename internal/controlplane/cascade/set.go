@@ -99,9 +99,10 @@ func (s *Service) addStacks(ctx context.Context, set *cascadeSet) error {
 		}
 	}
 	for key, h := range stacks {
+		managesMore := h.Others || slices.ContainsFunc(h.Resources, func(id core.ID) bool { return !set.has[id.Key()] })
 		switch {
 		case set.has[key]:
-		case h.Stack.Owner.IsZero() && (h.Others || slices.ContainsFunc(h.Resources, func(id core.ID) bool { return !set.has[id.Key()] })):
+		case h.Stack.Owner.IsZero() && managesMore:
 			set.owners = append(set.owners, fmt.Sprintf("stack %s of group %s", h.Stack.ID.Name(), h.Stack.ID.Group()))
 		default:
 			set.add(h.Stack, h.Live)

@@ -54,17 +54,24 @@ func unapproved(what string) error {
 
 // CheckDeletion implements [plancheck.Checker].
 func (r *run) CheckDeletion(o plancheck.Object) error {
-	if r.row.isConnectionSecret(o.Key) || slices.ContainsFunc(r.replaced, func(id string) bool { return keyOf(id) == o.Key }) {
+	replacedEarlier := slices.ContainsFunc(r.replaced, func(id string) bool { return keyOf(id) == o.Key })
+	if r.row.isConnectionSecret(o.Key) || replacedEarlier {
 		return nil
 	}
 	if r.plan == nil {
 		return unapproved("would delete or replace " + o.Name)
 	}
-	if r.row.takesAll(r.forecast) || slices.ContainsFunc(r.forecast.Objects, func(f arm.ObjectForecast) bool {
-		return (deletes(f) || isUnknown(f)) && (f.ID != "" && keyOf(f.ID) == o.Key || o.Address != "" && f.Address == o.Address)
-	}) {
+
+	foreseen := func(f arm.ObjectForecast) bool {
+		mayBeDeleted := deletes(f) || isUnknown(f)
+		sameID := f.ID != "" && keyOf(f.ID) == o.Key
+		sameAddress := o.Address != "" && f.Address == o.Address
+		return mayBeDeleted && (sameID || sameAddress)
+	}
+	if r.row.takesAll(r.forecast) || slices.ContainsFunc(r.forecast.Objects, foreseen) {
 		return nil
 	}
+
 	planned, listed := r.objects[o.Key]
 	if !listed && o.UID != "" { // Two scopes can lead to one cluster.
 		for _, c := range r.objects {
@@ -73,10 +80,13 @@ func (r *run) CheckDeletion(o plancheck.Object) error {
 			}
 		}
 	}
+
+	deletionIsListed := planned.action() == change.Delete || planned.action() == change.Unknown
+	isAnotherObject := planned.uid() != "" && o.UID != "" && planned.uid() != o.UID
 	switch {
-	case planned.action() != change.Delete && planned.action() != change.Unknown:
+	case !deletionIsListed:
 		return r.refuse(differs(core.ID{}, "it does not list the deletion of %s", readable(o.Name)))
-	case planned.uid() != "" && o.UID != "" && planned.uid() != o.UID:
+	case isAnotherObject:
 		return r.refuse(differs(core.ID{}, "%s has been replaced by another object of its name", readable(o.Name)))
 	}
 	return nil
@@ -151,9 +161,14 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 	if err := r.checkApproved(concerned, now.changes(), now.Destruction, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
 		return err
 	}
+
 	then, listed := planned.Rows[now.ID.Key()]
+	destructionIsListed := then.Destruction != "" && then.Deleted == now.Deleted
+	deletedInAnyState := now.Deleted && then.Before == nil
+	changedSincePlan := !maps.Equal(then.Before, now.Before) && !deletedInAnyState
+
 	switch names := then.After.differing(now.After); {
-	case now.Destruction != "" && (then.Destruction == "" || then.Deleted != now.Deleted) && !r.mayDelete(now):
+	case now.Destruction != "" && !destructionIsListed && !r.mayDelete(now):
 		return r.refuse(differs(now.ID, "the operation %s, which the plan does not list", now.Destruction))
 	case !listed && now.changes() && !planned.isIncomplete():
 		return r.refuse(differs(now.ID, "it does not list the change of %s", nameOf(now.ID)))
@@ -161,7 +176,7 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 		return nil
 	case planned.isSuccessor(c.Stored):
 		return r.refuse(replaced(now.ID))
-	case !maps.Equal(then.Before, now.Before) && !(now.Deleted && then.Before == nil):
+	case changedSincePlan:
 		return r.refuse(compareFields(now.ID, then.Before, now.Before)...)
 	case then.After != nil && len(names) > 0:
 		return r.refuse(differs(now.ID, "%s would get another value of %s", nameOf(now.ID), strings.Join(names, ", ")))
@@ -280,7 +295,8 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 	}
 	planned := r.plan.content.Rows[r.row.ID.Key()]
 	// The forecast of a resource with unknown values lists nothing if the resource had no objects to lose.
-	inexact := resumed || planned.After == nil && !planned.Deleted && len(r.forecast.Objects) == 0
+	hadUnknownValues := planned.After == nil && !planned.Deleted
+	inexact := resumed || (hadUnknownValues && len(r.forecast.Objects) == 0)
 	return r.refuse(r.row.exceeding(r.forecast, now, inexact)...)
 }
 

@@ -302,7 +302,8 @@ func (r *run) restorePasswords(ctx context.Context, from *record, c content, e e
 		if isStack && !needed && r.job.Operation.Kind == core.KindUndelete {
 			continue
 		}
-		if err := r.restoreSecret(ctx, from, m, whole || isStack && needed && !slices.Contains(inUse, m.ref)); err != nil {
+		onlyForReturning := isStack && needed && !slices.Contains(inUse, m.ref)
+		if err := r.restoreSecret(ctx, from, m, whole || onlyForReturning); err != nil {
 			return err
 		}
 	}
