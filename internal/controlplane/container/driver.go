@@ -11,7 +11,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 // RendererOptions configures a [Renderer].
@@ -93,7 +92,7 @@ func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview,
 	if err != nil {
 		return recipe.Preview{}, err
 	}
-	preview, _, err := armrecipe.Simulate(ctx, run, d.engine(run), request)
+	preview, _, err := recipe.Simulate(ctx, run, d.engine(run), request)
 	preview.Changes = append(preview.Changes, granted.Changes...)
 	preview.Result = &recipe.Result{Resources: rendered.References, Identity: granted.Identity}
 	return preview, err
@@ -122,7 +121,7 @@ func deploymentOf(
 		Namespace: run.Scope.Namespace, ConnectionData: req.ConnectionValues, Stores: req.Uses, HashKey: req.HashKey,
 		Identity: id, Paused: paused,
 	})
-	return rendered, armrecipe.ApplyRequest(run, rendered.items()), err
+	return rendered, recipe.ApplyRequest(run, rendered.items()), err
 }
 
 // Delete implements [recipe.Driver].

@@ -19,7 +19,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -67,7 +66,7 @@ func (d *carelessDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Re
 		return d.createDatabase(ctx, run)
 	case "create":
 		body := map[string]any{"metadata": map[string]any{"name": run.Owner.Name(), "namespace": run.Parameters["namespace"]}}
-		request := armrecipe.ApplyRequest(run, []applier.Object{{Name: "map", Type: "core/ConfigMap", APIVersion: "v1", Body: body}})
+		request := recipe.ApplyRequest(run, []applier.Object{{Name: "map", Type: "core/ConfigMap", APIVersion: "v1", Body: body}})
 		_, err := applier.New(run.Execution, applier.Options{Resolver: d.clusters}).Apply(ctx, request)
 		return recipe.Result{}, err
 	}
@@ -91,7 +90,7 @@ func (d *carelessDriver) createDatabase(ctx context.Context, run recipe.Run) (re
 			"accessModes": []any{"ReadWriteOnce"}, "resources": map[string]any{"requests": map[string]any{"storage": "1Mi"}},
 		},
 	}
-	request := armrecipe.ApplyRequest(run, []applier.Object{{Name: "data", Type: "core/PersistentVolumeClaim", APIVersion: "v1", Body: body}})
+	request := recipe.ApplyRequest(run, []applier.Object{{Name: "data", Type: "core/PersistentVolumeClaim", APIVersion: "v1", Body: body}})
 	deployed, err := applier.New(run.Execution, applier.Options{Resolver: d.clusters}).Apply(ctx, request)
 	if err != nil {
 		return recipe.Result{}, err

@@ -11,7 +11,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	armrecipe "github.com/radial-project/radial/internal/engine/recipe/arm"
 )
 
 // Granter creates the identity and the roles of a desired state. It is safe for concurrent use.
@@ -112,7 +111,7 @@ func (j *job) apply(ctx context.Context, items ...applier.Object) (state object,
 		var preview recipe.Preview
 		run := j.run
 		run.Previous = nil // The other outputs do not concern these items.
-		preview, deployed, err = armrecipe.Simulate(ctx, run, engine, q)
+		preview, deployed, err = recipe.Simulate(ctx, run, engine, q)
 		j.out.Changes = append(j.out.Changes, preview.Changes...)
 	} else {
 		deployed, err = engine.Apply(ctx, q)
@@ -125,7 +124,7 @@ func (j *job) apply(ctx context.Context, items ...applier.Object) (state object,
 }
 
 func (j *job) deployment(items []applier.Object) applier.Request {
-	q := armrecipe.ApplyRequest(j.run, items)
+	q := recipe.ApplyRequest(j.run, items)
 	q.Cache = j.cache
 	return q
 }

@@ -4,7 +4,6 @@
 package arm
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -155,36 +154,10 @@ func (d *Driver) request(ctx context.Context, run recipe.Run) (deploy.Request, e
 	if run.Started.IsZero() {
 		run.Started = d.o.Now()
 	}
-	q := deploy.Request{Settings: settingsOf(run), Scope: run.Owner.Scope(), Azure: azureOf(run), Started: run.Started}
+	q := deploy.Request{Settings: recipe.ApplySettings(run), Scope: run.Owner.Scope(), Azure: azureOf(run), Started: run.Started}
 	q.Name, q.Parsed = "recipe-"+run.Owner.Name(), t // The name is the same in every run, so that names derived from it are stable.
 	q.Parameters, q.Resources, q.Park = params, run.Resources, run.Resources != nil
 	return q, nil
-}
-
-// ApplyRequest returns the request that applies objects as the outputs of a run.
-func ApplyRequest(run recipe.Run, objects []applier.Object) applier.Request {
-	return applier.Request{Settings: settingsOf(run), Objects: objects}
-}
-
-// settingsOf returns the applier's settings for a run. Each resource in the cloud is stored with the record of the run's authority, so
-// that its deletion never uses the identity of a later environment of the same name.
-func settingsOf(run recipe.Run) applier.Settings {
-	record := run.Execution.Authority.Record()
-	record.Links = nil                // A deletion gets no secrets.
-	config, _ := json.Marshal(record) // A record always marshals.
-
-	request := cmp.Or(run.Request, &recipe.Request{})
-	return applier.Settings{
-		Owner: run.Owner, Kind: run.Definition.Kind, Retention: run.Attempt().Retention,
-		Base: run.Scope, Environment: record.Environment, CloudConfig: string(config),
-		Run: run.RunID, Seed: run.Seed, HashKey: request.HashKey, Previous: run.Previous, Record: applier.Record(run.Record),
-		Conflicts: request.Conflicts, Preflight: true, Applied: request.Applied,
-		Progress: func(e applier.Event) {
-			if e.Text != "" {
-				run.Progress(e.Text)
-			}
-		},
-	}
 }
 
 // deploymentError returns the recipe error for a failed deployment.

@@ -16,7 +16,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/runtime/task"
 )
 
@@ -123,7 +122,7 @@ func (in *installer) deployment(objects []*object) applier.Request {
 			NoWait: !o.is(definitionKind), Tolerant: true, Read: true,
 		}
 	}
-	q := arm.ApplyRequest(in.run, items)
+	q := recipe.ApplyRequest(in.run, items)
 	// Every attempt applies all objects, because it needs their state.
 	q.Previous, q.Record, q.Run, q.Kind = in.outputs(), in.record, "", Kind
 	return q

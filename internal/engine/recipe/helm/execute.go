@@ -12,7 +12,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
 )
 
@@ -152,7 +151,7 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 	var predicted map[string]extension.State
 	if len(checked) > 0 {
 		var deployed *applier.Result
-		if preview, deployed, err = arm.Simulate(ctx, r.run, r.engine, r.deployment(checked)); err != nil {
+		if preview, deployed, err = recipe.Simulate(ctx, r.run, r.engine, r.deployment(checked)); err != nil {
 			return preview, err
 		} else if deployed != nil {
 			predicted = deployed.States
