@@ -158,6 +158,7 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 		switch {
 		case err != nil:
 			return nil, err
+		case r == nil && v.Marks.Hold != "": // Another installation in the same cluster may be undeleting it.
 		case v.Released:
 			if k.decideReleased(ctx, d, v, settings) && settings.MaxBytes > 0 {
 				limited[r.Environment.key()] = append(limited[r.Environment.key()], v)
