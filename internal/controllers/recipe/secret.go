@@ -176,6 +176,10 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 			return apierrors.NewConflict(corev1.Resource("secrets"), name, err)
 		}
 	case len(w.drop) > 0 || w.apply:
+		if err := p.saveReplacedKeys(ctx, s, data); err != nil {
+			return err
+		}
+
 		// The resourceVersion precondition ensures that when two Recipes race for a Secret, the second sees the
 		// first.
 		apply := corev1ac.Secret(name, p.recipe.Namespace).WithUID(s.UID).WithResourceVersion(version).
