@@ -81,14 +81,27 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 		run.Started = d.o.Now()
 	}
 	r.state.begin(options.Name, chart.Digest, values, run.Started)
-	request := wire.Request{Chart: chart.Data, Values: values, Release: r.describe()}
+	if err := d.renderObjects(ctx, r, chart); err != nil {
+		return r, err
+	}
+
+	if inherited, err := r.inheritLiveValues(ctx); err != nil || !inherited {
+		return r, err
+	}
+	second := &release{installer: r.installer, options: options, served: r.served, values: values, definition: run.Definition}
+	return second, d.renderObjects(ctx, second, chart)
+}
+
+// renderObjects executes the chart's templates with the state of a release.
+func (d *Driver) renderObjects(ctx context.Context, r *release, chart oci.Content) error {
+	request := wire.Request{Chart: chart.Data, Values: r.values, Release: r.describe()}
 	rendered, err := d.call(ctx, request, r.lookups())
 	if err != nil {
-		return nil, err
+		return err
 	}
 	r.control = sync.OnceValue(func() *control { return d.renderControl(ctx, request) })
 	if !rendered.Secrets.IsPublic() {
-		given, _ := jsonvalue.Decode(values) // The rendering has read them.
+		given, _ := jsonvalue.Decode(r.values) // The rendering has read them.
 		recipe.RegisterSecrets(ctx, rendered.Secrets, given)
 	}
 	err = r.read(ctx, rendered)
@@ -100,7 +113,7 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 		err = d.findRenderedOnce(ctx, r, request)
 	}
 	r.mapped, r.warnings, r.fullName = withDeclaredOutputs(r.definition, rendered.Outputs), rendered.Warnings, rendered.FullName
-	return r, cmp.Or(redact.From(ctx).Err(), err, checkOutputs(r.mapped.Outputs))
+	return cmp.Or(redact.From(ctx).Err(), err, checkOutputs(r.mapped.Outputs))
 }
 
 // quotedTemplate matches the text that Helm quotes if the function tpl fails.

@@ -46,6 +46,20 @@ func Index(text, generated string) int {
 	return strings.Index(text, generated)
 }
 
+// SecretPlace returns the place that [Locate] gives every value in one key of a Secret.
+func SecretPlace(secret map[string]any, namespace, key string) string {
+	return place(objectName(secret, namespace) + ".data." + key)
+}
+
+func objectName(o map[string]any, namespace string) string {
+	metadata, _ := o["metadata"].(map[string]any)
+	name := fmt.Sprint(o["kind"], "/", metadata["name"])
+	if other, _ := metadata["namespace"].(string); other != "" && other != namespace {
+		name += "/" + other
+	}
+	return name
+}
+
 // Locate returns the sorted places of the values that have the given texts. The namespace is that of the objects which name none.
 func Locate(objects []map[string]any, namespace string, texts map[string][]string) map[string][]string {
 	places := map[string][]string{}
@@ -55,11 +69,7 @@ func Locate(objects []map[string]any, namespace string, texts map[string][]strin
 		}
 	}
 	for _, o := range objects {
-		metadata, _ := o["metadata"].(map[string]any)
-		name := fmt.Sprint(o["kind"], "/", metadata["name"])
-		if other, _ := metadata["namespace"].(string); other != "" && other != namespace {
-			name += "/" + other
-		}
+		name := objectName(o, namespace)
 		if o["kind"] == "Secret" {
 			o = maps.Clone(o)
 			data, _ := o["data"].(map[string]any)
