@@ -133,7 +133,8 @@ func CompleteOperations(ctx context.Context, r CompletionRequest) ([]string, err
 func OperationCandidates(
 	ctx context.Context, r CompletionRequest, query client.OperationQuery, omit func(arm.Operation) bool,
 ) ([]string, error) {
-	if query.Limit = 50; r.Word != "" {
+	query.Limit = 50
+	if r.Word != "" {
 		query.Limit = MaxCompletions
 	}
 	return FromServer(r, func(cp *ControlPlane) ([]arm.Operation, error) {

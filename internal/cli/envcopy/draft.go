@@ -138,7 +138,7 @@ func (c *Draft) copyObject(parent []string, object map[string]any) {
 			c.omit(path, fmt.Sprintf("the recipe %s for %s, whose address has a login", path[2], path[1]), c.registerRemedy(path))
 		case envsettings.MatchesAny(copiedPaths, path, false):
 			c.copySetting(path, v)
-		case isObject && (envsettings.MatchesAny(copiedPaths, path, true) || envsettings.MatchesAny(ownPaths, path, true) || envsettings.MatchesAny(describedPaths(), path, true)):
+		case isObject && envsettings.MatchesAny(slices.Concat(copiedPaths, ownPaths, describedPaths()), path, true):
 			c.copyObject(path, nested)
 		default:
 			c.omitSetting(path)

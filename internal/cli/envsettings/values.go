@@ -18,7 +18,8 @@ func WithoutSealedFields(path []string, v any) (public any, sealed [][]string) {
 	rest := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		at := append(slices.Clip(path), name)
-		if object[name] == secrecy.Placeholder || object[name] == nil && MatchesAny([]string{"recipes.*.*.outputs.secrets.*"}, at, false) {
+		isSealedOutput := object[name] == nil && MatchesAny([]string{"recipes.*.*.outputs.secrets.*"}, at, false)
+		if object[name] == secrecy.Placeholder || isSealedOutput {
 			sealed = append(sealed, at)
 			continue
 		}

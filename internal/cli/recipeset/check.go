@@ -48,7 +48,8 @@ func Affected(ctx context.Context, res *resolve.Resolver, all ...Checked) string
 	for _, checked := range all {
 		known = known || checked.recipes != nil
 		for _, c := range checked.recipes {
-			if count += c.AffectedResources; c.AffectedResources > 0 {
+			count += c.AffectedResources
+			if c.AffectedResources > 0 {
 				lines = append(lines, unreached(ctx, res, checked.recipeSet, c.RecipeRef)...)
 			}
 		}

@@ -217,7 +217,8 @@ func (o *createOptions) createReady(
 func (o *createOptions) draft(ctx context.Context, cp *cmdutil.ControlPlane, name string) (*envcopy.Draft, error) {
 	group := resolve.GroupOrDefault(o.group)
 	if o.from == "" {
-		return envcopy.FromProperties(map[string]any{"compute": map[string]any{"kind": "kubernetes"}}, group.Resource(setup.EnvironmentType, name)), nil
+		properties := map[string]any{"compute": map[string]any{"kind": "kubernetes"}}
+		return envcopy.FromProperties(properties, group.Resource(setup.EnvironmentType, name)), nil
 	}
 	source, err := cp.Names.EnvironmentFor(ctx, o.group, o.from)
 	if err != nil {

@@ -110,7 +110,8 @@ func sideOf(env resolve.Resource, recipes []recipeset.Registered) side {
 		DefaultGroup: resolve.DefaultGroup(env.Resource), settings: map[string]setting{},
 	}
 	own := envsettings.Namespace(*env.Resource).String()
-	others := slices.DeleteFunc(slices.Sorted(slices.Values(envsettings.AllowedNamespaces(*env.Resource))), func(n string) bool { return n == own })
+	allowed := slices.Sorted(slices.Values(envsettings.AllowedNamespaces(*env.Resource)))
+	others := slices.DeleteFunc(allowed, func(n string) bool { return n == own })
 	if len(others) > 0 {
 		s.add(setting{name: "other allowed namespaces", value: strings.Join(others, ", ")})
 	}
@@ -156,7 +157,10 @@ func (s side) addRecipe(r recipeset.Registered) {
 	}
 	for parameter, v := range r.Parameters {
 		public, sealed := envsettings.WithoutSealedFields([]string{parameter}, v)
-		s.add(setting{name: name + " parameter " + parameter, value: public, sealed: v == nil, hidden: envsettings.HasUser(v), recipe: strings.ToLower(name)})
+		s.add(setting{
+			name: name + " parameter " + parameter, value: public, recipe: strings.ToLower(name),
+			sealed: v == nil, hidden: envsettings.HasUser(v),
+		})
 		for _, field := range sealed {
 			s.add(setting{name: name + " parameter " + strings.Join(field, "."), sealed: true, recipe: strings.ToLower(name)})
 		}

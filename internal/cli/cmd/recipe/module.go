@@ -18,7 +18,8 @@ import (
 func locateRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template, toPublish bool) (err error) {
 	// With a kind, a path such as acme/redis/kubernetes is the address in a registry even if such a folder exists.
 	if kind := localKind(t.Path); kind != "" && (t.Kind == "" || toPublish || kind == helm.Kind && strings.EqualFold(t.Kind, kind)) {
-		if t.Kind = cmp.Or(t.Kind, kind); !recipesource.IsLocalPath(t.Path) {
+		t.Kind = cmp.Or(t.Kind, kind)
+		if !recipesource.IsLocalPath(t.Path) {
 			t.Path = "./" + t.Path
 		}
 	}

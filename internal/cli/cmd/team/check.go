@@ -151,7 +151,9 @@ type reach struct {
 // reachOf returns the namespaces that a principal reaches. Whoever may write a container anywhere can run it in each namespace that
 // an environment names, if they may read that environment.
 func reachOf(principal string, grants []access.Grant, environments []arm.Resource) (all []reach) {
-	grants = slices.DeleteFunc(slices.Clone(grants), func(g access.Grant) bool { return principalOf(g) != principal || g.Role == "Controller" })
+	grants = slices.DeleteFunc(slices.Clone(grants), func(g access.Grant) bool {
+		return principalOf(g) != principal || g.Role == "Controller"
+	})
 	writes := slices.DeleteFunc(slices.Clone(grants), func(g access.Grant) bool { return g.Role != "Contributor" && g.Role != "Owner" })
 	if len(writes) == 0 {
 		return nil

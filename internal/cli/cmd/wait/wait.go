@@ -59,6 +59,7 @@ waiting is printed to standard error. The default --timeout is 15 minutes.`,
 	o.Cluster.Add(f, c)
 	o.Cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
 	f.FilterFlags(c, &o.Filter)
-	c.Flags().DurationVar(&o.Settle, "settle", await.DefaultSettle, "how long an application must stay ready, or a failure must last, to count")
+	c.Flags().DurationVar(&o.Settle, "settle", await.DefaultSettle,
+		"how long an application must stay ready, or a failure must last, to count")
 	return c
 }
