@@ -1,10 +1,12 @@
 package plan_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -35,5 +37,25 @@ func TestTemplateThatChangesASharedPackAndItsEnvironmentNeedsOnePlan(t *testing.
 	p.succeed("POST", at(p.wait("PUT", deploys+"d", body), "/approve"), "")
 	if p.succeed("PUT", deploys+"d", body); p.holdsPack() {
 		t.Error("prod holds a version that it has approved to leave")
+	}
+}
+
+func TestHeldRecipeKeepsItsSettingForConnectionSecrets(t *testing.T) {
+	for name, inherited := range map[string]bool{"it has never asked": false, "it has inherited the setting": true} {
+		t.Run(name, func(t *testing.T) {
+			p := startSharing(t, "")
+			if inherited {
+				p.succeed("PUT", pack, strings.Replace(packBody("one"), `"kind"`, `"connectionSecrets":true,"kind"`, 1))
+				p.succeed("PUT", pack, packBody("one"))
+			}
+			p.succeed("PUT", prod, environment(arm.ApprovalAll))
+			p.succeed("PUT", pack, packBody("two"))
+
+			load := func(context.Context, core.ID) (core.Resource, error) { return p.row(pack), nil }
+			got := recipe.Registered(t.Context(), p.row(prod), nil, load)["Radius.Data/redisCaches"][recipe.DefaultName]
+			if !strings.HasSuffix(got.Path, ":one") || got.ConnectionSecrets != inherited {
+				t.Errorf("prod runs %s with secrets: %t, want the held version with secrets: %t", got.Path, got.ConnectionSecrets, inherited)
+			}
+		})
 	}
 }

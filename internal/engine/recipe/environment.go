@@ -164,7 +164,9 @@ func (e *Environment) readPacks(
 		if err != nil {
 			return core.Errorf(core.CodeRecipeNotFound, "environment %q refers to the recipe pack %s: %w", e.Name, id, err).WithTarget(id.String())
 		}
+		askers := askersOf(pack)
 		if i := slices.IndexFunc(held, func(h HeldPack) bool { return h.ID.Equal(id) }); i >= 0 && len(pack.Properties) > 0 {
+			askers = held[i].askers(pack)
 			pack = held[i].In(pack)
 		}
 		var body struct {
@@ -173,7 +175,6 @@ func (e *Environment) readPacks(
 		if err := decode(pack, &body); err != nil {
 			return err
 		}
-		askers := askersOf(pack)
 		for typ, d := range body.Recipes {
 			if other, ok := from[strings.ToLower(typ)]; ok {
 				conflict = core.Errorf(core.CodeConflict, "environment %q has two recipes for %s, from the packs %s and %s: remove one of them",

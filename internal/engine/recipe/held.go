@@ -15,7 +15,7 @@ type HeldPack struct {
 	ETag string `json:"etag"`
 	// Properties has null for each sealed value, until the parameters of the environment are opened.
 	Properties json.RawMessage `json:"properties"`
-	// Status and SystemData say who wrote this version, which decides the rights of its recipes.
+	// Status and SystemData say who wrote this version, which decides the rights of its recipes. Status also has its [Askers].
 	Status     json.RawMessage `json:"status,omitempty"`
 	SystemData core.SystemData `json:"systemData"`
 }
@@ -40,4 +40,18 @@ func HoldsPack(environment core.Resource, pack core.ID) bool {
 func (h HeldPack) In(pack core.Resource) core.Resource {
 	pack.Properties, pack.Status, pack.SystemData = h.Properties, h.Status, h.SystemData
 	return pack
+}
+
+// askers returns the record of the held version. 02c46e28 stored holds without one. Their recipes get secret values only where the newest
+// version has inherited that setting, since one that it states has not been approved.
+func (h HeldPack) askers(newest core.Resource) Askers {
+	if recorded := askersOf(h.In(newest)); recorded != nil {
+		return recorded
+	}
+
+	inherited := Asking(newest)
+	for stated := range AskersAfter(core.Resource{}, newest) {
+		delete(inherited, stated)
+	}
+	return inherited
 }
