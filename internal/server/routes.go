@@ -56,7 +56,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 		inspect.API{Service: objects, Types: o.Types}.Routes,
 		s.driftAPI().Routes,
 		s.recovery.Routes,
-		offer.API{Store: o.Store, Types: o.Types, Recipes: o.Recipes}.Routes,
+		offer.API{Store: o.Store, Types: o.Types, Recipes: o.Recipes, Provider: s.provider}.Routes,
 		constraint.API{Provider: s.provider, Rules: s.rules, Resources: s.resources, Auth: o.Auth}.Routes,
 		s.batchRoutes,
 		plan.API{Service: s.plans, Send: s.sendStored}.Routes,

@@ -3,46 +3,72 @@ package recipeset
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// InEffect returns the recipes that run in an environment, sorted by type and name: its own, and those of its packs with
-// its recipeParameters. unread has an error for each pack that is missing or that the user may not read.
-func InEffect(ctx context.Context, res *resolve.Resolver, env resolve.Resource) (all []Registered, unread []error, err error) {
-	own := Registrations(env.Resource)
-	for i := range own {
-		own[i].In = env
+// Effective holds the recipes that are in effect in an environment.
+type Effective struct {
+	// Recipes is sorted by type and name.
+	Recipes []Registered
+	// Unread has an error for each pack that is missing or that the user may not read.
+	Unread []error
+	// Warning says why the recipes may not run as they are listed.
+	Warning string
+}
+
+// InEffect asks the server which recipes run in an environment. If the server lacks that route, the result is that of [Predict].
+func InEffect(ctx context.Context, res *resolve.Resolver, env *arm.Resource) (Effective, error) {
+	report, err := res.API.EffectiveRecipes(ctx, env.ID)
+	if err == nil {
+		return effectiveOf(report), nil
 	}
-	all = slices.Clone(own)
-	overrides, _ := env.Properties["recipeParameters"].(map[string]any)
-	for _, id := range PackIDs(env.Resource) {
-		pack, err := ReadPack(ctx, res, id)
-		if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) {
-			unread = append(unread, fmt.Errorf("cannot read recipe pack %q of environment %q: %w", id.Name(), env.Name, err))
-			continue
+
+	switch core.CodeOf(err).Status() {
+	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed:
+		return Predict(ctx, res, env)
+	}
+	return Effective{}, err
+}
+
+func effectiveOf(report arm.EnvironmentRecipes) Effective {
+	e := Effective{Recipes: []Registered{}, Warning: report.Warning}
+	for _, r := range report.Recipes {
+		t := setup.Template{
+			Kind: r.TemplateKind, Path: r.TemplatePath, Version: r.TemplateVersion, PlainHTTP: r.PlainHTTP,
+			Parameters: r.Parameters, DeletionPolicy: r.DeletionPolicy, Rules: r.Rules, Outputs: r.Outputs,
+			LockedParameters: r.LockedParameters, SecretParameters: r.SecretParameters, PublicParameters: r.PublicParameters,
 		}
-		if err != nil {
-			return nil, nil, err
+		if r.ConnectionSecrets {
+			t.ConnectionSecrets = &r.ConnectionSecrets
 		}
-		for _, r := range PackRecipes(pack) {
-			for resourceType, v := range overrides {
-				if values, _ := v.(map[string]any); sameType(resourceType, r.ResourceType) {
-					r.Parameters = recipe.MergeParameters(r.Kind, r.Parameters, values)
-				}
-			}
-			if !slices.ContainsFunc(own, func(o Registered) bool { return o.Name == r.Name && sameType(o.ResourceType, r.ResourceType) }) {
-				all = append(all, r)
-			}
+		e.Recipes = append(e.Recipes, Registered{
+			Name: r.Name, ResourceType: r.ResourceType, Template: t, Pack: r.Pack, HeldVersion: r.HeldVersion,
+		})
+	}
+
+	for _, pack := range report.Packs {
+		if pack.Code != "" {
+			e.Unread = append(e.Unread, core.Errorf(core.Code(pack.Code), "cannot read recipe pack %q of environment %q: %s",
+				ui.NameFromID(pack.ID), ui.NameFromID(report.Environment), pack.Message))
 		}
 	}
-	slices.SortStableFunc(all, byTypeAndName)
-	return all, unread, nil
+	return e
+}
+
+// UsesChart reports whether a type is known to be provisioned with a Helm chart. name may be empty for the default recipe.
+func (e Effective) UsesChart(resourceType, name string) bool {
+	return slices.ContainsFunc(e.Recipes, func(r Registered) bool {
+		return r.Name == cmp.Or(name, recipe.DefaultName) && sameType(r.ResourceType, resourceType) && recipe.IsChart(r.Kind)
+	})
 }
 
 // sameType reports whether two names mean one type. The server lists no aliases, so only those in Applications.Link are known.
@@ -53,12 +79,4 @@ func sameType(a, b string) bool {
 		return ok && strings.HasPrefix(of, "applications.") && strings.HasSuffix(of, "/"+name)
 	}
 	return a == b || isAlias(a, b) || isAlias(b, a)
-}
-
-// UsesChart reports whether an environment is known to provision a type with a Helm chart. name may be empty for the default recipe.
-func UsesChart(ctx context.Context, res *resolve.Resolver, env resolve.Resource, resourceType, name string) bool {
-	all, _, _ := InEffect(ctx, res, env) // A user who may not read a pack may still use it.
-	return slices.ContainsFunc(all, func(r Registered) bool {
-		return r.Name == cmp.Or(name, recipe.DefaultName) && sameType(r.ResourceType, resourceType) && recipe.IsChart(r.Kind)
-	})
 }

@@ -22,11 +22,10 @@ type Registered struct {
 	setup.Template
 	// Pack is the id of the recipe pack that supplies the recipe, if the environment does not register it itself.
 	Pack string `json:"pack,omitempty"`
+	// HeldVersion is the entity tag of the pack's version that the environment uses until a later one is approved.
+	HeldVersion string `json:"heldVersion,omitempty"`
 	// Digest is set only by recipe show --digest.
 	Digest string `json:"digest,omitempty"`
-
-	// In is the environment or the recipe pack in which the recipe is registered.
-	In resolve.Resource `json:"-"`
 }
 
 // Argument implements [ui.Named].
@@ -119,7 +118,7 @@ func PackRecipes(pack resolve.Resource) (all []Registered) {
 		t.Kind = cmp.Or(core.StringAt(entry, "kind"), core.StringAt(entry, "recipeKind"))
 		t.Path = cmp.Or(core.StringAt(entry, "source"), core.StringAt(entry, "recipeLocation"))
 		all = append(all, Registered{
-			Name: recipe.DefaultName, ResourceType: resourceType, Template: t, Pack: pack.ID, In: pack,
+			Name: recipe.DefaultName, ResourceType: resourceType, Template: t, Pack: pack.ID,
 		})
 	}
 	return all

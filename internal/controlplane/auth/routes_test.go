@@ -73,6 +73,7 @@ func routeCases(operation string) []routeCase {
 	add("POST", shopWriters, system+"/drift/check?id="+shop+extenders+"db", system+"/drift/repair?id="+shop+extenders+"db")
 	add("GET", shopReaders, system+"/health?id="+shop+extenders+"db", system+"/objects?id="+shop+extenders+"db")
 	add("GET", shopWriters, system+"/objectyaml?resource="+shop+extenders+"db", system+"/podlog?resource="+shop+extenders+"db")
+	add("GET", withAnyRole, system+"/effectiveRecipes")                   // Its handler filters the environments and packs.
 	add("GET", withAnyRole, system+"/catalog")                            // Its handler filters the environments.
 	add("GET", withAnyRole, system+"/ruleReport", system+"/valuesReport") // Their handlers filter the resources.
 	add("GET", withAnyRole, system+"/plans")                              // Each plan decides who may use it.

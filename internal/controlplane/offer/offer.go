@@ -1,5 +1,5 @@
 // Package offer computes the catalog: which types can be requested in which environments, and how. It is the one source
-// of radial catalog and of the dashboard's page of types.
+// of radial catalog and of the dashboard's page of types. It also serves the recipes that are in effect in each environment.
 package offer
 
 import (

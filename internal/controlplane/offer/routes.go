@@ -8,20 +8,25 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
 
-// API serves the catalog.
+// API serves the catalog and the effective recipes.
 type API struct {
-	Store   store.Store
-	Types   *manifest.Registry
-	Recipes provision.Recipes
+	Store    store.Store
+	Types    *manifest.Registry
+	Recipes  provision.Recipes
+	Provider *resource.Provider
 }
 
-// Routes adds the routes of the catalog.
+// Routes adds their routes.
 func (s API) Routes(add auth.AddRoute) {
 	add(armhttp.SystemPattern+"/catalog", auth.Methods{"GET": auth.AnyRole.To(s.getCatalog).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/effectiveRecipes", auth.Methods{
+		"GET": auth.AtQuery("environment", auth.Read).To(s.listEffectiveRecipes).As(quota.Lists),
+	})
 }
 
 // getCatalog serves the catalog of the environments that the caller may read.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
@@ -83,6 +84,8 @@ func (s *API) openAPI() (json.RawMessage, string, error) {
 			},
 		})}),
 	}
+	paths[arm.EffectiveRecipesPath] = describeEffectiveRecipes()
+
 	manifests := s.Types.Manifests()
 	for _, m := range manifests {
 		for name := range m.Types {
@@ -217,4 +220,32 @@ func response(description string, schema any) map[string]any {
 		r["content"] = content(armhttp.MediaJSON, schema)
 	}
 	return r
+}
+
+// describeEffectiveRecipes returns the path item of [arm.EffectiveRecipesPath].
+func describeEffectiveRecipes() map[string]any {
+	listOf := func(items any) any { return map[string]any{"type": "array", "items": items} }
+	text, texts := stringSchema(), listOf(stringSchema())
+	object, boolean := map[string]any{"type": "object"}, map[string]any{"type": "boolean"}
+
+	recipe := objectSchema(map[string]any{
+		"name": text, "resourceType": text, "pack": text, "heldVersion": text,
+		"templateKind": text, "templatePath": text, "templateVersion": text, "plainHttp": boolean,
+		"parameters": object, "environmentParameters": texts, "lockedParameters": texts, "secretParameters": texts, "publicParameters": texts,
+		"deletionPolicy": text, "connectionSecrets": boolean, "rules": listOf(object), "outputs": object,
+	})
+	pack := objectSchema(map[string]any{"id": text, "code": text, "message": text})
+	report := objectSchema(map[string]any{"environment": text, "recipes": listOf(recipe), "packs": listOf(pack), "warning": text})
+
+	return map[string]any{"get": map[string]any{
+		"operationId": "list_effectiveRecipes",
+		"parameters": []any{
+			map[string]any{"name": "api-version", "in": "query", "required": true, "schema": text},
+			map[string]any{"name": "environment", "in": "query", "schema": text},
+		},
+		"responses": map[string]any{
+			"200":     response("The recipes in effect in each readable environment.", objectSchema(map[string]any{"value": listOf(report)})),
+			"default": response("The request failed.", map[string]any{"$ref": "#/components/schemas/Error"}),
+		},
+	}}
 }

@@ -25,15 +25,7 @@ func Registered(
 		return env.Recipes
 	}
 	env, _ := ReadEnvironment(ctx, recipeSet, load)
-	for resourceType, byName := range env.Recipes {
-		for name, d := range byName {
-			d.Parameters = MergeParameters(d.Kind, d.Parameters, env.parametersFor(d, resourceType, canonical))
-			byName[name] = d
-			if used, _ := env.Lookup(resourceType, name, canonical); d.pack != nil && used.pack == nil {
-				delete(byName, name) // The environment has its own recipe, under another spelling of the type.
-			}
-		}
-	}
+	env.applyPrecedence(canonical)
 	return env.Recipes
 }
 

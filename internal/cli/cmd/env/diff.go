@@ -94,8 +94,12 @@ func readSide(ctx context.Context, cp *cmdutil.ControlPlane, name, group string)
 	if err != nil {
 		return side{}, err
 	}
-	recipes, unread, err := recipeset.InEffect(ctx, cp.Names, env)
-	return sideOf(env, recipes), cmp.Or(err, cmp.Or(unread...))
+
+	effective, err := recipeset.InEffect(ctx, cp.Names, env.Resource)
+	if effective.Warning != "" {
+		cp.Term.PrintLine(ui.Printable("Warning: " + effective.Warning))
+	}
+	return sideOf(env, effective.Recipes), cmp.Or(err, cmp.Or(effective.Unread...))
 }
 
 // notCompared lists the properties that a side shows in another way, or not at all.

@@ -182,7 +182,7 @@ func (o *updateOptions) checkPacks(ctx context.Context, res *resolve.Resolver, e
 		}
 	}
 	for _, one := range o.parameters {
-		if err := setParameter(ctx, res, env, one, packOf); err != nil {
+		if err := o.setParameter(ctx, res, env, one, packOf); err != nil {
 			return err
 		}
 	}
@@ -190,7 +190,9 @@ func (o *updateOptions) checkPacks(ctx context.Context, res *resolve.Resolver, e
 }
 
 // setParameter applies a value of --recipe-parameter. packOf has the types that the environment's packs supply.
-func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource, flag string, packOf map[string]string) error {
+func (o *updateOptions) setParameter(
+	ctx context.Context, res *resolve.Resolver, env *arm.Resource, flag string, packOf map[string]string,
+) error {
 	path, text, hasValue := strings.Cut(flag, "=")
 	beforeEscape, _, _ := strings.Cut(path, `\`) // A name such as example\.com/key has a slash of its own.
 	at := strings.LastIndexByte(beforeEscape, '/')
@@ -216,8 +218,7 @@ func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource,
 	all := setup.Object(env.Properties, "recipeParameters")
 	ofType := setup.Object(all, setup.KeyOf(all, t.Name))
 	// A null for a whole parameter removes the environment's setting, also for a chart.
-	if isNested := strings.Contains(name, "."); (value != nil || isNested) &&
-		recipeset.UsesChart(ctx, res, resolve.Resource{Resource: env}, t.Name, "") {
+	if isNested := strings.Contains(name, "."); (value != nil || isNested) && o.usesChart(ctx, res, env, t.Name) {
 		return input.AssignValues("recipe-parameter", ofType, []string{name + "=" + text})
 	}
 	delete(ofType, setup.KeyOf(ofType, name))
@@ -225,6 +226,17 @@ func setParameter(ctx context.Context, res *resolve.Resolver, env *arm.Resource,
 		ofType[name] = value
 	}
 	return nil
+}
+
+// usesChart reports whether the default recipe of a type is known to be a Helm chart after the update.
+func (o *updateOptions) usesChart(ctx context.Context, res *resolve.Resolver, env *arm.Resource, resourceType string) bool {
+	read := recipeset.InEffect
+	if len(o.addPacks)+len(o.removePacks) > 0 {
+		read = recipeset.Predict
+	}
+
+	effective, _ := read(ctx, res, env) // The write reports an outage.
+	return effective.UsesChart(resourceType, "")
 }
 
 // describe summarizes an environment after radial env update.

@@ -94,35 +94,64 @@ func describeRecipes(all []selectedRecipe) string {
 }
 
 // candidates returns the recipes of the selected pack, or those that the selected environment uses.
-func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) (all []selectedRecipe, err error) {
-	var registered []recipeset.Registered
-	var env resolve.Resource
+func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) (all []selectedRecipe, _ error) {
 	if s.pack != "" {
-		pack, err := res.FindKind(ctx, resolve.Pack, cmp.Or(ui.GroupFromID(s.pack), s.group), s.pack)
+		return s.candidatesOfPack(ctx, res)
+	}
+
+	env, err := s.environment(ctx, res)
+	if err != nil {
+		return nil, err
+	}
+	effective, err := recipeset.InEffect(ctx, res, env.Resource)
+	if err != nil || len(effective.Unread) > 0 {
+		return nil, cmp.Or(err, cmp.Or(effective.Unread...))
+	}
+
+	origins := map[string]resolve.Resource{"": env}
+	for _, r := range effective.Recipes {
+		if _, known := origins[r.Pack]; !known {
+			id, _ := core.ParseID(r.Pack) // The server has returned it.
+			if origins[r.Pack], err = recipeset.ReadPack(ctx, res, id); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, selectRecipe(r, origins[r.Pack], env.ParsedID))
+	}
+	return all, nil
+}
+
+func (s *recipeSelector) candidatesOfPack(ctx context.Context, res *resolve.Resolver) (all []selectedRecipe, _ error) {
+	pack, err := res.FindKind(ctx, resolve.Pack, cmp.Or(ui.GroupFromID(s.pack), s.group), s.pack)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(s.environments) > 0 {
+		env, err := s.environment(ctx, res)
 		if err != nil {
 			return nil, err
 		}
-		if len(s.environments) > 0 {
-			if env, err := s.environment(ctx, res); err != nil {
-				return nil, err
-			} else if !slices.ContainsFunc(recipeset.PackIDs(env.Resource), pack.ParsedID.Equal) {
-				return nil, exit.Usagef("environment %q does not use the recipe pack %q: omit --environment or --pack", env.Name, pack.Name)
-			}
-		}
-		registered = recipeset.PackRecipes(pack)
-	} else {
-		if env, err = s.environment(ctx, res); err != nil {
-			return nil, err
-		}
-		var unread []error
-		if registered, unread, err = recipeset.InEffect(ctx, res, env); err != nil || len(unread) > 0 {
-			return nil, cmp.Or(err, cmp.Or(unread...))
+		if !slices.ContainsFunc(recipeset.PackIDs(env.Resource), pack.ParsedID.Equal) {
+			return nil, exit.Usagef("environment %q does not use the recipe pack %q: omit --environment or --pack", env.Name, pack.Name)
 		}
 	}
-	for _, r := range registered {
-		all = append(all, selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, r.In, env.ParsedID, r.Kind})
+
+	for _, r := range recipeset.PackRecipes(pack) {
+		all = append(all, selectRecipe(r, pack, core.ID{}))
 	}
 	return all, nil
+}
+
+func selectRecipe(r recipeset.Registered, in resolve.Resource, environment core.ID) selectedRecipe {
+	if r.HeldVersion != "" { // A change applies to the newest version of the pack, which may have another kind.
+		for _, newest := range recipeset.PackRecipes(in) {
+			if strings.EqualFold(newest.ResourceType, r.ResourceType) {
+				r.Kind = newest.Kind
+			}
+		}
+	}
+	return selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, in, environment, r.Kind}
 }
 
 // inUse returns the recipes that resources use, or all of them if none is used.

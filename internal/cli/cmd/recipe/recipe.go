@@ -78,7 +78,7 @@ func recipeList(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 			t := ui.NewTable("RECIPE", "TYPE", "KIND", "TEMPLATE").WithWide("VERSION", "DELETION POLICY", "PARAMETERS", "PACK")
 			for _, r := range all {
 				t.Add(r.Name, r.ResourceType, r.Kind, r.Path, r.Version, r.DeletionPolicy,
-					strings.Join(slices.Sorted(maps.Keys(r.Parameters)), ","), ui.NameFromID(r.Pack))
+					strings.Join(slices.Sorted(maps.Keys(r.Parameters)), ","), packText(r))
 			}
 			return ui.ShowList(f.Term, all, t,
 				fmt.Sprintf("No recipes are registered in environment %q. Add one with radial recipe register.", env.Name))
@@ -108,7 +108,7 @@ func recipeShow(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 			}
 			pairs := []string{
 				"Name", r.Name, "Type", r.ResourceType, "Environment", env.Name, "Kind", r.Kind, "Template", r.Path, "Version", r.Version,
-				"Digest", r.Digest, "Recipe pack", ui.NameFromID(r.Pack),
+				"Digest", r.Digest, "Recipe pack", packText(r),
 			}
 			if r.DeletionPolicy != "" {
 				pairs = append(pairs, "Deletion policy", r.DeletionPolicy)

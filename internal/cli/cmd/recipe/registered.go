@@ -15,9 +15,21 @@ func (o *recipeOptions) recipes(ctx context.Context, cp *cmdutil.ControlPlane) (
 	if err != nil {
 		return env, nil, err
 	}
-	all, unread, err := recipeset.InEffect(ctx, cp.Names, env)
-	for _, problem := range unread {
+
+	effective, err := recipeset.InEffect(ctx, cp.Names, env.Resource)
+	for _, problem := range effective.Unread {
 		cp.Term.PrintLine(ui.Printable("Warning: " + problem.Error()))
 	}
-	return env, all, err
+	if effective.Warning != "" {
+		cp.Term.PrintLine(ui.Printable("Warning: " + effective.Warning))
+	}
+	return env, effective.Recipes, err
+}
+
+// packText names the pack that supplies a recipe, if one does.
+func packText(r recipeset.Registered) string {
+	if r.HeldVersion != "" {
+		return ui.NameFromID(r.Pack) + " (held)"
+	}
+	return ui.NameFromID(r.Pack)
 }

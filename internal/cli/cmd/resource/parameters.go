@@ -39,5 +39,10 @@ func usesChart(ctx context.Context, cp *cmdutil.ControlPlane, resourceType strin
 		return false
 	}
 	env, err := cp.Names.FindEnvironment(ctx, "", environment)
-	return err == nil && recipeset.UsesChart(ctx, cp.Names, env, resourceType, core.StringAt(properties, "recipe", "name"))
+	if err != nil {
+		return false
+	}
+
+	effective, _ := recipeset.InEffect(ctx, cp.Names, env.Resource) // A user who may not read a pack may still use it.
+	return effective.UsesChart(resourceType, core.StringAt(properties, "recipe", "name"))
 }
