@@ -1,6 +1,7 @@
 package deploymenttemplate
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -35,24 +36,17 @@ type entry struct {
 // readConfig returns the entries with their defaults. Only a file that is entirely valid has any, because an entry that is
 // missing deletes its resources. The error matches [fs.ErrNotExist] if there is no such file.
 func readConfig(files fs.FS) ([]entry, error) {
-	text, err := fs.ReadFile(files, configName)
+	root, err := readRoot(files)
 	if err != nil {
-		return nil, errors.Unwrap(err)
-	}
-	if len(text) > maxConfigBytes {
-		return nil, fmt.Errorf("it is larger than %d KiB", maxConfigBytes>>10)
-	}
-	var yaml document.KubernetesYAML
-	var root map[string]json.RawMessage
-	if err := yaml.UnmarshalStrict(text, &root); err != nil {
 		return nil, err
 	}
+
 	list, ok := root["config"]
 	if !ok || string(list) == "null" { // A file that was cut off must not count as a removal.
 		return nil, errors.New(`it has no list "config"; to delete all templates, write "config: []"`)
 	}
 	var entries []entry
-	if err := yaml.UnmarshalStrict(list, &entries); err != nil {
+	if err := new(document.KubernetesYAML).UnmarshalStrict(list, &entries); err != nil {
 		return nil, err
 	}
 	if len(entries) > maxEntries {
@@ -68,6 +62,46 @@ func readConfig(files fs.FS) ([]entry, error) {
 		}
 	}
 	return entries, nil
+}
+
+// readRoot returns the top-level keys of the configuration.
+func readRoot(files fs.FS) (map[string]json.RawMessage, error) {
+	text, err := fs.ReadFile(files, configName)
+	if err != nil {
+		return nil, errors.Unwrap(err)
+	}
+	if len(text) > maxConfigBytes {
+		return nil, fmt.Errorf("it is larger than %d KiB", maxConfigBytes>>10)
+	}
+	var yaml document.KubernetesYAML
+	var root map[string]json.RawMessage
+	if err := yaml.UnmarshalStrict(text, &root); err != nil {
+		return nil, err
+	}
+
+	// The reader above stops at the end of the first document, and entries after it would count as removed.
+	if _, err := document.Node(text); err != nil && !errors.Is(err, document.ErrEmpty) {
+		return nil, err
+	}
+	return root, nil
+}
+
+// ignoredNames returns the texts under the top-level keys other than "config", cleaned as paths. Such keys are allowed, but
+// a file that one names may be an entry with a wrong indentation, or below a misspelled key.
+func ignoredNames(files fs.FS) map[string]bool {
+	root, _ := readRoot(files) // The error is that of readConfig, and prevents every removal.
+	delete(root, "config")
+
+	names := map[string]bool{}
+	for _, value := range root {
+		tokens := json.NewDecoder(bytes.NewReader(value))
+		for token, err := tokens.Token(); err == nil; token, err = tokens.Token() {
+			if text, ok := token.(string); ok {
+				names[path.Clean(text)] = true
+			}
+		}
+	}
+	return names
 }
 
 // complete checks an entry, and sets its defaults: the namespace and the group are named after the file.

@@ -70,3 +70,23 @@ func FuzzConfig(f *testing.F) {
 		})
 	})
 }
+
+func TestEntriesAfterTheFirstDocumentAreRefused(t *testing.T) {
+	const list = "config: [{name: shop.bicep}]\n"
+	for text, refused := range map[string]bool{
+		"config: []\n---\n" + list:                            true,
+		"config: []\r\n--- # more\r\n" + list:                 true,
+		"config: []\n---\n---\n- name: shop.bicep":            true,
+		"config: []\n...\n" + list:                            true,
+		"  config: []\n" + list:                               true,
+		`{"config": []} {"config": [{"name": "shop.bicep"}]}`: true,
+		"---\n" + list + "---\n# Nothing follows.\n":          false,
+		list + "...\n":                                        false,
+		list + "notes: |\n  ---\n  text\n":                    false,
+		`{"config": [{"name": "shop.bicep"}]}`:                false,
+	} {
+		if entries, err := configured(text); (err != nil) != refused {
+			t.Errorf("%q gives %v, %v; want it refused: %t", text, entries, err, refused)
+		}
+	}
+}

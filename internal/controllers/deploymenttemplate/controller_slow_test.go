@@ -242,6 +242,11 @@ func testConfiguration(n *tenant) {
 		n.await("b.bicep", radapp.ReasonInvalidConfig, want)
 	}
 	n.awaitEvent(`"typo.bicep" is not a regular file`)
+
+	all[configName] = "config:" + entryOfA + "\nconfg:" + n.entry("b")
+	n.publish(all)
+	n.awaitEvent("b.bicep is neither deployed nor deleted")
+
 	must(n.t, n.admin.Delete(n.t.Context(), repository))
 	n.await("b.bicep", radapp.ReasonSourceNotFound, "")
 	n.wantMaps("a=3 b=1")

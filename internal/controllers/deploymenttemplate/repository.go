@@ -39,6 +39,8 @@ type revision struct {
 	// configured is false if the configuration is missing or broken, or has not been read.
 	configured bool
 	entries    []entry
+	// ignored holds the [ignoredNames] of the configuration.
+	ignored map[string]bool
 	// failures counts the failed downloads in a row.
 	failures int
 	// reported holds the messages that were recorded as events.
@@ -97,7 +99,7 @@ func (r *repositories) Reconcile(ctx context.Context, req reconcile.Request) (re
 	if !complete { // The entry that is refused may be the successor of one that is gone.
 		return reconcile.Result{RequeueAfter: accessRetry}, nil
 	}
-	return reconcile.Result{}, r.prune(ctx, ref, rev)
+	return reconcile.Result{}, r.prune(ctx, s, rev)
 }
 
 // read downloads a revision and reads its configuration. Most repositories have none, and are none of Radial's business.
@@ -113,6 +115,7 @@ func (r *repositories) read(ctx context.Context, s *flux.Source, rev *revision) 
 		return
 	}
 	rev.entries, err = readConfig(files)
+	rev.ignored = ignoredNames(files)
 	if rev.configured, rev.failures = err == nil, 0; err != nil && !errors.Is(err, fs.ErrNotExist) {
 		r.report(s, rev, configError(s.Ref, err))
 	}
@@ -183,9 +186,13 @@ func (r *repositories) update(ctx context.Context, before, t *radapp.DeploymentT
 // suspended is how a user keeps a DeploymentTemplate that is no longer listed.
 const suspended deletion.Keep = "it is suspended"
 
+// misplaced keeps a DeploymentTemplate whose entry may only have slipped out of the list.
+const misplaced deletion.Keep = configName + ` names it outside the list "config"`
+
 // prune marks the DeploymentTemplates of a repository whose files it no longer lists. Each deletes itself after its stack, because
 // the deletion of an object could not be taken back while that waits for approval.
-func (r *repositories) prune(ctx context.Context, repository flux.Ref, rev *revision) error {
+func (r *repositories) prune(ctx context.Context, s *flux.Source, rev *revision) error {
+	repository := s.Ref
 	var list radapp.DeploymentTemplateList
 	entries := rev.entries
 	if err := r.cache.List(ctx, &list, kube.UnsafeDisableDeepCopy); err != nil {
@@ -207,6 +214,10 @@ func (r *repositories) prune(ctx context.Context, repository flux.Ref, rev *revi
 			c.Keep = deletion.Declared // Its entry has moved to another namespace, where the data does not follow.
 		case t.Spec.Suspend:
 			c.Keep = suspended
+		case rev.ignored[t.Spec.Path]:
+			c.Keep = misplaced
+			r.report(s, rev, stall(radapp.ReasonInvalidConfig, "%s is neither deployed nor deleted, because %s: move it into the list, or remove it",
+				t.Spec.Path, misplaced))
 		}
 		verdict := deletion.Decide(c)
 		r.Log.Info(verdict.Describe(Kind+" "+key.String()), "repository", markOf(repository))

@@ -169,11 +169,32 @@ func FuzzUnpack(f *testing.F) {
 			if err != nil {
 				return
 			}
-			for name := range files.regular {
+			for name := range files.listed {
 				if !fs.ValidPath(name) {
 					t.Errorf("the name %q leads outside the archive", name)
 				}
 			}
 		})
 	})
+}
+
+func TestAFolderListsTheFilesThatCannotBeRead(t *testing.T) {
+	s, _ := serve(t, compress(tarOf(
+		member{name: "data/large", content: strings.Repeat("x", 1<<20+1)},
+		member{name: "data/link", target: "small"},
+		member{name: "data/small", content: "x"},
+	)))
+	files, err := newDownloader().Files(t.Context(), s)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if entries, err := fs.ReadDir(files, "data"); err != nil || len(entries) != 3 {
+		t.Errorf("the folder has %v, %v; want all three files", entries, err)
+	}
+	for name := range files.All() {
+		if name != "data/small" {
+			t.Errorf("%s has a content, although it was not read", name)
+		}
+	}
 }

@@ -37,7 +37,8 @@ func tooLarge(what string, limit int64) error {
 
 // Files holds the files of an artifact in memory. It is read-only, and implements [fs.FS].
 type Files struct {
-	regular fstest.MapFS
+	// listed has an empty file for each skipped one, because a template that loops over a folder must not take it for removed.
+	listed fstest.MapFS
 	// skipped says why an entry of the archive cannot be read.
 	skipped map[string]error
 	size    int64
@@ -48,14 +49,14 @@ func (f *Files) Open(name string) (fs.File, error) {
 	if err := f.skipped[name]; err != nil {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
 	}
-	return f.regular.Open(name)
+	return f.listed.Open(name)
 }
 
 // All yields the name and the content of each regular file, in the order of their names. The content must not be changed.
 func (f *Files) All() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
-		for _, name := range slices.Sorted(maps.Keys(f.regular)) {
-			if !yield(name, f.regular[name].Data) {
+		for _, name := range slices.Sorted(maps.Keys(f.listed)) {
+			if f.skipped[name] == nil && !yield(name, f.listed[name].Data) {
 				return
 			}
 		}
@@ -66,7 +67,7 @@ var errNotRegular = errors.New("it is a link or a special file, and only regular
 
 // readFiles reads a .tar.gz. It leaves out entries whose names lead outside the archive.
 func readFiles(archive io.Reader, l limits) (*Files, error) {
-	f := &Files{regular: fstest.MapFS{}, skipped: map[string]error{}}
+	f := &Files{listed: fstest.MapFS{}, skipped: map[string]error{}}
 	for e, err := range unpack.TarGz(archive, unpack.Limits{Total: l.unpacked, File: l.file, Entries: l.entries}) {
 		if err == nil && fs.ValidPath(e.Path) {
 			err = f.add(e, l)
@@ -94,9 +95,10 @@ func (f *Files) add(e *unpack.Entry, l limits) error {
 		return tooLarge("its files have", l.held)
 	}
 	if f.skipped[e.Path] != nil {
+		f.listed[e.Path] = &fstest.MapFile{}
 		return nil
 	}
 	data, err := e.ReadAll()
-	f.regular[e.Path] = &fstest.MapFile{Data: data, Mode: 0o444}
+	f.listed[e.Path] = &fstest.MapFile{Data: data, Mode: 0o444}
 	return err
 }
