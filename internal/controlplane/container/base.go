@@ -2,7 +2,6 @@ package container
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
@@ -68,8 +67,12 @@ func (b *builder) readBase() error {
 		} else if err != nil {
 			return invalidProperty(pathBase, "contains a document that is not a Kubernetes manifest")
 		}
-		if head.Kind == "" && len(bytes.TrimSpace(doc)) == 0 || head.TypeMeta == (metav1.TypeMeta{}) && head.Metadata.Name == "" {
-			continue // The document is empty or contains only comments.
+		if head.TypeMeta == (metav1.TypeMeta{}) && head.Metadata.Name == "" {
+			if isEmptyDocument(doc) {
+				continue
+			}
+			// Skipping it would remove its fields from the object from which a stray separator has cut them off.
+			return invalidProperty(pathBase, "contains a document without apiVersion and kind: add them, or remove the --- before it")
 		}
 		o, err := b.decodeTarget(head.APIVersion, head.Kind)
 		if err != nil {
@@ -181,4 +184,10 @@ func (b *builder) patchPod(spec *corev1.PodSpec) error {
 	}
 	*spec = out
 	return nil
+}
+
+// isEmptyDocument reports whether a YAML document has only comments, or an object without fields.
+func isEmptyDocument(doc []byte) bool {
+	err := document.DecodeAtMost(doc, &struct{}{}, maxBaseValues)
+	return err == nil || errors.Is(err, document.ErrEmpty)
 }

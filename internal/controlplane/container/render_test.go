@@ -167,6 +167,10 @@ func TestRenderErrorNamesPropertyAndFix(t *testing.T) {
 			"extensions", "merge them"},
 		{"adoption annotation", `extensions: [{kind: kubernetesMetadata, annotations: {radapp.io/enabled: 'true'}}]`, "extensions", "remove it"},
 		{"reserved label", `extensions: [{kind: kubernetesMetadata, labels: {radapp.io/resource: other}}]`, "extensions", "remove it"},
+		{"base with a stray separator", `runtimes: {kubernetes: {base: "apiVersion: v1\nkind: Secret\nmetadata: {name: web}\n---\n` +
+			`stringData: {a: b}"}}`, "runtimes.kubernetes.base", "without apiVersion and kind"},
+		{"base with empty documents first", `runtimes: {kubernetes: {base: "---\n# comment\n---\n\n---\n{}\n---\nnull\n---\n{"}}`,
+			"runtimes.kubernetes.base", "not a Kubernetes manifest"},
 		{"base with invalid YAML", `runtimes: {kubernetes: {base: '{'}}`, "runtimes.kubernetes.base", "not a Kubernetes manifest"},
 		{"base whose aliases add too much", `runtimes: {kubernetes: {base: "{a: &a ` + strings.Repeat("x", 100_000) + ", b: [" +
 			strings.Repeat("*a,", 100) + `]}"}}`, "runtimes.kubernetes.base", "its aliases add more than"},

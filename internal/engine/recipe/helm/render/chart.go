@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // outputsKey maps the values and secrets of a recipe to the fields of its objects, in YAML. The outputs of a registration replace it.
@@ -49,6 +50,11 @@ func declaredOutputs(c *chart.Chart) (json.RawMessage, error) {
 	var outputs map[string]any
 	if err := yaml.UnmarshalStrict([]byte(text), &outputs); err != nil {
 		return nil, fmt.Errorf("the annotation %s of Chart.yaml is not a YAML object; quote the entries that start with {{: %w", outputsKey, err)
+	}
+
+	// The reader above stops at the end of the first document, and workloads would lose the outputs after it.
+	if _, err := document.Node([]byte(text)); err != nil && !errors.Is(err, document.ErrEmpty) {
+		return nil, fmt.Errorf("the annotation %s of Chart.yaml must be one YAML document: %w", outputsKey, err)
 	}
 	return json.Marshal(outputs)
 }
