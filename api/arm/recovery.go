@@ -59,7 +59,7 @@ type Undo struct {
 	// Seconds is how long after the deletion it can be undone. It is 0 if it cannot, and Reason then says why.
 	Seconds int64  `json:"seconds,omitempty"`
 	Reason  string `json:"reason,omitempty"`
-	// Limited reports that the size limit of the environment may end that time early.
+	// Limited reports that the size limit of the environment may end that time early. Only servers before 0.5.0 set it.
 	Limited bool `json:"limited,omitempty"`
 }
 
@@ -93,4 +93,14 @@ type EnvironmentRecovery struct {
 	Inherited bool `json:"inherited,omitempty"`
 	// Unpermitted names the clusters of the environment in which the server may not change volumes.
 	Unpermitted []string `json:"unpermitted,omitempty"`
+	// OverLimit is set while the kept volumes exceed the size limit. Nothing is deleted because of that.
+	OverLimit *RecoveryExcess `json:"overLimit,omitempty"`
+}
+
+// RecoveryExcess is the condition of an environment whose kept volumes exceed its size limit.
+type RecoveryExcess struct {
+	Bytes    int64 `json:"bytes"`
+	MaxBytes int64 `json:"maxBytes"`
+	// Largest has the largest of the entries that the caller may see, in descending order.
+	Largest []DeletedResource `json:"largest,omitempty"`
 }

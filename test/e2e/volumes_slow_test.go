@@ -242,15 +242,21 @@ func (s site) testSizeLimit() {
 	s.register("chart")
 	s.configure("--recovery-max-size", "1536Mi")
 	s.create(extenders)
-	oldest := s.only()
+	data := s.write(1, "oldest")
 	s.remove(extenders)
-	s.entries(1)
+	oldest := s.entries(1)[0].Name
 	s.create(extenders)
-	data := s.write(1, "newest")
-	s.wantText(s.remove(extenders), "size limit")
-	s.awaitPurged(oldest)
-	s.undelete()
+	s.wantText(s.remove(extenders), "can be undone for 7 days")
+	s.entries(2)
+
+	findings := func() string { return s.i.run(s.T, "doctor", "-o", "json").out }
+	s.wantText(findings(), "RecoveryOverLimit", "have 2Gi, which exceeds the limit of 1.5Gi", "entry "+oldest+" has 1Gi of db")
+
+	s.radial("recovery", "undelete", oldest)
 	s.wantData(1, data)
+	if got := findings(); strings.Contains(got, "RecoveryOverLimit") {
+		s.Errorf("the finding outlasts its cause: %s", got)
+	}
 }
 
 func (s site) testPurge() {

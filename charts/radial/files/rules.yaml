@@ -98,6 +98,13 @@ groups:
         annotations:
           summary: Objects differ from what Radial applied
           description: Run radial drift to see which fields were changed and by whom, and radial drift repair to restore them.
+      - alert: RadialRecoveryOverLimit
+        expr: max(radial_recovery_limits_exceeded) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The kept volumes of an environment exceed its size limit
+          description: Nothing is deleted early. Run radial doctor to see who uses the space, and radial recovery purge to free it.
       - alert: RadialControllerAbsent
         expr: absent(controller_runtime_reconcile_total{controller="deployment"})
         for: 10m

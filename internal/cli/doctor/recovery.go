@@ -2,13 +2,16 @@ package doctor
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
 
-// checkRecovery warns of environments in which no deletion can be undone, unless their operator has chosen that.
+// checkRecovery warns of environments in which no deletion can be undone, unless their operator has chosen that, and of those
+// that keep more than their size limit.
 func (e *examination) checkRecovery(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
 	defer cancel()
@@ -19,6 +22,11 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 	for _, env := range settings.Environments {
 		name := ui.NameFromID(env.ID)
 		object := Object{Kind: "Environment", Name: name}
+		if env.OverLimit != nil {
+			e.add(Finding{Severity: Warning, Reason: "RecoveryOverLimit", Object: object, Cause: describeExcess(*env.OverLimit),
+				NextStep: "run radial recovery purge ENTRY for the data that nobody needs, or raise the environment's --recovery-max-size"})
+		}
+
 		switch {
 		case env.Seconds == 0 && env.Inherited:
 			e.add(Finding{Severity: Warning, Reason: "RecoveryOff", Object: object,
@@ -32,4 +40,14 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// describeExcess says how much an environment keeps, and for whom.
+func describeExcess(excess arm.RecoveryExcess) string {
+	text := fmt.Sprintf("its kept volumes have %s, which exceeds the limit of %s",
+		ui.FormatBytes(excess.Bytes), ui.FormatBytes(excess.MaxBytes))
+	for _, entry := range excess.Largest {
+		text += fmt.Sprintf("; entry %s has %s of %s", entry.Name, ui.FormatBytes(entry.Bytes), ui.Describe(entry.ResourceID, ""))
+	}
+	return text
 }

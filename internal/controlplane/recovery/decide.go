@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
@@ -25,13 +24,14 @@ type decision struct {
 	updates []update
 	// unprotects reports that an update takes a protection away.
 	unprotects bool
-	// now is the same for all volumes, so that their order does not decide which counts as lost first.
+	// now is the same for all volumes, so that those which were lost together expire together.
 	now time.Time
 	// next is when a decision may differ although nothing has changed.
 	next time.Time
 	// count and bytes are the totals of the recoverable volumes.
 	count int
 	bytes int64
+	usage usage
 	// failure is the first reason for which a volume was skipped.
 	failure error
 }
@@ -58,7 +58,7 @@ func withDeadline(v reclaim.Volume, s recoverywindow.Settings, now time.Time) re
 	return v
 }
 
-// mayExpire reports whether time or a size limit may purge a volume.
+// mayExpire reports whether time may purge a volume.
 func mayExpire(v reclaim.Volume, s recoverywindow.Settings) bool {
 	return v.Recoverable() && v.Expires() && s.Window > 0 && !v.Marks.Deadline.IsZero()
 }
@@ -75,33 +75,6 @@ func purgeTime(volumes []placedVolume, s recoverywindow.Settings) (first time.Ti
 		}
 	}
 	return first
-}
-
-// overLimit returns the volumes that do not fit into a size limit. The volumes of a record fit or go together, and the records that
-// were lost last come first. Losses in one second, or during one outage of Radial, have the same time; the newer record wins.
-func overLimit(volumes []placedVolume, records map[string]*record, limit int64) (over []placedVolume) {
-	byRecord, lost, size := map[string][]placedVolume{}, map[string]time.Time{}, map[string]int64{}
-	var names []string
-	for _, v := range volumes {
-		name := v.Marks.Record
-		if byRecord[name] == nil {
-			names = append(names, name)
-		}
-		if byRecord[name], size[name] = append(byRecord[name], v), size[name]+v.Bytes; v.Marks.Lost.After(lost[name]) {
-			lost[name] = v.Marks.Lost
-		}
-	}
-	slices.SortFunc(names, func(a, b string) int {
-		return cmp.Or(lost[b].Compare(lost[a]), newestFirst(records[a], records[b]), strings.Compare(a, b))
-	})
-	for _, name := range names {
-		if size[name] <= limit {
-			limit -= size[name]
-		} else {
-			over = append(over, byRecord[name]...)
-		}
-	}
-	return over
 }
 
 // matcher finds the newest record that lists a claim, and the records whose StatefulSets are in a namespace.
@@ -140,7 +113,7 @@ func (m matcher) candidate(v placedVolume) (newest *record) {
 
 func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (*decision, error) {
 	d, m, rejected := &decision{now: k.o.Now()}, newMatcher(records), map[string]string{}
-	limited := map[string][]placedVolume{}
+	d.usage = usage{}
 	for _, v := range volumes {
 		r := records[v.Marks.Record]
 		if v.Bound && v.Dynamic && v.Marks.Record == "" {
@@ -160,23 +133,13 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 			return nil, err
 		case r == nil && v.Marks.Hold != "": // Another installation in the same cluster may be undeleting it.
 		case v.Released:
-			if k.decideReleased(ctx, d, v, settings) && settings.MaxBytes > 0 {
-				limited[r.Environment.key()] = append(limited[r.Environment.key()], v)
-			}
+			d.usage.add(r, v, settings)
+			k.decideReleased(ctx, d, v, settings)
 		case r == nil:
 		case v.Protected():
 			d.add(v, keepBound(v.Volume, r, m.byClaim[v.ClaimUID], settings), "")
 		case settings.Window > 0:
 			k.decideUnprotected(ctx, d, v, r, cs, rejected)
-		}
-	}
-	for _, kept := range limited {
-		settings, err := k.cachedSettings(ctx, records[kept[0].Marks.Record])
-		if err != nil || settings.MaxBytes == 0 {
-			return d, err
-		}
-		for _, v := range overLimit(kept, records, settings.MaxBytes) {
-			d.add(v, v.Unprotect(), "the size limit of its environment is reached")
 		}
 	}
 	k.rejected = rejected
@@ -195,8 +158,8 @@ func keepBound(v reclaim.Volume, named, listed *record, s recoverywindow.Setting
 	return v
 }
 
-// decideReleased starts or ends the window of a volume. It reports whether the volume stays and counts toward a size limit.
-func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, s recoverywindow.Settings) bool {
+// decideReleased starts or ends the window of a volume.
+func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, s recoverywindow.Settings) {
 	d.count, d.bytes = d.count+1, d.bytes+v.Bytes
 	next := withDeadline(v.Volume, s, d.now)
 	held, err := k.isHeld(ctx, v.Volume)
@@ -213,9 +176,7 @@ func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume
 		d.add(v, v.Unprotect(), "its recovery window has ended")
 	default:
 		d.next = earliest(d.next, v.Marks.Deadline)
-		return true
 	}
-	return false
 }
 
 // isHeld reports whether a running operation brings a volume back.

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 )
 
@@ -32,28 +33,19 @@ func wantVolumes(t *testing.T, got []placedVolume, want ...string) {
 	}
 }
 
-func TestSizeLimitPurgesWholeEntriesFromTheOldest(t *testing.T) {
-	volumes := []placedVolume{
-		lostVolume("a1", "a", "x", 1, 10), lostVolume("a2", "a", "y", 1, 10), lostVolume("b", "b", "x", 2, 20), lostVolume("c", "c", "x", 9, 30),
+func TestEachEnvironmentIsComparedWithItsOwnSizeLimit(t *testing.T) {
+	used := usage{}
+	id := func(name string) core.ID { return core.GroupID("g").Resource("Applications.Core/environments", name) }
+	for name, limit := range map[string]int64{"unlimited": 0, "full": 4, "over": 3} {
+		r := &record{summary: summary{Environment: identity{ID: id(name)}}}
+		for range 2 {
+			used.add(r, lostVolume("a", "a", "x", 2, 10), recoverywindow.Settings{MaxBytes: limit})
+		}
 	}
-	records := writtenInOrder("c", "b", "a")
-	wantVolumes(t, overLimit(volumes, records, 13))
-	wantVolumes(t, overLimit(volumes, records, 12), "a1", "a2")
-	wantVolumes(t, overLimit(volumes, records, 4), "c") // An entry that can never fit displaces no other.
-}
 
-func TestSizeLimitPurgesTheOlderOfTwoEntriesThatWereLostInOneSecond(t *testing.T) {
-	volumes := []placedVolume{lostVolume("a", "a", "x", 1, 10), lostVolume("b", "b", "x", 1, 10)}
-	wantVolumes(t, overLimit(volumes, writtenInOrder("a", "b"), 1), "a")
-	wantVolumes(t, overLimit(volumes, writtenInOrder("b", "a"), 1), "b")
-}
-
-func writtenInOrder(names ...string) map[string]*record {
-	records := map[string]*record{}
-	for i, name := range names {
-		records[name] = &record{name: name, summary: summary{Written: time.UnixMilli(int64(i))}}
+	if got := used.overLimit(); len(got) != 1 || got[id("over").Key()].Bytes != 4 {
+		t.Errorf("got %+v, want only the environment over, with 4 bytes", got)
 	}
-	return records
 }
 
 func TestOnlyAVolumeThatKubernetesWouldHaveDeletedExpires(t *testing.T) {

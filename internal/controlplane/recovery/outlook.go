@@ -52,9 +52,12 @@ func undoOutside(id core.ID, address string) *arm.Undo {
 // undoOf says whether the deletion of some claims of an inspected resource can be undone. It returns nil if they have no volumes.
 func (p *protection) undoOf(claims []liveClaim) *arm.Undo {
 	claims = slices.DeleteFunc(slices.Clone(claims), func(c liveClaim) bool { return c.volumeName() == "" })
-	var size int64
+	if len(claims) == 0 {
+		return nil
+	}
+
 	for _, c := range claims {
-		switch size += c.volume.Bytes; {
+		switch {
 		case p.settings.Window == 0 && p.environment.ID.IsZero():
 			return &arm.Undo{Reason: "the recovery window is off"}
 		case p.settings.Window == 0:
@@ -67,13 +70,7 @@ func (p *protection) undoOf(claims []liveClaim) *arm.Undo {
 			return &arm.Undo{Reason: "volume " + c.Volume + " is not protected at present"}
 		}
 	}
-	switch limit := p.settings.MaxBytes; {
-	case len(claims) == 0:
-		return nil
-	case limit > 0 && size > limit:
-		return &arm.Undo{Reason: "the volumes exceed the size limit of environment " + p.environment.ID.Name()}
-	}
-	return &arm.Undo{Seconds: int64(p.settings.Window / time.Second), Limited: p.settings.MaxBytes > 0}
+	return &arm.Undo{Seconds: int64(p.settings.Window / time.Second)}
 }
 
 // goingWith returns the claims that are deleted with an object.
@@ -116,20 +113,12 @@ func (s *Service) Explain(ctx context.Context, owner core.ID, changes []change.C
 	if err == nil && !stored.ID.IsZero() {
 		p, err = s.inspectStored(ctx, stored)
 	}
-	var going []liveClaim
-	for _, c := range ofClaims {
-		if err == nil && p != nil {
-			going = append(going, p.survey.goingWith(c.ID)...)
-		}
-	}
 	for _, c := range ofClaims {
 		switch {
 		case err != nil:
 			c.Undo = &arm.Undo{Reason: "Radial cannot tell whether its volumes are protected"}
 		case p != nil && len(p.survey.goingWith(c.ID)) > 0:
-			if c.Undo = p.undoOf(p.survey.goingWith(c.ID)); c.Undo != nil && c.Undo.Limited {
-				c.Undo = p.undoOf(going) // They share the limit.
-			}
+			c.Undo = p.undoOf(p.survey.goingWith(c.ID))
 		case p != nil && slices.ContainsFunc(p.outputs, func(o core.Output) bool { return o.ID.Equal(c.ID) && !isReachable(o) }):
 			c.Undo = &arm.Undo{Reason: otherCluster}
 		case p == nil || !slices.ContainsFunc(p.outputs, func(o core.Output) bool { return o.Managed && o.ID.Equal(c.ID) }):
@@ -228,14 +217,11 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 	if err != nil {
 		return err
 	}
-	together := p.undoOf(slices.DeleteFunc(slices.Clone(p.survey.claims), func(c liveClaim) bool { return c.left }))
 	for _, c := range p.survey.claims {
 		object := arm.ObjectOutlook{ID: claimID(c.ref).String()}
 		if !c.left {
 			if object.Undo = p.undoOf([]liveClaim{c}); object.Undo == nil {
 				continue
-			} else if object.Undo.Limited {
-				object.Undo = together
 			}
 		}
 		if o.Objects = append(o.Objects, object); c.volume.Protected() {
@@ -261,6 +247,7 @@ func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error
 		used[rec.Environment.ID.Key()] = append(used[rec.Environment.ID.Key()], rec.clusterNames()...)
 	}
 	out, forbids := arm.RecoverySettings{DefaultSeconds: int64(fallback / time.Second)}, map[string]bool{}
+	limits := limitReport{Service: s, clusters: cs, known: records, lost: map[string][]placedVolume{}}
 	add := func(environment core.Resource, _ []core.Output) error {
 		settings, err := recoverywindow.Read(environment.Properties, fallback)
 		if err != nil || !reads(environment.ID) {
@@ -276,8 +263,10 @@ func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error
 				e.Unpermitted = append(e.Unpermitted, name)
 			}
 		}
+
+		e.OverLimit, err = limits.excessOf(ctx, environment, settings, used[environment.ID.Key()])
 		out.Environments = append(out.Environments, e)
-		return nil
+		return err
 	}
 	for _, kind := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
 		if err := store.VisitAll(ctx, s.o.Store, store.Query{Type: kind}, add); err != nil {

@@ -29,7 +29,7 @@ type Settings struct {
 	Window time.Duration
 	// Inherited reports that the environment sets no window of its own.
 	Inherited bool
-	// MaxBytes limits the capacity of the kept volumes. 0 means no limit.
+	// MaxBytes is the capacity of the kept volumes beyond which Radial warns. 0 means no limit.
 	MaxBytes int64
 }
 
@@ -85,7 +85,7 @@ func read(recovery map[string]any, fallback time.Duration) (s Settings, err erro
 				s.MaxBytes = size.Value()
 			}
 		}
-		if s.MaxBytes < 1<<20 { // A forgotten unit must not purge everything.
+		if s.MaxBytes < 1<<20 { // The unit has probably been forgotten.
 			return s, invalid("maxSize", text, "must be a size of at least 1Mi, such as 500Gi")
 		}
 	}

@@ -39,6 +39,7 @@ type Metrics struct {
 	drifted   prometheus.Gauge
 	kept      prometheus.Gauge
 	keptBytes prometheus.Gauge
+	overLimit prometheus.Gauge
 }
 
 // These are duration buckets in seconds. fastBuckets is for calls that take milliseconds, and slowBuckets for
@@ -89,6 +90,8 @@ func NewMetrics() *Metrics {
 			WithLabelValues(),
 		kept: f.gauge("recoverable_volumes", "Volumes that are kept after their claims were deleted; 0 without workers.").WithLabelValues(),
 		keptBytes: f.gauge("recoverable_volume_bytes", "Capacity of the volumes that are kept for a recovery; 0 without workers.").
+			WithLabelValues(),
+		overLimit: f.gauge("recovery_limits_exceeded", "Environments whose kept volumes exceed their size limit; 0 without workers.").
 			WithLabelValues(),
 		api: f.gauge("api_serving", "1 in a process that serves the API; absent in workers and during startup."),
 	}
@@ -206,11 +209,13 @@ func (m *Metrics) SetDrifted(n int) {
 	}
 }
 
-// SetRecoverable records the number and the capacity of the volumes that are kept for a recovery.
-func (m *Metrics) SetRecoverable(volumes int, bytes int64) {
+// SetRecoverable records the number and the capacity of the volumes that are kept for a recovery, and the number of
+// environments in which they exceed the size limit.
+func (m *Metrics) SetRecoverable(volumes int, bytes int64, overLimit int) {
 	if m != nil {
 		m.kept.Set(float64(volumes))
 		m.keptBytes.Set(float64(bytes))
+		m.overLimit.Set(float64(overLimit))
 	}
 }
 

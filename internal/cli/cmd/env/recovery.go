@@ -15,7 +15,7 @@ const noLimit = "none"
 
 func (r *recoveryFlags) addTo(c *cobra.Command) {
 	c.Flags().StringVar(&r.window, "recovery-window", "", "how long the volumes of deleted resources are kept, such as 7d, or off")
-	c.Flags().StringVar(&r.maxSize, "recovery-max-size", "", "capacity of the kept volumes beyond which the oldest are purged, or "+noLimit)
+	c.Flags().StringVar(&r.maxSize, "recovery-max-size", "", "capacity of the kept volumes beyond which Radial warns, or "+noLimit)
 }
 
 func (r recoveryFlags) given() bool { return r != recoveryFlags{} }

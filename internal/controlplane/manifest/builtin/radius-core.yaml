@@ -110,7 +110,7 @@ types:
               description: How long the volumes of deleted resources and stacks are kept, so that they can be brought back.
               properties:
                 window: {type: string, description: "A time such as 7d or 36h, or off. The default is that of the installation."}
-                maxSize: {type: string, description: "The capacity of the kept volumes, such as 500Gi, beyond which the oldest are purged."}
+                maxSize: {type: string, description: "The capacity of the kept volumes, such as 500Gi, beyond which Radial warns."}
             drift:
               type: object
               description: What happens when the objects of a resource are changed or deleted by others.
