@@ -23,9 +23,9 @@ func restoreVolumes(ctx context.Context, cfg *rest.Config, log *slog.Logger) (fa
 		return err
 	}
 	client := reclaim.NewClient(cluster)
-	volumes, _, err := client.Select(ctx, reclaim.RecordLabel)
+	volumes, _, err := client.Select(ctx, "")
 	if err != nil {
-		return fmt.Errorf("cannot list the protected volumes: %w", err)
+		return fmt.Errorf("cannot list the volumes: %w", err)
 	}
 	for _, v := range volumes {
 		v, err := client.Update(ctx, v, func(v reclaim.Volume) reclaim.Volume {
@@ -37,6 +37,9 @@ func restoreVolumes(ctx context.Context, cfg *rest.Config, log *slog.Logger) (fa
 		switch {
 		case err != nil && !apierrors.IsNotFound(err):
 			failures = errors.Join(failures, fmt.Errorf("cannot restore the reclaim policy of volume %s: %w", v.Name, err))
+		case v.Recoverable() && v.SharedWith(volumes) != "":
+			log.Warn("a released volume has the same storage as another: keep its reclaim policy, or both lose their data",
+				"volume", v.Name, "resource", v.Marks.Resource, "other", v.SharedWith(volumes))
 		case v.Recoverable() && v.Expires():
 			log.Warn("a released volume stays until it is purged", "volume", v.Name, "resource", v.Marks.Resource, "purge",
 				fmt.Sprintf(`kubectl patch pv %s -p '{"spec":{"persistentVolumeReclaimPolicy":"%s"}}'`, v.Name, v.Marks.Policy))

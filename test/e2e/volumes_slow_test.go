@@ -32,7 +32,7 @@ func TestTheRecoveryWindow(t *testing.T) {
 		"stack":    site.testStack, "scale-down": site.testScaleDown, "namespace": site.testDeletedNamespace,
 		"new-chart": site.testRecipeDropsClaim, "late": site.testLateClaims, "left": site.testClaimsLeftBehind,
 		"expiry": site.testExpiry, "limit": site.testSizeLimit, "purge": site.testPurge, "off": site.testTurningOff,
-		"policy": site.testAdmissionPolicy, "foreign": site.testForeignClaim,
+		"policy": site.testAdmissionPolicy, "foreign": site.testForeignClaim, "shared": site.testSharedStorage,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -236,6 +236,34 @@ func (s site) testExpiry() {
 	s.remove(caches)
 	s.awaitPurged(v)
 	s.entries(0)
+}
+
+// testSharedStorage has a second volume for the folder of a kept one, as a provisioner makes it that names folders by claim.
+func (s site) testSharedStorage() {
+	s.register("chart")
+	volumes := s.kube.CoreV1().PersistentVolumes()
+	for _, window := range []string{"7d", "1s"} {
+		s.configure("--recovery-window", window)
+		s.create(extenders)
+		kept := s.only()
+		other := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "same-folder"}, Spec: kept.Spec}
+		other.Spec.ClaimRef, other.Spec.StorageClassName = nil, "unused"
+		_, err := volumes.Create(s.Context(), other, metav1.CreateOptions{})
+		s.check(err)
+
+		s.remove(extenders)
+		purge := []string{"recovery", "purge", s.entries(1)[0].Name, "--yes"}
+		if window == "1s" {
+			s.kubectl("wait", "pv/"+kept.Name, `--for=jsonpath={.metadata.annotations.radapp\.io/recovery-due}`, "--timeout=2m")
+		}
+		s.i.mustFail(s.T, purge, "would delete the data of volume same-folder")
+		s.entries(1)
+		_, err = os.Stat(kept.Spec.Local.Path)
+		s.check(err)
+
+		s.kubectl("delete", "pv", other.Name)
+		s.awaitPurged(kept)
+	}
 }
 
 func (s site) testSizeLimit() {

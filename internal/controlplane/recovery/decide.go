@@ -22,7 +22,9 @@ type update struct {
 // decision is the result of a look at all volumes.
 type decision struct {
 	updates []update
-	// unprotects reports that an update takes a protection away.
+	// due holds the volumes whose window has ended, or whose purge has been waiting.
+	due []placedVolume
+	// unprotects reports that an update takes a protection away, now or later.
 	unprotects bool
 	// now is the same for all volumes, so that those which were lost together expire together.
 	now time.Time
@@ -38,7 +40,7 @@ type decision struct {
 
 func (d *decision) add(read placedVolume, next reclaim.Volume, reason string) {
 	if read.Volume != next {
-		d.updates, d.unprotects = append(d.updates, update{read, next, reason}), d.unprotects || !next.Marked()
+		d.updates, d.unprotects = append(d.updates, update{read, next, reason}), d.unprotects || !next.Marked() || next.Marks.Due
 	}
 }
 
@@ -142,6 +144,8 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 			k.decideUnprotected(ctx, d, v, r, cs, rejected)
 		}
 	}
+
+	d.purgeDue(volumes)
 	k.rejected = rejected
 	return d, nil
 }
@@ -171,11 +175,35 @@ func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume
 	case next != v.Volume || v.Marks.Hold != "": // The write causes another pass.
 		next.Marks.Hold = ""
 		d.add(v, next, "")
+	case v.Marks.Due && v.Expires():
+		d.due = append(d.due, v)
 	case !mayExpire(next, s):
 	case !d.now.Before(v.Marks.Deadline):
-		d.add(v, v.Unprotect(), "its recovery window has ended")
+		d.due = append(d.due, v)
 	default:
 		d.next = earliest(d.next, v.Marks.Deadline)
+	}
+}
+
+// purgeDue purges the due volumes whose storage no other volume needs, and marks the others as due.
+func (d *decision) purgeDue(all []placedVolume) {
+	if len(d.due) == 0 {
+		return
+	}
+
+	byCluster := map[string][]reclaim.Volume{}
+	for _, v := range all {
+		byCluster[v.cluster] = append(byCluster[v.cluster], v.Volume)
+	}
+
+	for _, v := range d.due {
+		if shared := v.SharedWith(byCluster[v.cluster]) != ""; shared {
+			waiting := v.Volume
+			waiting.Marks.Due = true
+			d.add(v, waiting, "")
+		} else {
+			d.add(v, v.Unprotect(), "its recovery window has ended")
+		}
 	}
 }
 

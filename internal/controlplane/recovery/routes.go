@@ -239,10 +239,8 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 	if len(volumes) == 0 {
 		return core.Errorf(core.CodeNotFound, "entry %s has no volumes to purge: see `radial recovery list`", name)
 	}
-	for _, v := range volumes {
-		if err := s.expunge(ctx, cs.open[v.cluster], v); err != nil {
-			return err
-		}
+	if err := s.purge(ctx, cs, volumes); err != nil {
+		return err
 	}
 	if from != nil {
 		if err := s.collectOf(ctx, from.Resource.ID); err != nil {
@@ -261,23 +259,6 @@ func (s *Service) checkApproval(ctx context.Context, st standing, r *record) err
 		return core.Errorf(core.CodeForbidden, "environment %s demands approval, so only its Owners may purge data", r.Environment.ID.Name())
 	}
 	return err
-}
-
-func (s *Service) expunge(ctx context.Context, c *cluster, v placedVolume) (failure error) {
-	_, err := c.volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
-		held, err := s.isHeld(ctx, now)
-		if failure = err; held || now.Marked() && now.ClaimUID != v.ClaimUID {
-			failure = core.Errorf(core.CodeConflict, "cannot purge volume %s, because it is being undeleted", v.Name)
-		}
-		if failure != nil || now.Marks.Record != v.Marks.Record || !now.Marked() {
-			return now
-		}
-		return now.Unprotect()
-	})
-	if apierrors.IsNotFound(err) {
-		return nil
-	}
-	return cmp.Or(failure, c.failed(err, "purge volume %s", v.Name))
 }
 
 // serveUndelete starts the operation that brings an entry back. It has the rights of the caller, as if she had written the resource.

@@ -47,6 +47,10 @@ const (
 	//
 	//radial:annotation on PersistentVolumes; by the server and administrators
 	deadlineKey = "radapp.io/recovery-deadline"
+	// dueKey repeats the deadline of a volume whose purge waits for others with the same storage.
+	//
+	//radial:annotation on PersistentVolumes; by the server
+	dueKey = "radapp.io/recovery-due"
 	// holdKey names the operation that brings the volume back. The volume is not purged while that runs.
 	//
 	//radial:annotation on PersistentVolumes; by the server
@@ -64,6 +68,10 @@ type Volume struct {
 	Policy        string
 	// Bound and Released are phases. Both are false for a volume that is being deleted.
 	Bound, Released bool
+	// Reclaimed means that the volume has lost its claim, and that its policy lets Kubernetes delete the data.
+	Reclaimed bool
+	// Storage says where the data is, and is empty if that is not known; see [Volume.SharedWith].
+	Storage string
 	// Dynamic means that a provisioner has created the volume for its claim, and no template has declared it.
 	Dynamic bool
 	// Claim and ClaimUID are the volume's claimRef.
@@ -77,6 +85,8 @@ type Volume struct {
 type Marks struct {
 	Record, Resource, ClaimUID, Policy, Hold string
 	Lost, Deadline                           time.Time
+	// Due means that the volume is purged as soon as no other needs its storage. Another deadline ends that.
+	Due bool
 }
 
 // Of reads a volume.
@@ -101,6 +111,10 @@ func Of(u *unstructured.Unstructured) Volume {
 		v.Marks.Lost = time.Unix(seconds, 0).UTC()
 	}
 	v.Marks.Deadline, _ = time.Parse(time.RFC3339, annotations[deadlineKey]) // An unreadable deadline is set again.
+	v.Marks.Due = !v.Marks.Deadline.IsZero() && annotations[dueKey] == annotations[deadlineKey]
+
+	v.Reclaimed = v.Policy != retain && (phase == "Released" || phase == "Failed")
+	v.Storage = storageOf(o)
 	return v
 }
 
@@ -195,6 +209,11 @@ func (c Client) Write(ctx context.Context, read, next Volume) (Volume, error) {
 	if !m.Deadline.IsZero() {
 		deadline = m.Deadline.UTC().Format(time.RFC3339)
 	}
+	due := ""
+	if m.Due {
+		due = deadline
+	}
+
 	spec := map[string]any{"persistentVolumeReclaimPolicy": next.Policy}
 	if next.ClaimUID != read.ClaimUID {
 		spec["claimRef"] = map[string]any{"uid": next.ClaimUID, "resourceVersion": nil}
@@ -203,7 +222,7 @@ func (c Client) Write(ctx context.Context, read, next Volume) (Volume, error) {
 		"resourceVersion": read.Version,
 		"labels":          setOrRemove(map[string]string{RecordLabel: m.Record, LostLabel: lost}),
 		"annotations": setOrRemove(map[string]string{
-			resourceKey: m.Resource, claimKey: m.ClaimUID, policyKey: m.Policy, holdKey: m.Hold, deadlineKey: deadline,
+			resourceKey: m.Resource, claimKey: m.ClaimUID, policyKey: m.Policy, holdKey: m.Hold, deadlineKey: deadline, dueKey: due,
 		}),
 	}})
 	if err != nil {

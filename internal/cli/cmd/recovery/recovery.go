@@ -254,8 +254,18 @@ func purgeEntries(ctx context.Context, cp *cmdutil.ControlPlane, entries []arm.D
 		}
 		text = "Purged " + strings.Join(lines, ", ") + "."
 	}
+
+	// Entries with the same storage go together, so all but the last of them are refused at first.
+	var refused []string
 	for _, name := range names {
-		if err := cp.API.Expunge(ctx, name); err != nil {
+		if err := cp.API.Expunge(ctx, name); core.IsCode(err, core.CodeDeletionRefused) {
+			refused = append(refused, name)
+		} else if err != nil {
+			return err
+		}
+	}
+	for _, name := range refused {
+		if err := cp.API.Expunge(ctx, name); err != nil && !core.IsCode(err, core.CodeNotFound) { // The server may have been faster.
 			return err
 		}
 	}

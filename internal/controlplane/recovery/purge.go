@@ -1,0 +1,69 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+)
+
+// purge ends the window of volumes at a user's request. It fails if one of them stays, but still purges the others.
+func (s *Service) purge(ctx context.Context, cs *clusters, volumes []placedVolume) (waiting error) {
+	listed := map[string][]reclaim.Volume{}
+	for _, v := range volumes {
+		c := cs.open[v.cluster]
+		if listed[c.name] == nil {
+			all, _, err := c.volumes.Select(ctx, "")
+			if err != nil {
+				return c.failed(err, "list volumes")
+			}
+			listed[c.name] = all
+		}
+
+		all := listed[c.name]
+		other := v.SharedWith(all)
+		written, err := s.purgeVolume(ctx, c, v, other != "")
+		if err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(all, func(read reclaim.Volume) bool { return read.Name == written.Name }); i >= 0 {
+			all[i] = written
+		}
+
+		if other != "" {
+			waiting = core.Errorf(core.CodeDeletionRefused, "cannot purge volume %s yet, because that would delete the data of volume %s, "+
+				"which has the same storage: they are deleted together when both are purged or have expired", v.Name, other)
+		}
+	}
+	return waiting
+}
+
+// purgeVolume gives a volume its own policy back. One with shared storage only becomes due, and the keeper purges it later.
+func (s *Service) purgeVolume(ctx context.Context, c *cluster, v placedVolume, shared bool) (_ reclaim.Volume, failure error) {
+	written, err := c.volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
+		var held bool
+		held, failure = s.isHeld(ctx, now)
+		rebound := now.Marked() && now.ClaimUID != v.ClaimUID
+		if held || rebound {
+			failure = core.Errorf(core.CodeConflict, "cannot purge volume %s, because it is being undeleted", v.Name)
+		}
+
+		stillInEntry := now.Marked() && now.Marks.Record == v.Marks.Record
+		switch {
+		case failure != nil, !stillInEntry:
+		case !shared:
+			return now.Unprotect()
+		case now.Released && !now.Marks.Due:
+			now.Marks.Due, now.Marks.Deadline = true, s.o.Now()
+		}
+		return now
+	})
+	if apierrors.IsNotFound(err) {
+		return reclaim.Volume{}, nil
+	}
+	return written, cmp.Or(failure, c.failed(err, "purge volume %s", v.Name))
+}
