@@ -33,6 +33,7 @@ func TestTheRecoveryWindow(t *testing.T) {
 		"new-chart": site.testRecipeDropsClaim, "late": site.testLateClaims, "left": site.testClaimsLeftBehind,
 		"expiry": site.testExpiry, "limit": site.testSizeLimit, "purge": site.testPurge, "off": site.testTurningOff,
 		"policy": site.testAdmissionPolicy, "foreign": site.testForeignClaim, "shared": site.testSharedStorage,
+		"version": site.testVersionReturns, "upgraded": site.testOtherVersionIsNamed,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -227,6 +228,36 @@ func (s site) testClaimsLeftBehind() {
 		s.kubectl("delete", "pvc", "--all")
 		s.i.mustRun(s.T, "recovery", "purge", s.entries(1)[0].Name, "--yes")
 	}
+}
+
+// testVersionReturns uses a chart that refuses the data of any other image.
+func (s site) testVersionReturns() {
+	s.register("chart", "-p", "replicas=1", "-p", "image=old")
+	s.create(extenders)
+	data := s.write(1, "first")
+	s.remove(extenders)
+	s.kubectl("delete", "pvc", "--all")
+
+	s.register("chart", "-p", "replicas=1", "-p", "image=new")
+	s.create(extenders)
+	s.volumes(1)
+	s.i.mustFail(s.T, []string{"recovery", "undelete", s.entries(1)[0].Name}, "new cannot open the data of old")
+
+	s.create(extenders, "--set", "recipe.parameters.image=old")
+	s.wantData(1, data)
+}
+
+// testOtherVersionIsNamed undeletes a bundled server after its recipe has moved to an image that can open the data.
+func (s site) testOtherVersionIsNamed() {
+	use := func(image string) {
+		s.i.mustRun(s.T, "recipe", "rollout", caches+"/default", "-e", s.name, "-p", "image="+image)
+	}
+	use("example.invalid/redis:7")
+	s.create(caches)
+	s.remove(caches)
+
+	use("example.invalid/redis:8")
+	s.wantText(s.undelete(), "now runs example.invalid/redis:8 on data that example.invalid/redis:7 wrote")
 }
 
 func (s site) testExpiry() {

@@ -35,6 +35,8 @@ type run struct {
 	// returned lists the claims that the operation has brought back, and lent the Secrets that it has created for the run to take over.
 	returned []ref
 	lent     []object
+	// versioned lists the recorded StatefulSets whose data returns, if it is known which image wrote that.
+	versioned []set
 }
 
 // Around is the [worker.Middleware] of recovery. Before an operation, it brings back the data that the operation undeletes, and
@@ -216,6 +218,7 @@ func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ w
 		r.job.Log("a deletion cannot be undone, because " + notPermitted(slices.Sorted(maps.Keys(r.survey.unpermitted))...))
 	}
 	r.settleReturned(ctx)
+	r.warnOfOtherVersions()
 	if len(before) > 0 && (current == nil || current.name != before[0].name) {
 		return r.withWarning(out, r.reportLosses(ctx, current))
 	}

@@ -81,6 +81,8 @@ type set struct {
 	Templates []string          `json:"templates"`
 	Labels    map[string]string `json:"labels,omitempty"`
 	Secrets   []string          `json:"secrets,omitempty"`
+	// Image has written the data, if the recipe says so; see [versionSuffix].
+	Image string `json:"image,omitempty"`
 }
 
 // ordinal returns the number of the pod for which the StatefulSet uses a claim, and false if it would not use the claim.

@@ -168,6 +168,7 @@ type cluster struct {
 var (
 	claimResource     = schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumeclaims"}
 	secretResource    = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
+	configMapResource = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
 	podResource       = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
 	namespaceResource = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
 	setResource       = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}

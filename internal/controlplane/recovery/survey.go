@@ -91,6 +91,8 @@ type survey struct {
 	sets      []set
 	workloads []object
 	secrets   []object
+	// versions holds the ConfigMaps that name the images of StatefulSets, by their StatefulSet.
+	versions map[ref]object
 	// missing lists the Secrets of the inventory that do not exist.
 	missing []ref
 	// unpermitted holds the clusters whose volumes the server may not read.
@@ -125,6 +127,9 @@ func (cs *clusters) survey(ctx context.Context, owner core.ID, outputs []core.Ou
 	}
 	for i, s := range v.sets {
 		v.sets[i].Secrets = v.secretsOf(func(w object) bool { return string(w.GetUID()) == s.UID })
+	}
+	if err := v.readVersions(ctx, outputs); err != nil {
+		return nil, err
 	}
 	return v, nil
 }

@@ -237,11 +237,16 @@ func (r *run) exchange(ctx context.Context, from *record, c content, e exchange)
 	if err != nil {
 		return err
 	}
+
+	r.versioned = e.versionedSets(from)
 	if len(pending) > 0 { // Otherwise an earlier attempt has done this, and the run may have begun.
 		if err := r.displace(ctx, e.displaced); err != nil {
 			return err
 		}
 		if err := r.restorePasswords(ctx, from, c, e); err != nil {
+			return err
+		}
+		if err := r.restoreVersions(ctx); err != nil {
 			return err
 		}
 	}
