@@ -129,3 +129,19 @@ func TestOnlyAJobThatHasNotFinishedWaitsForApproval(t *testing.T) {
 		})
 	})
 }
+
+func TestRetainDoesNotSpareTheApprovalOfAnotherClaim(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.must(200, "PUT", environments+"default"+ucp, `{"properties":`+w.environment(0, false, registration{"claim", map[string]any{}})+`}`)
+	w.must(200, "PATCH", environments+"default"+ucp, `{"properties":{"approval":"Destructive","deletionPolicy":"Retain"}}`)
+	declare := func(parameters string) string {
+		return w.stackOf(extender("db", ", recipe: { parameters: { "+parameters+" } }"))
+	}
+
+	w.mustRun(declare("value: 1"))
+	w.wantApproval(declare("value: 2"), "claim-1")
+	w.approveAll()
+	w.mustRun(declare("value: 2"))
+	w.mustRun(declare("value: 2, note: 'later'")) // The retained claim needs no second approval.
+}

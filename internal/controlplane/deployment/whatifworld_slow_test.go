@@ -70,6 +70,11 @@ var worldRecipes = map[string]string{
 resource data 'core/ConfigMap@v1' = { metadata: { name: '${name}-to-${host}' } }`,
 	"shards":    recipeHead + "param value int\n" + fmt.Sprintf(shards, "value"),
 	"migration": recipeHead + "param value int\n" + fmt.Sprintf(migration, "value"),
+	"claim": recipeHead + `param value int
+resource data 'core/PersistentVolumeClaim@v1' = {
+  metadata: { name: 'claim-${value}', annotations: { 'radapp.io/ready-timeout': '0', note: note } }
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+}`,
 	"nested": "extension radius\n" + recipeHead + `resource child 'Applications.Core/extenders@2023-10-01-preview' = {
   name: '${name}-child${suffix}'
   properties: { environment: context.environment.id, recipe: { name: 'leaf', parameters: { note: note, keep: keep } } }

@@ -38,6 +38,8 @@ func (r row) destructionOf(f arm.ResourceForecast) string {
 		case deletes(o) && !f.DataLoss && taskKind(o) != "": // It has finished.
 		case deletes(o):
 			return fmt.Sprintf("%ss %s of %s", strings.ToLower(o.Action), objectName(o), nameOf(r.ID))
+		case abandonsData(o):
+			return fmt.Sprintf("stops using %s of %s", objectName(o), nameOf(r.ID))
 		case isUnknown(o) && r.Before != nil:
 			return fmt.Sprintf("may delete or replace %s of %s", objectName(o), nameOf(r.ID))
 		}

@@ -321,11 +321,13 @@ func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, d
 	if !drafted.Deleted && next.State != "" {
 		r.After = c.hash(s.o.Provider.Fields(ctx, next))
 	}
-	switch r.Protects = levelOf(stored) == none && levelOf(next) != none; {
+	r.Protects = levelOf(stored) == none && levelOf(next) != none
+
+	switch weakened := s.weakenedBy(ctx, stored, next); {
 	case drafted.Deleted:
 		r.Destruction = "deletes " + nameOf(next.ID)
-	case levelOf(next) < levelOf(stored):
-		r.Destruction = "weakens the approval of environment " + next.ID.Name()
+	case weakened != "":
+		r.Destruction = "weakens the " + weakened + " of environment " + next.ID.Name()
 	case !stored.Environment.IsZero() && !stored.Environment.Equal(next.Environment):
 		r.Destruction = fmt.Sprintf("moves %s out of environment %s", nameOf(next.ID), stored.Environment.Name())
 	}

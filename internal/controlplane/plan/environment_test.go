@@ -113,3 +113,11 @@ func (p *plane) row(id string) core.Resource {
 	}
 	return r
 }
+
+func TestEndingRetainWaitsForApproval(t *testing.T) {
+	p := start(t, arm.ApprovalDestructive)
+	p.succeed("PATCH", prod, `{"properties":{"deletionPolicy":"Retain"}}`)
+	for _, policy := range []string{`"Delete"`, "null"} {
+		p.fail(core.CodeApprovalRequired, "weakens the deletion policy", "PATCH", prod, `{"properties":{"deletionPolicy":`+policy+`}}`)
+	}
+}

@@ -62,6 +62,8 @@ type Options struct {
 	WhatIf   *preview.Service
 	// AuthorsGovern reports whether the authors of an environment may change something that it refers to. It is nil without roles.
 	AuthorsGovern func(ctx context.Context, environment core.Resource, target core.ID) (bool, error)
+	// DefaultWindow returns the recovery window of an environment that sets none.
+	DefaultWindow func(context.Context) (time.Duration, error)
 	// Stopping is closed to end long polls.
 	Stopping <-chan struct{}
 	Log      *slog.Logger

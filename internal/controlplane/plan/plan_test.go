@@ -217,6 +217,10 @@ func TestEveryPathWaitsForTheApprovalThatItsEnvironmentDemands(t *testing.T) {
 		"a changed environment":     {"PATCH", prod, `{"properties":{"allowedNamespaces":["x"]}}`, forAll},
 		"approval that is removed":  {"PUT", prod, environment(""), always},
 		"approval that is weakened": {"PATCH", prod, `{"properties":{"approval":"None"}}`, always},
+		"a shorter window":          {"PATCH", prod, `{"properties":{"recovery":{"window":"1d"}}}`, always},
+		"no window":                 {"PATCH", prod, `{"properties":{"recovery":{"window":"off"}}}`, always},
+		"a longer window":           {"PATCH", prod, `{"properties":{"recovery":{"window":"30d"}}}`, forAll},
+		"a size limit":              {"PATCH", prod, `{"properties":{"recovery":{"maxSize":"1Gi"}}}`, forAll},
 		"a rollout": {"POST", pack + "/startRollout",
 			`{"resourceType":"Radius.Data/redisCaches","templatePath":"registry.invalid/redis:two"}`, forAll},
 	} {

@@ -234,7 +234,7 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 // serveSettings serves [arm.RecoveryPath].
 func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx, cs, reads := r.Context(), s.newClusters(), auth.Viewer(r.Context())
-	fallback, err := s.defaultWindow(ctx)
+	fallback, err := s.DefaultWindow(ctx)
 	if err != nil {
 		return err
 	}

@@ -101,8 +101,8 @@ var localPlane = core.MustParseID("/planes/radius/local")
 // upgrade turns nothing on.
 const NewPlaneStatus = `{"recoveryWindow":"7d"}`
 
-// defaultWindow returns the window of the environments that set none, and of stacks without an environment.
-func (s *Service) defaultWindow(ctx context.Context) (time.Duration, error) {
+// DefaultWindow returns the window of the environments that set none, and of stacks without an environment.
+func (s *Service) DefaultWindow(ctx context.Context) (time.Duration, error) {
 	if s.o.Window != nil {
 		return *s.o.Window, nil
 	}
@@ -116,7 +116,7 @@ func (s *Service) defaultWindow(ctx context.Context) (time.Duration, error) {
 
 // settingsOf returns the settings of a stored environment, which may be zero.
 func (s *Service) settingsOf(ctx context.Context, environment core.Resource) (recoverywindow.Settings, error) {
-	fallback, err := s.defaultWindow(ctx)
+	fallback, err := s.DefaultWindow(ctx)
 	if err != nil {
 		return recoverywindow.Settings{}, err
 	}

@@ -1,0 +1,61 @@
+package plan
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/change"
+)
+
+// weakenedBy names a protection of data that the write of an environment weakens, or returns "".
+func (s *Service) weakenedBy(ctx context.Context, stored, next core.Resource) string {
+	switch {
+	case levelOf(next) < levelOf(stored):
+		return "approval"
+	case levelOf(stored) == none: // This includes everything but environments.
+		return ""
+	case retains(stored) && !retains(next):
+		return "deletion policy"
+	case s.shortensWindow(ctx, stored, next):
+		return "recovery window"
+	}
+	return ""
+}
+
+// retains reports whether an environment has the deletion policy Retain.
+func retains(environment core.Resource) bool {
+	var properties map[string]any
+	_ = json.Unmarshal(environment.Properties, &properties) // Unreadable properties retain nothing.
+	return core.StringAt(properties, "deletionPolicy") == radapp.DeletionPolicyRetain
+}
+
+// shortensWindow reports whether the write of an environment may make its recovery window shorter, or turn it off.
+func (s *Service) shortensWindow(ctx context.Context, stored, next core.Resource) bool {
+	fallback, unknown := s.o.DefaultWindow(ctx)
+	before, _ := recoverywindow.Read(stored.Properties, fallback) // An invalid window counts as off.
+	after, _ := recoverywindow.Read(next.Properties, fallback)
+
+	incomparable := unknown != nil && before.Inherited != after.Inherited
+	return incomparable || after.Window < before.Window
+}
+
+// abandonsData reports whether a recipe stops using an object that may hold data, and that only a policy keeps from being deleted.
+// Its workloads lose that data all the same.
+func abandonsData(o arm.ObjectForecast) bool {
+	if o.Action != string(change.Retain) || taskKind(o) != "" {
+		return false
+	}
+
+	id, _ := core.ParseID(o.ID) // An object without an id is not in Kubernetes.
+	if !strings.EqualFold(id.Plane.Type, "kubernetes") {
+		return true
+	}
+	group, kind, _ := strings.Cut(id.Type(), "/")
+	return dataloss.Of(strings.TrimSuffix(kind+"."+group, ".core"), nil).MayHoldData()
+}
