@@ -52,6 +52,8 @@ type DeletedVolume struct {
 	Namespace string `json:"namespace"`
 	Claim     string `json:"claim"`
 	Bytes     int64  `json:"bytes"`
+	// Retained reports that the volume's own reclaim policy is Retain. It never expires, and a purge only takes it off the list.
+	Retained bool `json:"retained,omitempty"`
 }
 
 // Undo says whether the deletion of an object with data can be undone.

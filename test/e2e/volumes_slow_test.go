@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -33,7 +34,7 @@ func TestTheRecoveryWindow(t *testing.T) {
 		"new-chart": site.testRecipeDropsClaim, "late": site.testLateClaims, "left": site.testClaimsLeftBehind,
 		"expiry": site.testExpiry, "limit": site.testSizeLimit, "purge": site.testPurge, "off": site.testTurningOff,
 		"policy": site.testAdmissionPolicy, "foreign": site.testForeignClaim, "shared": site.testSharedStorage,
-		"version": site.testVersionReturns, "upgraded": site.testOtherVersionIsNamed,
+		"version": site.testVersionReturns, "upgraded": site.testOtherVersionIsNamed, "for-good": site.testKeptForGood,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -258,6 +259,35 @@ func (s site) testOtherVersionIsNamed() {
 
 	use("example.invalid/redis:8")
 	s.wantText(s.undelete(), "now runs example.invalid/redis:8 on data that example.invalid/redis:7 wrote")
+}
+
+// testKeptForGood follows an administrator who sets Retain on a volume, and then does what the warning says.
+func (s site) testKeptForGood() {
+	s.register("chart")
+	s.configure("--recovery-window", "1s")
+	s.create(extenders)
+	v := s.only()
+	setRetain := func() string {
+		body := []byte(`{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}`)
+		result := s.kube.CoreV1().RESTClient().Patch(types.MergePatchType).Resource("persistentvolumes").Name(v.Name).Body(body).Do(s.Context())
+		s.check(result.Error())
+		return fmt.Sprint(result.Warnings())
+	}
+
+	const annotation = "radapp.io/recovery-policy=Retain"
+	wait.Until(s.T, "the warning", func() bool { return strings.Contains(setRetain(), annotation) })
+	s.kubectl("annotate", "pv", v.Name, "--overwrite", annotation)
+	if got := setRetain(); strings.Contains(got, annotation) {
+		s.Errorf("the warning outlasts its cause: %s", got)
+	}
+
+	s.remove(extenders)
+	entry := s.entries(1)[0]
+	said := s.radial("recovery", "purge", entry.Name, "--yes")
+	if !entry.PurgeTime.IsZero() || strings.Contains(said, "Purged") {
+		s.Errorf("got the deadline %s and the answer %q, want the volume to stay", entry.PurgeTime, said)
+	}
+	s.wantText(s.kubectl("get", "pv", v.Name), "Retain")
 }
 
 func (s site) testExpiry() {

@@ -104,3 +104,54 @@ metadata:
 spec:
   policyName: radial-volumes
   validationActions: [Deny]
+---
+# A protected volume has the reclaim policy Retain already, so setting it changes nothing, and the volume still expires. This policy
+# answers a write that changes nothing with a warning. It refuses nothing.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: radial-volumes-expiry
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector:
+      matchExpressions:
+        - {key: radapp.io/recovery-record, operator: Exists}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: ["*"]
+        resources: [persistentvolumes]
+        operations: [UPDATE]
+        scope: "*"
+  variables:
+    - name: before
+      expression: dyn(oldObject)
+    - name: after
+      expression: dyn(object)
+    - name: expires
+      expression: >-
+        variables.after.spec.persistentVolumeReclaimPolicy == 'Retain' &&
+        variables.after.metadata.?annotations[?'radapp.io/recovery-policy'].orValue('') in ['Delete', 'Recycle']
+    - name: unchanged
+      expression: >-
+        variables.after.spec == variables.before.spec &&
+        ['labels', 'annotations', 'finalizers'].all(field, variables.after.metadata[?field] == variables.before.metadata[?field])
+  validations:
+    - expression: "!(variables.expires && variables.unchanged)"
+      message: >-
+        Radial has set Retain only for its recovery window. To keep this volume for good, run
+        kubectl annotate pv NAME --overwrite radapp.io/recovery-policy=Retain
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: radial-volumes-expiry
+  labels:
+    app.kubernetes.io/part-of: radial
+spec:
+  policyName: radial-volumes-expiry
+  validationActions: [Warn]

@@ -156,8 +156,9 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		if e.Bytes += v.Bytes; v.Marks.Lost.After(e.DeleteTime) {
 			e.DeleteTime = v.Marks.Lost
 		}
-		e.Volumes = append(e.Volumes,
-			arm.DeletedVolume{Name: v.Name, Cluster: v.cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes})
+		e.Volumes = append(e.Volumes, arm.DeletedVolume{
+			Name: v.Name, Cluster: v.cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes, Retained: !v.Expires(),
+		})
 	}
 	if r == nil {
 		e.CannotUndelete = noRecord

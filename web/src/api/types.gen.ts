@@ -138,6 +138,7 @@ export interface DeletedVolume {
   namespace: string;
   claim: string;
   bytes: number;
+  retained?: boolean;
 }
 
 export interface DeletionOutlook {

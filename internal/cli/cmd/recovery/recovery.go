@@ -252,7 +252,7 @@ func purgeEntries(ctx context.Context, cp *cmdutil.ControlPlane, entries []arm.D
 		if err := cp.Term.Confirm(yes, "Delete "+ui.Printable(strings.Join(lines, ", "))+" for good?"); err != nil {
 			return err
 		}
-		text = "Purged " + strings.Join(lines, ", ") + "."
+		text = describePurge(entries)
 	}
 
 	// Entries with the same storage go together, so all but the last of them are refused at first.
@@ -270,4 +270,28 @@ func purgeEntries(ctx context.Context, cp *cmdutil.ControlPlane, entries []arm.D
 		}
 	}
 	return cp.Term.Show(ui.View{Data: ui.OrEmpty(entries), Text: text, Names: names})
+}
+
+// describePurge says which volumes of some entries a purge has deleted, and which it has only taken off the list.
+func describePurge(entries []arm.DeletedResource) string {
+	var purged, sentences []string
+	for _, e := range entries {
+		deleted := arm.DeletedResource{ResourceID: e.ResourceID, Environment: e.Environment}
+		for _, v := range e.Volumes {
+			if v.Retained {
+				sentences = append(sentences, "Volume "+v.Name+" has left the list, but stays because its own reclaim policy is Retain.")
+				continue
+			}
+			deleted.Volumes = append(deleted.Volumes, v)
+			deleted.Bytes += v.Bytes
+		}
+		if len(deleted.Volumes) > 0 {
+			purged = append(purged, describe(deleted))
+		}
+	}
+
+	if len(purged) > 0 {
+		sentences = slices.Insert(sentences, 0, "Purged "+strings.Join(purged, ", ")+".")
+	}
+	return strings.Join(sentences, " ")
 }
