@@ -21,7 +21,7 @@ var roots = []any{
 	arm.TopologyEvent{}, arm.Explanation{}, arm.Permissions{}, arm.Resource{}, arm.OperationMessage{}, arm.Change{},
 	arm.Provider{}, arm.Stack{}, arm.StackWhatIfResult{}, arm.Cluster{}, arm.Project{}, arm.Service{}, arm.ServiceOperation{},
 	arm.Rollout{}, arm.Catalog{}, arm.ObjectList{}, arm.ObjectYAML{}, arm.PodLog{},
-	arm.PlanList{}, arm.PlanComment{},
+	arm.PlanList{}, arm.PlanComment{}, arm.EnvironmentRecipes{},
 	arm.DriftList{}, arm.DeletedList{}, arm.DeletionOutlook{},
 }
 

@@ -201,10 +201,37 @@ export interface DriftedObject {
   unrepairable?: string;
 }
 
+export interface EffectiveRecipe {
+  name: string;
+  resourceType: string;
+  pack?: string;
+  heldVersion?: string;
+  templateKind: string;
+  templatePath: string;
+  templateVersion?: string;
+  parameters?: Record<string, unknown>;
+  environmentParameters?: string[];
+  plainHttp?: boolean;
+  deletionPolicy?: string;
+  connectionSecrets?: boolean;
+  lockedParameters?: string[];
+  rules?: unknown[];
+  secretParameters?: string[];
+  publicParameters?: string[];
+  outputs?: unknown;
+}
+
 export interface EnvVar {
   name: string;
   value?: string;
   secretKeyRef?: SecretKeyRef;
+}
+
+export interface EnvironmentRecipes {
+  environment: string;
+  recipes: EffectiveRecipe[];
+  packs?: PackReference[];
+  warning?: string;
 }
 
 export interface Error {
@@ -316,6 +343,12 @@ export interface Owner {
   kind: string;
   name: string;
   uid: string;
+}
+
+export interface PackReference {
+  id: string;
+  code?: string;
+  message?: string;
 }
 
 export interface Permissions {

@@ -22,7 +22,7 @@
       <Loaded query={all}>
         {#if pack}
           <h2>Recipes</h2>
-          <RecipeTable recipes={pack.recipes} />
+          <RecipeTable recipes={[...pack.recipes, ...pack.held]} />
           <h2>Environments</h2>
           <Table
             label="Environments"

@@ -42,7 +42,11 @@
   <dd><a href={href({ page: 'types', id: recipe.type })}>{clip(recipe.type)}</a></dd>
   {#if recipe.inPack}
     <dt>Pack</dt>
-    <dd><a href={href({ page: 'packs', id: recipe.source.id })}>{recipe.source.name}</a></dd>
+    <dd>
+      <a href={href({ page: 'packs', id: recipe.source.id })}>{recipe.source.name}</a>{recipe.heldVersion
+        ? ' (held)'
+        : ''}
+    </dd>
   {/if}
   <dt>Environments</dt>
   <dd><EnvironmentLinks environments={recipe.environments} /></dd>

@@ -30,9 +30,9 @@
       const schema = Object.hasOwn(properties, name) ? properties[name]! : {};
       const settings = [
         { where: '', value: entryOf(recipe.parameters, name) },
-        ...recipe.environments.map((e) => ({
-          where: `in ${e.name}`,
-          value: entryOf(entryOf(e.properties.recipeParameters, recipe.type), name),
+        ...recipe.overrides.map(({ environment, parameters }) => ({
+          where: `in ${environment}`,
+          value: entryOf(parameters, name),
         })),
       ];
       return { name, schema, settings: settings.filter(({ value }) => value !== undefined) };

@@ -24,7 +24,7 @@
     </td>
     <td>
       <EnvironmentLinks environments={recipe.environments} />
-      {#if recipe.inPack}<small>from pack {recipe.source.name}</small>{/if}
+      {#if recipe.inPack}<small>from pack {recipe.source.name}{recipe.heldVersion ? ' (held)' : ''}</small>{/if}
     </td>
     <td><code>{clip(recipe.templatePath)}</code><small>{recipe.templateKind} {clip(recipe.templateVersion)}</small></td>
     <td>{topology.snapshots ? usersOf(recipe).length : ''}</td>

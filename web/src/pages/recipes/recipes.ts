@@ -1,6 +1,6 @@
 import { keyOf, nameOf, PLANE, SYSTEM_VERSION, type Client } from '../../api/client.ts';
-import type { TopologyNode } from '../../api/types.gen.ts';
-import { entryOf, exactJson, type JsonObject } from '../../forms/json.ts';
+import type { EffectiveRecipe, EnvironmentRecipes, TopologyNode } from '../../api/types.gen.ts';
+import { exactJson, type JsonObject } from '../../forms/json.ts';
 import { sameId, sortedBy } from '../catalog/ids.ts';
 
 const CORE_VERSION = '2025-08-01-preview';
@@ -15,8 +15,6 @@ export interface Source {
   apiVersion: string;
   properties: {
     recipes?: Record<string, JsonObject>;
-    recipePacks?: string[];
-    recipeParameters?: Record<string, JsonObject>;
   };
 }
 
@@ -36,12 +34,18 @@ export interface Recipe extends Registration {
   type: string;
   source: Source;
   inPack: boolean;
-  /** The environments in which the recipe is available. */
+  /** The environments in which the recipe is in effect. */
   environments: Source[];
+  /** The merged values of the parameters that environments set for the recipe of a pack. */
+  overrides: { environment: string; parameters: JsonObject }[];
+  /** Identifies the earlier version of the pack that an environment uses until a later one is approved. */
+  heldVersion?: string;
 }
 
 export interface Pack extends Source {
   recipes: Recipe[];
+  /** The recipes of earlier versions, once for each environment that holds one. */
+  held: Recipe[];
   environments: Source[];
 }
 
@@ -57,31 +61,54 @@ export async function readRecipes(api: Client, signal: AbortSignal): Promise<Rec
     const all = await api.list<Source>(`${PLANE}/providers/${type}`, { apiVersion, signal });
     return sortedBy(all, ({ name }) => name).map((source) => ({ ...source, apiVersion }));
   };
-  const [withRecipes, withPacks, sources] = await Promise.all([
+  const [withRecipes, withPacks, sources, reports] = await Promise.all([
     list('Applications.Core/environments', SYSTEM_VERSION),
     list('Radius.Core/environments', CORE_VERSION),
     list('Radius.Core/recipePacks', CORE_VERSION),
+    api.list<EnvironmentRecipes>(`${PLANE}/providers/System.Resources/effectiveRecipes`, { signal }),
   ]);
-  const all = [...withRecipes, ...withPacks];
-  const packs = sources.map((source) => {
-    const environments = all.filter((e) => e.properties.recipePacks?.some((id) => sameId(id, source.id)));
-    const recipes = Object.entries(source.properties.recipes ?? {}).map(([type, entry]) => {
-      const registration = { ...entry, templateKind: entry.kind, templatePath: entry.source };
-      // An environment's own recipe replaces that of a pack.
-      const users = environments.filter(
-        (e) => !withRecipes.includes(e) || !entryOf(entryOf(e.properties.recipes, type), 'default'),
-      );
-      return { ...recipeOf(source, type, 'default', registration), inPack: true, environments: users };
-    });
-    return { ...source, recipes, environments };
+  const environments = [...withRecipes, ...withPacks];
+  const packs = new Map(sources.map((source) => [keyOf(source.id), packOf(source)]));
+  const reportOf = new Map(reports.map((report) => [keyOf(report.environment), report]));
+
+  const own: Recipe[] = [];
+  for (const environment of environments) {
+    const report = reportOf.get(keyOf(environment.id));
+    for (const id of new Set(report?.packs?.map(({ id }) => keyOf(id)))) packs.get(id)?.environments.push(environment);
+
+    for (const effective of report?.recipes ?? []) {
+      const { pack, resourceType, name } = effective;
+      if (pack) addUse(packs.get(keyOf(pack)), environment, effective);
+      else own.push({ ...recipeOf(environment, resourceType, name, effective), environments: [environment] });
+    }
+  }
+
+  const ofPacks = [...packs.values()].flatMap((pack) => [...pack.recipes, ...pack.held]);
+  const recipes = sortedBy([...own, ...ofPacks], (r) => `${r.type} ${r.name}`);
+  return { recipes, packs: [...packs.values()], environments };
+}
+
+/** Returns a pack with the recipes of its newest version, and without environments. */
+function packOf(source: Source): Pack {
+  const recipes = Object.entries(source.properties.recipes ?? {}).map(([type, entry]) => {
+    const registration = { ...entry, templateKind: entry.kind, templatePath: entry.source };
+    return { ...recipeOf(source, type, 'default', registration), inPack: true };
   });
-  const own = withRecipes.flatMap((source) =>
-    Object.entries(source.properties.recipes ?? {}).flatMap(([type, named]) =>
-      Object.entries(named).map(([name, registration]) => recipeOf(source, type, name, registration)),
-    ),
-  );
-  const recipes = sortedBy([...own, ...packs.flatMap((pack) => pack.recipes)], (r) => `${r.type} ${r.name}`);
-  return { recipes, packs, environments: all };
+  return { ...source, recipes, held: [], environments: [] };
+}
+
+/** Records that a recipe of a pack is in effect in an environment. A pack that has only just been created is missing. */
+function addUse(pack: Pack | undefined, environment: Source, effective: EffectiveRecipe) {
+  if (pack && effective.heldVersion) {
+    const held = recipeOf(pack, effective.resourceType, effective.name, effective);
+    pack.held.push({ ...held, id: `${held.id}/held${environment.id}`, inPack: true, environments: [environment] });
+    return;
+  }
+
+  const recipe = pack?.recipes.find(({ type }) => sameId(type, effective.resourceType));
+  const entries = (effective.environmentParameters ?? []).map((name) => [name, effective.parameters?.[name]]);
+  recipe?.environments.push(environment);
+  recipe?.overrides.push({ environment: environment.name, parameters: Object.fromEntries(entries) as JsonObject });
 }
 
 /** Removes the parts of a template's address that can hold a credential: its user and its query, except for `ref`. */
@@ -102,7 +129,8 @@ function recipeOf(source: Source, type: string, name: string, registration: unkn
     type,
     source,
     inPack: false,
-    environments: [source],
+    environments: [],
+    overrides: [],
   };
 }
 
