@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,38 +57,18 @@ func decodeUTF16(content []byte, order binary.ByteOrder) []rune {
 	return utf16.Decode(units)
 }
 
-// ParseYAML returns the only document of a YAML text as a template value.
+// ParseYAML returns the first document of a YAML text as a template value.
 func ParseYAML(text string) (any, error) {
 	var document yaml.Node
-	documents := yaml.NewDecoder(strings.NewReader(text))
-	if err := documents.Decode(&document); err != nil && !errors.Is(err, io.EOF) {
+	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
 		return nil, err
 	}
 	if len(document.Content) == 0 {
 		return nil, errors.New("it is empty")
 	}
-	if err := checkNothingFollows(documents); err != nil {
-		return nil, err
-	}
-
 	r := yamlReader{limits: template.DefaultLimits()}
 	v := r.value(document.Content[0], 0)
 	return v, r.err
-}
-
-// checkNothingFollows refuses further documents that have content. A loop over the first alone would remove what they list.
-func checkNothingFollows(documents *yaml.Decoder) error {
-	for {
-		var next yaml.Node
-		switch err := documents.Decode(&next); {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		case len(next.Content) > 0 && next.Content[0].ShortTag() != "!!null":
-			return fmt.Errorf("another document starts in line %d; put each in its own file", next.Line)
-		}
-	}
 }
 
 // yamlReader expands the aliases and merge keys of a document, within the limits of a template.

@@ -15,19 +15,3 @@ func TestYAMLNumbersAreDecimalUnlessTheyHaveAPrefix(t *testing.T) {
 		}
 	}
 }
-
-func TestYAMLAfterTheFirstDocumentIsRefused(t *testing.T) {
-	for text, refused := range map[string]bool{
-		"- a\n---\n- b":                     true,
-		"---\n---\n- b":                     true,
-		"- a\n...\n- b":                     true,
-		"  - a\n- b":                        true,
-		"[a]\n[b]":                          true,
-		"---\n- a\n---\n# Nothing follows.": false,
-		"- a\n...\n":                        false,
-	} {
-		if got, err := ParseYAML(text); (err != nil) != refused {
-			t.Errorf("%q was read as %v, %v; want it refused: %t", text, got, err, refused)
-		}
-	}
-}
