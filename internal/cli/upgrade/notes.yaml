@@ -44,6 +44,22 @@
       text: >-
         A misspelt or misplaced placeholder in Radial's syntax now fails the run instead of being delivered as text. To pass the braces
         on, write `{{"{{"}}`.
+    - topic: all
+      text: >-
+        The [recovery window](guides/recovery.md)'s size limit no longer purges, because that broke announced deadlines. Kept volumes
+        can exceed it, so watch the alert `RadialRecoveryOverLimit`.
+    - topic: approval
+      text: >-
+        `Destructive` also covers ending an environment's `Retain`, shortening its window, and a recipe that leaves retained data.
+    - topic: approval
+      critical: true
+      text: >-
+        Recipes of a held pack got the secrets of connections without `connectionSecrets`. Rotate those that they copied into
+        workloads. Approve waiting changes of packs first, or a held recipe that relies on this may lose the values.
+    - topic: all
+      text: >-
+        Text that was silently skipped is refused: a second document in `radius-gitops-config.yaml` or a chart's `radapp.io/outputs`,
+        and a document without a kind in a container's `base`.
 
 - commit: "6c02c775"
   name: "0.3.0"

@@ -98,7 +98,8 @@ func liveValueOf(g wire.Generated, keys []liveKey) (_ json.RawMessage, found boo
 }
 
 func (k liveKey) refusal() error {
-	return core.Errorf(core.CodeRecipeDeployment, "Radial has no record of this release, and would replace the key %q of its Secret %s/%s with "+
-		"a newly generated value, so it has changed nothing: pass the present value to the chart as a parameter, or save a copy of "+
-		"the Secret and remove the key to get a new value", k.key, k.secret.GetNamespace(), k.secret.GetName())
+	return core.Errorf(core.CodeRecipeDeployment,
+		"Radial has no record of this release, and would replace the key %q of its Secret %s/%s with "+
+			"a newly generated value, so it has changed nothing: pass the present value to the chart as a parameter, or save a copy of "+
+			"the Secret and remove the key to get a new value", k.key, k.secret.GetNamespace(), k.secret.GetName())
 }
