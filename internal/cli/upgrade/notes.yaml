@@ -13,7 +13,7 @@
     - topic: workloads
       text: >-
         Upgrade the chart or run `radial init`, in member clusters too. The controller needs to patch ReplicaSets and the status of
-        Deployments and Jobs, and there are two new admission policies. With Argo CD, add `installation/gitops/argocd.yaml` again.
+        Deployments and Jobs, and there are three new admission policies. With Argo CD, add `installation/gitops/argocd.yaml` again.
     - topic: workloads
       text: >-
         Rollouts [go ahead without the server](guides/outages.md) once the new controller has confirmed a workload's data. A workload that

@@ -266,7 +266,7 @@ func showConnectedGraph(ctx context.Context, w *Walk) error {
 	return nil
 }
 
-// uninstall shows the graph, uninstalls the chart and verifies that only the manually created Secret remains.
+// uninstall shows the graph, uninstalls the chart and verifies that only the manually created Secret and its saved keys remain.
 func uninstall(ctx context.Context, w *Walk) error {
 	if err := showConnectedGraph(ctx, w); err != nil {
 		return err
@@ -285,11 +285,26 @@ func uninstall(ctx context.Context, w *Walk) error {
 		return checkFailed("Secret %s has the keys %v, want only made-by", manualSecret, keys)
 	}
 	w.reportCheck("the manually created Secret %s remains with its made-by key; the Recipe's keys were removed", manualSecret)
+	return w.checkSavedURL(ctx)
+}
+
+// checkSavedURL verifies that the URL which the Recipe has overwritten still exists, in one Secret.
+func (w *Walk) checkSavedURL(ctx context.Context) error {
+	all, err := w.kube.CoreV1().Secrets(w.Namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+
+	saved := slices.DeleteFunc(all.Items, func(s corev1.Secret) bool { return !strings.HasPrefix(s.Name, savedPrefix) })
+	if len(saved) != 1 || string(saved[0].Data["url"]) != w.baseline.manualURL {
+		return checkFailed("found %d Secrets named %s…, want one that has the earlier URL", len(saved), savedPrefix)
+	}
+	w.reportCheck("Secret %s still has the URL of the earlier Redis", saved[0].Name)
 	return nil
 }
 
 // uninstallAndWait runs helm uninstall and waits until the application, its resource group and every object
-// except the manually created Secret are deleted.
+// except the manually created Secret and its saved keys are deleted.
 func (w *Walk) uninstallAndWait(ctx context.Context) error {
 	start := time.Now()
 	if err := w.helm(ctx, "uninstall", Release); err != nil {
@@ -300,7 +315,7 @@ func (w *Walk) uninstallAndWait(ctx context.Context) error {
 		if err != nil {
 			return "", err
 		}
-		left = slices.DeleteFunc(left, func(s string) bool { return s == "Secret "+manualSecret })
+		left = slices.DeleteFunc(left, func(s string) bool { return s == "Secret "+manualSecret || strings.HasPrefix(s, "Secret "+savedPrefix) })
 		app, err := w.application(ctx)
 		if err != nil {
 			return "", err

@@ -25,6 +25,7 @@ const (
 	Release      = "demo"         // the name of the Helm release and of the chart's Deployment
 	Recipe       = "db"           // the Recipe's name in the chart
 	manualSecret = "redis-secret" // the manually created Secret that predates Radial
+	savedPrefix  = manualSecret + "-saved-"
 	Connection   = "CONNECTION_REDIS_URL"
 )
 
@@ -105,7 +106,7 @@ func Steps() []Step {
 		{"Replace the Secret with a connection",
 			"The Deployment declares a connection to Redis, and Radial injects the environment variables in a single rollout.", addConnection},
 		{"View the application graph and uninstall",
-			"The graph shows how the resources are connected. helm uninstall deletes everything that the chart and Radial created.", uninstall},
+			"The graph shows how the resources are connected. helm uninstall deletes the website and its Redis.", uninstall},
 		{"Install the final chart from scratch",
 			"The Recipe and the Deployment are created together. Radial holds the rollout until Redis is ready, so pods start only once.",
 			freshInstall},
