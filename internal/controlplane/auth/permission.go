@@ -224,8 +224,8 @@ func Governs(resourceType string) bool {
 type AddRoute = func(pattern string, methods Methods)
 
 // ToSystem returns an endpoint of the control plane's own types, which requires [armhttp.SystemAPIVersion].
-func (p Permission) ToSystem(h armhttp.Handler) Endpoint {
-	return p.To(func(w http.ResponseWriter, r *armhttp.Request) error {
+func (permission Permission) ToSystem(h armhttp.Handler) Endpoint {
+	return permission.To(func(w http.ResponseWriter, r *armhttp.Request) error {
 		if r.APIVersion != armhttp.SystemAPIVersion {
 			return core.Errorf(core.CodeInvalidAPIVersion,
 				"API version '%s' for type 'System.Resources' is not supported. The supported api-versions are '%s'.",

@@ -225,8 +225,8 @@ func suppliedCredentials(secrets map[string]extension.Secrets, fingerprint strin
 
 // secretsFor returns the secret configuration that the request supplies for the named extension. It never
 // returns the fallback kubeconfig under the empty key.
-func (q *Settings) secretsFor(name string) extension.Secrets {
-	for k, v := range q.Secrets {
+func (s *Settings) secretsFor(name string) extension.Secrets {
+	for k, v := range s.Secrets {
 		if k != "" && strings.EqualFold(k, name) {
 			return v
 		}
