@@ -45,6 +45,19 @@ func TestCommandsShowTheHeldVersionOfAPack(t *testing.T) {
 	}
 }
 
+func TestCheckFailsForAnEnvironmentThatThePreviewLeavesOut(t *testing.T) {
+	s := sharePack(t)
+	s.run(changeSharedPack)
+
+	const check = "recipe what-if default --template-path file:///newest.json --check -e "
+	s.run(check + "default")
+	p := s.start(check + "prod")
+	p.exits(1)
+	if !strings.Contains(p.err.String(), `environment "prod" is left out`) {
+		t.Errorf("the check printed %q, want it to name the environment that holds the pack", p.err)
+	}
+}
+
 func TestRecipesAreListedWithAServerThatLacksTheirRoute(t *testing.T) {
 	s := sharePack(t)
 	server, err := url.Parse(s.url)

@@ -38,6 +38,8 @@ type selectedRecipe struct {
 	environment core.ID
 	// kind is the registered template kind.
 	kind string
+	// held means that the environment holds an earlier version of the pack, so that a change does not reach it.
+	held bool
 }
 
 func (s *recipeSelector) addFlags(f *cmdutil.Factory, c *cobra.Command) {
@@ -151,7 +153,7 @@ func selectRecipe(r recipeset.Registered, in resolve.Resource, environment core.
 			}
 		}
 	}
-	return selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, in, environment, r.Kind}
+	return selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, in, environment, r.Kind, r.HeldVersion != ""}
 }
 
 // inUse returns the recipes that resources use, or all of them if none is used.
@@ -302,7 +304,7 @@ registered.`,
 			v := ui.View{Data: ui.OrEmpty(effects.resources), Text: effects.String(), LineColor: previewColor}
 			err = preview.Show(f.Term, v, effects.resources, previewChanges, exitCode)
 			if check && (err == nil || errors.Is(err, exit.ErrChanges)) {
-				return cmp.Or(effects.risk(), err)
+				return cmp.Or(effects.risk(), effects.recipe.leftOut(), err)
 			}
 			return err
 		}),
@@ -313,6 +315,15 @@ registered.`,
 	addStageFlags(c, &start)
 	c.Flags().BoolVar(&check, "check", false, "fail if a resource would fail, be replaced, withdraw values, or cannot be predicted")
 	return c
+}
+
+// leftOut returns an error if a preview says nothing about the environment in which the recipe was looked up.
+func (r selectedRecipe) leftOut() error {
+	if !r.held {
+		return nil
+	}
+	return fmt.Errorf("environment %q is left out, because it holds an earlier version of the pack: see radial plan list",
+		r.environment.Name())
 }
 
 // risk returns an error unless every resource stays as it is or changes in place, and keeps its connection data.
@@ -376,6 +387,12 @@ func (f changePreview) String() string {
 		where = "every environment with the recipe pack"
 	}
 	ui.Layoutf(&b, "Recipe %q for %s in %s %q\n\n", f.recipe.Name, f.recipe.ResourceType, where, f.recipe.in.Name)
+	if err := f.recipe.leftOut(); err != nil {
+		ui.Layoutf(&b, "Warning: %s\n\n", err.Error())
+		if len(f.resources) == 0 {
+			return b.String() + "No resource elsewhere uses this recipe, so the template was not checked."
+		}
+	}
 	if len(f.resources) == 0 {
 		return b.String() + "No resource uses this recipe, so the template was not checked."
 	}
