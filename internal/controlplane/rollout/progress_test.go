@@ -46,7 +46,7 @@ func TestStageReadsOnlyWhatChangedUntilItEnds(t *testing.T) {
 	stored["1"] = refresh.Progress{State: refresh.ProgressUpdated}
 	step(changefeed.Batch{}, "1")
 
-	// The feed has not told of this failure yet.
+	// The change feed has not delivered this failure yet.
 	stored["0"] = refresh.Progress{State: refresh.ProgressFailed}
 	stored["2"] = refresh.Progress{State: refresh.ProgressUpdated}
 	if stage := step(changeOf(caches[2]), "2012"); len(stage.failures) != 1 || stage.updated != 2 || len(known) != 0 {

@@ -73,7 +73,7 @@ func (s *Session) ID() core.ID {
 	return core.ID{Plane: core.Segment{Type: recipeKind, Name: "local"}}.Resource(workspaceType, s.name)
 }
 
-// IsWorkspace reports whether an output stands for the state of a module.
+// IsWorkspace reports whether an output is the record of a module's state.
 func IsWorkspace(id core.ID) bool { return strings.EqualFold(id.Plane.Type, recipeKind) }
 
 func (s *Session) workspaceOutput() core.Output {
