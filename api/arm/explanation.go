@@ -21,6 +21,8 @@ type Explanation struct {
 	Cloud []Cause `json:"cloud,omitempty"`
 	// Drift lists the changed and deleted objects of the resources in the chain.
 	Drift []Cause `json:"drift,omitempty"`
+	// Abandoned has a cause for each [Abandonment] of the subject, of its members and of what it uses.
+	Abandoned []Cause `json:"abandoned,omitempty"`
 	// Skipped says what could not be examined, and why.
 	Skipped []string `json:"skipped,omitempty"`
 }

@@ -1,0 +1,34 @@
+package arm
+
+import "time"
+
+// AbandonedPath is the path of an [AbandonmentList], as far as the caller may read its resources.
+//
+// POST AbandonedPath/NAME/acknowledge ends one. Its query parameter id names the resource, which the caller must be allowed to write.
+const AbandonedPath = "/planes/radius/local/providers/System.Resources/abandonedData"
+
+// HeaderPredecessor names, in the PUT that creates a resource, the one that its owner has used until now.
+const HeaderPredecessor = "Radial-Predecessor"
+
+// AbandonmentList is the response of [AbandonedPath], with the newest entry first.
+type AbandonmentList struct {
+	Value []Abandonment `json:"value"`
+}
+
+// Abandonment says that a resource, or one of its connections, has moved from existing data to new and empty volumes. It is also in
+// properties.status.abandoned of that resource, until the move is undone or acknowledged.
+type Abandonment struct {
+	// Name identifies this one move, so that its acknowledgement covers no later one.
+	Name       string `json:"name"`
+	ResourceID string `json:"resourceId"`
+	// Application and Environment are set in an [AbandonmentList].
+	Application string `json:"application,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	// Connection is the name of the connection that has moved. It is empty if the resource itself has.
+	Connection string `json:"connection,omitempty"`
+	// From is the id of the resource that had the data, if that is another one.
+	From string    `json:"from,omitempty"`
+	Time time.Time `json:"time"`
+	// Message says what has moved, and how to undo or acknowledge that.
+	Message string `json:"message"`
+}
