@@ -37,6 +37,8 @@ const (
 	CodeDeletionRefused Code = "DeletionRefused"
 	// CodeMoveRefused means that a write would move a resource or a stack without asking for it.
 	CodeMoveRefused Code = "MoveRefused"
+	// CodePaused refuses a change because the store is older than the cluster, or is another one. See [PauseOf].
+	CodePaused Code = "Paused"
 
 	// CodeApprovalRequired means that a request is not accepted until its plan is approved, and CodePlanRejected that the plan
 	// was rejected. CodePlanStale means that a request or an operation would make other changes than its plan has.
@@ -76,7 +78,7 @@ var statuses = map[Code]int{
 	CodeConflict: 409, CodeNameConflict: 409, CodePrecondition: 412, CodeTooLarge: 413, CodeMediaType: 415,
 	CodeUnavailable: 503, CodeCanceled: 409, CodeQuotaExceeded: 409, CodeTooManyRequests: 429, CodeDeletionRefused: 409,
 	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400,
-	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400, CodeMoveRefused: 409,
+	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400, CodeMoveRefused: 409, CodePaused: 409,
 	CodeApprovalRequired: 409, CodePlanRejected: 409, CodePlanStale: 409, CodePlanRefused: 409,
 }
 
@@ -163,3 +165,16 @@ func AsError(err error) *Error {
 
 // IsCode reports whether err is an Error with the code.
 func IsCode(err error, code Code) bool { return err != nil && CodeOf(err) == code }
+
+// PauseOf returns the error with [CodePaused] in err, or nil. Controllers get it as the detail of an outage, so that those of every
+// release go on with the data that their cluster has.
+func PauseOf(err error) *Error {
+	e, ok := errors.AsType[*Error](err)
+	switch {
+	case ok && e.Code == CodePaused:
+		return e
+	case ok && len(e.Details) == 1 && e.Details[0].Code == CodePaused:
+		return &e.Details[0]
+	}
+	return nil
+}

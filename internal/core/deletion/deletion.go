@@ -46,6 +46,7 @@ const (
 	Collected  Keep = "Kubernetes deletes it together with the object that owns it"
 	Integral   Keep = "Azure deletes it only together with its parent"
 	Unproven   Keep = "a run was interrupted while it created a resource of this name, and nothing shows that this is the one"
+	Restored   Keep = "the stack's record was restored from a backup, and another stack may have taken the resource over since"
 )
 
 // OwnedBy returns the way in which an object is kept that has passed to another owner.

@@ -106,15 +106,28 @@ func (b *Broker) Publish(changes []store.Change) {
 		}
 		b.track(c)
 	}
+	b.wakeSubscriptions()
+	b.mu.Unlock()
+	if work {
+		b.Signal()
+	}
+}
+
+// Reset makes every reader of this process read again, as if the store had reported a [store.ChangeReset].
+func (b *Broker) Reset() {
+	b.mu.Lock()
+	b.reset(store.Change{Kind: store.ChangeReset, Seq: b.newest()})
+	b.wakeSubscriptions()
+	b.mu.Unlock()
+	b.Signal()
+}
+
+func (b *Broker) wakeSubscriptions() {
 	if b.changed != nil {
 		close(b.changed)
 		b.changed = nil
 	}
 	b.wakeFiltered()
-	b.mu.Unlock()
-	if work {
-		b.Signal()
-	}
 }
 
 // track records the state of a change's operation, and wakes its waiters if it has finished.
