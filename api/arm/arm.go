@@ -29,13 +29,20 @@ type Put struct {
 	// way are deleted with their last resource.
 	ImplicitParents bool `json:"implicitParents,omitempty"`
 	// Replaces is the UID of the stored owner. A controller sets it when it knows that the owner no longer
-	// exists.
+	// exists. With [NoOwner], it asks for a resource that has none.
 	Replaces string `json:"replaces,omitempty"`
 	// Prune lists the ids in status.replacedOutputs that no workload uses anymore, so that they can be deleted.
 	Prune []string `json:"prune,omitempty"`
 	// Existing takes the place of a recipe's result. It requires manual provisioning.
 	Existing *Existing `json:"existing,omitempty"`
 }
+
+// NoOwner is the value of [Put].Replaces with which an object takes over a detached resource.
+const NoOwner = "none"
+
+// ActionForget removes a resource from the control plane, and deletes nothing that it has created. It is no option of DELETE, because an
+// earlier server would ignore that.
+const ActionForget = "forget"
 
 // Existing is the connection data of something that Radial did not provision. The schema of the resource's type need
 // not declare the names.

@@ -39,7 +39,7 @@ type RecipeSpec struct {
 	Parameters *runtime.RawExtension `json:"parameters,omitempty"`
 	// AllowedNamespaces lists the other namespaces that may connect to this Recipe. "*" allows all.
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
-	// DeletionPolicy is Delete or Retain, which preserves the resource when the Recipe is deleted or requests
+	// DeletionPolicy is Delete, Forget, or Retain, which preserves the resource when the Recipe is deleted or requests
 	// another one. [EffectiveDeletionPolicy] gives the default.
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 	// Values is a JSON object with the public connection data of something that already exists. With Values or
@@ -47,6 +47,9 @@ type RecipeSpec struct {
 	Values *runtime.RawExtension `json:"values,omitempty"`
 	// ValuesFrom adds secret values, which take precedence over Values.
 	ValuesFrom *ValuesSource `json:"valuesFrom,omitempty"`
+	// Continues names a Recipe of the same namespace, whose resource this Recipe takes over when that one is deleted. It can
+	// also be the name or the id of a retained or detached resource.
+	Continues string `json:"continues,omitempty"`
 }
 
 // EffectiveDeletionPolicy returns the policy that an object's spec states, or else the default for its annotations. That is
@@ -88,6 +91,9 @@ type RecipeStatus struct {
 	// Resource is the id of the paired resource. It is set before the resource is created, so check the Ready
 	// condition before using it.
 	Resource string `json:"resource,omitempty"`
+	// ContinuedResource is the id of the resource that the Recipe continues, and Continues the value in the spec that led to it.
+	Continues         string `json:"continues,omitempty"`
+	ContinuedResource string `json:"continuedResource,omitempty"`
 	// Operation is the asynchronous operation in flight.
 	Operation *Operation `json:"operation,omitempty"`
 	// Pairing is the controller's internal record of the resource.
@@ -176,6 +182,8 @@ const (
 	ReasonRecipeNotFound       = "RecipeNotFound"
 	ReasonProvisioningFailed   = "ProvisioningFailed"
 	ReasonNameConflict         = "NameConflict"
+	ReasonWaitingForHandover   = "WaitingForHandover"
+	ReasonPredecessorNotFound  = "PredecessorNotFound"
 	ReasonSecretConflict       = "SecretConflict"
 	ReasonSecretFailed         = "SecretFailed"
 	ReasonValuesUnavailable    = "ValuesUnavailable"

@@ -6,6 +6,10 @@ const (
 	DeletionPolicyRetain = "Retain"
 )
 
+// DeletionPolicyForget is a policy of Recipes only. It works like Retain, but when the Recipe is deleted, its Secret stays and the
+// control plane forgets its resource.
+const DeletionPolicyForget = "Forget"
+
 // Names that control the deletion of resources. docs/concepts/deletion.md describes them.
 const (
 	// AnnotationProtect retains a resource and refuses even a forced deletion. It takes effect as a tag with the value
