@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"slices"
 	"strconv"
 	"sync"
@@ -84,6 +85,7 @@ type feed struct {
 	listen       store.Listener
 	pollInterval time.Duration
 	lease        time.Duration
+	log          *slog.Logger // log may be nil.
 
 	wake   chan struct{} // wake signals that there may be changes to read.
 	notify chan struct{} // notify signals that this process has committed changes.
@@ -104,7 +106,7 @@ func startFeed(ctx context.Context, s *Store, config *pgxpool.Config, o Options)
 	// Notifications need not be durable, because polling makes up for lost ones.
 	feedConfig.ConnConfig.RuntimeParams["synchronous_commit"] = "off"
 	feedConfig.MaxConns = 2
-	f := &feed{s: s, listen: o.Listener, pollInterval: o.PollInterval, lease: o.Lease,
+	f := &feed{s: s, listen: o.Listener, pollInterval: o.PollInterval, lease: o.Lease, log: o.Log,
 		wake: make(chan struct{}, 1), notify: make(chan struct{}, 1)}
 	feedConfig.AfterConnect = func(_ context.Context, conn *pgx.Conn) error {
 		f.ownPIDs.Store(conn.PgConn().PID(), true)
@@ -401,9 +403,12 @@ func seqBefore(xid int64) int64 { return xid*seqsPerXID - 1 }
 func (f *feed) prune(ctx context.Context) {
 	callCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	// If this fails, the next run deletes the rows.
-	_, _ = f.pool.Exec(callCtx, `WITH gone AS (DELETE FROM changes WHERE at < now() - make_interval(secs => $1)
+
+	_, err := f.pool.Exec(callCtx, `WITH gone AS (DELETE FROM changes WHERE at < now() - make_interval(secs => $1)
 			AND xid < $2::text::xid8 RETURNING xid::text::bigint AS xid)
 		UPDATE feed SET pruned = greatest(pruned, (SELECT max(xid) FROM gone)) WHERE EXISTS (SELECT 1 FROM gone)`,
 		changeRetention.Seconds(), strconv.FormatInt(f.next, 10))
+	if err != nil && ctx.Err() == nil && f.log != nil {
+		f.log.Warn("cannot prune the change feed; will retry", "error", err.Error())
+	}
 }
