@@ -4,7 +4,9 @@ package address
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"strings"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/postgres"
+	"github.com/radial-project/radial/internal/store/rows"
 	"github.com/radial-project/radial/internal/store/sqlite"
 )
 
@@ -76,6 +79,44 @@ func (a Address) Open(ctx context.Context, o Options) (store.Store, error) {
 		return postgres.Open(ctx, a.URL, postgres.Options{Listener: o.Listener, Hint: o.Hint, Lease: o.Lease, Log: o.Log})
 	}
 	return sqlite.Open(ctx, a.File, sqlite.Options{Listener: o.Listener, Committed: o.Committed, Log: o.Log})
+}
+
+// OpenReadOnly opens an existing store of this or an earlier release, and changes nothing in it.
+func (a Address) OpenReadOnly(ctx context.Context) (rows.ReadOnly, error) {
+	if a.URL != "" {
+		return postgres.OpenReadOnly(ctx, a.URL)
+	}
+	return sqlite.OpenReadOnly(ctx, a.File)
+}
+
+// Fill opens the store for an import by fill. A SQLite file that it has created is removed if that fails.
+func (a Address) Fill(ctx context.Context, fill func(store.Portable) error) error {
+	created := a.isMissingFile()
+	s, err := a.Open(ctx, Options{})
+	if err != nil {
+		return err
+	}
+
+	err = errors.Join(fill(s), s.Close())
+	if err != nil && created {
+		for _, suffix := range []string{"", "-wal", "-shm", ".lock"} {
+			_ = os.Remove(a.File + suffix)
+		}
+	}
+	return err
+}
+
+// Replace is like [Address.Fill], but sets an existing SQLite file aside, and returns its new path.
+func (a Address) Replace(ctx context.Context, fill func(store.Portable) error) (kept string, _ error) {
+	if a.URL != "" || a.isMissingFile() {
+		return "", a.Fill(ctx, fill)
+	}
+	return sqlite.Replace(ctx, a.File, fill)
+}
+
+func (a Address) isMissingFile() bool {
+	_, err := os.Stat(a.File)
+	return a.File != "" && errors.Is(err, fs.ErrNotExist)
 }
 
 // LockOf returns the open file whose lock keeps other processes out of a store, or nil if the store can be shared. A child

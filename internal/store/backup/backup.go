@@ -91,12 +91,31 @@ func (p Progress) report(done, total int) {
 	}
 }
 
+// Source is the part of [store.Portable] that only reads.
+type Source interface {
+	Export(ctx context.Context, begin func(map[store.Kind]int) error, each func(store.Record) error) error
+	Integrity(ctx context.Context) ([]string, error)
+}
+
+// Destination is the part of [store.Portable] that a backup is restored into.
+type Destination interface {
+	Import(ctx context.Context, next func() (store.Record, error)) error
+}
+
+// versionFor returns the newest format that the release of a store reads, so that a backup is a way back to that release.
+func versionFor(from Source) int {
+	if s, ok := from.(interface{ PredatesOperationKinds() bool }); ok && s.PredatesOperationKinds() {
+		return 1
+	}
+	return version
+}
+
 // Write writes a snapshot of the store. Concurrent writes are neither blocked nor included.
-func Write(ctx context.Context, from store.Portable, to io.Writer, now time.Time, p Progress) (Summary, error) {
+func Write(ctx context.Context, from Source, to io.Writer, now time.Time, p Progress) (Summary, error) {
 	out := gzip.NewWriter(to)
 	w := &writer{sum: sha256.New()}
 	w.to = io.MultiWriter(out, w.sum)
-	s := Summary{Header: Header{Format: format, Version: version, Release: core.Version, Time: now.UTC()}}
+	s := Summary{Header: Header{Format: format, Version: versionFor(from), Release: core.Version, Time: now.UTC()}}
 	done, total := 0, 0
 	err := from.Export(ctx, func(counts map[store.Kind]int) error {
 		s.Records = counts
@@ -140,7 +159,7 @@ func (w *writer) writeLine(v any) error {
 
 // Restore atomically loads a backup into an empty store. It returns Conflict if the store is not empty, and
 // InvalidRequestContent if the file is not a backup, is damaged, or has a newer format.
-func Restore(ctx context.Context, to store.Portable, from io.Reader, p Progress) (Summary, error) {
+func Restore(ctx context.Context, to Destination, from io.Reader, p Progress) (Summary, error) {
 	r, err := newReader(from)
 	if err != nil {
 		return Summary{}, err
@@ -161,21 +180,21 @@ func Restore(ctx context.Context, to store.Portable, from io.Reader, p Progress)
 
 // Verify reads and validates a whole file as Restore would, without storing anything.
 func Verify(ctx context.Context, from io.Reader, p Progress) (Summary, error) {
-	r, err := newReader(from)
-	if err != nil {
-		return Summary{}, err
-	}
-	for err == nil {
-		if err = ctx.Err(); err == nil {
-			if _, err = r.next(); err == nil {
-				p.report(r.done, r.header.Total())
-			}
+	return Restore(ctx, Discard{}, from, p)
+}
+
+// Discard is a destination that keeps nothing.
+type Discard struct{}
+
+// Import implements [Destination].
+func (Discard) Import(_ context.Context, next func() (store.Record, error)) error {
+	for {
+		if _, err := next(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
 		}
 	}
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return Summary{Header: r.header, SHA256: r.digest}, err
 }
 
 type reader struct {

@@ -70,5 +70,4 @@ func (p fakeExport) Export(_ context.Context, begin func(map[store.Kind]int) err
 	}
 	return err
 }
-func (fakeExport) Import(context.Context, func() (store.Record, error)) error { return nil }
-func (fakeExport) Integrity(context.Context) ([]string, error)                { return nil, nil }
+func (fakeExport) Integrity(context.Context) ([]string, error) { return nil, nil }

@@ -23,7 +23,7 @@ const maxProblems = 100
 // Check runs the database's own integrity check and then verifies that the records are consistent: each
 // resource has an existing scope, is sealed with an existing and enabled keyset, and is in progress only if it
 // has an active operation.
-func Check(ctx context.Context, s store.Portable, p Progress) (Report, error) {
+func Check(ctx context.Context, s Source, p Progress) (Report, error) {
 	report := Report{Problems: []string{}}
 	structure, err := s.Integrity(ctx)
 	if err != nil {

@@ -50,7 +50,7 @@ type Options struct {
 	PollInterval time.Duration
 	// Lease is how long a worker's lease lasts. A transaction of a replica that was lost ends within that time.
 	Lease time.Duration
-	// Log, when not nil, receives the reason why a migration waits.
+	// Log, when not nil, receives the reason why a migration waits, or why the feed is not pruned.
 	Log *slog.Logger
 
 	// dial opens the connections for reads and writes. Only tests set it.
@@ -114,8 +114,7 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{clock: o.Clock, databaseClock: shared, hint: o.Hint,
-		location: fmt.Sprintf("PostgreSQL at %s:%d, database %s", config.ConnConfig.Host, config.ConnConfig.Port, config.ConnConfig.Database)}
+	s := &Store{clock: o.Clock, databaseClock: shared, hint: o.Hint, location: locationOf(config)}
 	s.Shared = rows.NewShared(database{s}, dialect, o.Clock)
 	s.accepts = &batcher[*acceptCall]{s: s, callOf: func(a *acceptCall) *call { return &a.call }, write: (*tx).acceptAll}
 	s.ends = &batcher[*endCall]{s: s, callOf: func(e *endCall) *call { return &e.call }, write: (*tx).endAll}
@@ -140,6 +139,10 @@ func Open(ctx context.Context, dsn string, o Options) (_ *Store, err error) {
 	return s, nil
 }
 
+func locationOf(config *pgxpool.Config) string {
+	return fmt.Sprintf("PostgreSQL at %s:%d, database %s", config.ConnConfig.Host, config.ConnConfig.Port, config.ConnConfig.Database)
+}
+
 // beginCall registers a call in progress. It fails if the store is closed.
 func (s *Store) beginCall() error {
 	s.mu.RLock()
@@ -162,7 +165,9 @@ func (s *Store) Close() error {
 	}
 	s.calls.Wait()
 	s.Finished.Clear()
-	s.feed.stop()
+	if s.feed != nil {
+		s.feed.stop()
+	}
 	s.pool.Close()
 	return nil
 }

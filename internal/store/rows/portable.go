@@ -15,12 +15,12 @@ import (
 )
 
 // countRecords counts the records of each kind.
-func countRecords(from Querier) (map[store.Kind]int, error) {
+func countRecords(from Querier, columns columnSet) (map[store.Kind]int, error) {
 	const q = `SELECT (SELECT count(*) FROM versions), (SELECT count(*) FROM manifests), (SELECT count(*) FROM resources),
 		(SELECT count(*) FROM operations), (SELECT count(*) FROM messages), (SELECT count(*) FROM audit),
 		(SELECT count(*) FROM attachments)`
 	n := make([]int, len(store.Kinds))
-	_, err := Row(from, q, nil, &n[0], &n[1], &n[2], &n[3], &n[4], &n[5], &n[6])
+	_, err := Row(from, columns.withAttachments(q), nil, &n[0], &n[1], &n[2], &n[3], &n[4], &n[5], &n[6])
 	counts := map[store.Kind]int{}
 	for i, kind := range store.Kinds {
 		counts[kind] = n[i]
@@ -32,7 +32,7 @@ func countRecords(from Querier) (map[store.Kind]int, error) {
 func (s *Shared) Export(ctx context.Context, begin func(map[store.Kind]int) error, each func(store.Record) error) error {
 	var callerErr error // It is returned unchanged, not as a failure of the store.
 	err := s.db.Snapshot(ctx, func(from Querier) error {
-		counts, err := countRecords(from)
+		counts, err := countRecords(from, s.columns)
 		if err != nil {
 			return err
 		}
@@ -75,8 +75,11 @@ func (s *Shared) exports() []export {
 			return store.Record{Manifest: &store.ManifestRecord{Namespace: namespace, Manifest: json.RawMessage(manifest)}}, err
 		}},
 		{`SELECT ` + ResourceColumns + `, ` + s.sql.EdgesOf + `, ` + s.sql.OutputsOf + ` FROM resources r ORDER BY r.key`, scanResourceRecord},
-		{`SELECT ` + OperationColumns + ` FROM operations o ORDER BY o.` + s.sql.Seq, func(sc Scan) (store.Record, error) {
+		{`SELECT ` + s.columns.ofOperations() + ` FROM operations o ORDER BY o.` + s.sql.Seq, func(sc Scan) (store.Record, error) {
 			o, err := ScanOperation(sc)
+			if s.PredatesOperationKinds() {
+				o.Plan = "" // It was derived from the ID, and those releases refuse a backup with this field.
+			}
 			return store.Record{Operation: &o}, err
 		}},
 		{`SELECT seq, time, text, operation FROM messages ORDER BY operation, seq`, func(sc Scan) (store.Record, error) {
@@ -88,7 +91,7 @@ func (s *Shared) exports() []export {
 			r, err := scanAudit(sc)
 			return store.Record{Audit: &r}, err
 		}},
-		{selectAttachments + ` ORDER BY a.resource_key, a.name`, func(sc Scan) (store.Record, error) {
+		{s.columns.withAttachments(selectAttachments) + ` ORDER BY a.resource_key, a.name`, func(sc Scan) (store.Record, error) {
 			a, err := scanAttachment(sc)
 			return store.Record{Attachment: &a}, err
 		}},
@@ -111,7 +114,7 @@ const importBatch = 250
 // store by name.
 func (d *Dialect) Import(t Tx, name string, next func() (store.Record, error)) error {
 	lock(t, d.Locks.Everything)
-	counts, err := countRecords(t)
+	counts, err := countRecords(t, nil)
 	if err != nil {
 		return err
 	}

@@ -56,6 +56,8 @@ type Shared struct {
 	db    DB
 	sql   *Dialect
 	clock func() time.Time
+	// columns is set only in a [ReadOnly] store.
+	columns columnSet
 	// etagPrefix makes entity tags unique across processes, and etagCount within one.
 	etagPrefix string
 	etagCount  atomic.Int64

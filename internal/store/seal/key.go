@@ -41,7 +41,7 @@ const (
 )
 
 // textKEK is a KEK with one key per line of text. The first key wraps and all keys unwrap. To replace a key,
-// add a line above it, and remove the old line once everything is rewrapped.
+// add a line above it, and keep the old line for earlier backups.
 type textKEK struct {
 	source string
 	read   func(context.Context) (string, error)
@@ -75,7 +75,7 @@ func (t *textKEK) Refresh(ctx context.Context) error {
 		return err
 	}
 	var keys []tink.AEAD
-	for line := range strings.Lines(content) {
+	for line := range strings.Lines(strings.TrimPrefix(content, "\ufeff")) {
 		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}

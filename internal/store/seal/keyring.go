@@ -70,6 +70,15 @@ func (r *keyring) withVersions(ctx context.Context, versions []store.Keyset, kek
 	return next, nil
 }
 
+// CheckKey returns an error if a server could not start with kek on a store that has the keyset k.
+func CheckKey(ctx context.Context, kek KEK, k store.Keyset) error {
+	if isDestroyed(k) || k.State == store.KeysetDisabled {
+		return nil
+	}
+	_, _, err := unwrap(ctx, k, kek)
+	return err
+}
+
 // isDestroyed reports whether the key material of a version has been erased.
 func isDestroyed(k store.Keyset) bool { return len(k.Wrapped) == 0 }
 

@@ -9,8 +9,8 @@ import (
 
 // lockData locks the first byte of the store's file, which SQLite never locks. Where
 // the file system has no such locks, the lock file alone protects the store.
-func lockData(f *os.File) error {
-	err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK, Len: 1})
+func lockData(f *os.File, lockType int16) error {
+	err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: lockType, Len: 1})
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		return lockedError(f.Name(), "another process, under another path")
 	}

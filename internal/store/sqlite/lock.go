@@ -55,7 +55,7 @@ func (l *lock) take(path string) error {
 	if l.data, err = openPrivate(path); err != nil {
 		return core.Errorf(core.CodeUnavailable, "open store: %w; make sure that the file and its directory are writable", err)
 	}
-	if err := lockData(l.data); err != nil {
+	if err := lockData(l.data, syscall.F_WRLCK); err != nil {
 		return err
 	}
 	name := strconv.Itoa(os.Getpid())
@@ -69,6 +69,24 @@ func (l *lock) take(path string) error {
 		return core.Errorf(core.CodeUnavailable, "lock store %s: %w", path, err)
 	}
 	return nil
+}
+
+// share takes the lock together with other readers. It creates and writes no file.
+func (l *lock) share(path string) (err error) {
+	if l.f, err = os.Open(path + ".lock"); err == nil {
+		err = syscall.Flock(int(l.f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+	}
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return lockedError(path, holder(l.f.Name()))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return core.Errorf(core.CodeUnavailable, "lock store %s: %w", path, err)
+	}
+
+	if l.data, err = os.Open(path); err != nil {
+		return core.Errorf(core.CodeUnavailable, "open store: %w", err)
+	}
+	return lockData(l.data, syscall.F_RDLCK)
 }
 
 // resolve follows symbolic links, creating the file that they lead to if necessary.
@@ -109,6 +127,9 @@ func (l *lock) release() (err error) {
 	if l.data != nil {
 		unlockData(l.data)
 		err = l.data.Close()
+	}
+	if l.f == nil {
+		return err
 	}
 	return errors.Join(err, syscall.Flock(int(l.f.Fd()), syscall.LOCK_UN), l.f.Close())
 }
