@@ -1,7 +1,8 @@
-// Package admin serves the encryption keysets and the audit log.
+// Package admin serves the encryption keysets, the audit log and backups.
 package admin
 
 import (
+	"io"
 	"net/http"
 	"strconv"
 	"time"
@@ -11,21 +12,41 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/backup"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
-// API serves the encryption keysets and the audit log.
+// API serves the encryption keysets, the audit log and backups.
 type API struct {
-	Store   store.Audit
+	Store   store.Store
 	Rotator *seal.KeyRotator
 }
 
-// Routes adds the routes of keysets and audit records.
+// Routes adds the routes of keysets, audit records and backups.
 func (s API) Routes(add auth.AddRoute) {
 	govern := auth.AtScope(auth.Govern)
 	add(armhttp.SystemPattern+"/keysets", auth.Methods{"GET": govern.ToSystem(s.listKeysets).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/keysets/rotate", auth.Methods{"POST": govern.ToSystem(s.rotateKeysets)})
 	add(armhttp.SystemPattern+"/auditrecords", auth.Methods{"GET": govern.ToSystem(s.listAudit).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/backup", auth.Methods{"POST": auth.Backup.ToSystem(s.backupHandler())})
+}
+
+// backupHandler streams backups of the store. They take turns, because each occupies a connection that other requests need.
+func (s API) backupHandler() armhttp.Handler {
+	turn := make(chan struct{}, 1)
+	return func(w http.ResponseWriter, r *armhttp.Request) error {
+		select {
+		case turn <- struct{}{}:
+			defer func() { <-turn }()
+		case <-r.Context().Done():
+			return r.Context().Err()
+		}
+
+		return armhttp.WriteDownload(w, "application/gzip", func(body io.Writer) error {
+			_, err := backup.Write(r.Context(), s.Store, body, time.Now(), nil)
+			return err
+		})
+	}
 }
 
 // listKeysets returns the number, state and timestamps of each version of the data keyset, but no key material.

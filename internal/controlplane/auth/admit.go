@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -117,6 +118,11 @@ func (c *Caller) authorize(w http.ResponseWriter, r *armhttp.Request, permission
 		return c.authorizeAgent(r)
 	case byMembership:
 		return nil
+	case byRolesOrBackupAccount:
+		if slices.ContainsFunc(c.authorizer.opts.BackupAccounts, c.Is) {
+			c.AuditDecision(Read, r.URL.Path, true, "the caller is a backup account")
+			return nil
+		}
 	}
 	c.record.Verb, c.record.ID = string(required.Verb), displayID(required.ID)
 	if required.Verb == Administer && required.ID.IsZero() {

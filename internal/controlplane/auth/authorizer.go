@@ -26,6 +26,8 @@ type Options struct {
 	// Root is consulted when the caller's roles do not allow an access. See [ClusterReview].
 	Root  Review
 	Store Store
+	// BackupAccounts may take backups without a role.
+	BackupAccounts []Principal
 	// Audit receives every decision. It must not block.
 	Audit func(audit.Record)
 	// Canonical resolves an alias to the current name of its type, as manifest.Registry does.

@@ -45,6 +45,7 @@ const (
 	authenticated
 	byMembership
 	byCluster
+	byRolesOrBackupAccount
 )
 
 // To returns an endpoint that serves the callers who have the permission.
@@ -87,6 +88,8 @@ var (
 	PlaneAdministration = Permission{requirement: func(*armhttp.Request) (requirement, error) {
 		return requirement{Access: Access{Govern, memberPlane}}, nil
 	}}
+	// Backup is PlaneAdministration, and also allows [Options.BackupAccounts].
+	Backup = Permission{callers: byRolesOrBackupAccount, requirement: PlaneAdministration.requirement}
 	// Stream is AnyRole for a streaming response.
 	Stream = Permission{requirement: AnyRole.requirement, stream: true}
 )

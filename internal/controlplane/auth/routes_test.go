@@ -84,7 +84,7 @@ func routeCases(operation string) []routeCase {
 	add("GET", shopReaders, system+"/recovery/outlook?id="+shop+extenders+"db")
 	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")
-	add("POST", planeOwners, system+"/keysets/rotate")
+	add("POST", planeOwners, system+"/keysets/rotate", system+"/backup")
 	for _, cloud := range arm.Clouds() {
 		credentials := arm.CredentialsPath(cloud)
 		add("GET", planeOwners, credentials)

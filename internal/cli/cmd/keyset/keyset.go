@@ -68,8 +68,8 @@ func keysetKeyCommand(f *cmdutil.Factory) *cobra.Command {
 flag. The key is not stored or sent anywhere.
 
 For a new control plane, use it as the only line. To replace the key of a running server, add it
-above the existing lines. The server rewraps the keysets within a minute, after which you can remove
-the old lines.`,
+above the existing lines. The server rewraps the keysets within a minute. Keep the old lines, because
+earlier backups need them.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			key, err := seal.NewKey(rand.Reader)
 			if err != nil {

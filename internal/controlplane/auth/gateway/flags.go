@@ -46,6 +46,9 @@ type Flags struct {
 	AuditFile   string
 	Aggregate   string
 
+	// BackupAccounts may take backups without a role.
+	BackupAccounts []string
+
 	// AuditMaxSize limits the size of the audit log in the store. Zero means no limit.
 	AuditMaxSize config.Size
 }
@@ -82,6 +85,7 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 		"`principals` with root access, in addition to the cluster's: user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME")
 	flags.StringSliceVar(&f.Controllers, "controllers", nil, "`accounts` that get the role Controller for a cluster in the whole plane, "+
 		"each as CLUSTER=PRINCIPAL, such as local=serviceAccount:radial-system/radial-controller")
+	flags.StringSliceVar(&f.BackupAccounts, "backup-accounts", nil, "`principals` that may back up the store without a role")
 	flags.StringVar(&f.AuditFile, "audit-file", "", "`file` to append the audit log to as JSON lines, in addition to the store")
 	f.AuditMaxSize = audit.DefaultMaxBytes
 	flags.Var(&f.AuditMaxSize, "audit-max-size",
@@ -110,9 +114,11 @@ func (f *Flags) Check(listen string, developerMode, cluster bool) error {
 			return fmt.Errorf("invalid --tls-self-made %q: %w", f.SelfMade, err)
 		}
 	}
-	for _, r := range f.Roots {
-		if _, err := parsePrincipal(r); err != nil {
-			return fmt.Errorf("--roots: %w", err)
+	for flag, names := range map[string][]string{"--roots": f.Roots, "--backup-accounts": f.BackupAccounts} {
+		for _, name := range names {
+			if _, err := parsePrincipal(name); err != nil {
+				return fmt.Errorf("%s: %w", flag, err)
+			}
 		}
 	}
 	if _, err := f.controllers(); err != nil {
@@ -189,8 +195,8 @@ func parsePrincipal(s string) (auth.Principal, error) {
 	return p, fmt.Errorf("%q is not a principal: use user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME", s)
 }
 
-func (f *Flags) roots() (out []auth.Principal) {
-	for _, r := range f.Roots {
+func principals(names []string) (out []auth.Principal) {
+	for _, r := range names {
 		if p, err := parsePrincipal(r); err == nil {
 			out = append(out, p)
 		}

@@ -68,6 +68,7 @@ func (f *Flags) Open(ctx context.Context, d Deps) (_ *Gateway, err error) {
 	if err != nil {
 		return nil, err
 	}
+	out.options.BackupAccounts = principals(f.BackupAccounts)
 	out.options.Assignments = auth.NewAssignments(d.Store, d.Feed, logInvalidOnce(d.Log), controllers...)
 	return out, nil
 }
@@ -156,7 +157,7 @@ func publishConfigMap(ctx context.Context, client kubernetes.Interface, namespac
 
 func (f *Gateway) openAuthentication(ctx context.Context) error {
 	o := auth.AuthenticatorOptions{Audiences: f.flags.Audiences, TokenTTL: f.flags.TokenTTL, Log: f.deps.Log}
-	reviews := []auth.Review{auth.NamedRoots(f.flags.roots())}
+	reviews := []auth.Review{auth.NamedRoots(principals(f.flags.Roots))}
 	if f.deps.Cluster != nil && f.flags.ReviewTokens {
 		cluster, err := kubernetes.NewForConfig(f.deps.Cluster)
 		if err != nil {

@@ -1,0 +1,145 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/backup"
+)
+
+// backupOptions holds the flags of radial server backup.
+type backupOptions struct {
+	store, to string
+	keep      int
+}
+
+func serverBackup(f *cmdutil.Factory) *cobra.Command {
+	var o backupOptions
+	c := &cobra.Command{
+		Use: "backup --to FILE", Short: "Back up a store to a file", Args: cobra.NoArgs,
+		Long: `Write a compressed, checksummed snapshot of the running control plane's store to a file. You must be
+an Owner of the whole installation.
+
+With --store, read that store directly. This changes nothing in it, and the release that last used
+the store can restore the backup.
+
+Sensitive values stay encrypted, and the backup does not contain the server's key. You need both to
+restore, so back up the key too and store it separately.`,
+		Example: `  radial server backup --to radial.backup
+  radial server backup --to /backups --keep 14
+  RADIAL_STORE=postgres://... radial server backup --to - | upload`,
+		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), f) },
+	}
+	storeFlag(c, &o.store)
+	c.Flags().StringVar(&o.to, "to", "", "file to create, directory in which to create radial-TIME.backup, or - for standard output")
+	c.Flags().IntVar(&o.keep, "keep", 0, "number of backups to keep in that directory (default: all)")
+	cmdutil.RequireFlags(c, "to")
+	return c
+}
+
+func (o backupOptions) run(ctx context.Context, f *cmdutil.Factory) error {
+	if o.keep < 0 || (o.keep > 0 && !isDirectory(o.to)) {
+		return exit.Usagef("--keep needs a positive number, and an existing directory in --to")
+	}
+	out := backupResult{File: o.to}
+	if isDirectory(o.to) {
+		out.File = filepath.Join(o.to, time.Now().UTC().Format(nameLayout))
+	}
+
+	write := func(w io.Writer) error {
+		p, stop := countRecords(f.Term, "backing up")
+		defer stop()
+		if o.usesAPI(f) {
+			return out.download(ctx, f, w, p)
+		}
+		return out.export(ctx, f, o.store, w, p)
+	}
+	if o.to == "-" {
+		return write(f.Term.Out)
+	}
+	if err := writeNewFile(out.File, write); err != nil {
+		return err
+	}
+
+	if err := o.deleteOlder(ctx, f, out.File); err != nil {
+		return fmt.Errorf("wrote %s, but cannot delete older backups: %w", out.File, err)
+	}
+	return f.Term.ShowResult(out, "Backed up %s to %s: %s, sha256 %s.", out.Store, out.File, recordSummary(out.Records), out.SHA256)
+}
+
+func (o backupOptions) usesAPI(f *cmdutil.Factory) bool {
+	return o.store == "" && f.Getenv("RADIAL_STORE") == ""
+}
+
+// deleteOlder applies --keep.
+func (o backupOptions) deleteOlder(ctx context.Context, f *cmdutil.Factory, newest string) error {
+	if o.keep == 0 {
+		return nil
+	}
+	return prune(newest, o.keep)
+}
+
+// download copies a backup from the control plane to w, and verifies it on the way.
+func (r *backupResult) download(ctx context.Context, f *cmdutil.Factory, w io.Writer, p backup.Progress) error {
+	cp, err := f.Connect()
+	if err != nil {
+		return err
+	}
+	body, err := cp.API.Backup(ctx)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+
+	stream := &transfer{from: io.TeeReader(body, w)}
+	r.Store = cp.API.URL()
+	r.Summary, err = backup.Verify(ctx, stream, p)
+	if stream.failure != nil {
+		return fmt.Errorf("the backup did not finish: %w; try again", stream.failure)
+	}
+	return err
+}
+
+// transfer remembers why a stream broke, so that a lost connection or a full disk is not reported as a damaged file.
+type transfer struct {
+	from    io.Reader
+	failure error
+}
+
+// Read implements [io.Reader].
+func (t *transfer) Read(b []byte) (int, error) {
+	n, err := t.from.Read(b)
+	if err != nil && !errors.Is(err, io.EOF) {
+		t.failure = err
+	}
+	return n, err
+}
+
+// export writes a backup of a store to w.
+func (r *backupResult) export(ctx context.Context, f *cmdutil.Factory, storeName string, w io.Writer, p backup.Progress) error {
+	a, err := storeAddress(f, storeName)
+	if err != nil {
+		return err
+	}
+	from, err := a.OpenReadOnly(ctx)
+	if errors.Is(err, store.ErrLocked) {
+		f.Term.PrintLine("To back up a running control plane, leave out --store and RADIAL_STORE.")
+	}
+	if err != nil {
+		return err
+	}
+	defer from.Close() // Nothing was written, so the error can be ignored.
+
+	r.Store = a.String()
+	r.Summary, err = backup.Write(ctx, from, w, time.Now(), p)
+	return err
+}

@@ -1,0 +1,35 @@
+package client
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+const backupPath = "/planes/radius/local/providers/System.Resources/backup"
+
+// Backup returns a stream with a backup of the store, which the caller must close. Only ctx limits its duration.
+func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.requestURL(backupPath, versionQuery(apiVersionUCP)), nil)
+	if err != nil {
+		return nil, core.Errorf(core.CodeBadRequest, "invalid request for a backup: %w", err)
+	}
+	resp, err := c.send(r)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp.Body, nil
+	}
+
+	defer resp.Body.Close()
+	switch resp.StatusCode {
+	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed:
+		return nil, core.Errorf(core.CodeNotFound, "the server at %s makes no backups (%s): for version 0.4.0 or earlier, "+
+			"pass --store, or follow docs/operate/upgrade.md", c.URL(), resp.Status)
+	}
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)) // The status is enough for an error.
+	return nil, c.responseError(resp, body)
+}
