@@ -33,6 +33,7 @@ type options struct {
 	storeAddress       address.Address // This is the parsed form of store.
 	storeLock          *os.File        // This is set when the store is open; see address.LockOf.
 	key                keyOptions
+	retainClaims       []string
 	kubeconfig         string
 	cluster            string
 	members            []string
@@ -110,6 +111,8 @@ serves only the API, and --api=false runs only the workers and the health endpoi
 		},
 	}
 	c.addFlags(cmd.Flags())
+	cmd.AddCommand(newPrintKeyCommand())
+	cmd.CompletionOptions.DisableDefaultCmd = true
 	return cmd
 }
 
@@ -122,6 +125,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.store, "store", "radial.db",
 		"`location` of the store: a file or sqlite:FILE (created if missing), or postgres://… for multiple replicas")
 	c.key.addFlags(f)
+	f.StringSliceVar(&c.retainClaims, "retain-claims", nil,
+		"`claims` of the store and its backups, each as NAMESPACE/NAME, whose volumes get the reclaim policy Retain")
 	f.StringVar(&c.kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster that recipes run against; in a pod, defaults to "+
 		"the pod's cluster; without a cluster, recipes that create Kubernetes objects fail")
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "`name` of that cluster in resource IDs")

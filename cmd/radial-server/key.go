@@ -2,9 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/rest"
 
@@ -18,12 +23,13 @@ import (
 
 // keyOptions configures the key that wraps the data keysets, and their rotation.
 type keyOptions struct {
-	file   string
-	uri    string
-	former []string
-	maxAge time.Duration
-	grace  time.Duration
-	rate   int
+	file       string
+	uri        string
+	former     []string
+	formerFile string
+	maxAge     time.Duration
+	grace      time.Duration
+	rate       int
 }
 
 func (k *keyOptions) addFlags(f *pflag.FlagSet) {
@@ -32,6 +38,7 @@ func (k *keyOptions) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&k.uri, "key", "",
 		"`URI` of that key, instead of --key-file: file:///path, secret://namespace/name/key or kms+unix:///path/of/plugin.sock")
 	f.StringSliceVar(&k.former, "former-key", nil, "`URI` of a previous key that --key replaces; its keysets are rewrapped")
+	f.StringVar(&k.formerFile, "former-key-file", "", "`file` that was --key-file before, and is used like --former-key if it exists")
 	f.DurationVar(&k.maxAge, "keyset-max-age", seal.DefaultMaxAge, "age at which the data keyset is rotated; -1s disables automatic rotation")
 	f.DurationVar(&k.grace, "keyset-grace", seal.DefaultGrace,
 		"how long to retain an unused data keyset before destroying it")
@@ -74,6 +81,50 @@ func (k *keyOptions) open(ctx context.Context, kubeconfigFile string) (seal.KEK,
 		}
 		return config, err
 	}})
+}
+
+// withFormerFile adds the key of --former-key-file, so that a server which has generated its key still starts when it is given another.
+func (k *keyOptions) withFormerFile(ctx context.Context, current seal.KEK, log *slog.Logger) seal.KEK {
+	_, former, err := readKeyFile(ctx, k.formerFile)
+	if err != nil {
+		if !errors.Is(err, fs.ErrNotExist) {
+			log.Warn("ignoring --former-key-file", "error", err.Error())
+		}
+		return current
+	}
+
+	probe, err := former.Wrap(ctx, nil, nil)
+	if err == nil {
+		_, _, err = current.Unwrap(ctx, probe, nil)
+	}
+	if err != nil {
+		log.Warn("earlier backups need a former key: print it with radial-server print-key, and add it to the keys as a further line",
+			"former", k.formerFile, "keys", current.Source())
+	}
+	return seal.WithFormer(current, former)
+}
+
+// readKeyFile reads a key file once, and returns its text and its keys.
+func readKeyFile(ctx context.Context, path string) (string, seal.KEK, error) {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return "", nil, err
+	}
+	key, err := seal.NewTextKEK(ctx, path, func(context.Context) (string, error) { return string(content), nil })
+	return string(content), key, err
+}
+
+func newPrintKeyCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "print-key FILE", Short: "Print a key file, for kubectl exec in an image without a shell", Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			text, _, err := readKeyFile(c.Context(), args[0])
+			if err == nil {
+				_, err = fmt.Fprint(c.OutOrStdout(), text)
+			}
+			return err
+		},
+	}
 }
 
 func (k *keyOptions) rotationOptions() server.KeyOptions {

@@ -78,7 +78,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 		p.c.cloudProvider = p.installation.Settings.Provider
 	}
 	ctrllog.SetLogger(logr.FromSlogHandler(librarylog.Handler(log)))
-	for _, step := range []func(context.Context) error{p.listen, p.openStore, p.openGateway, p.openServer, p.serve} {
+	for _, step := range []func(context.Context) error{p.listen, p.retainVolumes, p.openStore, p.openGateway, p.openServer, p.serve} {
 		if err = step(ctx); err != nil {
 			break
 		}
@@ -129,6 +129,7 @@ func (p *components) openStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	key = p.c.key.withFormerFile(ctx, key, p.log)
 	if p.sealer, err = awaitStore(ctx, p.startup, func() (*seal.Sealer, error) { return seal.Open(ctx, observed, key) }); err != nil {
 		return err
 	}

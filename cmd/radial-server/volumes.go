@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/kubeconfig"
+	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/runtime/task"
+)
+
+// retainVolumes makes the volumes of --retain-claims outlive their claims. It works in the background, because a claim may come later.
+func (p *components) retainVolumes(ctx context.Context) error {
+	if len(p.c.retainClaims) == 0 {
+		return nil
+	}
+	config, err := kubeconfig.Load(p.c.kubeconfig)
+	if err != nil {
+		return fmt.Errorf("--retain-claims needs a cluster: %w", err)
+	}
+	cluster, err := dynamic.NewForConfig(config)
+	if err != nil {
+		return err
+	}
+
+	var running task.Group
+	ctx, stop := context.WithCancel(ctx)
+	p.onExit(func() {
+		stop()
+		running.Wait()
+	})
+
+	for _, claim := range p.c.retainClaims {
+		namespace, name, _ := strings.Cut(claim, "/")
+		if namespace == "" || name == "" {
+			return fmt.Errorf("--retain-claims: %q is not NAMESPACE/NAME", claim)
+		}
+		running.Essential(func() { p.retainVolume(ctx, cluster, types.NamespacedName{Namespace: namespace, Name: name}) })
+	}
+	return nil
+}
+
+func (p *components) retainVolume(ctx context.Context, cluster dynamic.Interface, claim types.NamespacedName) {
+	backoff := core.Backoff{Initial: time.Second, Max: 5 * time.Minute}
+	for retry := 0; ; retry++ {
+		err := reclaim.RetainForInstallation(ctx, cluster, claim)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+
+		p.log.Warn("cannot make a volume outlive its claim; will retry", "claim", claim.String(), "error", err.Error())
+		if core.Sleep(ctx, backoff.Delay(retry)) != nil {
+			return
+		}
+	}
+}
