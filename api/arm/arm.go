@@ -31,6 +31,8 @@ type Put struct {
 	// Replaces is the UID of the stored owner. A controller sets it when it knows that the owner no longer
 	// exists. With [NoOwner], it asks for a resource that has none.
 	Replaces string `json:"replaces,omitempty"`
+	// Undelete gives a new resource of a Recipe the data that its id last had, if that is still in the recovery window.
+	Undelete bool `json:"undelete,omitempty"`
 	// Prune lists the ids in status.replacedOutputs that no workload uses anymore, so that they can be deleted.
 	Prune []string `json:"prune,omitempty"`
 	// Existing takes the place of a recipe's result. It requires manual provisioning.

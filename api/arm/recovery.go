@@ -33,7 +33,9 @@ type DeletedResource struct {
 	Environment string `json:"environment,omitempty"`
 	Owner       *Owner `json:"owner,omitempty"`
 	// Recipe is the template, module or chart that last ran with the data.
-	Recipe     string    `json:"recipe,omitempty"`
+	Recipe string `json:"recipe,omitempty"`
+	// CreateTime is when the oldest of the volumes was created, and DeleteTime when the last one lost its claim.
+	CreateTime time.Time `json:"createTime,omitzero"`
 	DeleteTime time.Time `json:"deleteTime"`
 	// PurgeTime is when the first of the volumes expires. It is absent if they stay until somebody purges them.
 	PurgeTime time.Time       `json:"purgeTime,omitzero"`
@@ -41,6 +43,8 @@ type DeletedResource struct {
 	Volumes   []DeletedVolume `json:"volumes"`
 	// Exists reports that a resource has the id now. Its volumes enter the recovery window if the entry's replace them.
 	Exists bool `json:"exists,omitempty"`
+	// RecordLost reports that only the volumes are left. The entry cannot be undeleted, and its environment is not known.
+	RecordLost bool `json:"recordLost,omitempty"`
 	// CannotUndelete says why the caller cannot bring the entry back, if that is so.
 	CannotUndelete string `json:"cannotUndelete,omitempty"`
 }
@@ -78,6 +82,8 @@ type DeletionOutlook struct {
 type ObjectOutlook struct {
 	ID   string `json:"id"`
 	Undo *Undo  `json:"undo,omitempty"`
+	// RetainedVolume names the volume of a claim if its own reclaim policy is Retain, so that no purge deletes it.
+	RetainedVolume string `json:"retainedVolume,omitempty"`
 }
 
 // RecoverySettings describes the recovery window of the environments that the caller may read.

@@ -35,6 +35,8 @@ const (
 	CodeTooManyRequests Code = "TooManyRequests"
 	// CodeDeletionRefused means that a resource is protected or has the deletion policy Retain.
 	CodeDeletionRefused Code = "DeletionRefused"
+	// CodeUndeletionRefused fails an operation that needs data from the recovery window, and cannot bring it back.
+	CodeUndeletionRefused Code = "UndeletionRefused"
 	// CodeMoveRefused means that a write would move a resource or a stack without asking for it.
 	CodeMoveRefused Code = "MoveRefused"
 	// CodePaused refuses a change because the store is older than the cluster, or is another one. See [PauseOf].
@@ -79,7 +81,7 @@ var statuses = map[Code]int{
 	CodeUnavailable: 503, CodeCanceled: 409, CodeQuotaExceeded: 409, CodeTooManyRequests: 429, CodeDeletionRefused: 409,
 	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400,
 	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400, CodeMoveRefused: 409, CodePaused: 409,
-	CodeApprovalRequired: 409, CodePlanRejected: 409, CodePlanStale: 409, CodePlanRefused: 409,
+	CodeApprovalRequired: 409, CodePlanRejected: 409, CodePlanStale: 409, CodePlanRefused: 409, CodeUndeletionRefused: 409,
 }
 
 // Status returns the HTTP status for the code, which defaults to 500.
