@@ -131,6 +131,8 @@ type Rollout struct {
 	Skipped  int              `json:"skipped"`
 	Total    int              `json:"total"`
 	Failures []RolloutFailure `json:"failures,omitempty"`
+	// RequestID is that of the [Receipt] of the last request with a key that started, paused, resumed or undid the rollout.
+	RequestID string `json:"requestId,omitempty"`
 }
 
 // RolloutFailure is a resource that failed in a rollout. ID is empty if the caller may not read it.

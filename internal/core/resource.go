@@ -44,6 +44,8 @@ type SystemData struct {
 	LastModifiedBy     string    `json:"lastModifiedBy,omitempty"`
 	LastModifiedByType string    `json:"lastModifiedByType,omitempty"`
 	LastModifiedAt     time.Time `json:"lastModifiedAt,omitzero"`
+	// RequestID identifies the last write, if its client gave it a key. It is stored, but neither shown nor exported.
+	RequestID string `json:"-"`
 }
 
 // Resource is a stored resource. Sensitive values in Properties and Secrets are already sealed.

@@ -22,6 +22,7 @@ var roots = []any{
 	arm.Provider{}, arm.Stack{}, arm.StackWhatIfResult{}, arm.Cluster{}, arm.Project{}, arm.Service{}, arm.ServiceOperation{},
 	arm.Rollout{}, arm.Catalog{}, arm.ObjectList{}, arm.ObjectYAML{}, arm.PodLog{},
 	arm.PlanList{}, arm.PlanComment{}, arm.EnvironmentRecipes{},
+	arm.SignInOptions{}, arm.SignInStart{}, arm.SignInGrant{}, arm.SignInTokens{},
 	arm.DriftList{}, arm.DeletedList{}, arm.DeletionOutlook{},
 }
 

@@ -34,6 +34,8 @@ var ReturningOperation = ` RETURNING ` + strings.ReplaceAll(OperationColumns, "o
 type systemColumn struct {
 	core.SystemData
 	Tenant string `json:"tenant,omitempty"`
+	// Request holds the RequestID, which the JSON of system data omits.
+	Request string `json:"request,omitempty"`
 }
 
 // parseSystemColumn decodes the system_data column. It avoids reflection, because every row of a list has one.
@@ -65,6 +67,8 @@ func parseSystemColumn(text string) (systemColumn, error) {
 			c.LastModifiedAt = readTime()
 		case "tenant":
 			c.Tenant = r.Text()
+		case "request":
+			c.Request = r.Text()
 		default:
 			r.GiveUp()
 		}
@@ -104,6 +108,7 @@ func (w *Resource) Resource() (core.Resource, error) {
 		return core.Resource{}, fmt.Errorf("decode resource %s: %w", w.id, err)
 	}
 	w.r.SystemData, w.r.Tenant = system.SystemData, system.Tenant
+	w.r.SystemData.RequestID = system.Request
 	return w.r, nil
 }
 

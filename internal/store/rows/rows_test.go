@@ -12,7 +12,7 @@ func TestSystemColumnIsReadAsItWasWritten(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)
 	want := systemColumn{core.SystemData{CreatedBy: `<a> "ü"`, CreatedByType: "User", CreatedAt: now, LastModifiedBy: "b",
-		LastModifiedByType: "Application", LastModifiedAt: now.Add(time.Hour)}, "shop"}
+		LastModifiedByType: "Application", LastModifiedAt: now.Add(time.Hour)}, "shop", "request"}
 	raw, err := json.Marshal(want)
 	if err != nil {
 		t.Fatal(err)

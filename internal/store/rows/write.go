@@ -37,7 +37,7 @@ const (
 func ResourceValues(r core.Resource) ([]any, error) {
 	tags, err1 := ToJSON(r.Tags, len(r.Tags) == 0)
 	secrets, err2 := ToJSON(r.Secrets, len(r.Secrets) == 0)
-	sys, err3 := json.Marshal(systemColumn{r.SystemData, r.Tenant})
+	sys, err3 := json.Marshal(systemColumn{r.SystemData, r.Tenant, r.SystemData.RequestID})
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return nil, core.Errorf(core.CodeInternal, "write %s: %w", r.ID, err)
 	}
