@@ -28,7 +28,7 @@ func Program(tb testing.TB, name string) string {
 func FindProgram(name string) (string, error) {
 	dir := os.Getenv("RADIAL_BIN")
 	if dir == "" {
-		root, err := repositoryRoot()
+		root, err := RepositoryRoot()
 		if err != nil {
 			return "", err
 		}
@@ -41,8 +41,8 @@ func FindProgram(name string) (string, error) {
 	return path, nil
 }
 
-// repositoryRoot returns the nearest directory at or above the working directory that contains go.mod.
-func repositoryRoot() (string, error) {
+// RepositoryRoot returns the nearest directory at or above the working directory that contains go.mod.
+func RepositoryRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err
