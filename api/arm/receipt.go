@@ -14,8 +14,8 @@ type Receipt struct {
 	// RequestID is the server's id for the caller's request key.
 	RequestID string `json:"requestId"`
 	// Arrived means that the request has started Operation, or is the last write of the resource in the query parameter id.
-	Arrived   bool   `json:"arrived"`
-	Operation string `json:"operation,omitempty"`
+	Arrived   bool       `json:"arrived"`
+	Operation *Operation `json:"operation,omitempty"`
 	// ModifiedAt is when another request last wrote that resource. It is zero unless the caller may read the resource.
 	ModifiedAt time.Time `json:"modifiedAt,omitzero"`
 	// Time is that of the server's clock.
