@@ -210,6 +210,34 @@ var volumeRules = map[string]func(storage){
 		s.deleteClaim("late")
 		s.awaitVolume(volumeName(claim), corev1.VolumeReleased)
 	},
+	"two volumes share a directory that is named after their claim": func(s storage) {
+		byClaim := func(spec *claimSpec) { spec.StorageClassName = new("devcluster-by-claim") }
+		s.createClaim("again", byClaim)
+		old := s.awaitBound("again", "1Gi")
+		file := filepath.Join(s.dir, namespace+"_again", "file")
+		must(s.T, os.WriteFile(file, nil, 0o600))
+		s.patchVolume(old, `{"persistentVolumeReclaimPolicy":"Retain"}`)
+		s.deleteClaim("again")
+		eventually(s.T, "the claim to be gone", func() error {
+			if _, err := s.claims.Get(s.Context(), "again", metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+				return errors.Join(err, errors.New("it exists"))
+			}
+			return nil
+		})
+
+		s.createClaim("again", byClaim)
+		volume, err := s.volumes.Get(s.Context(), s.awaitBound("again", "1Gi"), metav1.GetOptions{})
+		must(s.T, err)
+		if volume.Name == old || volume.Spec.Local.Path != filepath.Dir(file) {
+			s.Errorf("got the volume %s at %s, want a new one at %s", volume.Name, volume.Spec.Local.Path, filepath.Dir(file))
+		}
+
+		s.patchVolume(old, `{"persistentVolumeReclaimPolicy":"Delete"}`)
+		s.awaitVolume(old, deleted)
+		if _, err := os.Stat(file); !errors.Is(err, os.ErrNotExist) {
+			s.Errorf("got %v for the shared file, want it to be deleted with the old volume", err)
+		}
+	},
 	"a claim grows": func(s storage) {
 		name := s.createWithData("growing")
 		_, err := s.claims.Patch(s.Context(), "growing", types.MergePatchType,

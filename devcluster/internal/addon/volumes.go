@@ -5,11 +5,14 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
@@ -22,31 +25,47 @@ const (
 	storageClass = "devcluster"
 	provisioner  = "devcluster.radapp.io/local"
 
+	// byClaimClass names each directory after its claim, as minikube's class does. A claim that is created again then gets
+	// a new volume with the directory of the old one.
+	byClaimClass    = "devcluster-by-claim"
+	namingParameter = "directoryName"
+	namingByClaim   = "claim"
+
 	defaultClassAnnotation     = "storageclass.kubernetes.io/is-default-class"
 	betaDefaultClassAnnotation = "storageclass.beta.kubernetes.io/is-default-class"
 	provisionedByAnnotation    = "pv.kubernetes.io/provisioned-by"
 )
 
-// CreateStorageClass creates the StorageClass if it is missing. It becomes the default unless the cluster has one.
-func CreateStorageClass(ctx context.Context, client kubernetes.Interface) error {
+// CreateStorageClasses creates the StorageClasses that are missing. The ordinary one becomes the default unless the cluster has one.
+func CreateStorageClasses(ctx context.Context, client kubernetes.Interface) error {
 	classes := client.StorageV1().StorageClasses()
 	existing, err := classes.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
 	}
-	// The class binds immediately. With WaitForFirstConsumer the scheduler would add a second to the start of each pod.
-	class := &storagev1.StorageClass{Provisioner: provisioner, AllowVolumeExpansion: new(true), ObjectMeta: metav1.ObjectMeta{
-		Name: storageClass, Annotations: map[string]string{defaultClassAnnotation: "true"}}}
-	for _, c := range existing.Items {
-		if c.Name == storageClass {
-			return nil
-		}
-		if c.Annotations[defaultClassAnnotation] == "true" || c.Annotations[betaDefaultClassAnnotation] == "true" {
-			class.Annotations = nil
+
+	ordinary := newClass(storageClass)
+	if !slices.ContainsFunc(existing.Items, isDefault) {
+		ordinary.Annotations = map[string]string{defaultClassAnnotation: "true"}
+	}
+	byClaim := newClass(byClaimClass)
+	byClaim.Parameters = map[string]string{namingParameter: namingByClaim}
+
+	for _, class := range []*storagev1.StorageClass{ordinary, byClaim} {
+		if _, err := classes.Create(ctx, class, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+			return err
 		}
 	}
-	_, err = classes.Create(ctx, class, metav1.CreateOptions{})
-	return err
+	return nil
+}
+
+// newClass returns a class that binds immediately. With WaitForFirstConsumer the scheduler would add a second to the start of each pod.
+func newClass(name string) *storagev1.StorageClass {
+	return &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Provisioner: provisioner, AllowVolumeExpansion: new(true)}
+}
+
+func isDefault(class storagev1.StorageClass) bool {
+	return class.Annotations[defaultClassAnnotation] == "true" || class.Annotations[betaDefaultClassAnnotation] == "true"
 }
 
 // ServeVolumes provisions, expands and deletes the volumes of every class that names this provisioner, until ctx ends.
@@ -85,6 +104,9 @@ func (d directories) Provision(
 	_ context.Context, o controller.ProvisionOptions,
 ) (*corev1.PersistentVolume, controller.ProvisioningState, error) {
 	claim, path := o.PVC.Spec, filepath.Join(string(d), o.PVName)
+	if o.StorageClass.Parameters[namingParameter] == namingByClaim {
+		path = filepath.Join(string(d), o.PVC.Namespace+"_"+o.PVC.Name)
+	}
 	if claim.Selector != nil || claim.DataSourceRef != nil {
 		return nil, controller.ProvisioningFinished, errors.New("only empty volumes can be provisioned: remove the selector or the data source")
 	}
@@ -111,7 +133,11 @@ func (d directories) Provision(
 	}, controller.ProvisioningFinished, nil
 }
 
-// Delete removes the directory of a volume. The path comes from the volume's name, so nothing else can be removed.
+// Delete removes the directory of a volume. It takes only a name from the volume, so nothing outside d can be removed.
 func (d directories) Delete(_ context.Context, volume *corev1.PersistentVolume) error {
-	return os.RemoveAll(filepath.Join(string(d), volume.Name))
+	name := volume.Name
+	if local := volume.Spec.Local; local != nil && strings.Contains(filepath.Base(local.Path), "_") {
+		name = filepath.Base(local.Path) // It is named after a claim: a volume's name has no underscore.
+	}
+	return os.RemoveAll(filepath.Join(string(d), name))
 }

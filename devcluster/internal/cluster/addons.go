@@ -15,14 +15,14 @@ import (
 	"github.com/radial-project/radial/devcluster/internal/realnode"
 )
 
-// startAddons creates the default StorageClass and starts its provisioner, and starts DNS for a real node. Only a
+// startAddons creates the StorageClasses and starts their provisioner, and starts DNS for a real node. Only a
 // failure of DNS is not fatal: many pods need no names, but clients decide once whether the cluster has volumes.
 func (r *runner) startAddons(ctx context.Context) (stop func(), err error) {
 	if r.opts.NoController { // No claim would be bound, and a real node needs the controller manager.
 		return func() {}, nil
 	}
-	if err := addon.CreateStorageClass(ctx, r.client); err != nil {
-		return nil, fmt.Errorf("create the default StorageClass: %w", err)
+	if err := addon.CreateStorageClasses(ctx, r.client); err != nil {
+		return nil, fmt.Errorf("create the StorageClasses: %w", err)
 	}
 	log, err := os.Create(filepath.Join(r.dir.Logs(), "volumes.log"))
 	if err != nil {

@@ -24,7 +24,6 @@ volumePluginDir: {{.Data}}/volume-plugins
 imageGCHighThresholdPercent: 99
 imageGCLowThresholdPercent: 98
 evictionHard: {memory.available: 100Mi, nodefs.available: 2%, imagefs.available: 2%}
-localStorageCapacityIsolation: false
 # Otherwise the kubelet would leave a KUBE-FIREWALL chain behind.
 makeIPTablesUtilChains: false
 nodeStatusUpdateFrequency: 5s
