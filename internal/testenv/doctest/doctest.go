@@ -1,5 +1,5 @@
 // Package doctest keeps the generated parts of the reference pages equal to the code. A test that uses it fails for a
-// stale page, and rewrites the page if it is run with -update.
+// stale page, and rewrites the page if it is run with -update. It also reads the commands that a page prints.
 package doctest
 
 import (

@@ -37,38 +37,14 @@ var (
 	FluxTool    = Tool{"Flux", "flux/kustomize-controller", "`make test-flux`"}
 )
 
-// isolatedVariable is set in the process that [Isolated] starts.
-const isolatedVariable = "RADIAL_TEST_ISOLATED"
-
-// Isolated reports whether the process has a network with nothing but loopback. If not, it runs the top-level test t in
-// a new process that has, and the caller must return. It skips the test if the tool or the namespace is unavailable.
+// Isolated is [proctest.Isolate] for a test that is skipped if the tool is not installed.
 func Isolated(t *testing.T, tool Tool) bool {
 	t.Helper()
-	if os.Getenv(isolatedVariable) != "" {
-		return true
-	}
 	tier.RequireSlow(t, tool.name)
 	if _, err := proctest.FindProgram(tool.program); err != nil {
 		t.Skipf("%s is not installed: run %s", tool.name, tool.install)
 	}
-	isolate := func(args ...string) *exec.Cmd {
-		return exec.Command("unshare", append([]string{"--net", "sh", "-c", `ip link set dev lo up && exec "$@"`, "sh"}, args...)...)
-	}
-	if out, err := isolate("true").CombinedOutput(); err != nil {
-		t.Skipf("%s needs a network namespace, and so root on Linux, util-linux and iproute2: %v: %s", tool.name, err, out)
-	}
-	cmd := isolate(os.Args[0], "-test.run=^"+t.Name()+"$", fmt.Sprint("-test.v=", testing.Verbose()), "-test.timeout=15m")
-	cmd.Env = append(os.Environ(), isolatedVariable+"=1")
-	log := filepath.Join(t.TempDir(), "log")
-	child, err := proctest.Start(cmd, log)
-	must(t, err)
-	state := child.Wait()
-	out, err := os.ReadFile(log)
-	must(t, err)
-	if t.Logf("%s", out); !state.Success() {
-		t.Errorf("the test's process ended with %s", state)
-	}
-	return false
+	return proctest.Isolate(t, 15*time.Minute)
 }
 
 // host is a cluster in which a tool runs.
@@ -80,7 +56,7 @@ type host struct {
 
 func newHost(t *testing.T, c *clustertest.Cluster) host {
 	t.Helper()
-	if os.Getenv(isolatedVariable) == "" {
+	if !proctest.IsIsolated() {
 		t.Fatal("the test must call gitopstest.Isolated first")
 	}
 	kube, err := client.New(c.Config, client.Options{})
