@@ -7,10 +7,38 @@ image:
   # Tag of the images. Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
+  # Names of Secrets with logins for that registry.
   pullSecrets: []
 
 # Name of this cluster in resource IDs and environments.
 cluster: local
+
+# The environment "default", which offers the bundled recipes to every namespace. It is created only with a new store, and not if
+# the cluster shows an earlier one. Changing this value later has no effect.
+defaultEnvironment:
+  enabled: true
+
+# A public address for the API and the dashboard, through an Ingress (docs/operate/chart.md#a-public-address).
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  # Secret with the certificate for the host. If empty, the ingress controller uses its default.
+  tlsSecret: ""
+  # These are added to the annotations that ingress-nginx needs. Another controller must be told that the backend speaks HTTPS.
+  annotations: {}
+
+# The same through the Gateway API.
+httpRoute:
+  enabled: false
+  host: ""
+  # HTTPS listeners of Gateways, each {name, namespace, sectionName}.
+  parentRefs: []
+  annotations: {}
+  # Tell the Gateway how to verify the server, which needs Gateway API 1.4.
+  backendTLSPolicy: true
+  # A name in the server's certificate. Defaults to radial-server.NAMESPACE.svc.
+  backendHostname: ""
 
 # Certificates of private CAs, in PEM format, that all programs trust in addition to the public ones. Pass the file with
 # --set-file privateCA=FILE. See docs/operate/company-clusters.md for this value and the next two.
