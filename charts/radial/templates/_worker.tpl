@@ -91,6 +91,20 @@ capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SET
 {{- with .buildkit -}}
 - name: buildkit
   image: {{ quote .image }}
+  # A container that exits or fails a probe makes its whole pod unready. So this one has no probe, and restarts the daemon itself.
+  command:
+    - sh
+    - -c
+    - |
+      trap 'kill $!; wait; exit 0' TERM
+      while true; do
+        rootlesskit buildkitd "$@" &
+        wait $!
+        echo "BuildKit has exited with status $?. Builds fail until it runs again." >&2
+        sleep 5 &
+        wait $!
+      done
+    - buildkit
   args:
     - --addr=unix:///run/radial-buildkit/socket
     - --config=/etc/buildkit/buildkitd.toml
@@ -99,11 +113,6 @@ capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SET
   {{- with include "radial.env" (dict "root" $root "env" .env) | trim }}
   env: {{- . | nindent 4 }}
   {{- end }}
-  startupProbe:
-    exec: {command: [buildctl, "--addr=unix:///run/radial-buildkit/socket", debug, workers]}
-    periodSeconds: 2
-    timeoutSeconds: 10
-    failureThreshold: 60
   lifecycle:
     # The server must stop first, so that another worker repeats its builds instead of reporting them as failed.
     preStop: {sleep: {seconds: 10}}

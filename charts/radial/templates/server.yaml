@@ -29,6 +29,10 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.server.service.type }}
+  {{- if and $sqlite ((.Values.dynamicrp).buildkit).enabled }}
+  # There is no other pod to send requests to, and this one is also unready while only BuildKit's container cannot run.
+  publishNotReadyAddresses: true
+  {{- end }}
   selector: {{- include "radial.selector" $meta | nindent 4 }}
   ports:
     - {name: https, port: {{ .Values.server.service.port }}, targetPort: api, appProtocol: https}
