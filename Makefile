@@ -220,14 +220,26 @@ IMAGES    := $(filter-out %-scripted,$(PROGRAMS))
 PLATFORMS ?= linux-$(shell go env GOARCH)
 REGISTRY  ?=
 
+INSTALL_COMMAND = helm install radial charts/radial --namespace radial-system --create-namespace --wait \
+	--set-string image.registry=$(REGISTRY),image.tag=$(VERSION)
+
+# WORKER=0 leaves out the worker image. That is the default on a machine that lacks the programs to build it.
+WORKER ?= $(shell type apt-get dpkg-deb micromamba >/dev/null 2>&1 && echo 1)
+
+.PHONY: push
+push: ## Build all images, push them to REGISTRY, and print the helm command that installs them (PLATFORMS WORKER)
+	$(if $(REGISTRY),,$(error name a registry that your cluster can read, as in make push REGISTRY=registry.example.com/radial))
+	@$(MAKE) --no-print-directory $(if $(filter 1,$(WORKER)),worker-image,images) INSTALL_COMMAND=
+	@[ "$(WORKER)" = 1 ] || echo "Left out radial-worker, which only Terraform and image builds use. It needs Debian and micromamba."
+	@printf 'Install Radial with:\n\n  %s\n' '$(INSTALL_COMMAND)'
+
 .PHONY: images
 images: $(BIN)/mkimage ## Build container images into dist/images, and push them to REGISTRY if it is set (PLATFORMS)
 	@for p in $(PLATFORMS); do mkdir -p dist/programs/$$p && \
 	  (set -x && GOOS=$${p%-*} GOARCH=$${p#*-} $(BUILD) -ldflags "-s -w $(STAMP)" -o dist/programs/$$p/ $(IMAGES)) || exit 1; done
 	@for i in $(filter-out radial-helm,$(notdir $(IMAGES))); do $(BIN)/mkimage -program $$i -from dist/programs -version $(VERSION) \
 	  -layout dist/images/$$i $(if $(REGISTRY),-push $(REGISTRY)/$$i:$(VERSION)) || exit 1; done
-	@echo "$(if $(REGISTRY),To use them add to helm install: --set-string image.registry=$(REGISTRY) \
-	  --set-string image.tag=$(VERSION),Nothing was pushed: set REGISTRY=HOST/REPOSITORY to use them with the chart.)"
+	@echo "$(if $(REGISTRY),$(INSTALL_COMMAND),Nothing was pushed: run make push REGISTRY=HOST/REPOSITORY to use them with the chart.)"
 
 .PHONY: worker-image
 worker-image: images ## Also build the image with OpenTofu, buildctl, git and a shell (needs Debian and micromamba)
