@@ -113,8 +113,8 @@ func openStream(t *testing.T, url string) (<-chan wire.Change, context.CancelFun
 	if err != nil {
 		t.Fatal(err)
 	}
-	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "application/x-ndjson" {
-		t.Fatalf("got %d %v, want 200 with application/x-ndjson", resp.StatusCode, resp.Header)
+	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "application/x-ndjson" || resp.Header.Get("X-Accel-Buffering") != "no" {
+		t.Fatalf("got %d %v, want 200 with application/x-ndjson and no buffering", resp.StatusCode, resp.Header)
 	}
 	lines := make(chan wire.Change, 100)
 	go func() {

@@ -197,3 +197,10 @@ func WriteDeleteResult(w http.ResponseWriter, found bool, err error) error {
 	}
 	return nil
 }
+
+// SetStreamHeaders marks a response as a stream, which proxies must pass on as it arrives. By default, nginx would buffer it.
+func SetStreamHeaders(w http.ResponseWriter, mediaType string) {
+	w.Header().Set("Content-Type", mediaType)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Accel-Buffering", "no")
+}

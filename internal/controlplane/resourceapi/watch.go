@@ -46,11 +46,11 @@ func (s *API) watch(w http.ResponseWriter, r *armhttp.Request) error {
 
 	defer s.Metrics.TrackStream()()
 	subscription := s.Feed.Subscribe(since)
-	w.Header().Set("Content-Type", "application/x-ndjson")
+	mediaType := "application/x-ndjson"
 	if events {
-		w.Header().Set("Content-Type", mediaEvents)
+		mediaType = mediaEvents
 	}
-	w.Header().Set("Cache-Control", "no-store")
+	armhttp.SetStreamHeaders(w, mediaType)
 	w.WriteHeader(http.StatusOK)
 	if since > 0 && sendChanges(w, events, wire.Change{Seq: since}) != nil { // A resumed stream gets its first line at once.
 		return nil

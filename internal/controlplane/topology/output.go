@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
 )
 
 const (
@@ -24,8 +26,7 @@ type output struct {
 }
 
 func newOutput(w http.ResponseWriter) output {
-	w.Header().Set("Content-Type", "application/x-ndjson")
-	w.Header().Set("Cache-Control", "no-store")
+	armhttp.SetStreamHeaders(w, "application/x-ndjson")
 	return output{w, http.NewResponseController(w)}
 }
 
