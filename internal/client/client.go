@@ -17,6 +17,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -168,8 +169,12 @@ func (c *Client) transportError(ctx context.Context, err error) error {
 	if errors.As(err, &u) {
 		err = u.Err // The wrapper only repeats the method and the URL.
 	}
-	return core.Errorf(core.CodeUnavailable,
-		"cannot reach the Radial server at %s: %w; is it running, and is the address correct?", c.URL(), err).WithTarget(c.URL())
+
+	advice := "is it running, and is the address correct?"
+	if errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(x509.CertificateInvalidError)) {
+		advice = "its CA may have changed or expired: save the current one, which the chart publishes in ConfigMap radial-server-tls-ca"
+	}
+	return core.Errorf(core.CodeUnavailable, "cannot reach the Radial server at %s: %w; %s", c.URL(), err, advice).WithTarget(c.URL())
 }
 
 var errTimeout = errors.New("timed out waiting for a response")

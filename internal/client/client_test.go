@@ -333,3 +333,13 @@ func TestTypeHasThePropertiesOfComposedSchemas(t *testing.T) {
 		t.Errorf("Type = %+v, %v; want size, and password as a required secret of a branch", typ, err)
 	}
 }
+
+func TestUntrustedServerIsNotReportedAsStopped(t *testing.T) {
+	untrusted := httptest.NewTLSServer(http.NotFoundHandler())
+	defer untrusted.Close()
+
+	err := client.New(untrusted.URL, client.Options{}).CallJSON(t.Context(), http.MethodGet, "/version", nil, nil, nil)
+	if err == nil || !strings.Contains(err.Error(), "radial-server-tls-ca") {
+		t.Errorf("got %v, want an error that says where the current CA is", err)
+	}
+}

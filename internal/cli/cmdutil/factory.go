@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -101,6 +102,9 @@ func (f *Factory) Endpoint() (string, http.RoundTripper, error) {
 			return "", nil, err
 		}
 		if found {
+			if warning := c.CAWarning(time.Now()); warning != "" {
+				f.Term.PrintLine("Warning: " + ui.Printable(warning))
+			}
 			transport, err := file.Transport(c)
 			return c.Server, transport, err
 		}

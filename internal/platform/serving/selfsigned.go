@@ -282,7 +282,7 @@ func newTemplate(name string, from, to time.Time) (*x509.Certificate, *ecdsa.Pri
 func newAuthority(now time.Time) (authority, error) {
 	from := now.Add(-clockSkew)
 	// The date distinguishes the CAs when a client displays them.
-	t, key, err := newTemplate("radial authority "+now.UTC().Format(time.DateOnly), from, from.Add(caLifetime))
+	t, key, err := newTemplate(authorityName+now.UTC().Format(time.DateOnly), from, from.Add(caLifetime))
 	if err != nil {
 		return authority{}, err
 	}

@@ -307,6 +307,5 @@ func withCertificateHint(err error) error {
 	if !errors.As(err, new(x509.UnknownAuthorityError)) {
 		return err
 	}
-	return fmt.Errorf("%w; specify the server's CA certificate with --ca-file (the chart publishes it in ConfigMap "+
-		"radial-server-tls-ca), or the issuer's with --oidc-ca-file", err)
+	return fmt.Errorf("%w; specify the server's CA certificate with --ca-file, or the issuer's with --oidc-ca-file", err)
 }
