@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/testenv/doctest"
 )
 
@@ -170,5 +171,17 @@ func TestAnnotationsPageListsEveryDeclaredKey(t *testing.T) {
 	for _, table := range []string{"annotations of users", "annotations", "labels", "tags", "finalizers"} {
 		rows := append([][]string{{"Key", "On", "Written by", "Meaning"}}, tables[table]...)
 		doctest.Check(t, "docs/reference/annotations.md", table, doctest.Table(rows))
+	}
+}
+
+func TestDeclaredAnnotationsOfWorkloadsAreNotTakenForTypingErrors(t *testing.T) {
+	onWorkloads := regexp.MustCompile(`^(adopted )?(objects|workloads|Deployments|StatefulSets|DaemonSets|Jobs|CronJobs)\b`)
+	for _, d := range keyDeclarations(t, productFiles(t)) {
+		if d.kind != "annotation" || !onWorkloads.MatchString(d.on) || strings.HasSuffix(d.key, "-") {
+			continue
+		}
+		if intent := fmt.Sprint(workload.ParseIntent(map[string]string{d.key: "true"})); strings.Contains(intent, "unknown annotation") {
+			t.Errorf("%s is reported as unknown: add it to ignoredAnnotations in internal/core/workload", d.key)
+		}
 	}
 }

@@ -175,6 +175,9 @@ func (q *inquiry) unreadyPod(ctx context.Context, l link, pod *corev1.Pod) *link
 		if e == nil || e.Type != corev1.EventTypeWarning {
 			return l.fails(reasonStarting, "it has been starting for "+age(pod.CreationTimestamp.Time).String(), "wait; if this lasts, "+describe)
 		}
+		if name, ok := q.createdConfigMap(ctx, l.object, e.Message); ok {
+			return l.fails(reasonStarting, "it has waited for ConfigMap "+name+", which exists now", "wait; the node tries again within two minutes")
+		}
 		if e.Message != "" {
 			describe = "provide what the message names, or correct the pod template"
 		}
@@ -199,4 +202,13 @@ func (q *inquiry) unreadyPod(ctx context.Context, l link, pod *corev1.Pod) *link
 	}
 	return l.fails("NodeNotReady", "its containers were ready, but node "+pod.Spec.NodeName+" no longer reports on them",
 		"check the node: kubectl describe node/"+pod.Spec.NodeName)
+}
+
+// createdConfigMap returns the ConfigMap that a pod's event calls missing, and whether it has been created since.
+func (q *inquiry) createdConfigMap(ctx context.Context, pod *object, message string) (name string, exists bool) {
+	if _, err := fmt.Sscanf(message, "configmap %q not found", &name); err != nil {
+		return "", false
+	}
+	_, err := q.get(ctx, pod.sibling("", "ConfigMap", name))
+	return name, err == nil
 }

@@ -72,6 +72,9 @@ var kubeletCases = []Case{
 	podWaits("a volume that cannot be mounted", unavailable, Root{"FailedMount", podEvent, `configmap "settings" not found`, "provide"},
 		pod(waiting("ContainerCreating", "")),
 		event(podUID, "FailedMount", `MountVolume.SetUp failed for volume "`+Canary+`" : configmap "settings" not found`)),
+	podWaits("a ConfigMap that was created after the last attempt to mount it", unavailable, Root{"PodStarting", "", "exists now", "wait"},
+		pod(waiting("ContainerCreating", "")), "{apiVersion: v1, kind: ConfigMap, metadata: {name: late}}",
+		event(podUID, "FailedMount", `MountVolume.SetUp failed for volume "ca" : configmap "late" not found`)),
 	podWaits("a network that cannot be set up", unavailable, Root{"FailedCreatePodSandBox", podEvent, "", "describe pod/web-1"},
 		pod(waiting("ContainerCreating", "")), event(podUID, "FailedCreatePodSandBox", Canary)),
 }
