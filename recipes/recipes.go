@@ -18,6 +18,7 @@ const (
 )
 
 // BuiltinPrefix begins the path of a template that the server has itself. Such a recipe needs no registry, and has no module.
+// For one of [Local], the path goes on with DIR@DIGEST.
 const BuiltinPrefix = "builtin:"
 
 // The paths of the built-in templates.
@@ -79,7 +80,7 @@ func (r Recipe) LockedParameters() []string {
 	return []string{"image", "backupImage"}
 }
 
-// Local returns the recipes that radial init and developer mode register, in a stable order.
+// Local returns the recipes that a new installation, radial init and developer mode register, in a stable order.
 func Local() []Recipe {
 	return []Recipe{
 		{Type: "Applications.Datastores/redisCaches", Name: "default", Dir: "redis", Storage: true},

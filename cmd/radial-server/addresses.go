@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 	"github.com/radial-project/radial/internal/engine/oci"
@@ -48,9 +49,11 @@ func templateAddresses(c options) *httpclient.Policy {
 
 // templateFetcher returns the registry client of recipes and linked templates. In developer mode it also reads files,
 // and compiles those in Bicep.
-func templateFetcher(c options, types *manifest.Registry) *oci.Fetcher {
+func templateFetcher(c options, types *manifest.Registry, templates bundled.Templates) *oci.Fetcher {
 	compiler := workspace.FromEnvironment(os.Getenv)
 	compiler.Extension = biceptypes.WithRegistry(types)
 	compiler.Registry = oci.New(oci.Options{Addresses: templateAddresses(c)})
-	return oci.New(oci.Options{AllowFiles: c.developerMode, Addresses: templateAddresses(c), CompileBicep: compiler.Template})
+	return oci.New(oci.Options{
+		AllowFiles: c.developerMode, Addresses: templateAddresses(c), CompileBicep: compiler.Template, Bundled: templates.Read,
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -47,7 +48,7 @@ func TestFlagsDecideWhichAddressesUsersReach(t *testing.T) {
 			scope := extension.Scope{Extension: "Kubernetes", Type: "UserOwned"}
 			_, err = resolver.Resolve(t.Context(), nil, scope, extension.Secrets{"kubeConfig": kubeconfig})
 			want(c.clusters, err)
-			fetcher := templateFetcher(c.o, nil)
+			fetcher := templateFetcher(c.o, nil, bundled.Templates{})
 			_, err = fetcher.Fetch(t.Context(), oci.Reference{Path: host + "/r:1"})
 			want(c.templates, err)
 			_, err = deploymentOptions(c.o, fetcher, resolver, nil).Link(t.Context(), template.Link{URI: server.URL})

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/auth/gateway"
+	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/observe"
 	"github.com/radial-project/radial/internal/controlplane/relay"
@@ -172,7 +173,8 @@ func (p *components) openServer(ctx context.Context) error {
 	p.onExit(func() { registry.Close() })
 	limited := c.limits.wrapStore(ctx, p.store, c.developerMode, p.log)
 	p.onExit(limited.Stop)
-	resolver, fetcher := observe.Resolver(registry, metrics), templateFetcher(c, p.types)
+	resolver := observe.Resolver(registry, metrics)
+	fetcher := templateFetcher(c, p.types, bundled.NewTemplates(p.store, p.feed, p.sealer, p.now))
 	policy, credentials := newConfinePolicy(c, p.store, p.authorizer), p.newCredentials(limited)
 	o := server.Options{
 		Store: limited, Feed: p.feed, Sealer: p.sealer, Types: p.types, Now: p.now,

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/controlplane/cascade"
 	"github.com/radial-project/radial/internal/controlplane/credential"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
@@ -114,7 +115,7 @@ func (s *Server) resourceAPI(manifests *resourcetype.Manifests) *resourceapi.API
 func isRecord(id core.ID) bool {
 	typ := id.Type()
 	return strings.EqualFold(typ, cascade.Type) || typ == auth.TypeCluster || typ == deployment.TypeSuccessor ||
-		credential.IsRow(typ) || plan.IsPlan(id) || recovery.IsRecord(id)
+		typ == bundled.RecordType || credential.IsRow(typ) || plan.IsPlan(id) || recovery.IsRecord(id)
 }
 
 func hasOwnAPI(id core.ID) bool { return deployment.IsDeployment(id) || deployment.IsStack(id) }

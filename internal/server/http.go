@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/loopback"
 	"github.com/radial-project/radial/internal/platform/telemetry"
@@ -155,6 +156,7 @@ const release = "0.5.0"
 
 func (s *Server) version(w http.ResponseWriter, _ *armhttp.Request) error {
 	info := map[string]any{"version": core.Version, "release": release, "apiVersion": armhttp.SystemAPIVersion}
+	info["bundledTemplates"] = bundled.Paths()
 	if s.o.SandboxMissing {
 		info["sandboxMissing"] = true
 	}

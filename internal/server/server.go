@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/controlplane/cascade"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/constraint"
@@ -218,6 +219,7 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *res
 	maps.Copy(kinds, container.New(resources, o.Deployments.Base.Cluster).Kinds())
 	maps.Copy(kinds, auth.Kinds())
 	maps.Copy(kinds, project.Kinds(resources, o.Installation))
+	bundled.NewTemplates(o.Store, o.Feed, o.Sealer, o.Now).StoreOnWrite(kinds)
 	if !o.Loopback {
 		application.RefuseFiles(kinds)
 	}

@@ -130,6 +130,7 @@ server:
   priorityClassName: system-cluster-critical
   serviceAccount: {annotations: {a: b}}
 image: {pullSecrets: [registry]}
+ingress: {enabled: true, host: radial.example.com, className: nginx, tlsSecret: public}
 networkPolicy: {api: [{namespaceSelector: {}}], metrics: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]}
 monitoring: {serviceMonitor: {enabled: true, labels: {release: p}}, rules: {enabled: true}, dashboard: {enabled: true}}
 `,

@@ -123,10 +123,10 @@ func TestFirstInstallationAsDocumented(t *testing.T) {
 		"--allow-private-addresses", registry)
 
 	s.run("! radial login https://"+s.listen, "--ca-file")
-	commands := regexp.MustCompile(`(?m)^  (unset|kubectl .* get configmap|radial login|radial init).*\n`).FindAllString(notes, -1)
-	s.run("export RADIAL_DIR=stopped\n"+strings.ReplaceAll(strings.Join(commands, ""), "localhost:8443", s.listen),
-		"environment default created", "Helm release radial", "radial init --recipe-registry")
-	s.run("radial init --plain-http --recipe-registry "+registry+"/radial", "Radius.Data/postgreSqlDatabases registered")
+	commands := regexp.MustCompile(`(?m)^  (unset|kubectl .* get configmap|radial login).*\n`).FindAllString(notes, -1)
+	s.run("export RADIAL_DIR=stopped\n" + strings.ReplaceAll(strings.Join(commands, ""), "localhost:8443", s.listen))
+	s.run("radial init --plain-http --recipe-registry "+registry+"/radial; radial recipe list",
+		"Helm release radial", "Radius.Data/postgreSqlDatabases")
 	if out := s.run("kubectl get clusterrole radial-server --show-managed-fields -o yaml"); strings.Contains(out, setup.FieldManager) {
 		t.Errorf("init still owns fields, so an upgrade would conflict:\n%s", out)
 	}

@@ -4,8 +4,12 @@ package chart
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -18,6 +22,8 @@ import (
 	"k8s.io/pod-security-admission/policy"
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func renderedPod(t *testing.T, objects []*unstructured.Unstructured, name string) corev1.PodTemplateSpec {
@@ -112,5 +118,36 @@ func TestSandboxIsRequiredUnlessAValueSaysOtherwise(t *testing.T) {
 		if slices.Contains(args, "--require-sandbox=false") != optional {
 			t.Errorf("%s: the server has the arguments %v", value, args)
 		}
+	}
+}
+
+func TestFailingBuildKitLeavesTheAPIReachable(t *testing.T) {
+	t.Parallel()
+	objects := render(t, "radial", "dynamicrp: {buildkit: {enabled: true}}")
+	service := find(t, objects, "Service", "radial-server")
+	if always, _, _ := unstructured.NestedBool(service.Object, "spec", "publishNotReadyAddresses"); !always {
+		t.Error("the only server gets no requests while BuildKit's image cannot be pulled")
+	}
+	buildkit := renderedPod(t, objects, "radial-server").Spec.Containers[1]
+	if buildkit.StartupProbe != nil || buildkit.ReadinessProbe != nil || buildkit.LivenessProbe != nil {
+		t.Error("a probe of BuildKit can make the pod unready")
+	}
+
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "rootlesskit"), []byte("#!/bin/sh\necho \"$@\"; exit 1"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	var log proctest.Buffer
+	container := exec.CommandContext(t.Context(), buildkit.Command[0], append(buildkit.Command[1:], buildkit.Args...)...)
+	container.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH")}
+	container.Stdout = &log
+	if err := container.Start(); err != nil {
+		t.Fatal(err)
+	}
+	wait.Until(t, "the daemon starts again", func() bool { return strings.Count(log.String(), "buildkitd --addr=") > 1 })
+
+	_ = container.Process.Signal(syscall.SIGTERM)
+	if err := container.Wait(); err != nil {
+		t.Errorf("the container does not stop cleanly: %v", err)
 	}
 }

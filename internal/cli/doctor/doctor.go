@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -76,6 +77,7 @@ type examination struct {
 	// The parallel checks set these fields if they can. member is the name of the cluster if it joins a control plane.
 	serverVersion, controllerVersion, member string
 	serverUsable                             bool
+	environments                             []arm.Resource
 
 	checks   sync.WaitGroup
 	mu       sync.Mutex // guards the lists in report, and literals
@@ -108,6 +110,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.recordError("rules", e.checkRules(ctx))
 		e.recordError("values of charts", e.checkValues(ctx))
 		e.checkPlainSecrets(ctx)
+		e.checkSources(ctx)
 		e.recordError("recovery window", e.checkRecovery(ctx))
 	}
 	e.report.Findings = fold(e.report.Findings)

@@ -63,7 +63,7 @@ func (l layout) reinstall() string {
 	case l.release != "":
 		return fmt.Sprintf("apply Radial's chart again: helm -n %s upgrade %s CHART --reset-then-reuse-values", l.namespace, l.release)
 	}
-	return "run radial init, or install or upgrade Radial's chart (docs/operate/chart.md)"
+	return "run radial init, or install or upgrade Radial's chart (docs/start/install.md)"
 }
 
 // readControllerLog returns the step that shows why the controller fails.
@@ -128,7 +128,7 @@ func (e *examination) checkController(ctx context.Context) error {
 		f.Reason, f.Cause, f.NextStep = "ControllerMissing", "its Deployment does not exist", e.layout.reinstall()
 	default:
 		f.Reason, f.Cause = "ControllerMissing", "it has no Deployment and no leader in namespace "+e.layout.namespace
-		f.NextStep = "install Radial's chart (docs/operate/chart.md), or run radial-controller with --leader-elect so that it can be detected"
+		f.NextStep = "install Radial's chart (docs/start/install.md), or run radial-controller with --leader-elect so that it can be detected"
 		if apierrors.IsNotFound(err) {
 			f.Severity = Warning
 		}

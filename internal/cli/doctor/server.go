@@ -90,19 +90,16 @@ func (e *examination) checkEnvironments(ctx context.Context) error {
 		}
 		all = append(all, list...)
 	}
-	hasRecipes := func(environment arm.Resource) bool {
-		recipes, _ := environment.Properties["recipes"].(map[string]any)
-		packs, _ := environment.Properties["recipePacks"].([]any)
-		return len(recipes)+len(packs) > 0
-	}
+	e.environments = all
+
 	if len(all) == 0 {
 		e.add(Finding{Severity: Warning, Reason: "NoEnvironment", Object: e.serverObject(), breaks: needsEnvironment,
 			Cause:    "it has no environment that you can see, and every workload and Recipe needs one",
 			NextStep: "run radial init; if the control plane had data before, restore its backup instead (docs/operate/backup.md)"})
-	} else if !slices.ContainsFunc(all, hasRecipes) {
+	} else if !slices.ContainsFunc(all, setup.HasRecipes) {
 		e.add(Finding{Severity: Warning, Reason: "NoRecipes", Object: e.serverObject(), breaks: needsRecipes,
 			Cause:    "no environment that you can see has a recipe, so nothing can be provisioned",
-			NextStep: "run radial recipe register, or add the bundled recipes with radial init --recipe-registry HOST/REPOSITORY"})
+			NextStep: "run radial recipe register, or add the bundled recipes with radial init"})
 	}
 	return nil
 }

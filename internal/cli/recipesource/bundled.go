@@ -1,6 +1,7 @@
 package recipesource
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/recipes"
 )
 
 // NoVolumes is the warning for bundled recipes whose volumes [setup.FitStorage] has turned off.
@@ -31,13 +33,19 @@ func (s *Bundled) AddFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&s.plainHTTP, "plain-http", false, "connect to the recipe registry without TLS")
 }
 
-// NeedsRegistry reports whether the flags name no location that the control plane can read. Developer mode is plain HTTP.
-func (s *Bundled) NeedsRegistry(cp *cmdutil.ControlPlane) bool {
+// FromServer reports whether the flags select the templates that the control plane has itself. Developer mode, which is plain HTTP,
+// reads files instead.
+func (s *Bundled) FromServer(cp *cmdutil.ControlPlane) bool {
 	return s.Registry == "" && s.Dir == "" && strings.HasPrefix(cp.API.URL(), "https:")
 }
 
-// Registrations publishes or writes the templates of the bundled recipes, and returns their registrations.
+// Registrations publishes or writes the templates of the bundled recipes, and returns their registrations. There are none
+// if they are to come from a server that is too old to have them.
 func (s *Bundled) Registrations(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane) ([]setup.Registration, error) {
+	if s.FromServer(cp) {
+		return setup.ServedRecipes(ctx, cp.API)
+	}
+
 	local, err := s.provide(ctx, f)
 	if err == nil && setup.FitServer(ctx, cp.API, local) {
 		f.Term.PrintLine("Warning: this server cannot lock parameters, so every requester can set the image of the bundled recipes: " +
@@ -76,4 +84,14 @@ func makeRecipesDir(f *cmdutil.Factory, requested string) (string, error) {
 		return "", fmt.Errorf("cannot write recipes: %w: choose another directory with --recipes-dir", err)
 	}
 	return path, nil
+}
+
+// PinBundled adds the digest of the server's version to a path such as builtin:redis. It returns any other path unchanged.
+func PinBundled(ctx context.Context, cp *cmdutil.ControlPlane, path string) (string, error) {
+	name, isBuiltin := strings.CutPrefix(path, recipes.BuiltinPrefix)
+	if !isBuiltin {
+		return path, nil
+	}
+	paths, err := cp.API.BundledTemplates(ctx)
+	return cmp.Or(paths[name], path), err
 }

@@ -31,8 +31,8 @@ func EnvironmentVersion(id core.ID) string {
 	return "2025-08-01-preview"
 }
 
-// defaultEnvironment is the environment that a workload uses unless it names another.
-var defaultEnvironment = core.GroupID(DefaultName).Resource(EnvironmentType, DefaultName)
+// DefaultEnvironment is the environment that a workload uses unless it names another.
+var DefaultEnvironment = core.GroupID(DefaultName).Resource(EnvironmentType, DefaultName)
 
 // Template is a recipe's entry in an environment.
 type Template struct {
@@ -149,7 +149,7 @@ func EnsureDefaults(ctx context.Context, c *client.Client, recipes []Registratio
 	result.Group = created
 	err = retry(ctx, func() error {
 		result.Recipes, result.Environment = nil, false
-		env, etag, err := c.Get(ctx, defaultEnvironment, CoreVersion)
+		env, etag, err := c.Get(ctx, DefaultEnvironment, CoreVersion)
 		condition := client.Precondition{IfMatch: etag}
 		if core.IsCode(err, core.CodeNotFound) {
 			result.Environment = true
@@ -170,9 +170,16 @@ func EnsureDefaults(ctx context.Context, c *client.Client, recipes []Registratio
 		if !result.Environment && len(result.Recipes) == 0 {
 			return nil
 		}
-		return put(ctx, c, defaultEnvironment, CoreVersion, env, condition)
+		return put(ctx, c, DefaultEnvironment, CoreVersion, env, condition)
 	})
 	return result, err
+}
+
+// HasRecipes reports whether an environment registers a recipe or uses a recipe pack.
+func HasRecipes(environment arm.Resource) bool {
+	recipes, _ := environment.Properties["recipes"].(map[string]any)
+	packs, _ := environment.Properties["recipePacks"].([]any)
+	return len(recipes)+len(packs) > 0
 }
 
 // EnsureGroup creates a resource group if it is missing.

@@ -10,14 +10,12 @@ import (
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/oci"
+	"github.com/radial-project/radial/internal/platform/storageclass"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 	"github.com/radial-project/radial/recipes"
 )
@@ -51,6 +49,22 @@ func WriteRecipes(dir string) ([]Registration, error) {
 	return all, nil
 }
 
+// ServedRecipes returns the registrations of the local recipes whose templates the server has itself.
+func ServedRecipes(ctx context.Context, c *client.Client) ([]Registration, error) {
+	paths, err := c.BundledTemplates(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []Registration
+	for _, r := range recipes.Local() {
+		if path, served := paths[r.Dir]; served {
+			all = append(all, registration(r, Template{Kind: "template", Path: path}))
+		}
+	}
+	return all, nil
+}
+
 func registration(r recipes.Recipe, t Template) Registration {
 	if t.LockedParameters = r.LockedParameters(); r.ConnectionSecrets {
 		t.ConnectionSecrets = &r.ConnectionSecrets
@@ -64,20 +78,8 @@ func FitStorage(ctx context.Context, cfg *rest.Config, local []Registration) err
 	if len(local) == 0 {
 		return nil
 	}
-	dyn, err := kube.NewClients(cfg).Dynamic()
-	if err != nil {
+	if found, err := storageclass.HasDefault(ctx, cfg); found || err != nil {
 		return err
-	}
-	classes, err := dyn.Resource(schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}).
-		List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return fmt.Errorf("cannot look for the cluster's default StorageClass: %w", err)
-	}
-	for _, class := range classes.Items {
-		if a := class.GetAnnotations(); a["storageclass.kubernetes.io/is-default-class"] == "true" ||
-			a["storageclass.beta.kubernetes.io/is-default-class"] == "true" {
-			return nil
-		}
 	}
 	for i, r := range local {
 		if r.storage {

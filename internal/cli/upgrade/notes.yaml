@@ -32,6 +32,14 @@
         and `recipe rollout` needs `--force` for it.
         A new image of an adopted workload is [not held for
         approval](reference/holding.md#earlier-data) while the server is down.
+    - topic: scripts
+      text: >-
+        A new installation [has its default environment](operate/chart.md#the-default-environment). If a script creates its own, set
+        `defaultEnvironment.enabled=false`. Without `--skip-recipes`, `radial init` gives the server's bundled recipes to a default
+        environment that has none, and 0.4.0 cannot run those. `radial doctor` can now fail for a recipe that the server cannot fetch.
+    - topic: builds
+      text: >-
+        The chart now starts BuildKit with `sh` and `rootlesskit buildkitd`, instead of the entry point of `dynamicrp.buildkit.image`.
     - topic: containers
       critical: true
       text: >-

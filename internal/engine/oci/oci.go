@@ -27,6 +27,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
+	"github.com/radial-project/radial/recipes"
 )
 
 // LayerType is the media type of the layer that holds a compiled template.
@@ -68,6 +69,8 @@ type Options struct {
 	LargeExtensions bool
 	// CompileBicep returns the template of a file:// URL that names a .bicep file. It may be nil.
 	CompileBicep func(ctx context.Context, path string) ([]byte, error)
+	// Bundled returns the template of a path that starts with [recipes.BuiltinPrefix]. Only the server sets it.
+	Bundled func(ctx context.Context, path string) ([]byte, error)
 }
 
 // Fetcher fetches templates and modules, and caches them by digest. It is safe for concurrent use.
@@ -90,6 +93,10 @@ func New(o Options) *Fetcher {
 func (f *Fetcher) Fetch(ctx context.Context, r Reference) (Content, error) {
 	if strings.HasPrefix(strings.ToLower(r.Path), "file:") {
 		return f.readFile(ctx, r.Path)
+	}
+	if f.o.Bundled != nil && strings.HasPrefix(r.Path, recipes.BuiltinPrefix) {
+		data, err := f.o.Bundled(ctx, r.Path)
+		return Content{Data: data, Digest: digest.FromBytes(data).String()}, err
 	}
 	return f.fetch(ctx, r, &f.templates, templateLayer)
 }

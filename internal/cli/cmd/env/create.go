@@ -300,13 +300,13 @@ func (o *createOptions) checkCollisions(id core.ID, env arm.Resource, others []a
 
 // addBundled registers the bundled recipes for which the environment has none.
 func (o *createOptions) addBundled(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, env *arm.Resource) error {
-	if o.recipes.NeedsRegistry(cp) {
-		return exit.Usagef("this control plane cannot read local files: add --recipe-registry HOST/REPOSITORY, " +
-			"or copy the recipes of radial init with --from default")
-	}
 	local, err := o.recipes.Registrations(ctx, f, cp)
 	if err != nil {
 		return err
+	}
+	if len(local) == 0 {
+		return exit.Usagef("this control plane is too old to serve the bundled recipes: add --recipe-registry HOST/REPOSITORY, " +
+			"or copy the recipes of radial init with --from default")
 	}
 	clients, err := cmdutil.EnvironmentClients(ctx, f, cp, &o.cluster, envsettings.Cluster(*env))
 	if err == nil {

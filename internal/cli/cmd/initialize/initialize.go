@@ -43,9 +43,9 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var o initOptions
 	c := &cobra.Command{
 		Use: "init", Short: "Add Radial's CRDs to a cluster, and the default environment to a control plane", Args: cobra.NoArgs,
-		Long: `Finish an installation whose control plane already runs. An administrator does this once, after helm
-install and radial login. It starts no server and writes no project files. To try Radial on this
-machine, use radial dev start instead, which includes this step.
+		Long: `Finish an installation whose control plane already runs. The Helm chart and radial dev start include
+this step. Use it for a server that runs without them, or whose store has no default environment. It
+starts no server and writes no project files.
 
 In the cluster of --kubeconfig and --kube-context, init installs Radial's CRDs, admission policy,
 ServiceAccounts and RBAC rules. Objects installed by the Helm chart are left unchanged. In the control
@@ -54,12 +54,13 @@ plane, it creates the default group and environment and registers the bundled re
 Before Kubernetes 1.36, a webhook in radial-controller replaces the admission policy. Run init again
 after upgrading the cluster to switch to the policy.
 
-Recipe templates are pushed to --recipe-registry with your Docker credentials. In developer mode,
-the control plane can also read them from a directory on its own machine (--recipes-dir).
+An environment without recipes gets the templates that the server has itself. With --recipe-registry,
+they are pushed there with your Docker credentials instead. In developer mode, the control plane reads
+them from a directory on its own machine (--recipes-dir).
 
 It is safe to run init again: it does not change up-to-date objects or recipes that users
 registered.`,
-		Example: "  radial init --recipe-registry registry.example.com/recipes",
+		Example: "  radial init",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runInit(c.Context(), f, o)
 		},
@@ -82,7 +83,7 @@ func runInit(ctx context.Context, f *cmdutil.Factory, o initOptions) error {
 	cp, err := f.Connect()
 	if core.IsCode(err, core.CodeUnavailable) {
 		return fmt.Errorf("%w. For a control plane in the cluster, first run helm install and the radial login that it prints "+
-			"(docs/operate/chart.md)", err)
+			"(docs/start/install.md)", err)
 	}
 	if err != nil {
 		return err
@@ -95,15 +96,16 @@ func runInit(ctx context.Context, f *cmdutil.Factory, o initOptions) error {
 	if done.Chart, done.Objects, err = setup.Prepare(ctx, clients.Config, o.webhookURL); err != nil {
 		return err
 	}
+	wanted, err := o.wantsRecipes(ctx, cp)
+	if err != nil {
+		return err
+	}
 	var local []setup.Registration
-	switch {
-	case o.skipRecipes:
-	case o.recipes.NeedsRegistry(cp):
-		done.needsRegistry = true
-	default:
+	if wanted {
 		if local, err = o.recipes.Registrations(ctx, f, cp); err != nil {
 			return err
 		}
+		done.needsRegistry = len(local) == 0
 	}
 	if err := setup.FitStorage(ctx, clients.Config, local); err != nil {
 		return err
@@ -112,6 +114,20 @@ func runInit(ctx context.Context, f *cmdutil.Factory, o initOptions) error {
 		return err
 	}
 	return f.Term.Show(ui.View{Data: done, Text: done.text()})
+}
+
+// wantsRecipes reports whether to register the bundled recipes. Those of the server go only into an environment without recipes:
+// init also runs after upgrades, when they would take precedence over the recipes of a pack.
+func (o initOptions) wantsRecipes(ctx context.Context, cp *cmdutil.ControlPlane) (bool, error) {
+	if o.skipRecipes || !o.recipes.FromServer(cp) {
+		return !o.skipRecipes, nil
+	}
+
+	environment, _, err := cp.API.Get(ctx, setup.DefaultEnvironment, setup.CoreVersion)
+	if core.IsCode(err, core.CodeNotFound) {
+		return true, nil
+	}
+	return err == nil && !setup.HasRecipes(*environment), err
 }
 
 func (d initResult) text() string {
@@ -136,7 +152,7 @@ func (d initResult) text() string {
 		b.WriteString("  warning: " + recipesource.NoVolumes + "\n")
 	}
 	if d.needsRegistry {
-		b.WriteString("  no recipes added, because this control plane cannot read local files: " +
+		b.WriteString("  no recipes added, because this control plane is too old to serve them: " +
 			"add them with radial init --recipe-registry HOST/REPOSITORY\n")
 	} else if len(d.Recipes) == 0 {
 		b.WriteString("  recipes unchanged\n")
@@ -150,7 +166,7 @@ func (d initResult) text() string {
 	fmt.Fprintf(&b, "\nNext: run the controller as ServiceAccount %s/%s (docs/start/adopt-a-chart.md):\n  "+
 		"radial-controller --kubeconfig FILE --server %s\n",
 		d.Chart.Namespace, installation.ControllerAccount, cmp.Or(d.Server, "URL"))
-	fmt.Fprintf(&b, "Or install the Helm chart as release %s in that namespace, and then run radial init again (docs/operate/chart.md).\n",
+	fmt.Fprintf(&b, "Or install the Helm chart as release %s in that namespace, and then run radial init again (docs/start/install.md).\n",
 		d.Chart.Release)
 	if setup.UsesWebhook(d.Objects) {
 		b.WriteString("\nThis cluster rejects workloads with connections until it can reach the controller's webhook. Without the chart,\n" +

@@ -228,6 +228,9 @@ func (o *changeOptions) read(
 			return f, err
 		}
 	}
+	if t.Path, err = recipesource.PinBundled(ctx, cp, t.Path); err != nil {
+		return f, err
+	}
 	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path}
 	f.change.ConnectionSecrets = t.ConnectionSecrets
 	if o.changed("template-version") {
