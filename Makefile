@@ -249,7 +249,7 @@ worker-image: images ## Also build the image with OpenTofu, buildctl, git and a 
 
 .PHONY: chart-files
 chart-files: ## Copy the manifests from installation/ into the chart (a test checks that they match)
-	cp installation/controller.yaml installation/crd.yaml installation/crd-templates.yaml installation/holding.yaml \
+	cp installation/controller.yaml installation/crd.yaml installation/crd-store.yaml installation/crd-templates.yaml installation/holding.yaml \
 	  installation/server.yaml installation/server-policy.yaml installation/server-tokens.yaml installation/volumes.yaml charts/radial/files/
 	cp -r installation/member installation/webhook charts/radial/files/
 	cd installation/ankka && cp --parents crd/*.yaml base/namespace.yaml base/*-grant.yaml base/*-policy.yaml \

@@ -20,6 +20,7 @@ func Example() {
 	}
 	// Output:
 	// controller.yaml
+	// crd-store.yaml
 	// crd-templates.yaml
 	// crd.yaml
 	// holding.yaml

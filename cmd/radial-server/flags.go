@@ -32,6 +32,7 @@ type options struct {
 	store              string
 	storeAddress       address.Address // This is the parsed form of store.
 	storeLock          *os.File        // This is set when the store is open; see address.LockOf.
+	storeMark          string
 	key                keyOptions
 	retainClaims       []string
 	kubeconfig         string
@@ -124,6 +125,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.listen, "listen", "127.0.0.1:8080", "`address` to listen on; port 0 selects a free port")
 	f.StringVar(&c.store, "store", "radial.db",
 		"`location` of the store: a file or sqlite:FILE (created if missing), or postgres://… for multiple replicas")
+	f.StringVar(&c.storeMark, "store-mark", "", "`name` of the cluster's StoreMark, by which the server notices an older or another store "+
+		"and pauses; the chart and radial dev start set it to radial")
 	c.key.addFlags(f)
 	f.StringSliceVar(&c.retainClaims, "retain-claims", nil,
 		"`claims` of the store and its backups, each as NAMESPACE/NAME, whose volumes get the reclaim policy Retain")

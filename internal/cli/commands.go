@@ -41,6 +41,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmd/services"
 	"github.com/radial-project/radial/internal/cli/cmd/show"
 	"github.com/radial-project/radial/internal/cli/cmd/stack"
+	"github.com/radial-project/radial/internal/cli/cmd/store"
 	"github.com/radial-project/radial/internal/cli/cmd/team"
 	"github.com/radial-project/radial/internal/cli/cmd/upgrade"
 	"github.com/radial-project/radial/internal/cli/cmd/version"
@@ -110,6 +111,7 @@ var sections = []struct {
 		"audit":   audit.NewCommand,
 		"keyset":  keyset.NewCommand,
 		"server":  server.NewCommand,
+		"store":   store.NewCommand,
 		"upgrade": upgrade.NewCommand,
 	}},
 	{"", constructors{

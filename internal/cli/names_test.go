@@ -16,7 +16,7 @@ var withoutNames = []string{
 	"audit", "bicep", "cluster", "context", "credential list", "credential show", "credential unregister", "dashboard", "dev", "group",
 	"init", "installation", "keyset", "login", "logout", "operation cancel", "operation logs", "operation retry", "operation show",
 	"organizations", "plan apply", "plan approve", "plan delete", "plan reject", "plan show", "projects", "resource-provider",
-	"resource-type", "server", "services", "upgrade", "version",
+	"resource-type", "server", "services", "store", "upgrade", "version",
 }
 
 // withOwnFlags are the commands in which those flags do not select among namesakes, with what they do there.

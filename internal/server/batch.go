@@ -79,6 +79,9 @@ func (s *Server) serveRead(w http.ResponseWriter, batch *armhttp.Request, read w
 		return core.Errorf(core.CodeBadRequest,
 			"a batch can only get a resource, list its secrets, or get the summary of a namespace: send this request by itself")
 	}
+	if err := s.pause.CheckController(r); err != nil {
+		return err
+	}
 	if caller := auth.From(workBudget); caller != nil {
 		if err := caller.AdmitPart(w, r, endpoint.Permission); err != nil {
 			return err

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
+
+	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/bundled"
@@ -12,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/drift"
 	"github.com/radial-project/radial/internal/controlplane/explanation"
+	"github.com/radial-project/radial/internal/controlplane/pause"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/recovery"
@@ -41,6 +45,21 @@ func (s *Server) newPlans() *plan.Service {
 		o.AuthorsGovern = policy.AuthorsGovern
 	}
 	return plan.New(o)
+}
+
+func (s *Server) newPause() *pause.Service {
+	o := s.o
+	return pause.New(pause.Options{
+		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Mark: o.StoreMark, Cluster: cmp.Or(o.Deployments.Base.Cluster, core.LocalCluster),
+		Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+		Connect: func(ctx context.Context, cluster string) (dynamic.Interface, error) {
+			target, err := s.connectCluster(ctx, cluster)
+			if err != nil {
+				return nil, err
+			}
+			return target.Client()
+		},
+	})
 }
 
 func (s *Server) newDrift() *drift.Service {
@@ -115,7 +134,7 @@ func (s *Server) resourceAPI(manifests *resourcetype.Manifests) *resourceapi.API
 func isRecord(id core.ID) bool {
 	typ := id.Type()
 	return strings.EqualFold(typ, cascade.Type) || typ == auth.TypeCluster || typ == deployment.TypeSuccessor ||
-		typ == bundled.RecordType || credential.IsRow(typ) || plan.IsPlan(id) || recovery.IsRecord(id)
+		typ == bundled.RecordType || credential.IsRow(typ) || plan.IsPlan(id) || recovery.IsRecord(id) || pause.IsRecord(id)
 }
 
 func hasOwnAPI(id core.ID) bool { return deployment.IsDeployment(id) || deployment.IsStack(id) }
@@ -140,7 +159,7 @@ func (s *Server) rolloutAPI() rollout.API {
 func (s *Server) explanationAPI(resources *resourceapi.API) explanation.API {
 	api := explanation.API{
 		Store: s.o.Store, Types: s.o.Types, Provider: s.provider, Plans: s.plans, Topology: s.topology,
-		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation,
+		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation, Pause: s.pause.Status,
 	}
 	if s.o.Installation != nil {
 		api.ServiceCluster = s.o.Installation.Cluster

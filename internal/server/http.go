@@ -96,12 +96,18 @@ func (s *Server) serve(w http.ResponseWriter, r *armhttp.Request, endpoint auth.
 			return err
 		}
 	}
+	if err := s.pause.CheckController(r); err != nil {
+		return err
+	}
 	if s.o.Auth != nil {
 		if err := s.o.Auth.Admit(w, r, endpoint.Permission, id); err != nil {
 			return err
 		}
 	}
 	telemetry.SetRoute(r.Context(), r.Pattern)
+	if err := s.pause.CheckDeletion(r); err != nil {
+		return err
+	}
 	return s.requests.Serve(endpoint.Class, endpoint.Serve, w, r)
 }
 
@@ -110,6 +116,8 @@ func (s *Server) serve(w http.ResponseWriter, r *armhttp.Request, endpoint auth.
 func (s *Server) publicError(err error, r *http.Request, id string) error {
 	var e *core.Error
 	switch {
+	case core.PauseOf(err) != nil: // It was logged when it began.
+		return err
 	case errors.As(err, &e):
 		if e.Code.Status() >= 500 && (e.Code != core.CodeUnavailable || r.Context().Err() == nil) {
 			s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "code", string(e.Code),

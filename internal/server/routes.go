@@ -56,6 +56,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 		inspect.API{Service: objects, Types: o.Types}.Routes,
 		s.driftAPI().Routes,
 		s.recovery.Routes,
+		s.pause.Routes,
 		offer.API{Store: o.Store, Types: o.Types, Recipes: o.Recipes, Provider: s.provider}.Routes,
 		constraint.API{Provider: s.provider, Rules: s.rules, Resources: s.resources, Auth: o.Auth}.Routes,
 		s.batchRoutes,

@@ -27,6 +27,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/drift"
 	"github.com/radial-project/radial/internal/controlplane/evaluator"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/pause"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/provision"
@@ -105,6 +106,8 @@ type Options struct {
 	OperationRetention, AuditRetention time.Duration
 	// RecoveryWindow is [recovery.Options].Window.
 	RecoveryWindow *time.Duration
+	// StoreMark is [pause.Options].Mark.
+	StoreMark string
 	// MaxRequestsPerCaller is the limit passed to [quota.NewRequests]. Zero means no limit.
 	MaxRequestsPerCaller int
 	// Keys configures the rotation of data keysets.
@@ -156,6 +159,7 @@ type Server struct {
 	drift    *drift.Service
 	cascades *cascade.Service
 	recovery *recovery.Service
+	pause    *pause.Service
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
 	requests *quota.Requests
@@ -180,6 +184,8 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	}
 	s := &Server{o: o, store: worker.NewHandover(o.Store), stopping: make(chan struct{}), requests: quota.NewRequests(o.MaxRequestsPerCaller)}
 	s.rules = evaluator.New()
+	s.pause = s.newPause()
+	s.store.CheckPause = s.pause.Check
 	if s.previews = share.NewPool("previews of recipes", maxPreviews); o.MaxRequestsPerCaller > 0 {
 		s.memory = budget.NewMemory()
 	}
@@ -203,6 +209,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 		return nil, err
 	}
 
+	s.pause.Start(ctx)
 	new(task.Group).Supervise(ctx, manifests.Watch)
 	rotator := s.startKeyRotator(ctx)
 	s.workers = s.newWorkers()
@@ -261,6 +268,7 @@ func (s *Server) createServices() (err error) {
 		Store: s.store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Resolver: o.Deployments.Resolver, Base: o.Deployments.Base,
 		Link: o.Deployments.Link, DeveloperMode: o.Auth == nil, Authorize: o.Auth.Allow, Log: o.Log, Now: o.Now,
 		Workless: o.NoWorkers, Confine: o.Deployments.Confine, Clouds: o.Deployments.Clouds, WhatIf: s.whatIf(), Plans: s.plans,
+		Resumed: s.pause.Resumed,
 	})
 	s.drift = s.newDrift()
 	s.recovery = recovery.New(o.Recipes, recovery.Options{
@@ -292,7 +300,7 @@ func (s *Server) newWorkers() *worker.Pool {
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,
 		Canceled:    func(id string) (<-chan struct{}, func()) { return o.Feed.Watch(store.ChangeCancel, id) },
 		Concurrency: o.Workers, Lease: o.Lease, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Renew: o.Sealer.Renew,
-		Handover: s.store, FastTakeover: !o.NoFastTakeover,
+		Handover: s.store, FastTakeover: !o.NoFastTakeover, CheckPause: s.pause.Check,
 	})
 }
 
@@ -309,20 +317,19 @@ func (s *Server) Work(ctx context.Context) {
 	})
 	background.Supervise(ctx, func(ctx context.Context) { s.deployments.RunPruner(ctx, 0) })
 	background.Supervise(ctx, func(ctx context.Context) { s.relay().Sweep(ctx, s.o.Log) })
-	background.Supervise(ctx, s.projects.SyncStatus)
 	background.Supervise(ctx, s.plans.Sweep)
-	background.Supervise(ctx, func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) })
 	recipes := s.rolloutAPI()
 	refreshes := refresh.Options{
 		Store: s.o.Store, Feed: s.o.Feed, Types: s.o.Types, Resources: refresh.New(s.resources), Log: s.o.Log, Plans: s.plans,
 	}
-	background.Supervise(ctx, func(ctx context.Context) { refresh.Run(ctx, refreshes) })
-	background.Supervise(ctx, recipes.Rollouts.Run)
 	background.Supervise(ctx, recipes.ServePreviews)
 	background.Supervise(ctx, func(ctx context.Context) { s.whatIfQueue().Serve(ctx, s.o.Log, s.whatIf().Answer) })
-	background.Supervise(ctx, s.drift.Run)
-	background.Supervise(ctx, s.recovery.Run)
 	background.Supervise(ctx, s.driftAPI().ServeChecks)
+	background.Supervise(ctx, func(ctx context.Context) { // These loops change clusters, or start operations.
+		s.pause.RunUnlessPaused(ctx, s.projects.SyncStatus, recipes.Rollouts.Run, s.drift.Run, s.recovery.Run,
+			func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) },
+			func(ctx context.Context) { refresh.Run(ctx, refreshes) })
+	})
 	s.workers.Run(ctx)
 	background.Wait()
 }

@@ -173,4 +173,4 @@ func TestInitLeavesAChartInAnotherNamespaceAlone(t *testing.T) {
 }
 
 // definitionNames are the CRDs that a release leaves behind.
-const definitionNames = "recipes.radapp.io deploymenttemplates.radapp.io deploymentresources.radapp.io"
+const definitionNames = "recipes.radapp.io deploymenttemplates.radapp.io deploymentresources.radapp.io storemarks.radapp.io"

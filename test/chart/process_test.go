@@ -139,6 +139,7 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 	listen, operator := freeAddress(t), freeAddress(t)
 	settings["listen"], settings["metricsListen"] = listen, operator
 	settings["store"], settings["keyFile"] = "sqlite:"+filepath.Join(dir, "radial.db"), filepath.Join(dir, "key")
+	settings["storeMark"] = namespace // Other tests have run other stores against this cluster.
 	raw, err := yaml.Marshal(settings)
 	if err != nil {
 		t.Fatal(err)

@@ -91,6 +91,13 @@ groups:
         annotations:
           summary: Audit records were lost
           description: Authorization decisions could not be written to the store in time. The server's log shows when this happened.
+      - alert: RadialPaused
+        expr: max(radial_paused) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Radial is paused, because its store is older than the cluster or another one
+          description: Workloads keep running, but nothing is provisioned or deleted. Run radial store diff, and then radial store resume.
       - alert: RadialDrift
         expr: max(radial_drifted_resources) > 0
         for: 15m

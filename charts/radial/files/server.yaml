@@ -66,6 +66,10 @@ rules:
   - apiGroups: [radapp.io]
     resources: [recipes]
     verbs: [get, list, watch]
+  # Required to notice a store that is older than the cluster, or another one.
+  - apiGroups: [radapp.io]
+    resources: [storemarks]
+    verbs: [get, create, update]
   # The server reads a namespace to check access to it. Templates deployed by root may create namespaces, but the
   # server never deletes one.
   - apiGroups: [""]

@@ -46,6 +46,7 @@
 {{- with .Values.server.azure.scopes }}{{ $_ := set $config "azureScopes" . }}{{ end -}}
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
 {{- with (.Values.recovery).window }}{{ $_ := set $config "recoveryWindow" . }}{{ end -}}
+{{- $_ := set $config "storeMark" "radial" -}}
 {{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}
 {{- if and (kindIs "map" $v) (hasKey $config $k) -}}

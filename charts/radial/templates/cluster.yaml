@@ -1,9 +1,12 @@
 {{- /* The manifests in files/ are copies of those in installation/. A test checks that they match. */ -}}
 {{- if .Values.crds.install }}
-{{- $crd := .Files.Get "files/crd.yaml" | fromYaml }}
+{{- range list "files/crd.yaml" "files/crd-store.yaml" }}
+{{- $crd := $.Files.Get . | fromYaml }}
 {{- $annotations := merge (dict "helm.sh/resource-policy" "keep") ($crd.metadata.annotations | default dict) }}
 {{- $_ := set $crd.metadata "annotations" $annotations }}
+---
 {{ toYaml $crd }}
+{{- end }}
 {{- range .Files.Get "files/crd-templates.yaml" | splitList "\n---\n" }}
 {{- $crd := fromYaml . }}
 {{- /* Radius leaves CRDs of these names behind, which Helm would refuse to take over. The controller ignores them. */}}

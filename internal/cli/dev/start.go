@@ -256,6 +256,7 @@ func (s *supervisor) startServer(ctx, backgroundCtx context.Context) (string, er
 			"--developer-mode",
 			"--listen", s.address(),
 			"--store", s.dir.join("radial.db"),
+			"--store-mark", "radial",
 			"--key-file", s.dir.join("key"),
 			"--kubeconfig", s.dir.Identity(installation.ServerAccount + ".kubeconfig"),
 			"--cluster", core.LocalCluster,

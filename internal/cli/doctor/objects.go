@@ -58,6 +58,13 @@ func (e *examination) checkRecipes(ctx context.Context) error {
 
 func (e *examination) checkRecipe(r *radapp.Recipe) {
 	object := Object{Kind: "Recipe", Namespace: r.Namespace, Name: r.Name}
+	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionPaused); c != nil {
+		cause := pauseFinding(Object{Kind: "Server", Name: "radial-server"}, c.Message)
+		e.add(Finding{Reason: c.Reason, Object: object, Cause: "its changes wait until Radial resumes", NextStep: cause.NextStep,
+			breaks: dependency(object.String()), needs: []dependency{needsServer}, inferred: &cause})
+		return
+	}
+
 	var f Finding
 	switch reason, ready := diagnose.RecipeProblem(r); {
 	case reason == diagnose.ReasonFinalizerStuck:

@@ -71,6 +71,9 @@ func (e *examination) queryServer(ctx context.Context) error {
 	if err := e.api.CallJSON(ctx, http.MethodGet, "/readyz", nil, nil, nil); err != nil {
 		return err
 	}
+	if e.checkPause(ctx) {
+		return nil // Missing environments are no reason to start anew.
+	}
 	err := e.checkEnvironments(ctx)
 	if err != nil && !core.IsCode(err, core.CodeForbidden) {
 		return err

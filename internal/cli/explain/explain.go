@@ -24,6 +24,8 @@ func Subject(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 	explanation, err := diagnose.Explain(ctx, sources, id)
 	if f.Connection != nil && err == nil {
 		diagnose.AddWaiting(&explanation, waitingPlans(ctx, f.Connection.API))
+		pause, _ := f.Connection.API.Pause(ctx) // The explanation says if the server cannot be reached.
+		diagnose.AddPause(&explanation, pause)
 	}
 	if err == nil && explanation.Chain[0].Reason == diagnose.ReasonNotFound {
 		err = core.Errorf(core.CodeNotFound, "%s does not exist", diagnose.Describe(explanation.Chain[0]))

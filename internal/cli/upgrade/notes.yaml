@@ -56,6 +56,10 @@
       text: >-
         The [recovery window](guides/recovery.md)'s size limit no longer purges, because that broke announced deadlines. Kept volumes
         can exceed it, so watch the alert `RadialRecoveryOverLimit`.
+    - topic: all
+      text: >-
+        With an older or an empty store, Radial now [pauses](operate/pause.md) until you run `radial store resume`. With
+        `crds.install=false`, apply `installation/crd-store.yaml`. Without the chart, also pass `--store-mark radial`.
     - topic: approval
       text: >-
         `Destructive` also covers ending an environment's `Retain`, shortening its window, and a recipe that leaves retained data.

@@ -177,6 +177,9 @@ func (p *pass) retryLater(reason, message string) {
 // unavailableMessage returns the same message for every kind of connection failure, so that an outage produces
 // one event.
 func unavailableMessage(err error) string {
+	if paused := core.PauseOf(err); paused != nil {
+		return paused.Message
+	}
 	if core.IsCode(err, core.CodeUnauthorized) {
 		return "the Radial server rejects the controller's credential; if the server was replaced, register the cluster again"
 	}

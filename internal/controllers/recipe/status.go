@@ -109,6 +109,7 @@ func (p *pass) summary() string {
 // finish writes the status and decides when to requeue the Recipe.
 func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) {
 	p.copyRecordToStatus()
+	p.reportPause(err)
 	var stalled *stalledError
 	var wait *waitingError
 	var result reconcile.Result
@@ -132,7 +133,9 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 		if p.wasReady() {
 			// An outage does not affect a provisioned resource, so the Recipe stays Ready until its spec
 			// changes.
-			return result, nil
+			p.recipe.Status = *p.before.Status.DeepCopy()
+			p.reportPause(err)
+			return result, p.writeStatus(ctx)
 		}
 		if core.IsCode(err, core.CodeUnavailable) && p.hasReturnedToReadySpec() {
 			p.setConditions(nil)

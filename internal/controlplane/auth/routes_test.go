@@ -85,6 +85,9 @@ func routeCases(operation string) []routeCase {
 	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")
 	add("POST", planeOwners, system+"/keysets/rotate", system+"/backup")
+	add("GET", authenticated, system+"/pause")
+	add("GET", planeOwners, system+"/pause/differences")
+	add("POST", planeOwners, system+"/pause/resume")
 	for _, cloud := range arm.Clouds() {
 		credentials := arm.CredentialsPath(cloud)
 		add("GET", planeOwners, credentials)

@@ -57,6 +57,8 @@ type Options struct {
 	Resolver extension.Resolver
 	// Base is the scope of resources whose import does not specify one.
 	Base extension.Scope
+	// Resumed, if set, returns when the control plane last resumed with a restored store.
+	Resumed func() time.Time
 	// Link fetches linked templates and parameter files. If it is nil, links are rejected.
 	Link func(ctx context.Context, l template.Link) ([]byte, error)
 	// DeveloperMode gives every caller root's rights. Without it, Authorize is required, which checks the caller's permissions.

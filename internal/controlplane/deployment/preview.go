@@ -180,7 +180,7 @@ func (s *Service) validateStack(ctx context.Context, a *request, actor Actor, re
 
 // stackPreviewer returns a stack manager for previews.
 func (s *Service) stackPreviewer(ctx context.Context, actor Actor) *stack.Manager {
-	return stack.New(stack.Options{Engine: s.engine(ctx, actor), Now: s.o.Now, Handover: handover{s: s, actor: actor}})
+	return stack.New(stack.Options{Engine: s.engine(ctx, actor), Now: s.o.Now, Handover: handover{s: s, actor: actor}, Resumed: s.o.Resumed})
 }
 
 func (s *Service) previewStack(ctx context.Context, a *request, actor Actor, req deploy.Request) (any, error) {

@@ -137,7 +137,7 @@ func (s *Service) stackManager(ctx context.Context, job *worker.Job, actor Actor
 	}
 	return stack.New(stack.Options{
 		Now: s.o.Now, PolicyEngine: s.engine(ctx, policies), Engine: recordingEngine{s.engine(ctx, actor), onResult},
-		Handover: handover{s: s, actor: actor, ownerUID: job.Resource.Owner.UID, azure: f.Azure.Environment},
+		Handover: handover{s: s, actor: actor, ownerUID: job.Resource.Owner.UID, azure: f.Azure.Environment}, Resumed: s.o.Resumed,
 	})
 }
 

@@ -31,6 +31,8 @@ type API struct {
 	Connect  func(ctx context.Context, cluster string) (diagnose.Cluster, error)
 	// AddDrift adds the drift of a subject to its explanation.
 	AddDrift func(context.Context, core.ID, *wire.Explanation) error
+	// Pause says whether Radial is paused.
+	Pause func(context.Context) (wire.Pause, error)
 	// ShowOperation returns an operation as the caller may see it.
 	ShowOperation func(context.Context, core.Operation) wire.Operation
 	// ServiceCluster is the cluster in which services run, if they are enabled.
@@ -73,6 +75,11 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
+	pause, err := s.Pause(ctx)
+	if err != nil {
+		return err
+	}
+	diagnose.AddPause(&explanation, pause)
 	w.Header().Set("Cache-Control", "no-store")
 	return armhttp.WriteJSON(w, http.StatusOK, explanation)
 }

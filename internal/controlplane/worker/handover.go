@@ -15,6 +15,8 @@ import (
 // If the outcome of such a write is unknown, its operation starts when the lease expires.
 type Handover struct {
 	store.Store
+	// CheckPause, if not nil, returns the error with which a new operation is refused. Set it before the first write.
+	CheckPause func(context.Context) error
 
 	mu sync.RWMutex
 	// pool is nil unless the workers are running and no operation waits for them, so that a new operation
@@ -27,7 +29,7 @@ func NewHandover(s store.Store) *Handover { return &Handover{Store: s} }
 
 // Accept implements [store.Writer].
 func (h *Handover) Accept(ctx context.Context, w store.Write) (core.Resource, error) {
-	return h.accept(w.Operation, func(lease *store.FirstLease) (core.Resource, error) {
+	return h.accept(ctx, w.Operation, func(lease *store.FirstLease) (core.Resource, error) {
 		w.Lease = lease
 		return h.Store.Accept(ctx, w)
 	})
@@ -35,14 +37,22 @@ func (h *Handover) Accept(ctx context.Context, w store.Write) (core.Resource, er
 
 // AcceptDelete implements [store.Writer].
 func (h *Handover) AcceptDelete(ctx context.Context, d store.Delete) (core.Resource, error) {
-	return h.accept(d.Operation, func(lease *store.FirstLease) (core.Resource, error) {
+	return h.accept(ctx, d.Operation, func(lease *store.FirstLease) (core.Resource, error) {
 		d.Lease = lease
 		return h.Store.AcceptDelete(ctx, d)
 	})
 }
 
 // accept calls write with a lease if a worker is free for the operation, and otherwise with nil.
-func (h *Handover) accept(op *core.Operation, write func(*store.FirstLease) (core.Resource, error)) (core.Resource, error) {
+func (h *Handover) accept(
+	ctx context.Context, op *core.Operation, write func(*store.FirstLease) (core.Resource, error),
+) (core.Resource, error) {
+	if op != nil && h.CheckPause != nil {
+		if err := h.CheckPause(ctx); err != nil {
+			return core.Resource{}, err
+		}
+	}
+
 	job := h.reserve(op)
 	if job == nil {
 		return write(nil)

@@ -37,6 +37,8 @@ type Options struct {
 	Reader store.Reader
 	// Handover, if not nil, passes the operations that this process accepts to the pool.
 	Handover *Handover
+	// CheckPause, if not nil, fails with [core.CodePaused] while operations must stay in the queue. Work must signal the end of that.
+	CheckPause func(context.Context) error
 	// Work is signalled when an operation may be available to lease. Signals may be coalesced.
 	Work <-chan struct{}
 	// Canceled signals a cancellation request, and Operation reads the operation to confirm it. Without them,
@@ -235,6 +237,14 @@ func (p *Pool) lease(ctx context.Context, req store.Lease) (n int, limited bool,
 	if err != nil {
 		return 0, false, err
 	}
+	if p.opts.CheckPause != nil {
+		if err := p.opts.CheckPause(ctx); core.IsCode(err, core.CodePaused) {
+			return 0, false, nil
+		} else if err != nil {
+			return 0, false, err
+		}
+	}
+
 	now, requested := p.opts.Now(), time.Now()
 	req.Worker, req.Now, req.Until = p.opts.Worker, now, now.Add(p.opts.Lease)
 	p.leasingSince.Store(&now)

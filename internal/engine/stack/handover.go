@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
@@ -142,6 +143,20 @@ func (r *run) awaitedBy(m Managed) deletion.Keep {
 		if i, ok := r.awaited.find(parent); ok && leaves {
 			return azureid.KeptWith(parent.ID, deletion.AwaitedBy(r.successors[i].Stack.String()))
 		}
+	}
+	return ""
+}
+
+// isRestored reports whether a record may lack a handover, because the store has lost it.
+func (m *Manager) isRestored(record Record) bool {
+	return record.Restored || (m.o.Resumed != nil && !record.Started.IsZero() && record.Started.Before(m.o.Resumed()))
+}
+
+// keptAfterRestore keeps what has left the template of a restored stack. Kubernetes objects need no such care, because they name
+// their present owner themselves.
+func (r *run) keptAfterRestore(m Managed) deletion.Keep {
+	if r.next.Restored && r.cause == deletion.Removed && !strings.EqualFold(m.Extension, kubernetes) {
+		return deletion.Restored
 	}
 	return ""
 }

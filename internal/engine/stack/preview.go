@@ -21,6 +21,7 @@ func (m *Manager) Preview(ctx context.Context, record Record, journal []core.Out
 		return nil, err
 	}
 	r := m.newPreview(record, journal, u.Request, u.Unmanage)
+	r.next.Restored = m.isRestored(record)
 	q := r.base
 	q.Previous = journal
 	result, err := m.o.Engine.Preview(ctx, q)
@@ -39,6 +40,7 @@ func (m *Manager) Preview(ctx context.Context, record Record, journal []core.Out
 // PreviewRemoval predicts what [Manager.Remove] does to the managed resources.
 func (m *Manager) PreviewRemoval(ctx context.Context, record Record, journal []core.Output, u Removal) ([]change.Change, error) {
 	r := m.newPreview(record, journal, u.Request, u.Unmanage)
+	r.next.Restored = false // That keeps resources only in an update.
 	return r.previewUnmanage(ctx, r.next.Resources, nil, func(Managed) deletion.Keep { return "" })
 }
 

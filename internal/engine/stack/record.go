@@ -74,6 +74,8 @@ type Record struct {
 	Resources []Managed `json:"resources,omitempty"`
 	// Policies lists the objects that enforce the deny settings. They are not part of the stack's template.
 	Policies []Managed `json:"policies,omitempty"`
+	// Restored means that Resources comes from a backup, and that no update has confirmed it since.
+	Restored bool `json:"restored,omitempty"`
 	// Detached, Deleted and Failed describe only the last update.
 	Detached []deploy.Affected `json:"detachedResources,omitempty"`
 	Deleted  []deploy.Affected `json:"deletedResources,omitempty"`

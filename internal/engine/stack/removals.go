@@ -22,6 +22,7 @@ func (r *run) removalOf(obsolete []Managed, action Action) applier.PruneRequest 
 		if action == Detach || keptGroup {
 			m.Keep = cmp.Or(r.keep, m.Keep, deletion.Detached)
 		}
+		m.Keep = cmp.Or(m.Keep, r.keptAfterRestore(obsolete[i]))
 		q.Removals = append(q.Removals, m)
 	}
 	return q

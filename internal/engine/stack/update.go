@@ -33,7 +33,9 @@ type Options struct {
 	PolicyEngine Engine
 	// Handover passes resources between stacks. If it is nil, none is passed on.
 	Handover Handover
-	Now      func() time.Time
+	// Resumed, if set, returns when the control plane last resumed with a restored store; see [Record].Restored.
+	Resumed func() time.Time
+	Now     func() time.Time
 	// Sleep waits between passes. It returns early if ctx is done.
 	Sleep func(ctx context.Context, d time.Duration) error
 	// Passes is the number of passes without progress after which a deletion fails. The default is 5.
@@ -116,6 +118,7 @@ func (m *Manager) newRun(s Session, q deploy.Request, phase func(Phase)) *run {
 	if phase == nil {
 		r.phase = func(Phase) {}
 	}
+	r.next.Restored = m.isRestored(r.next)
 	if r.next.Run != q.Run || r.next.State.Terminal() {
 		r.next.Detached, r.next.Deleted, r.next.Failed, r.next.Started = nil, nil, nil, q.Started
 	}
@@ -269,6 +272,7 @@ func (r *run) finishUpdate(ctx context.Context, u Update, res *deploy.Result) (O
 		}
 		failure = cmp.Or(failure, stepFailure)
 	}
+	r.next.Restored = r.next.Restored && failure != nil
 	stepFailure, err := r.reconcilePolicies(ctx, u.Deny)
 	return r.finishUnlessError(ctx, cmp.Or(failure, stepFailure), err)
 }

@@ -40,6 +40,7 @@ type Metrics struct {
 	kept      prometheus.Gauge
 	keptBytes prometheus.Gauge
 	overLimit prometheus.Gauge
+	paused    prometheus.Gauge
 }
 
 // These are duration buckets in seconds. fastBuckets is for calls that take milliseconds, and slowBuckets for
@@ -91,6 +92,7 @@ func NewMetrics() *Metrics {
 		kept: f.gauge("recoverable_volumes", "Volumes that are kept after their claims were deleted; 0 without workers.").WithLabelValues(),
 		keptBytes: f.gauge("recoverable_volume_bytes", "Capacity of the volumes that are kept for a recovery; 0 without workers.").
 			WithLabelValues(),
+		paused: f.gauge("paused", "1 while Radial is paused, because its store is older than the cluster or another one.").WithLabelValues(),
 		overLimit: f.gauge("recovery_limits_exceeded", "Environments whose kept volumes exceed their size limit; 0 without workers.").
 			WithLabelValues(),
 		api: f.gauge("api_serving", "1 in a process that serves the API; absent in workers and during startup."),
@@ -216,6 +218,17 @@ func (m *Metrics) SetRecoverable(volumes int, bytes int64, overLimit int) {
 		m.kept.Set(float64(volumes))
 		m.keptBytes.Set(float64(bytes))
 		m.overLimit.Set(float64(overLimit))
+	}
+}
+
+// SetPaused records whether Radial is paused.
+func (m *Metrics) SetPaused(paused bool) {
+	switch {
+	case m == nil:
+	case paused:
+		m.paused.Set(1)
+	default:
+		m.paused.Set(0)
 	}
 }
 

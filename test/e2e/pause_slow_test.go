@@ -1,0 +1,128 @@
+//go:build integration && slow
+
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+const pausedApplication = `
+apiVersion: radapp.io/v1alpha3
+kind: Recipe
+metadata: {name: db}
+spec: {type: Applications.Core/extenders, environment: shop}
+`
+
+const pausedWorkload = `
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+  annotations: {radapp.io/environment: newer, radapp.io/connection-db: db}
+spec:
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec:
+      containers: [{name: web, image: example.invalid/web:1}]
+`
+
+func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
+	i := newInstallation(t)
+	kubeconfig := "--kubeconfig=" + filepath.Join(i.dir, "kubeconfig")
+	shop, stacks := i.newSite(t, "shop"), i.newSite(t, "stacks")
+	apply := func(stack, withCache string) []string {
+		return []string{"stack", "apply", stack, "-f", "testdata/pause/stack.bicep", "-p", "withCache=" + withCache, "-e", "stacks", "-g", "stacks"}
+	}
+	diff := func() arm.StoreDiff { return decode[arm.StoreDiff](t, i.mustRun(t, "store", "diff", "-o", "json")) }
+	shop.register("chart")
+	i.kubectl(t, pausedApplication, "-n", "shop", "apply", "-f", "-")
+	shop.kubectl("wait", "--for=condition=Ready", "recipe/db", "--timeout=2m")
+	i.mustRun(t, apply("former", "true")...)
+
+	file, backup := filepath.Join(i.dir, "radial.db"), filepath.Join(t.TempDir(), "backup")
+	i.mustRun(t, "dev", "stop")
+	i.mustRun(t, "server", "backup", "--store", "sqlite:"+file, "--to", backup)
+	i.mustRun(t, "dev", "start", "--detach")
+	if got := diff(); got.Paused || got.MarkError != "" || len(got.Differences)+len(got.Unchecked) > 0 {
+		t.Fatalf("after a restart: %+v", got)
+	}
+
+	// The backup lacks a recipe with another claim, a handover, and a whole application.
+	shop.register("chart", "-p", "replicas=1")
+	wait.Until(t, "the claim is replaced", func() bool { return shop.volumes(1)["data-server-0"] != nil })
+	i.mustFail(t, apply("successor", "true"), "waits for")
+	i.mustRun(t, apply("former", "false")...)
+	i.mustRun(t, apply("successor", "true")...)
+	newer := i.newSite(t, "newer")
+	newer.applyRecipe()
+	i.kubectl(t, pausedWorkload, "-n", "newer", "apply", "-f", "-")
+	i.mustRun(t, "wait", "deployment/web", "-n", "newer", kubeconfig)
+	data := map[site]map[string]string{}
+	for _, s := range []site{shop, stacks, newer} {
+		data[s] = s.write(1, "rows")
+	}
+	lost := strings.TrimSpace(shop.kubectl("get", "pv", "-l", "radapp.io/recovery-lost", "-o", "name"))
+
+	i.mustRun(t, "dev", "stop")
+	files, _ := filepath.Glob(file + "*")
+	for _, name := range files {
+		shop.check(os.Remove(name))
+	}
+	i.mustRun(t, "server", "restore", "--from", backup, "--store", "sqlite:"+file)
+	i.mustRun(t, "dev", "start", "--detach")
+	shop.kubectl("annotate", lost, "--overwrite", "radapp.io/recovery-deadline=2020-01-01T00:00:00Z")
+
+	// A release goes on, and everything else is refused.
+	newer.kubectl("wait", "--for=condition=Paused", "recipe/db", "--timeout=2m")
+	newer.kubectl("wait", "--for=condition=Ready", "recipe/db", "--timeout=0")
+	newer.kubectl("set", "image", "deployment/web", "web=example.invalid/web:2")
+	newer.kubectl("rollout", "status", "deployment/web", "--timeout=2m")
+	for _, args := range [][]string{
+		apply("former", "false"),
+		{"stack", "delete", "former", "-g", "stacks", "--yes"},
+		{"resource", "create", caches, "other", "-e", "shop"},
+		{"recovery", "purge", "--all", "-e", "shop", "--yes"},
+		{"why", "recipe/db", "-n", "newer", kubeconfig},
+		{"doctor", "-A", kubeconfig},
+	} {
+		a := i.run(t, args...)
+		t.Log(args, a.code, a.out, a.err)
+		shop.wantText(a.out+a.err, "its store is older than the cluster", "radial store resume")
+	}
+	t.Log(i.mustRun(t, "store", "diff"))
+	shop.wantText(i.mustRun(t, "store", "diff"), "Recipe newer/db", "StatefulSet shop/server", "NotInStore (data at risk)", "Expired")
+	i.mustFail(t, []string{"store", "resume"}, "data is at risk", "--force")
+
+	shop.register("chart", "-p", "replicas=1")
+	i.mustRun(t, "env", "create", "newer", "--from", "default", "--allow-namespace", "newer")
+	shop.wantText(shop.kubectl("get", lost), "Retain")
+	i.mustRun(t, "store", "resume", "--force")
+	shop.kubectl("wait", "--for=delete", lost, "--timeout=2m")
+
+	t.Log(i.mustRun(t, apply("former", "false")...))
+	i.mustRun(t, apply("successor", "true")...)
+	wait.For(t, "the store has caught up", func() error {
+		got := diff()
+		return wait.Unless(!got.Paused && len(got.Differences) == 0, "got %+v", got)
+	})
+	for s, want := range data {
+		s.wantData(1, want)
+	}
+	if got := shop.kubectl("get", "recipes", "-A", "-o", "yaml"); strings.Contains(got, "Paused") {
+		t.Errorf("a Recipe still has the condition:\n%s", got)
+	}
+
+	// Only the first update of a restored stack keeps what has left it.
+	i.mustFail(t, apply("former", "true"), "waits for")
+	i.mustRun(t, apply("successor", "false")...)
+	i.mustRun(t, apply("former", "true")...)
+	i.mustRun(t, apply("former", "false")...)
+	stacks.volumes(0)
+}
