@@ -26,9 +26,11 @@ data "kubernetes_config_map_v1" "earlier_record" {
 locals {
   # writer is the image that wrote the volumes. That is the present image if its rollout is complete, and otherwise the one
   # that was ready last, so that a failed change can be undone. A StatefulSet without REPLICAS predates that record.
+  # Without a StatefulSet, only an undeleted record counts.
+  undeleted = can(data.kubernetes_config_map_v1.earlier_record.metadata[0].annotations["radapp.io/recovered"])
   earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
   container = try(local.earlier.spec.template.spec.containers[0], null)
-  writer = var.storage == "" || local.earlier == null ? "" : try(
+  writer = var.storage == "" || (local.earlier == null && !local.undeleted) ? "" : try(
     local.earlier.status.currentRevision == local.earlier.status.updateRevision &&
     local.earlier.status.observedGeneration == local.earlier.metadata.generation &&
     (try(local.earlier.status.readyReplicas > 0, false) || !contains(local.container.env[*].name, "REPLICAS")),

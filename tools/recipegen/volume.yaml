@@ -49,13 +49,14 @@ functions:
     members:
       # writer returns the image that wrote the volumes of the StatefulSet, or an empty text. That is its present image if
       # its rollout is complete, and otherwise the one that was ready last, so that a failed change can be undone. A
-      # StatefulSet without the variable REPLICAS predates that record.
+      # StatefulSet without the variable REPLICAS predates that record. Without a StatefulSet, only an undeleted record counts.
       writer:
-        parameters: [{name: set, type: object}, {name: recorded, type: string}]
+        parameters: [{name: set, type: object}, {name: recorded, type: string}, {name: undeleted, type: bool}]
         output:
           type: string
           value: >-
-            [if(empty(tryGet(parameters('set'), 'spec', 'volumeClaimTemplates')), '', if(and(
+            [if(empty(tryGet(parameters('set'), 'spec', 'volumeClaimTemplates')),
+            if(parameters('undeleted'), parameters('recorded'), ''), if(and(
             equals(tryGet(parameters('set'), 'status', 'currentRevision'), tryGet(parameters('set'), 'status', 'updateRevision')),
             equals(tryGet(parameters('set'), 'status', 'observedGeneration'), tryGet(parameters('set'), 'metadata', 'generation')),
             or(greater(coalesce(tryGet(parameters('set'), 'status', 'readyReplicas'), 0), 0),
@@ -124,7 +125,8 @@ resources:
       data:
         replicas: >-
           [volume.check(volume.writer(coalesce(reference('earlierServer'), createObject()),
-          coalesce(tryGet(reference('earlierRecord'), 'data', 'image'), '')), string(parameters('replicas')))]
+          coalesce(tryGet(reference('earlierRecord'), 'data', 'image'), ''),
+          not(empty(tryGet(reference('earlierRecord'), 'metadata', 'annotations', 'radapp.io/recovered')))), string(parameters('replicas')))]
   record:
     condition: "[variables('hasPeers')]"
     import: kubernetes
