@@ -67,9 +67,11 @@ spec:
     - expression: variables.claim != '' && variables.before.metadata.?annotations[?'pv.kubernetes.io/provisioned-by'].hasValue()
       message: Radial may change only volumes that were provisioned for a claim
       reason: Forbidden
+    # A volume that a backup tool has restored for a new claim may keep the annotation that it came with.
     - expression: >-
         variables.after.spec.persistentVolumeReclaimPolicy in ['Retain', string(variables.original)] &&
-        variables.after.metadata.?annotations[?'radapp.io/recovery-policy'].orValue(variables.original) == variables.original
+        variables.after.metadata.?annotations[?'radapp.io/recovery-policy'].orValue('Retain') in
+        ['Retain', string(variables.original), string(variables.ownPolicy)]
       message: Radial may only set the reclaim policy Retain, or restore the volume's own
       reason: Forbidden
     - expression: >-

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -140,6 +141,7 @@ func (s site) entries(count int) (all []arm.DeletedResource) {
 		text := s.i.mustRun(s.T, "recovery", "list", "-e", s.name, "-o", "json")
 		all = nil
 		s.check(json.Unmarshal([]byte(text), &all))
+		all = slices.DeleteFunc(all, func(e arm.DeletedResource) bool { return e.RecordLost && e.Volumes[0].Namespace != s.name })
 		return wait.Unless(len(all) == count, "want %d entries: %s", count, text)
 	})
 	return all

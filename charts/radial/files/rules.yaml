@@ -106,12 +106,14 @@ groups:
           summary: Objects differ from what Radial applied
           description: Run radial drift to see which fields were changed and by whom, and radial drift repair to restore them.
       - alert: RadialRecoveryOverLimit
-        expr: max(radial_recovery_limits_exceeded) > 0
+        expr: max by (environment, resource) (radial_recovery_over_limit_bytes) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: The kept volumes of an environment exceed its size limit
-          description: Nothing is deleted early. Run radial doctor to see who uses the space, and radial recovery purge to free it.
+          description: >-
+            {{ $labels.resource }} keeps {{ $value | humanize1024 }}B in {{ $labels.environment }}. Nothing is deleted early.
+            Run radial recovery list to see its entries, and radial recovery purge to free the space.
       - alert: RadialControllerAbsent
         expr: absent(controller_runtime_reconcile_total{controller="deployment"})
         for: 10m

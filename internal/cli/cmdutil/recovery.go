@@ -56,6 +56,9 @@ func (cp *ControlPlane) printOutlook(id core.ID, outlook arm.DeletionOutlook, er
 			outlook.Omitted++
 		case o.Undo == nil:
 			cp.Term.PrintLine(ui.Printable(name + " is left in place with its data."))
+		case purge && o.RetainedVolume != "":
+			cp.Term.PrintLine(ui.Printable("The deletion of " + name + " cannot be undone by Radial, but volume " + o.RetainedVolume +
+				" stays with its data, because its own reclaim policy is Retain."))
 		case purge && o.Undo.Seconds > 0:
 			cp.Term.PrintLine(ui.Printable("The deletion of " + name + " cannot be undone: its volume is purged."))
 		default:

@@ -29,7 +29,7 @@ var copiedPaths = []string{
 	"recipes.*.*.deletionPolicy", "recipes.*.*.outputs", "recipes.*.*.parameters.*", "recipeParameters.*.*",
 	"rules", "lockedParameters.*", "recipes.*.*.rules", "recipes.*.*.lockedParameters",
 	"recipes.*.*.secretParameters", "recipes.*.*.publicParameters", "recipes.*.*.connectionSecrets",
-	"drift.mode", "drift.interval", "drift.ignore", "recovery.window", "recovery.maxSize",
+	"drift.mode", "drift.interval", "drift.ignore", "recovery.window", "recovery.maxSize", "recovery.undelete",
 	"recipeConfig.bicep.signatureKeys", "recipeConfig.terraform.terraformrc.providerInstallation",
 }
 

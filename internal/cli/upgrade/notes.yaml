@@ -55,11 +55,15 @@
     - topic: all
       text: >-
         The [recovery window](guides/recovery.md)'s size limit no longer purges, because that broke announced deadlines. Kept volumes
-        can exceed it, so watch the alert `RadialRecoveryOverLimit`.
+        can exceed it, so watch the alert `RadialRecoveryOverLimit`, whose metric names resources.
     - topic: all
       text: >-
         With an older or an empty store, Radial now [pauses](operate/pause.md) until you run `radial store resume`. With
         `crds.install=false`, apply `installation/crd-store.yaml`. Without the chart, also pass `--store-mark radial`.
+    - topic: all
+      text: >-
+        A Recipe of Flux that is deleted and created again [gets its data back](guides/recovery.md#recipes-that-return). For an empty
+        database, purge its entry first.
     - topic: approval
       text: >-
         `Destructive` also covers ending an environment's `Retain`, shortening its window, and a recipe that leaves retained data.

@@ -356,6 +356,9 @@ func (r *Runner) fail(rec *Record, hash, retryOn string, err error) Outcome {
 		count = rec.Failure.Count + 1
 	}
 	delay := core.Backoff{Initial: firstRetry, Max: maxRetry}.Delay(count - 1)
+	if e.Code == core.CodeUndeletionRefused {
+		delay = min(delay, maxUndeletionRetry)
+	}
 	rec.Failure = &Failure{Hash: hash, RetryOn: retryOn, Code: e.Code, Message: describe(e), Count: count, RetryAt: r.now().Add(delay)}
 	return r.failedOutcome(rec, nil)
 }

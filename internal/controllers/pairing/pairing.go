@@ -178,6 +178,8 @@ type Outcome struct {
 const (
 	firstRetry = 2 * time.Second
 	maxRetry   = 5 * time.Minute
+	// maxUndeletionRetry is shorter, because the change stream announces neither a purge nor the deletion of a claim.
+	maxUndeletionRetry = 30 * time.Second
 	// conflictRetry applies to conflicts whose end the change stream may not report.
 	conflictRetry = 10 * time.Second
 )
@@ -213,7 +215,7 @@ func (r *Runner) now() time.Time {
 // which applies to a single request.
 func (d Desired) Hash() string {
 	body := d.Body
-	body.Replaces = ""
+	body.Replaces, body.Undelete = "", false
 	parts := []any{d.ID.Key(), d.APIVersion, body}
 	if d.SecretsVersion != "" {
 		parts = append(parts, d.SecretsVersion)

@@ -71,6 +71,7 @@ func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t cl
 		Body: arm.Put{
 			Resource:        arm.Resource{Location: "global", Tags: tagsOf(recipe), Properties: properties, Owner: &owner},
 			ImplicitParents: true,
+			Undelete:        isAppliedByFlux(recipe),
 		},
 	}, nil
 }

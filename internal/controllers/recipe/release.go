@@ -24,6 +24,12 @@ const (
 	terminatingNote = " (this Recipe is being deleted; try again when it is gone)"
 )
 
+// isAppliedByFlux reports whether a HelmRelease or a Kustomization declares a Recipe. Flux deletes objects unasked, to replace an
+// invalid one or to remediate a release.
+func isAppliedByFlux(recipe *radapp.Recipe) bool {
+	return recipe.Labels["helm.toolkit.fluxcd.io/name"] != "" || recipe.Labels["kustomize.toolkit.fluxcd.io/name"] != ""
+}
+
 // leaveHelmRelease keeps a new installation from taking over a terminating Recipe. Helm 3 does that without a write, so the
 // policy terminating.radapp.io cannot refuse it.
 func (p *pass) leaveHelmRelease(ctx context.Context) error {

@@ -80,7 +80,7 @@ func (p *pass) setConditions(err error) {
 	case wait != nil && wait.reason == radapp.ReasonWaitingForApproval:
 		set(radapp.ConditionWaitingForApproval, true, wait.reason, wait.message)
 		return
-	case wait != nil && wait.reason == radapp.ReasonPlanRejected:
+	case wait != nil && (wait.reason == radapp.ReasonPlanRejected || wait.reason == radapp.ReasonUndeletionRefused):
 		set(radapp.ConditionStalled, true, wait.reason, wait.message)
 		unset(radapp.ConditionReconciling)
 	}

@@ -295,6 +295,8 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 	switch err.Code {
 	case core.CodeForbidden:
 		reason = radapp.ReasonEnvironmentRefused
+	case core.CodeUndeletionRefused:
+		reason = radapp.ReasonUndeletionRefused
 	case core.CodeRecipeNotFound:
 		reason = radapp.ReasonRecipeNotFound
 	case core.CodeInvalidResourceType:

@@ -14,10 +14,11 @@ import (
 	"github.com/radial-project/radial/internal/text/document"
 )
 
-// envelopeFields are the fields allowed at the top level of a resource body. Those on the second line belong to
+// envelopeFields are the fields allowed at the top level of a resource body. Those on the last line belong to
 // Azure Resource Manager's envelope and are ignored.
 var envelopeFields = []string{
 	"properties", "tags", "location", "id", "name", "type", "systemData", "owner", "implicitParents", "replaces", "existing", "prune",
+	"undelete",
 	"apiVersion", "etag", "extendedLocation", "identity", "kind", "managedBy", "plan", "sku", "zones",
 }
 

@@ -22,7 +22,7 @@ func (s *Service) weakenedBy(ctx context.Context, stored, next core.Resource) st
 		return ""
 	case retains(stored) && !retains(next):
 		return "deletion policy"
-	case s.shortensWindow(ctx, stored, next):
+	case s.weakensWindow(ctx, stored, next):
 		return "recovery window"
 	}
 	return ""
@@ -35,14 +35,14 @@ func retains(environment core.Resource) bool {
 	return core.StringAt(properties, "deletionPolicy") == radapp.DeletionPolicyRetain
 }
 
-// shortensWindow reports whether the write of an environment may make its recovery window shorter, or turn it off.
-func (s *Service) shortensWindow(ctx context.Context, stored, next core.Resource) bool {
+// weakensWindow reports whether the write of an environment may shorten its recovery window, turn it off, or undelete fewer Recipes.
+func (s *Service) weakensWindow(ctx context.Context, stored, next core.Resource) bool {
 	fallback, unknown := s.o.DefaultWindow(ctx)
 	before, _ := recoverywindow.Read(stored.Properties, fallback) // An invalid window counts as off.
 	after, _ := recoverywindow.Read(next.Properties, fallback)
 
 	incomparable := unknown != nil && before.Inherited != after.Inherited
-	return incomparable || after.Window < before.Window
+	return incomparable || after.Window < before.Window || (before.AlwaysUndelete && !after.AlwaysUndelete)
 }
 
 // abandonsData reports whether a recipe stops using an object that may hold data, and that only a policy keeps from being deleted.

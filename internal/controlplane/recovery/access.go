@@ -115,7 +115,7 @@ func (s *Service) checkNamespaces(ctx context.Context, cs *clusters, r *record) 
 		}
 		guard, err := s.o.Confine.ForCaller(ctx, auth.From(ctx).Identity, governed)
 		if err == nil && guard != extension.Unrestricted {
-			err = cs.open[at.Cluster].target.CheckRead(ctx, guard, schema.GroupKind{Kind: "PersistentVolumeClaim"}, at.Namespace, "")
+			err = cs.open[at.Cluster].target.CheckRead(ctx, guard, schema.GroupKind{Kind: claimKind}, at.Namespace, "")
 		}
 		if err != nil {
 			return core.Errorf(core.CodeOf(err), "cannot undelete into namespace %s, which has been made anew: %w", at.Namespace, err)

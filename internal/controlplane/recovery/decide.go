@@ -34,6 +34,8 @@ type decision struct {
 	count int
 	bytes int64
 	usage usage
+	// bytesByRecord divides usage among the entries.
+	bytesByRecord map[*record]int64
 	// failure is the first reason for which a volume was skipped.
 	failure error
 }
@@ -115,10 +117,10 @@ func (m matcher) candidate(v placedVolume) (newest *record) {
 
 func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (*decision, error) {
 	d, m, rejected := &decision{now: k.o.Now()}, newMatcher(records), map[string]string{}
-	d.usage = usage{}
+	d.usage, d.bytesByRecord = usage{}, map[*record]int64{}
 	for _, v := range volumes {
 		r := records[v.Marks.Record]
-		if v.Bound && v.Dynamic && v.Marks.Record == "" {
+		if v.Bound && v.Dynamic && !v.Marked() {
 			r = m.candidate(v)
 		} else if !v.Protected() {
 			continue
@@ -129,17 +131,23 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 				return nil, err
 			}
 		}
+		configID := cs.open[v.cluster].configID
 		settings, err := k.cachedSettings(ctx, r)
 		switch {
 		case err != nil:
 			return nil, err
 		case r == nil && v.Marks.Hold != "": // Another installation in the same cluster may be undeleting it.
+		case v.Protected() && v.WithOrigin(configID) != v.Volume: // The write causes another pass.
+			d.add(v, v.WithOrigin(configID), "")
 		case v.Released:
 			d.usage.add(r, v, settings)
+			if settings.MaxBytes > 0 {
+				d.bytesByRecord[r] += v.Bytes
+			}
 			k.decideReleased(ctx, d, v, settings)
 		case r == nil:
 		case v.Protected():
-			d.add(v, keepBound(v.Volume, r, m.byClaim[v.ClaimUID], settings), "")
+			d.add(v, keepBound(v.Volume, configID, r, m.byClaim[v.ClaimUID], settings), "")
 		case settings.Window > 0:
 			k.decideUnprotected(ctx, d, v, r, cs, rejected)
 		}
@@ -151,12 +159,12 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 }
 
 // keepBound returns the state that a protected and bound volume should have. listed is the newest record that lists its claim, or nil.
-func keepBound(v reclaim.Volume, named, listed *record, s recoverywindow.Settings) reclaim.Volume {
+func keepBound(v reclaim.Volume, configID string, named, listed *record, s recoverywindow.Settings) reclaim.Volume {
 	switch {
 	case s.Window == 0:
 		return v.Unprotect()
 	case listed != nil && listed.Written.After(named.Written): // The run that wrote it was interrupted, or did not see the volume yet.
-		return v.Protect(listed.name, listed.Resource.ID)
+		return v.Protect(configID, listed.name, listed.Resource.ID)
 	}
 	v.Marks.Lost, v.Marks.Deadline = time.Time{}, time.Time{}
 	return v
@@ -232,7 +240,7 @@ func (k *keeper) decideUnprotected(ctx context.Context, d *decision, v placedVol
 	case err != nil:
 		d.failure = cmp.Or(d.failure, err)
 	case covered:
-		d.add(v, v.Protect(r.name, r.Resource.ID), "")
+		d.add(v, v.Protect(cs.open[v.cluster].configID, r.name, r.Resource.ID), "")
 	default:
 		rejected[key] = facts
 	}

@@ -267,7 +267,7 @@ func (k *keeper) pass(ctx context.Context) (next time.Time, failure error) {
 	if err != nil {
 		return next, err
 	}
-	k.o.Metrics.SetRecoverable(d.count, d.bytes, len(d.usage.overLimit()))
+	k.o.Metrics.SetRecoverable(d.count, d.bytes, len(d.usage.overLimit()), d.usage.largestUsers(d.bytesByRecord))
 	unreachable := map[string]bool{}
 	for _, u := range d.updates {
 		if unreachable[u.read.cluster] {

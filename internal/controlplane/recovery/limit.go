@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
 // The size limit of an environment is only reported. It never ends a window, because nothing says which data matters least.
@@ -32,6 +33,28 @@ func (u usage) overLimit() usage {
 	over := maps.Clone(u)
 	maps.DeleteFunc(over, func(_ string, e arm.RecoveryExcess) bool { return e.Bytes <= e.MaxBytes })
 	return over
+}
+
+// largestUsers returns the resources with the most kept data in each environment that exceeds its limit.
+func (u usage) largestUsers(bytesByRecord map[*record]int64) map[telemetry.SpaceUser]int64 {
+	over, users := u.overLimit(), map[telemetry.SpaceUser]int64{}
+	for r, bytes := range bytesByRecord {
+		if _, exceeded := over[r.Environment.ID.Key()]; exceeded {
+			users[telemetry.SpaceUser{Environment: r.Environment.ID.String(), Resource: r.Resource.ID.String()}] += bytes
+		}
+	}
+
+	largestFirst := func(a, b telemetry.SpaceUser) int {
+		return cmp.Or(cmp.Compare(users[b], users[a]), cmp.Compare(a.Resource, b.Resource))
+	}
+	named := map[string]int{}
+	for _, user := range slices.SortedFunc(maps.Keys(users), largestFirst) {
+		named[user.Environment]++
+		if named[user.Environment] > maxLargest {
+			delete(users, user)
+		}
+	}
+	return users
 }
 
 // limitReport finds the conditions of environments for one request. It lists the volumes of each cluster once.

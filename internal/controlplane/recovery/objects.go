@@ -279,7 +279,7 @@ func (c *cluster) claimFor(ctx context.Context, from *record, saved content, v p
 	}
 	u := &unstructured.Unstructured{Object: jsonvalue.Clone(manifestOf(saved.Claims, v.claimRef()))}
 	if u.Object == nil { // Its StatefulSet created it after the last run.
-		u.Object = map[string]any{"apiVersion": "v1", "kind": "PersistentVolumeClaim"}
+		u.Object = map[string]any{"apiVersion": "v1", "kind": claimKind}
 		u.SetName(v.Claim.Name)
 		if s := from.setOf(v.claimRef()); s != nil {
 			u.SetLabels(s.Labels)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -37,6 +38,9 @@ type run struct {
 	lent     []object
 	// versioned lists the recorded StatefulSets whose data returns, if it is known which image wrote that.
 	versioned []set
+	// automatic is the record that the operation has undeleted without a request, and predecessor the one that was in use last
+	// before the operation. Both may be nil.
+	automatic, predecessor *record
 }
 
 // Around is the [worker.Middleware] of recovery. Before an operation, it brings back the data that the operation undeletes, and
@@ -48,6 +52,9 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 	}
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 		hasInputs := job.Resource.Secrets[store.InputsSecret] != nil // Only the runs of recipes and stacks have inputs.
+		if job.Operation.Kind == core.KindDelete {
+			warnOfOperators(job)
+		}
 		if !hasInputs && undeleted(job) == "" && !slices.ContainsFunc(job.Outputs, hasVolumes) {
 			return next.Run(ctx, job)
 		}
@@ -66,6 +73,15 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 		}
 		return r.after(ctx, out, err)
 	})
+}
+
+// warnOfOperators logs the objects of a deleted resource whose data the window does not cover.
+func warnOfOperators(job *worker.Job) {
+	for _, o := range job.Outputs {
+		if o.Managed && mayHaveOperator(o.ID) {
+			job.Log(fmt.Sprintf("the deletion of %s %s cannot be undone: %s", o.ID.Type(), o.ID.Name(), byOperator))
+		}
+	}
 }
 
 func (s *Service) newRun(job *worker.Job) *run {
@@ -105,6 +121,12 @@ func (r *run) before(ctx context.Context) (err error) {
 
 	if mode != core.RecoveryRenew {
 		return nil
+	}
+
+	r.predecessor = lastUsed(r.known, r.resource.Owner)
+	r.automatic, err = r.undeleteAutomatically(ctx)
+	if err != nil || r.automatic != nil {
+		return err
 	}
 	return r.lendPasswords(ctx)
 }
@@ -167,13 +189,35 @@ func (r *run) hasLeftClaims(ctx context.Context, earlier *record) (bool, error) 
 		if same, err := r.sameTenant(ctx, earlier, r.resource); !same {
 			return false, err
 		}
-		switch exists, err := r.clusters.survives(ctx, c); {
+		switch exists, err := r.isLeft(ctx, earlier, c); {
 		case errors.Is(err, scope.ErrUnknownCluster):
 		case exists || err != nil:
 			return exists, err
 		}
 	}
 	return false, nil
+}
+
+// isLeft reports whether a recorded claim still exists, or exists again because of an undeletion whose run has failed.
+func (r *run) isLeft(ctx context.Context, earlier *record, c claim) (bool, error) {
+	in, err := r.clusters.get(ctx, c.Cluster)
+	if err != nil {
+		return false, err
+	}
+	u, err := in.find(ctx, claimResource, c.ref)
+	if u == nil {
+		return false, err
+	}
+
+	if name := core.StringAt(u.Object, "spec", "volumeName"); name != "" && name == c.Volume && string(u.GetUID()) != c.UID {
+		v, err := in.volumes.Read(ctx, name) // A claim can name any volume.
+		if err == nil && v.Marked() && v.Marks.Record == earlier.name {
+			c.UID = v.ClaimUID
+		} else if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+			return false, in.failed(err, "read the volume of claim %s", c.ref)
+		}
+	}
+	return r.clusters.survives(ctx, c)
 }
 
 // after protects the volumes that an operation leaves. A run whose volumes cannot be protected does not succeed.
@@ -219,8 +263,9 @@ func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ w
 	}
 	r.settleReturned(ctx)
 	r.warnOfOtherVersions()
-	if len(before) > 0 && (current == nil || current.name != before[0].name) {
-		return r.withWarning(out, r.reportLosses(ctx, current))
+	r.warn("hand over the ConfigMaps that name versions", r.settleVersions(ctx))
+	if len(before) > 0 && (current == nil || current.name != before[0].name || r.automatic != nil) {
+		return r.withWarning(out, r.notice(r.reportLosses(ctx, current)))
 	}
 	return out, nil
 }
@@ -229,12 +274,17 @@ func notPermitted(clusters ...string) string {
 	return fmt.Sprintf("Radial may not change volumes in cluster %s (the chart value recovery.enabled)", strings.Join(clusters, ", "))
 }
 
+// unusedClaims returns the restored claims that the run has not taken over.
+func (r *run) unusedClaims() []ref {
+	return slices.DeleteFunc(slices.Clone(r.returned), func(at ref) bool {
+		return slices.ContainsFunc(r.survey.current(), func(c liveClaim) bool { return c.ref == at })
+	})
+}
+
 // settleReturned warns of the restored claims that the run does not use. If there are none, it deletes the Secrets that were restored for
 // the run and that the run has not taken over.
 func (r *run) settleReturned(ctx context.Context) {
-	unused := slices.DeleteFunc(slices.Clone(r.returned), func(at ref) bool {
-		return slices.ContainsFunc(r.survey.current(), func(c liveClaim) bool { return c.ref == at })
-	})
+	unused := r.unusedClaims()
 	for _, at := range unused {
 		r.job.Log(fmt.Sprintf("warning: claim %s is back, but is used only when %s is applied again and declares it", at, r.resource.ID.Name()))
 	}
@@ -245,9 +295,9 @@ func (r *run) settleReturned(ctx context.Context) {
 }
 
 // reportLosses logs the volumes that have left the resource, and deletes the records that nothing needs. current is the record that it
-// uses now, or nil. It returns the warning for a resource that has new claims in the place of recoverable ones.
-func (r *run) reportLosses(ctx context.Context, current *record) (warning string) {
-	for _, earlier := range r.known {
+// uses now, or nil. It returns the entries in whose place the resource has other claims, the oldest first.
+func (r *run) reportLosses(ctx context.Context, current *record) (replaced []lifetime) {
+	for _, earlier := range slices.Backward(r.known) {
 		if same, _ := r.sameTenant(ctx, earlier, r.resource); earlier == current || !same {
 			continue
 		}
@@ -259,20 +309,19 @@ func (r *run) reportLosses(ctx context.Context, current *record) (warning string
 		if err != nil {
 			continue
 		}
-		lost := recoverable(r.awaitRelease(ctx, volumes, settings))
+		lost := recoverable(r.awaitRelease(ctx, volumes, settings, releaseWait))
 		if len(lost) == 0 {
 			continue
 		}
-		command := advice(earlier.name, purgeTime(lost, settings))
-		if current != nil && warning == "" && undeleted(r.job) == "" && current.replaces(earlier, lost) {
-			warning = fmt.Sprintf("%s has new, empty volumes. Its earlier data %s", r.resource.ID.Name(), command)
-			r.job.Log("warning: " + warning)
+		entry := lifetimeOf(lost, purgeTime(lost, settings))
+		if current != nil && undeleted(r.job) == "" && current.replaces(earlier, lost) {
+			replaced = append(replaced, entry)
 		} else if earlier.Resource.is(r.resource) {
-			r.job.Log(fmt.Sprintf("the data of %s %s", claimNames(lost), command))
+			r.job.Log(fmt.Sprintf("the data of %s %s", claimNames(lost), advice(entry)))
 		}
 	}
 	r.warn("delete unused recovery records", r.collect(ctx, r.clusters, r.known, current))
-	return warning
+	return replaced
 }
 
 // replaces reports whether the record has new claims in the place of those that an earlier one has lost.
@@ -285,8 +334,8 @@ func (r *record) replaces(earlier *record, lost []placedVolume) bool {
 }
 
 // awaitRelease waits for the volumes whose claims are being deleted, and starts the window of those that are released.
-func (r *run) awaitRelease(ctx context.Context, volumes []placedVolume, settings recoverywindow.Settings) []placedVolume {
-	waiting, cancel := context.WithTimeout(ctx, releaseWait)
+func (r *run) awaitRelease(ctx context.Context, volumes []placedVolume, settings recoverywindow.Settings, limit time.Duration) []placedVolume {
+	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for i, v := range volumes {
 		client := r.clusters.open[v.cluster].volumes
@@ -308,9 +357,13 @@ func (r *run) awaitRelease(ctx context.Context, volumes []placedVolume, settings
 	return volumes
 }
 
-// withWarning adds a warning to the status of a resource, from which controllers make an event.
+// withWarning logs a warning, and adds it to the status of a resource, from which controllers make an event.
 func (r *run) withWarning(out worker.Outcome, warning string) (_ worker.Outcome, err error) {
-	if warning == "" || out.Resource == nil || deployment.IsStack(r.resource.ID) {
+	if warning == "" {
+		return out, nil
+	}
+	r.job.Log("warning: " + warning)
+	if out.Resource == nil || deployment.IsStack(r.resource.ID) {
 		return out, nil
 	}
 	status := statusOf(*out.Resource)

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -31,7 +32,16 @@ const (
 	outsideKubernetes = "it is outside Kubernetes"
 	notCovered        = "only dynamically provisioned volumes are kept"
 	otherCluster      = "it is in a cluster that Radial reaches only during a run"
+	byOperator        = "Radial keeps no volume or other data that an operator may hold for it"
 )
+
+// mayHaveOperator reports whether an object is a custom resource that may stand for data. Owner references cannot tell, because
+// some operators delete their claims in a finalizer.
+func mayHaveOperator(id core.ID) bool {
+	group, kind, _ := strings.Cut(id.Type(), "/")
+	custom := strings.EqualFold(id.Plane.Type, "kubernetes") && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io")
+	return custom && dataloss.Of(kind+"."+group, nil).MayHoldData()
+}
 
 // undoOutside returns why the deletion of an object other than a claim or a StatefulSet cannot be undone, or nil if it holds no
 // data that is known. address is its name in a module.
@@ -41,6 +51,8 @@ func undoOutside(id core.ID, address string) *arm.Undo {
 	switch plane, kind := strings.ToLower(id.Plane.Type), strings.ToLower(id.Type()); {
 	case plane == "kubernetes" && (kind == "core/persistentvolume" || kind == "core/namespace"):
 		return &arm.Undo{Reason: notCovered}
+	case mayHaveOperator(id):
+		return &arm.Undo{Reason: byOperator}
 	case plane == "kubernetes", plane == "radius":
 		return nil
 	case onlySymbolicName:
@@ -219,6 +231,9 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 	}
 	for _, c := range p.survey.claims {
 		object := arm.ObjectOutlook{ID: claimID(c.ref).String()}
+		if c.volume.Protected() && !c.volume.Expires() {
+			object.RetainedVolume = c.Volume
+		}
 		if !c.left {
 			if object.Undo = p.undoOf([]liveClaim{c}); object.Undo == nil {
 				continue

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -153,7 +151,7 @@ func (p *protection) mark(ctx context.Context, c *liveClaim, r *record) (err err
 		if v.ClaimUID != c.UID || v.Released {
 			return v
 		}
-		return v.Protect(r.name, p.resource.ID)
+		return v.Protect(in.configID, r.name, p.resource.ID)
 	})
 	if apierrors.IsForbidden(err) {
 		p.survey.unpermitted[c.Cluster], err = true, nil
@@ -217,6 +215,13 @@ func (p *protection) summarize(ctx context.Context) (*record, error) {
 			return nil, err
 		}
 		r.Sites = append(r.Sites, site{at, uid, c.configID})
+	}
+
+	if home := placeOf(r.Owner); !r.Owner.IsZero() && !slices.Contains(places, home) {
+		r.OwnerSite.place = home
+		if c, err := p.clusters.get(ctx, home.Cluster); err == nil {
+			r.OwnerSite.UID, _ = c.namespaceUID(ctx, home.Namespace) // Without it, only a person can undelete the data.
+		}
 	}
 	return r, nil
 }
@@ -365,12 +370,17 @@ func (cs *clusters) survives(ctx context.Context, c claim) (bool, error) {
 
 // collect deletes the records of an id that no data needs any more. current is the one that its resource uses, or nil.
 func (s *Service) collect(ctx context.Context, cs *clusters, known []*record, current *record) (failure error) {
+	remaining := slices.DeleteFunc(slices.Clone(known), func(r *record) bool { return r == current })
 	for i, r := range known {
 		if r == current {
 			continue
 		}
 		needed, err := cs.needs(ctx, r, known[:i])
 		if err == nil && !needed {
+			err = s.supersede(ctx, remaining, r)
+		}
+		if err == nil && !needed {
+			remaining = slices.DeleteFunc(remaining, func(other *record) bool { return other == r })
 			err = s.table.Remove(ctx, r.row)
 		}
 		// A cluster that is not registered may return.
@@ -402,13 +412,4 @@ func (cs *clusters) needs(ctx context.Context, r *record, newer []*record) (bool
 		return slices.ContainsFunc(r.Claims, func(c claim) bool { return c.Volume != "" }), nil
 	}
 	return len(volumes) > 0, err
-}
-
-// advice returns the end of a sentence about recoverable volumes, with the command that brings them back.
-func advice(name string, deadline time.Time) string {
-	until := ""
-	if !deadline.IsZero() {
-		until = " until " + deadline.UTC().Format(time.RFC3339)
-	}
-	return fmt.Sprintf("can be brought back%s with `radial recovery undelete %s`", until, name)
 }

@@ -48,6 +48,9 @@ type place struct {
 	Namespace string `json:"namespace"`
 }
 
+// placeOf returns the namespace of an owner. It is zero if there is no owner.
+func placeOf(o core.Owner) place { return place{strings.ToLower(o.Cluster), o.Namespace} }
+
 // ref names an object in a namespace of a cluster. It has no kind, which follows from where the ref is used.
 type ref struct {
 	place
@@ -96,6 +99,12 @@ func (s set) ordinal(c ref) (int64, bool) {
 	return 0, false
 }
 
+// uses reports whether the StatefulSet would use a claim.
+func (s set) uses(c ref) bool {
+	_, found := s.ordinal(c)
+	return found
+}
+
 // summary is the part of a record that has no secrets.
 type summary struct {
 	Resource    identity   `json:"resource"`
@@ -112,6 +121,12 @@ type summary struct {
 	Claims []claim       `json:"claims,omitempty"`
 	// Written orders the records of a resource.
 	Written time.Time `json:"written"`
+	// OwnerSite is the namespace of the owner, if that is not among Sites.
+	OwnerSite site `json:"ownerSite,omitzero"`
+	// Returned orders an undeleted record after those that it has displaced.
+	Returned time.Time `json:"returned,omitzero"`
+	// Superseded reports that the resource has had later data, whose record is gone.
+	Superseded bool `json:"superseded,omitempty"`
 }
 
 // content is what is needed to use the data.
@@ -161,9 +176,19 @@ func (r *record) claimWith(uid string) *claim {
 	return nil
 }
 
+// siteAt returns a namespace as it was recorded, and false if its UID is not known.
+func (r *record) siteAt(at place) (site, bool) {
+	for _, s := range append([]site{r.OwnerSite}, r.Sites...) {
+		if s.place == at {
+			return s, s.UID != ""
+		}
+	}
+	return site{}, false
+}
+
 // setOf returns the StatefulSet that would use a claim, or nil.
 func (r *record) setOf(c ref) *set {
-	if i := slices.IndexFunc(r.Sets, func(s set) bool { _, uses := s.ordinal(c); return uses }); i >= 0 {
+	if i := slices.IndexFunc(r.Sets, func(s set) bool { return s.uses(c) }); i >= 0 {
 		return &r.Sets[i]
 	}
 	return nil
@@ -172,7 +197,7 @@ func (r *record) setOf(c ref) *set {
 // awaitsClaims reports whether a StatefulSet had no claim yet when the record was written.
 func (r *record) awaitsClaims() bool {
 	return slices.ContainsFunc(r.Sets, func(s set) bool {
-		return !slices.ContainsFunc(r.Claims, func(c claim) bool { _, uses := s.ordinal(c.ref); return uses })
+		return !slices.ContainsFunc(r.Claims, func(c claim) bool { return s.uses(c.ref) })
 	})
 }
 

@@ -12,6 +12,7 @@
 //   - No volume is purged while another volume of its cluster needs the same storage.
 //   - A volume never loses the UID in its claimRef, so no claim can take it unless an undeletion has created that claim.
 //   - An undeletion is an operation of its resource. It deletes a claim only if that has no volume, or a protected one.
+//   - Without a request, data returns only to the namespace that it was in, by its UID, and displaces no other data.
 //   - Every step can be repeated, and every replica may take it. Writes to volumes and records have preconditions.
 package recovery
 
@@ -163,6 +164,8 @@ type cluster struct {
 	dynamic  dynamic.Interface
 	volumes  reclaim.Client
 }
+
+const claimKind = "PersistentVolumeClaim"
 
 // These are the resources of the kinds that this package uses.
 var (

@@ -73,7 +73,7 @@ func (r *run) remove(ctx context.Context, cause deletion.Cause, removals ...remo
 func (r *run) removeDisplaced(ctx context.Context, claims []liveClaim) error {
 	var removals []removal
 	for _, c := range claims {
-		m := removal{ref: c.ref, kind: "PersistentVolumeClaim", uid: c.UID}
+		m := removal{ref: c.ref, kind: claimKind, uid: c.UID}
 		if unbound := c.volumeName() == ""; unbound { // A volume that it gets from now on would not be protected.
 			m.version = c.live.GetResourceVersion()
 		}

@@ -67,7 +67,7 @@ func (s *Service) serveList(w http.ResponseWriter, r *armhttp.Request) error {
 func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, error) {
 	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, s.newClusters()
 	concerns := func(r *record) bool {
-		return subject.IsZero() || r != nil && slices.ContainsFunc([]core.ID{r.Resource.ID, r.Group.ID, r.Environment.ID}, subject.Equal)
+		return subject.IsZero() || r == nil || slices.ContainsFunc([]core.ID{r.Resource.ID, r.Group.ID, r.Environment.ID}, subject.Equal)
 	}
 	names, err := s.clustersOf(ctx, concerns)
 	if err != nil {
@@ -85,7 +85,7 @@ func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, e
 	}
 	for name, volumes := range byRecord {
 		r, err := s.read(ctx, name)
-		if err == nil && concerns(r) {
+		if err == nil && concerns(r) && (r != nil || mayConcern(subject, volumes[0])) {
 			err = s.addEntry(ctx, cs, &list, r, volumes)
 		}
 		if err != nil {
@@ -96,6 +96,12 @@ func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, e
 		return cmp.Or(b.DeleteTime.Compare(a.DeleteTime), strings.Compare(a.Name, b.Name))
 	})
 	return list, nil
+}
+
+// mayConcern reports whether a volume without a record may belong to a subject. Its environment is not known.
+func mayConcern(subject core.ID, v placedVolume) bool {
+	id, err := core.ParseID(v.Marks.Resource)
+	return err != nil || subject.IsZero() || core.IsEnvironment(subject.Type()) || subject.Equal(id) || subject.Equal(id.Scope())
 }
 
 // clustersOf returns the clusters of the selected records that the caller may have a right to. nil stands for the missing records of
@@ -150,18 +156,19 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 	if err != nil {
 		return err
 	}
-	e := arm.DeletedResource{Name: volumes[0].Marks.Record, ResourceID: volumes[0].Marks.Resource, PurgeTime: purgeTime(volumes, settings)}
+	l := lifetimeOf(volumes, purgeTime(volumes, settings))
+	e := arm.DeletedResource{
+		Name: l.entry, ResourceID: volumes[0].Marks.Resource, CreateTime: l.created, DeleteTime: l.lost, PurgeTime: l.expires,
+	}
 	slices.SortFunc(volumes, func(a, b placedVolume) int { return strings.Compare(a.Claim.String(), b.Claim.String()) })
 	for _, v := range volumes {
-		if e.Bytes += v.Bytes; v.Marks.Lost.After(e.DeleteTime) {
-			e.DeleteTime = v.Marks.Lost
-		}
+		e.Bytes += v.Bytes
 		e.Volumes = append(e.Volumes, arm.DeletedVolume{
 			Name: v.Name, Cluster: v.cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes, Retained: !v.Expires(),
 		})
 	}
 	if r == nil {
-		e.CannotUndelete = noRecord
+		e.RecordLost, e.CannotUndelete = true, noRecord
 	} else {
 		now, err := s.get(ctx, r.Resource.ID)
 		if err != nil {
@@ -319,7 +326,11 @@ func (s *Service) previewUndeletion(ctx context.Context, from *record) (stored c
 	if err := p.inspect(ctx); err != nil {
 		return stored, u, err
 	}
-	e, err := p.prepareExchange(ctx, from, "")
+	returning, err := p.clusters.chooseVolumes(ctx, from, "")
+	if err != nil {
+		return stored, u, err
+	}
+	e, err := p.prepareExchange(ctx, from, returning, "")
 	return stored, admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes()}, err
 }
 

@@ -51,7 +51,7 @@ func refOf(id core.ID) (r ref) {
 }
 
 func claimID(c ref) core.ID {
-	return core.KubernetesID(c.Cluster, c.Namespace, "", "PersistentVolumeClaim", c.Name)
+	return core.KubernetesID(c.Cluster, c.Namespace, "", claimKind, c.Name)
 }
 
 // object is a live object.

@@ -109,17 +109,22 @@ func refused(format string, args ...any) error {
 	return core.Errorf(core.CodeConflict, "cannot undelete: "+format, args...)
 }
 
-// prepareExchange plans an undeletion for an inspected resource, and refuses one that could lose data or would not end. operation is
-// empty before the operation exists.
-func (p *protection) prepareExchange(ctx context.Context, from *record, operation string) (e exchange, _ error) {
-	volumes, err := p.clusters.volumesOf(ctx, from.name, from.clusterNames())
+// chooseVolumes returns the volumes that the undeletion of a record brings back. operation is empty before the operation exists.
+func (cs *clusters) chooseVolumes(ctx context.Context, from *record, operation string) ([]placedVolume, error) {
+	volumes, err := cs.volumesOf(ctx, from.name, from.clusterNames())
 	if err != nil {
-		return e, err
+		return nil, err
 	}
 	returning := choose(volumes, operation)
 	if len(returning) == 0 {
-		return e, core.Errorf(core.CodeNotFound, "entry %s has no volumes that can be recovered: see `radial recovery list`", from.name)
+		return nil, core.Errorf(core.CodeNotFound, "entry %s has no volumes that can be recovered: see `radial recovery list`", from.name)
 	}
+	return returning, nil
+}
+
+// prepareExchange plans an undeletion for an inspected resource, and refuses one that could lose data or would not end. operation is
+// empty before the operation exists.
+func (p *protection) prepareExchange(ctx context.Context, from *record, returning []placedVolume, operation string) (e exchange, _ error) {
 	if at := locationOf(p.resource); at != "" && from.Location != "" && at != from.Location {
 		return e, refused("%s is now in %s, but its data was in %s: delete it first", p.resource.ID.Name(), at, from.Location)
 	}
@@ -195,14 +200,26 @@ func (p *protection) checkStoppable(ctx context.Context, c liveClaim) error {
 	return nil
 }
 
-// undelete brings back the volumes and the passwords of a record. The run that follows takes them over.
-func (r *run) undelete(ctx context.Context, name string) (err error) {
+// undelete brings back the entry that a user has named.
+func (r *run) undelete(ctx context.Context, name string) error {
 	from, err := r.read(ctx, name)
 	if err != nil {
 		return err
 	} else if from == nil || !from.Resource.ID.Equal(r.resource.ID) {
 		return core.Errorf(core.CodeNotFound, "entry %s has been purged: see `radial recovery list`", name)
 	}
+	returning, err := r.clusters.chooseVolumes(ctx, from, r.job.Operation.ID)
+	if err != nil {
+		if r.inspect(ctx) == nil {
+			r.warn("start the pods that an earlier attempt has stopped", r.resumeWorkloads(ctx))
+		}
+		return err
+	}
+	return r.bringBack(ctx, from, returning)
+}
+
+// bringBack restores the claims of some volumes, and the passwords of their record. The run that follows takes them over.
+func (r *run) bringBack(ctx context.Context, from *record, returning []placedVolume) (err error) {
 	c, err := r.open(from)
 	if err == nil {
 		err = r.ensure(ctx)
@@ -217,10 +234,14 @@ func (r *run) undelete(ctx context.Context, name string) (err error) {
 			err = cmp.Or(err, r.resumeWorkloads(resuming))
 		}
 	}()
-	e, err := r.prepareExchange(ctx, from, r.job.Operation.ID)
+	e, err := r.prepareExchange(ctx, from, returning, r.job.Operation.ID)
 	if err != nil {
 		return err
 	}
+	if unasked := undeleted(r.job) == ""; unasked && len(e.displaced) > 0 {
+		return refused("claim %s has other data", e.displaced[0].ref)
+	}
+
 	limited, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	if err := r.exchange(limited, from, c, e); err != nil {
@@ -246,7 +267,7 @@ func (r *run) exchange(ctx context.Context, from *record, c content, e exchange)
 		if err := r.restorePasswords(ctx, from, c, e); err != nil {
 			return err
 		}
-		if err := r.restoreVersions(ctx); err != nil {
+		if err := r.restoreVersions(ctx, from); err != nil {
 			return err
 		}
 	}
@@ -257,7 +278,12 @@ func (r *run) exchange(ctx context.Context, from *record, c content, e exchange)
 		r.returned = append(r.returned, v.claimRef())
 		r.job.Log(fmt.Sprintf("claim %s has volume %s again", v.claimRef(), v.Name))
 	}
-	return nil
+	if len(e.staying) == 0 {
+		if err := r.markReturned(ctx, from.name); err != nil {
+			return err
+		}
+	}
+	return r.createVersions(ctx, from)
 }
 
 // hold keeps volumes from being purged while the operation runs, and records which ones it has chosen.

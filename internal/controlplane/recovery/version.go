@@ -5,11 +5,17 @@ import (
 	"fmt"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
 // versionSuffix follows the name of a StatefulSet in that of the ConfigMap whose key versionKey has the image that wrote its data.
-// The bundled recipes read it to refuse an image that cannot open the data, so it must be exchanged with the volumes.
+// The bundled recipes read it to refuse an image that cannot open the data, so it must be exchanged with the volumes. Without
+// the StatefulSet, they trust it only while it has [radapp.AnnotationRecovered].
 const (
 	versionSuffix = "-version"
 	versionKey    = "image"
@@ -18,11 +24,13 @@ const (
 // maxImageBytes limits the name of an image in a record.
 const maxImageBytes = 1024
 
+func (s set) versionRef() ref { return ref{s.place, s.Name + versionSuffix} }
+
 // readVersions finds the images of the StatefulSets for which the inventory has such a ConfigMap.
 func (v *survey) readVersions(ctx context.Context, outputs []core.Output) error {
 	v.versions = map[ref]object{}
 	for i, s := range v.sets {
-		at := ref{s.place, s.Name + versionSuffix}
+		at := s.versionRef()
 		id := core.KubernetesID(at.Cluster, at.Namespace, "", "ConfigMap", at.Name)
 		if !slices.ContainsFunc(outputs, func(o core.Output) bool { return o.ID.Equal(id) }) {
 			continue
@@ -48,12 +56,8 @@ func (v *survey) readVersions(ctx context.Context, outputs []core.Output) error 
 // versionedSets returns the StatefulSets of a record that have an image, and all of whose data the exchange replaces.
 func (e exchange) versionedSets(from *record) (all []set) {
 	for _, s := range from.Sets {
-		uses := func(claim ref) bool {
-			_, found := s.ordinal(claim)
-			return found
-		}
-		getsData := slices.ContainsFunc(e.returning, func(v placedVolume) bool { return uses(v.claimRef()) })
-		keepsNewerData := slices.ContainsFunc(e.staying, func(c liveClaim) bool { return uses(c.ref) })
+		getsData := slices.ContainsFunc(e.returning, func(v placedVolume) bool { return s.uses(v.claimRef()) })
+		keepsNewerData := slices.ContainsFunc(e.staying, func(c liveClaim) bool { return s.uses(c.ref) })
 		if s.Image != "" && getsData && !keepsNewerData {
 			all = append(all, s)
 		}
@@ -61,22 +65,79 @@ func (e exchange) versionedSets(from *record) (all []set) {
 	return all
 }
 
-// restoreVersions makes the ConfigMaps of the displaced data name the images of the returning data.
-func (r *run) restoreVersions(ctx context.Context) error {
+// restoreVersions makes the existing ConfigMaps name the images of the returning data.
+func (r *run) restoreVersions(ctx context.Context, from *record) error {
 	for _, s := range r.versioned {
 		r.job.Log(fmt.Sprintf("the data of %s was written by %s", s.ref, s.Image))
-		o, exists := r.survey.versions[s.ref]
-		if !exists {
+		in := r.clusters.open[s.Cluster]
+		u, err := in.find(ctx, configMapResource, s.versionRef())
+		if err != nil {
+			return err
+		}
+		ours := u != nil && (isOwnedBy(u, r.resource.ID) || kubernetes.WasLeftBy(u, r.resource.ID))
+		if !ours || u.Object["immutable"] == true {
 			continue
 		}
 
-		in := r.clusters.open[o.Cluster]
-		patch := map[string]any{"metadata": map[string]any{"uid": o.GetUID()}, "data": map[string]any{versionKey: s.Image}}
-		if err := in.patch(ctx, &o, patch); err != nil {
+		o := object{s.versionRef(), configMapResource, u}
+		if err := in.patch(ctx, &o, map[string]any{"metadata": versionMetadata(o, from.name), "data": s.versionData()}); err != nil {
 			return in.failed(err, "restore ConfigMap %s", o.ref)
 		}
 		if err := in.disown(ctx, &o); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+func (s set) versionData() map[string]any { return map[string]any{versionKey: s.Image} }
+
+// versionMetadata returns the patch that frees a ConfigMap from its claim, and sets the entry that it is from. nil removes that.
+func versionMetadata(o object, entry any) map[string]any {
+	owners := slices.DeleteFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind == claimKind })
+	return map[string]any{"uid": o.GetUID(), "ownerReferences": owners, "annotations": map[string]any{radapp.AnnotationRecovered: entry}}
+}
+
+// createVersions creates the missing ConfigMaps. Each belongs to a restored claim until a run succeeds, so that it does not outlive
+// the data and refuse an image for an empty volume.
+func (r *run) createVersions(ctx context.Context, from *record) error {
+	for _, s := range r.versioned {
+		in := r.clusters.open[s.Cluster]
+		if existing, err := in.find(ctx, configMapResource, s.versionRef()); err != nil {
+			return err
+		} else if existing != nil {
+			continue
+		}
+
+		at := r.returned[slices.IndexFunc(r.returned, s.uses)]
+		claim, err := in.in(at.Namespace, claimResource).Get(ctx, at.Name, metav1.GetOptions{})
+		if err != nil {
+			return in.failed(err, "read claim %s", at)
+		}
+
+		content := map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "data": s.versionData()}
+		o := object{s.versionRef(), configMapResource, &unstructured.Unstructured{Object: content}}
+		o.SetName(o.Name)
+		o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "v1", Kind: claimKind, Name: at.Name, UID: claim.GetUID()}})
+		if err := r.create(ctx, in, from, &o); err != nil {
+			return err
+		}
+		if err := in.disown(ctx, &o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settleVersions removes the marks of an undeletion from the ConfigMaps that a successful run has taken over.
+func (r *run) settleVersions(ctx context.Context) error {
+	for _, o := range r.survey.versions {
+		if o.GetAnnotations()[radapp.AnnotationRecovered] == "" {
+			continue
+		}
+		in := r.clusters.open[o.Cluster]
+		if err := in.patch(ctx, &o, map[string]any{"metadata": versionMetadata(o, nil)}); err != nil {
+			return in.failed(err, "change ConfigMap %s", o.ref)
 		}
 	}
 	return nil

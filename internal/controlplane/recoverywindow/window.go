@@ -23,6 +23,12 @@ const (
 	Off = "off"
 )
 
+// These are the values of the setting undelete, which says whose Recipes get their data back when they are created again.
+const (
+	UndeleteFlux   = "Flux"
+	UndeleteAlways = "Always"
+)
+
 // Settings is the property recovery of an environment.
 type Settings struct {
 	// Window is how long a volume is kept after it has lost its claim. 0 means off.
@@ -31,6 +37,8 @@ type Settings struct {
 	Inherited bool
 	// MaxBytes is the capacity of the kept volumes beyond which Radial warns. 0 means no limit.
 	MaxBytes int64
+	// AlwaysUndelete gives every Recipe that is created again its data back, and not only those of Flux.
+	AlwaysUndelete bool
 }
 
 // Parse reads a window such as 7d, 36h or off.
@@ -89,5 +97,11 @@ func read(recovery map[string]any, fallback time.Duration) (s Settings, err erro
 			return s, invalid("maxSize", text, "must be a size of at least 1Mi, such as 500Gi")
 		}
 	}
+
+	undelete := core.StringAt(recovery, "undelete")
+	if undelete != "" && undelete != UndeleteFlux && undelete != UndeleteAlways {
+		return s, invalid("undelete", undelete, "must be "+UndeleteFlux+" or "+UndeleteAlways)
+	}
+	s.AlwaysUndelete = undelete == UndeleteAlways
 	return s, nil
 }

@@ -49,6 +49,8 @@ type Status struct {
 	Write driftpolicy.Write `json:"write,omitzero"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.
 	Existing bool `json:"existing,omitempty"`
+	// Undelete is as in the last [arm.Put].
+	Undelete bool `json:"undelete,omitempty"`
 	// Moving means that the last write asked for a move, which includes the resources inside its recipe.
 	Moving bool `json:"moving,omitempty"`
 	// Rollouts belongs to package registration.

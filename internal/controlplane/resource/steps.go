@@ -144,21 +144,23 @@ func (w *write) checkRules(ctx context.Context) (err error) {
 
 func (w *write) seed(context.Context) (err error) {
 	if w.runsRecipe() {
-		err = cmp.Or(w.p.PrepareRun(&w.Write.Resource, w.req.Rerun || w.Stored.State != core.StateSucceeded), w.recordDriftPolicy())
+		err = cmp.Or(w.p.PrepareRun(&w.Write.Resource, w.req.Rerun || w.Stored.State != core.StateSucceeded), w.recordRunOptions())
 	}
 	w.p.Sealer.Stamp(&w.Write.Resource)
 	return err
 }
 
-// recordDriftPolicy stores what the request adds to the policy for drift. A patch keeps the ignored fields, and a retry everything.
-func (w *write) recordDriftPolicy() error {
+// recordRunOptions stores what the request adds to the policy for drift, and whether it undeletes. A patch keeps all but the
+// forcing of conflicts, and a retry everything.
+func (w *write) recordRunOptions() error {
 	status, err := ReadStatus(w.Write.Resource)
-	next := w.req.Drift
+	next, undelete := w.req.Drift, w.body.Undelete
 	if w.Verb == core.VerbPatch {
 		next.Force, next.Ignore = next.Force || w.req.Retry && status.Write.Force, status.Write.Ignore
+		undelete = status.Undelete
 	}
-	if err == nil && next != status.Write {
-		status.Write = next
+	if err == nil && (next != status.Write || undelete != status.Undelete) {
+		status.Write, status.Undelete = next, undelete
 		w.Write.Resource.Status, err = status.Encode()
 	}
 	return err
@@ -199,6 +201,9 @@ func (w *write) skipRunForPolicies(ctx context.Context) error {
 }
 
 func (w *write) askGate(ctx context.Context) (err error) {
+	if undeletes := !w.Undeletion.Record.IsZero(); undeletes && w.Live != nil { // The run may be waiting for these very volumes.
+		w.Supersedes = len(w.Live.Causes) == 0 && w.p.onlyAppliesObjects(ctx, w.ID, w.Live)
+	}
 	w.Clearance, err = w.p.Gate(ctx, w.Pending())
 	return err
 }

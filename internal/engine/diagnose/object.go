@@ -190,6 +190,9 @@ func (q *inquiry) examineClaim(ctx context.Context, l link) *link {
 		}
 		message += ": " + cmp.Or(e.Message, e.Reason)
 	}
+	if core.StringAt(l.object.Object, "spec", "volumeName") != "" {
+		return l.fails("ClaimPending", message, "check the volume that it names; if radial recovery list has that, run radial recovery undelete")
+	}
 	return l.fails("ClaimPending", message, "request a class that kubectl get storageclasses lists, and check that its provisioner runs")
 }
 

@@ -51,6 +51,10 @@ const (
 	//
 	//radial:annotation on PersistentVolumes; by the server
 	dueKey = "radapp.io/recovery-due"
+	// originKey identifies the cluster and the storage for which the volume got its marks, so that a restored copy can be told apart.
+	//
+	//radial:annotation on PersistentVolumes; by the server
+	originKey = "radapp.io/recovery-origin"
 	// holdKey names the operation that brings the volume back. The volume is not purged while that runs.
 	//
 	//radial:annotation on PersistentVolumes; by the server
@@ -78,13 +82,14 @@ type Volume struct {
 	Claim    types.NamespacedName
 	ClaimUID string
 	Bytes    int64
+	Created  time.Time
 	Marks    Marks
 }
 
 // Marks holds the values of Radial's labels and annotations on a volume.
 type Marks struct {
-	Record, Resource, ClaimUID, Policy, Hold string
-	Lost, Deadline                           time.Time
+	Record, Resource, ClaimUID, Policy, Origin, Hold string
+	Lost, Deadline                                   time.Time
 	// Due means that the volume is purged as soon as no other needs its storage. Another deadline ends that.
 	Due bool
 }
@@ -100,7 +105,7 @@ func Of(u *unstructured.Unstructured) Volume {
 		ClaimUID: core.StringAt(o, "spec", "claimRef", "uid"),
 		Marks: Marks{
 			Record: labels[RecordLabel], Resource: annotations[resourceKey], ClaimUID: annotations[claimKey], Policy: annotations[policyKey],
-			Hold: annotations[holdKey],
+			Hold: annotations[holdKey], Origin: annotations[originKey],
 		},
 	}
 	v.Claim.Namespace, v.Claim.Name = core.StringAt(o, "spec", "claimRef", "namespace"), core.StringAt(o, "spec", "claimRef", "name")
@@ -114,6 +119,7 @@ func Of(u *unstructured.Unstructured) Volume {
 	v.Marks.Due = !v.Marks.Deadline.IsZero() && annotations[dueKey] == annotations[deadlineKey]
 
 	v.Reclaimed = v.Policy != retain && (phase == "Released" || phase == "Failed")
+	v.Created = u.GetCreationTimestamp().UTC()
 	v.Storage = storageOf(o)
 	return v
 }
@@ -132,13 +138,10 @@ func (v Volume) Recoverable() bool { return v.Protected() && v.Released }
 // Expires reports whether the volume's own policy deletes its data.
 func (v Volume) Expires() bool { return v.Marks.Policy == "Delete" || v.Marks.Policy == "Recycle" }
 
-// Protect returns the volume with the marks of a record.
-func (v Volume) Protect(record string, owner core.ID) Volume {
-	own := v.Policy
-	if v.Protected() {
-		own = v.Marks.Policy
-	}
-	v.Policy, v.Marks = retain, Marks{Record: record, Resource: owner.String(), ClaimUID: v.ClaimUID, Policy: own}
+// Protect returns the volume with the marks of a record. cluster is the config ID of its cluster.
+func (v Volume) Protect(cluster, record string, owner core.ID) Volume {
+	v.Marks = Marks{Record: record, Resource: owner.String(), ClaimUID: v.ClaimUID, Policy: v.ownPolicy(cluster), Origin: v.originIn(cluster)}
+	v.Policy = retain
 	return v
 }
 
@@ -223,6 +226,7 @@ func (c Client) Write(ctx context.Context, read, next Volume) (Volume, error) {
 		"labels":          setOrRemove(map[string]string{RecordLabel: m.Record, LostLabel: lost}),
 		"annotations": setOrRemove(map[string]string{
 			resourceKey: m.Resource, claimKey: m.ClaimUID, policyKey: m.Policy, holdKey: m.Hold, deadlineKey: deadline, dueKey: due,
+			originKey: m.Origin,
 		}),
 	}})
 	if err != nil {

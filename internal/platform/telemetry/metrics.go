@@ -41,6 +41,9 @@ type Metrics struct {
 	keptBytes prometheus.Gauge
 	overLimit prometheus.Gauge
 	paused    prometheus.Gauge
+	// spaceUsed has a series for each of spaceUsers.
+	spaceUsed  *prometheus.GaugeVec
+	spaceUsers map[SpaceUser]int64
 }
 
 // These are duration buckets in seconds. fastBuckets is for calls that take milliseconds, and slowBuckets for
@@ -95,6 +98,8 @@ func NewMetrics() *Metrics {
 		paused: f.gauge("paused", "1 while Radial is paused, because its store is older than the cluster or another one.").WithLabelValues(),
 		overLimit: f.gauge("recovery_limits_exceeded", "Environments whose kept volumes exceed their size limit; 0 without workers.").
 			WithLabelValues(),
+		spaceUsed: f.gauge("recovery_over_limit_bytes", "Kept capacity of the five largest resources of each environment over its size limit.",
+			"environment", "resource"),
 		api: f.gauge("api_serving", "1 in a process that serves the API; absent in workers and during startup."),
 	}
 	build := f.gauge("build_info", "Always 1, labeled with the versions of Radial and Go.", "version", "goversion")
@@ -211,14 +216,28 @@ func (m *Metrics) SetDrifted(n int) {
 	}
 }
 
-// SetRecoverable records the number and the capacity of the volumes that are kept for a recovery, and the number of
-// environments in which they exceed the size limit.
-func (m *Metrics) SetRecoverable(volumes int, bytes int64, overLimit int) {
-	if m != nil {
-		m.kept.Set(float64(volumes))
-		m.keptBytes.Set(float64(bytes))
-		m.overLimit.Set(float64(overLimit))
+// SpaceUser has the ids of a resource with kept volumes and of its environment.
+type SpaceUser struct{ Environment, Resource string }
+
+// SetRecoverable records the number and the capacity of the volumes that are kept for a recovery, the number of environments in
+// which they exceed the size limit, and the bytes of the largest users there. Calls must not overlap.
+func (m *Metrics) SetRecoverable(volumes int, bytes int64, overLimit int, users map[SpaceUser]int64) {
+	if m == nil {
+		return
 	}
+	m.kept.Set(float64(volumes))
+	m.keptBytes.Set(float64(bytes))
+	m.overLimit.Set(float64(overLimit))
+
+	for user := range m.spaceUsers { // A scrape after a reset would end the alert.
+		if _, still := users[user]; !still {
+			m.spaceUsed.DeleteLabelValues(user.Environment, user.Resource)
+		}
+	}
+	for user, used := range users {
+		m.spaceUsed.WithLabelValues(user.Environment, user.Resource).Set(float64(used))
+	}
+	m.spaceUsers = users
 }
 
 // SetPaused records whether Radial is paused.

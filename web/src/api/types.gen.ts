@@ -124,11 +124,13 @@ export interface DeletedResource {
   environment?: string;
   owner?: Owner;
   recipe?: string;
+  createTime?: string;
   deleteTime: string;
   purgeTime?: string;
   bytes: number;
   volumes: DeletedVolume[];
   exists?: boolean;
+  recordLost?: boolean;
   cannotUndelete?: string;
 }
 
@@ -264,6 +266,7 @@ export interface Explanation {
   events?: Event[];
   cloud?: Cause[];
   drift?: Cause[];
+  abandoned?: Cause[];
   skipped?: string[];
 }
 
@@ -297,6 +300,7 @@ export interface ObjectList {
 export interface ObjectOutlook {
   id: string;
   undo?: Undo;
+  retainedVolume?: string;
 }
 
 export interface ObjectYAML {
@@ -481,6 +485,7 @@ export interface ResourceForecast {
   objects?: ObjectForecast[];
   outputs?: string[];
   withdrawn?: string[];
+  abandons?: string[];
   dependents?: ResourceForecast[];
 }
 
@@ -509,6 +514,7 @@ export interface Rollout {
   skipped: number;
   total: number;
   failures?: RolloutFailure[];
+  requestId?: string;
 }
 
 export interface RolloutFailure {
@@ -576,6 +582,29 @@ export interface ServiceSpec {
   objectStorageSoftDeleteDays?: number;
   objectStorageVersionAgeDays?: number;
   resources?: ServiceResources;
+}
+
+export interface SignInGrant {
+  issuer: string;
+  code?: string;
+  verifier?: string;
+  redirectUri?: string;
+  refreshToken?: string;
+}
+
+export interface SignInOptions {
+  issuers: string[];
+}
+
+export interface SignInStart {
+  url: string;
+  state: string;
+  verifier: string;
+}
+
+export interface SignInTokens {
+  idToken: string;
+  refreshToken?: string;
 }
 
 export interface Stack {

@@ -8,7 +8,7 @@ import (
 )
 
 // recoveryFlags set the property recovery of an environment.
-type recoveryFlags struct{ window, maxSize string }
+type recoveryFlags struct{ window, maxSize, undelete string }
 
 // noLimit is the value of --recovery-max-size that removes the limit.
 const noLimit = "none"
@@ -16,6 +16,7 @@ const noLimit = "none"
 func (r *recoveryFlags) addTo(c *cobra.Command) {
 	c.Flags().StringVar(&r.window, "recovery-window", "", "how long the volumes of deleted resources are kept, such as 7d, or off")
 	c.Flags().StringVar(&r.maxSize, "recovery-max-size", "", "capacity of the kept volumes beyond which Radial warns, or "+noLimit)
+	c.Flags().StringVar(&r.undelete, "recovery-undelete", "", "which Recipes get their data back when they are created again: Flux or Always")
 }
 
 func (r recoveryFlags) given() bool { return r != recoveryFlags{} }
@@ -31,6 +32,9 @@ func (r recoveryFlags) apply(env *arm.Resource) {
 	if r.window != "" {
 		settings["window"] = r.window
 	}
+	if r.undelete != "" {
+		settings["undelete"] = r.undelete
+	}
 	if r.maxSize == noLimit {
 		delete(settings, "maxSize")
 	} else if r.maxSize != "" {
@@ -41,6 +45,9 @@ func (r recoveryFlags) apply(env *arm.Resource) {
 
 // differs reports whether an environment has other settings than the flags ask for.
 func (r recoveryFlags) differs(env *arm.Resource) bool {
+	if r.undelete != "" && r.undelete != core.StringAt(env.Properties, "recovery", "undelete") {
+		return true
+	}
 	size := core.StringAt(env.Properties, "recovery", "maxSize")
 	return r.window != "" && r.window != core.StringAt(env.Properties, "recovery", "window") ||
 		r.maxSize != "" && r.maxSize != size && (r.maxSize != noLimit || size != "")
@@ -52,6 +59,9 @@ func (r recoveryFlags) describe() (text string) {
 	}
 	if r.maxSize != "" {
 		text += "; size limit of kept volumes: " + r.maxSize
+	}
+	if r.undelete != "" {
+		text += "; undeletion of returning Recipes: " + r.undelete
 	}
 	return text
 }

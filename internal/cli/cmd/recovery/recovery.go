@@ -53,7 +53,28 @@ func (s filter) entries(ctx context.Context, cp *cmdutil.ControlPlane) ([]arm.De
 	for _, cluster := range all.Unreachable {
 		cp.Term.PrintLine(ui.Printable("Warning: the volumes in cluster " + cluster + " are left out, because it does not answer."))
 	}
-	return slices.DeleteFunc(all.Value, func(e arm.DeletedResource) bool { return !s.Allows(locate(e)) }), err
+	return slices.DeleteFunc(all.Value, func(e arm.DeletedResource) bool { return !s.mayAllow(e) }), err
+}
+
+// mayAllow reports whether the flags select an entry. One without a record may be of any environment.
+func (s filter) mayAllow(e arm.DeletedResource) bool {
+	if e.RecordLost {
+		s.Environment = ""
+	}
+	return s.Allows(locate(e))
+}
+
+// certainEntries is like [filter.entries], but leaves out those that may be of another environment.
+func (s filter) certainEntries(ctx context.Context, cp *cmdutil.ControlPlane) (certain []arm.DeletedResource, _ error) {
+	all, err := s.entries(ctx, cp)
+	for _, e := range all {
+		if s.Allows(locate(e)) {
+			certain = append(certain, e)
+		} else {
+			cp.Term.PrintLine(ui.Printable("Warning: entry " + e.Name + " is left out, because its environment is not known."))
+		}
+	}
+	return certain, err
 }
 
 // find returns the entry of a name, or else the only entry of a resource.
@@ -69,7 +90,8 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	byName := map[string]arm.DeletedResource{}
 	var found []resolve.Resource
 	for _, e := range all {
-		if byName[e.Name] = e; ref.Matches(e.ResourceID) {
+		byName[e.Name] = e
+		if ref.Matches(e.ResourceID) && s.Allows(locate(e)) {
 			found = append(found, locate(e))
 		}
 	}
@@ -90,7 +112,8 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	}
 	var choices []string
 	for _, r := range found {
-		choices = append(choices, fmt.Sprintf("%s (group %s, deleted %s)", r.Name, r.ParsedID.Group(), ui.FormatTime(byName[r.Name].DeleteTime)))
+		choices = append(choices, fmt.Sprintf("%s (group %s, created %s, deleted %s)",
+			r.Name, r.ParsedID.Group(), ui.FormatTime(byName[r.Name].CreateTime), ui.FormatTime(byName[r.Name].DeleteTime)))
 	}
 	return none, exit.Usagef("%q has several entries: name one of %s", ref.Name, strings.Join(choices, ", "))
 }
@@ -124,33 +147,54 @@ func list(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := ui.NewTable("ENTRY", "RESOURCE", "GROUP", "SIZE", "DELETED", "KEPT UNTIL").WithWide("ENVIRONMENT", "CLAIMS", "RECIPE")
+			t := ui.NewTable("ENTRY", "RESOURCE", "GROUP", "SIZE", "DELETED", "KEPT UNTIL", "CREATED").WithWide("ENVIRONMENT", "CLAIMS", "RECIPE")
 			t.Empty = "Nothing can be recovered."
-			names, total, unlimited := []string{}, int64(0), ""
+			names := []string{}
 			for _, e := range all {
 				until := ui.FormatTime(e.PurgeTime)
 				if e.PurgeTime.IsZero() {
-					until, unlimited = "radial recovery purge "+e.Name, " Those without a time stay until you purge them."
+					until = "radial recovery purge " + e.Name
 				}
 				var claims []string
 				for _, v := range e.Volumes {
 					claims = append(claims, v.Namespace+"/"+v.Claim)
 				}
 				t.Add(e.Name, ui.NameAndType(e.ResourceID), ui.GroupFromID(e.ResourceID), ui.FormatBytes(e.Bytes), ui.FormatTime(e.DeleteTime),
-					until, ui.NameFromID(e.Environment), strings.Join(claims, ","), e.Recipe)
-				names, total = append(names, e.Name), total+e.Bytes
+					until, ui.FormatTime(e.CreateTime), ui.NameFromID(e.Environment), strings.Join(claims, ","), e.Recipe)
+				names = append(names, e.Name)
 			}
 			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
 				return err
 			}
 			if len(all) > 0 && !f.Term.PrintsData() {
-				f.Term.PrintLine(fmt.Sprintf("Total: %s. Bring one back with radial recovery undelete ENTRY.%s", ui.FormatBytes(total), unlimited))
+				for _, line := range summarize(all) {
+					f.Term.PrintLine(ui.Printable(line))
+				}
 			}
 			return nil
 		}),
 	}
 	in.addFlags(f, c)
 	return c
+}
+
+// summarize returns the lines that follow the table of entries.
+func summarize(entries []arm.DeletedResource) []string {
+	var total int64
+	var offer, unlimited string
+	var obstacles []string
+	for _, e := range entries {
+		total += e.Bytes
+		if e.PurgeTime.IsZero() {
+			unlimited = " Those without a time stay until you purge them."
+		}
+		if e.CannotUndelete == "" {
+			offer = " Bring one back with radial recovery undelete ENTRY."
+		} else {
+			obstacles = append(obstacles, fmt.Sprintf("Entry %s cannot be undeleted, because %s.", e.Name, e.CannotUndelete))
+		}
+	}
+	return append([]string{"Total: " + ui.FormatBytes(total) + "." + offer + unlimited}, obstacles...)
 }
 
 func undelete(f *cmdutil.Factory) *cobra.Command {
@@ -226,7 +270,7 @@ only leaves the list. Purge all entries before you delete a cluster, or their di
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (err error) {
 			entries := make([]arm.DeletedResource, 1)
 			if all {
-				entries, err = in.entries(ctx, cp)
+				entries, err = in.certainEntries(ctx, cp)
 			} else {
 				entries[0], err = in.find(ctx, cp, args)
 			}

@@ -152,6 +152,7 @@ types:
               properties:
                 window: {type: string, description: "A time such as 7d or 36h, or off. The default is that of the installation."}
                 maxSize: {type: string, description: "The capacity of the kept volumes, such as 500Gi, beyond which Radial warns."}
+                undelete: {type: string, description: "Which Recipes get their data back when they return: Flux (the default) or Always."}
             drift:
               type: object
               description: What happens when the objects of a resource are changed or deleted by others.

@@ -44,7 +44,7 @@
       {/if}
       <Table
         label="Entries"
-        columns={['Resource', 'Volumes', 'Deleted', 'Kept until', 'Actions']}
+        columns={['Resource', 'Volumes', 'Created', 'Deleted', 'Kept until', 'Actions']}
         rows={entries}
         empty="Nothing that you may see can be recovered."
         text={(e) => [e.name, e.resourceId, nameOf(e.environment), ...e.volumes.map(({ claim }) => claim)]}
@@ -59,6 +59,9 @@
           <td>
             {formatBytes(entry.bytes)}
             <small>{clip(entry.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`).join(', '), 300)}</small>
+          </td>
+          <td>
+            {#if entry.createTime}<Time value={entry.createTime} />{/if}
           </td>
           <td><Time value={entry.deleteTime} /></td>
           <td>
@@ -85,6 +88,9 @@
                 run={purge}
               >
                 <p>This cannot be undone.</p>
+                {#each chosen?.volumes.filter(({ retained }) => retained) ?? [] as { name }, i (i)}
+                  <p>Volume {name} leaves the list, but stays because its own reclaim policy is Retain.</p>
+                {/each}
               </Action>
             </div>
           </td>

@@ -1,0 +1,193 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/scope"
+)
+
+// A run undeletes without a request if a tool has deleted its Recipe and created it again, or has restored a claim that names a
+// kept volume. It never displaces other data for that, and no data passes to another tenant.
+
+// returnWait is how long the run of a returning Recipe waits for the pods of its predecessor to release their volumes.
+const returnWait = time.Minute
+
+// undeleteAutomatically brings back the data that the run must start with, if there is any. It returns the record of that data.
+func (r *run) undeleteAutomatically(ctx context.Context) (*record, error) {
+	from, volumes, err := r.dataOfReturningRecipe(ctx)
+	if err == nil && len(volumes) == 0 {
+		from, volumes, err = r.dataOfRestoredClaims(ctx)
+	}
+	if err != nil || len(volumes) == 0 {
+		return nil, err
+	}
+
+	err = r.bringBack(ctx, from, volumes)
+	if core.IsCode(err, core.CodeConflict) {
+		err = r.stall(from.name, err.Error())
+	}
+	return from, err
+}
+
+// stall returns the error of a run that must not start without the data of an entry.
+func (r *run) stall(entry, reason string) error {
+	return core.Errorf(core.CodeUndeletionRefused, "%s is not provisioned, because its earlier data is in the recovery window: %s. "+
+		"Bring it back with `radial recovery undelete %[3]s`, or delete it for good with `radial recovery purge %[3]s`",
+		r.resource.ID.Name(), reason, entry)
+}
+
+// dataOfReturningRecipe returns the volumes that the id of a new resource last had, if its Recipe or its environment asks for them.
+func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolume, error) {
+	if slices.ContainsFunc(r.outputs, resource.IsManaged) || resource.IsExisting(r.resource) {
+		return nil, nil, nil
+	}
+	root, err := r.rootResource(ctx)
+	if err != nil || root.Owner.Kind != "Recipe" {
+		return nil, nil, err
+	}
+	if err := r.readSettings(ctx); err != nil || !(r.settings.AlwaysUndelete || statusOf(root).Undelete) {
+		return nil, nil, err
+	}
+
+	home := placeOf(root.Owner)
+	last := lastUsed(r.known, r.resource.Owner)
+	if err := r.checkUnrecorded(ctx, home, last); err != nil {
+		return nil, nil, err
+	}
+	if last == nil || last.Superseded || last.Resource.is(r.resource) {
+		return nil, nil, nil
+	}
+
+	recordedHome, homeIsKnown := last.siteAt(home)
+	if homeIsKnown {
+		if same, _, err := r.clusters.isSame(ctx, recordedHome); !same {
+			return nil, nil, err // A namespace that was made anew starts empty.
+		}
+	}
+	volumes, err := r.unusedVolumes(ctx, last)
+	switch {
+	case err != nil, len(volumes) == 0:
+		return nil, nil, err
+	case !homeIsKnown:
+		return nil, nil, r.stall(last.name, "it is not known to belong to namespace "+home.Namespace)
+	case !last.Environment.ID.Equal(r.environment.ID):
+		return nil, nil, r.stall(last.name, "it was in another environment")
+	}
+	return last, volumes, r.checkSameSites(ctx, last)
+}
+
+// rootResource returns the resource whose recipe has requested that of the run, at any depth, or else that of the run.
+func (r *run) rootResource(ctx context.Context) (_ core.Resource, err error) {
+	op := r.job.Operation
+	if op.Parent == "" {
+		return r.resource, nil
+	}
+	for op.Parent != "" {
+		if op, err = r.o.Store.Operation(ctx, op.Parent); err != nil {
+			return core.Resource{}, ignoreNotFound(err)
+		}
+	}
+	return r.get(ctx, op.ResourceID)
+}
+
+// checkSameSites stalls the run if a namespace of the data is no longer the recorded one.
+func (r *run) checkSameSites(ctx context.Context, from *record) error {
+	for _, at := range from.Sites {
+		if same, _, err := r.clusters.isSame(ctx, at); err != nil {
+			return err
+		} else if !same {
+			return r.stall(from.name, "namespace "+at.Namespace+" has been deleted since")
+		}
+	}
+	return nil
+}
+
+// checkUnrecorded stalls the run if the data that it last had in a namespace has lost its record. last may be nil.
+func (r *run) checkUnrecorded(ctx context.Context, home place, last *record) error {
+	volumes, err := r.clusters.lostVolumes(ctx, home.Cluster)
+	if err != nil {
+		return core.Errorf(core.CodeTarget, "cannot look for earlier data in cluster %q: %w", home.Cluster, err)
+	}
+
+	for _, v := range volumes {
+		ours := v.claimRef().place == home && strings.EqualFold(v.Marks.Resource, r.resource.ID.String())
+		recorded := slices.ContainsFunc(r.known, func(k *record) bool { return k.name == v.Marks.Record })
+		outdated := last != nil && v.Marks.Lost.Before(last.used().Truncate(time.Second))
+		if !ours || recorded || outdated || v.Marks.Due {
+			continue
+		}
+
+		in := r.clusters.open[home.Cluster]
+		namespace, err := in.in("", namespaceResource).Get(ctx, home.Namespace, metav1.GetOptions{})
+		if err != nil {
+			return in.failed(err, "read namespace %s", home.Namespace)
+		}
+		if madeAnew := namespace.GetCreationTimestamp().After(v.Created); !madeAnew {
+			return core.Errorf(core.CodeUndeletionRefused, "%s is not provisioned, because volume %s has its earlier data, and %s, "+
+				"or delete the data for good with `radial recovery purge %s`", r.resource.ID.Name(), v.Name, noRecord, v.Marks.Record)
+		}
+	}
+	return nil
+}
+
+// unusedVolumes returns a volume for each claim of a deleted resource, unless it was purged or the claim has other data again.
+func (r *run) unusedVolumes(ctx context.Context, from *record) (unused []placedVolume, _ error) {
+	volumes, err := r.clusters.volumesOf(ctx, from.name, from.clusterNames())
+	if apierrors.IsForbidden(err) || errors.Is(err, scope.ErrUnknownCluster) { // The list has no entry either.
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+
+	volumes = r.awaitRelease(ctx, volumes, r.settings, returnWait)
+	for _, v := range volumes {
+		if !v.Bound {
+			continue
+		}
+		if stays, err := r.clusters.survives(ctx, claim{ref: v.claimRef(), UID: v.ClaimUID}); err != nil {
+			return nil, err
+		} else if !stays {
+			return nil, core.Errorf(core.CodeTarget, "the earlier data returns when claim %s is deleted, which waits for its pods", v.claimRef())
+		}
+	}
+
+	for _, v := range choose(volumes, r.job.Operation.ID) {
+		replaced, err := r.isReplaced(ctx, from, v)
+		if err != nil {
+			return nil, err
+		}
+		if !replaced && !v.Marks.Due {
+			unused = append(unused, v)
+		}
+	}
+	return unused, nil
+}
+
+// isReplaced reports whether the claim of a kept volume exists with other data of the resource: a backup tool has restored it,
+// or the deletion has left it in place.
+func (r *run) isReplaced(ctx context.Context, from *record, v placedVolume) (bool, error) {
+	in, at := r.clusters.open[v.cluster], v.claimRef()
+	u, err := in.find(ctx, claimResource, at)
+	if u == nil || core.StringAt(u.Object, "spec", "volumeName") == v.Name {
+		return false, err
+	}
+	if isRestored(u) || isOwnedBy(u, r.resource.ID) || from.claimWith(string(u.GetUID())) != nil {
+		return true, nil
+	}
+
+	s := from.setOf(at)
+	if s == nil {
+		return false, nil
+	}
+	restoredSet, err := in.find(ctx, setResource, s.ref)
+	return restoredSet != nil && isOwnedBy(restoredSet, r.resource.ID), err
+}
