@@ -756,7 +756,7 @@ spec:
       expression: size(object.metadata.?finalizers.orValue([])) < size(oldObject.metadata.?finalizers.orValue([]))
     - name: retains
       expression: >-
-        [oldObject, object].map(o, dyn(o).?spec.?deletionPolicy.orValue('') == 'Retain' ||
+        [oldObject, object].map(o, dyn(o).?spec.?deletionPolicy.orValue('') in ['Retain', 'Forget'] ||
           o.metadata.?annotations[?'radapp.io/protect'].orValue('false').lowerAscii() != 'false')
   validations:
     - expression: "!variables.appliesManifest || variables.removesFinalizer || variables.retains == [false, true]"

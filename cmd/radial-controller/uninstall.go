@@ -108,6 +108,12 @@ func detachAll(ctx context.Context, c kube.Client, kind schema.GroupVersionKind,
 			if kind.Group != radapp.GroupVersion.Group && (held || workload.ParseIntent(o.Annotations).Adopted) {
 				failures = errors.Join(failures, release(ctx, c, kind.Kind, kube.ObjectKeyFromObject(&o), log))
 			}
+			if kind.Kind == recipe.Kind {
+				if err := recipe.LeaveSecrets(ctx, c, kube.ObjectKeyFromObject(&o)); err != nil {
+					failures = errors.Join(failures, fmt.Errorf("cannot keep the Secret of Recipe %s/%s: %w", o.Namespace, o.Name, err))
+					continue
+				}
+			}
 			if !controllerutil.ContainsFinalizer(&o, finalizer) {
 				continue
 			}

@@ -116,6 +116,7 @@ var Uses = []Use{
 	{Line: "resource create Applications.Datastores/redisCaches db", Subject: NoName},
 	{Line: "resource delete NAME --yes", Subject: AResource},
 	{Line: "resource list redisCaches -o name", Subject: AList},
+	{Line: "resource forget NAME --yes", Subject: AResource},
 	{Line: "resource reset-state NAME --token a", Subject: AResource},
 	{Line: "resource show NAME -o name", Subject: AResource, ReadOnly: true},
 	{Line: "run NAME -- true", Subject: AResource, ReadOnly: true},

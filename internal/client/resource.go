@@ -125,6 +125,8 @@ type RemoveOptions struct {
 	Cascade bool
 	// Force deletes a resource whose deletion policy is Retain. Retain applies that policy to this deletion.
 	Force, Retain bool
+	// Forget removes only the resource's record, and leaves all that it has created.
+	Forget bool
 }
 
 // Remove deletes a resource, a scope or a registration.
@@ -134,6 +136,14 @@ func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r Re
 		h.Set(arm.HeaderOwnerUID, r.OwnerUID)
 	}
 	query := versionQuery(apiVersion)
+	if r.Forget {
+		a, err := c.call(ctx, http.MethodPost, id.String()+"/"+arm.ActionForget, query, h, json.RawMessage("{}"))
+		if err != nil {
+			return nil, err
+		}
+		return &WriteResult{Missing: a.StatusCode == http.StatusNoContent}, nil
+	}
+
 	for name, set := range map[string]bool{"cascade": r.Cascade, "force": r.Force, "retain": r.Retain} {
 		if set {
 			query.Set(name, "true")

@@ -97,9 +97,15 @@ spec:
                   description: >-
                     Retain preserves the resource when the Recipe is deleted or requests another one. It is the default
                     for a hook of Helm or Argo CD. Delete, the default otherwise, applies only if neither the registered
-                    recipe nor the environment has the policy Retain.
+                    recipe nor the environment has the policy Retain. Forget works like Retain, but when the Recipe is
+                    deleted, its Secret stays and Radial forgets the resource.
                   type: string
-                  enum: [Delete, Retain]
+                  enum: [Delete, Retain, Forget]
+                continues:
+                  description: >-
+                    A Recipe of this namespace, whose resource this Recipe takes over with its data when that one is
+                    deleted. It can also be the name or the id of a retained or detached resource.
+                  type: string
                 values:
                   description: Public connection data of something that already exists. With values or valuesFrom, no recipe runs.
                   type: object
@@ -190,6 +196,12 @@ spec:
                         message: {type: string}
                         count: {type: integer}
                         retryAt: {type: string, format: date-time}
+                continues:
+                  description: The value of spec.continues that led to continuedResource.
+                  type: string
+                continuedResource:
+                  description: The id of the resource that the Recipe continues.
+                  type: string
                 readySpecHash:
                   description: Identifies the last spec that was Ready, as long as the resource and the Secret are as it left them.
                   type: string

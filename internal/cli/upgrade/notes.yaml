@@ -12,6 +12,11 @@
   notes:
     - topic: workloads
       text: >-
+        A Recipe can no longer take over the database of another namespace in developer mode, which deleted it. Version 0.4.0 ignores
+        `continues` and `deletionPolicy: Forget`, and would replace or delete those databases. Before you return to it,
+        [rename such Recipes back](guides/rename.md) and set `Retain`.
+    - topic: workloads
+      text: >-
         Upgrade the chart or run `radial init`, in member clusters too. The controller needs to patch ReplicaSets and the status of
         Deployments and Jobs, and there are three new admission policies. With Argo CD, add `installation/gitops/argocd.yaml` again.
     - topic: workloads

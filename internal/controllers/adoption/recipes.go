@@ -134,6 +134,12 @@ func (r *Reconciler) resourceOf(recipe *radapp.Recipe) (id, reported core.ID) {
 	if err != nil {
 		return core.ID{}, core.ID{}
 	}
+	// Only the status knows a continued resource. The server refuses it to a namespace that may not use it.
+	if continued, err := core.ParseID(recipe.Status.ContinuedResource); err == nil &&
+		reported.Scope().Equal(continued.Scope()) && strings.EqualFold(reported.Name(), continued.Name()) {
+		return continued, reported
+	}
+
 	group, err := pairing.Reference{
 		Cluster: r.Cluster, Namespace: recipe.Namespace, Environment: recipe.Spec.Environment, Application: recipe.Spec.Application,
 	}.Scope()
@@ -185,7 +191,7 @@ func recipeReason(r *radapp.Recipe) string {
 // recipeRuns reports whether a change of a Recipe is under way, and has neither failed nor been stopped for an approval.
 func recipeRuns(r *radapp.Recipe) bool {
 	reason := recipeReason(r)
-	return reason == "" || reason == radapp.ReasonProvisioning || reason == radapp.ReasonDeleting
+	return reason == "" || reason == radapp.ReasonProvisioning || reason == radapp.ReasonDeleting || reason == radapp.ReasonWaitingForHandover
 }
 
 // runDelay returns how much longer the run of a Recipe delays every rollout.
@@ -225,7 +231,7 @@ func resourceRemains(r *radapp.Recipe) bool {
 }
 
 func isRetained(r *radapp.Recipe) bool {
-	return radapp.EffectiveDeletionPolicy(r.Spec.DeletionPolicy, r.Annotations) == radapp.DeletionPolicyRetain
+	return radapp.EffectiveDeletionPolicy(r.Spec.DeletionPolicy, r.Annotations) != radapp.DeletionPolicyDelete
 }
 
 func isRetainedHook(r *radapp.Recipe) bool { return radapp.IsHook(r.Annotations) && isRetained(r) }

@@ -118,7 +118,7 @@ func digestOf(spec specFields, namespace string) (d specDigest) {
 		field, name, _ := strings.Cut(strings.ToLower(pointer[1:]), "/")
 		isTarget := false
 		switch field {
-		case "type", "application", "environment":
+		case "type", "application", "environment", "continues":
 			isTarget = true
 		case "recipe":
 			d.Recipe, _ = value.(string)

@@ -209,6 +209,12 @@ func (rec *Record) complete(desired Desired, hash string, live *arm.Resource, et
 // put sends the desired state. If the resource belongs to an object that no longer exists, put takes it over.
 func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *arm.Resource, rec *Record) (Outcome, error) {
 	options := client.Precondition{Rerun: desired.rerun}
+	if desired.MustExist {
+		options.IfMatch = "*"
+	}
+	if desired.TakesDetached && live != nil && live.Owner == nil {
+		desired.Body.Replaces = arm.NoOwner
+	}
 	if r.OwnerManager != nil && desired.Body.Owner != nil {
 		options.Manager = r.OwnerManager(ctx, *desired.Body.Owner)
 	}

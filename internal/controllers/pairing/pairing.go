@@ -54,6 +54,8 @@ type Desired struct {
 	// RetryOn identifies state outside the body that may have caused a failure, such as the environment's ETag.
 	// When it changes, the failure is retried immediately.
 	RetryOn string
+	// MustExist forbids creating the resource. TakesDetached allows taking over one that has no owner.
+	MustExist, TakesDetached bool
 
 	// rerun runs the recipe even if its inputs are unchanged.
 	rerun bool
@@ -189,6 +191,8 @@ type Runner struct {
 	API API
 	// Retain makes Remove and Clean retain resources, whatever their stored deletion policy is.
 	Retain bool
+	// Forget makes the control plane forget them instead.
+	Forget bool
 	// Interrupt makes Remove ask for the deletion while the object's PUT is running. The server ends that run if it safely can.
 	Interrupt bool
 	// OwnerGone reports whether an owner is confirmed to be deleted. If it is nil or returns an error, the

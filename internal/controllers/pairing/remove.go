@@ -98,7 +98,8 @@ func (r *Runner) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID st
 		candidate.Keep = deletion.Retained
 	}
 	verdict := deletion.Decide(candidate)
-	a, err := r.request(ctx, id, apiVersion, client.RemoveOptions{OwnerUID: ownerUID, Retain: verdict.Action != deletion.Delete})
+	options := client.RemoveOptions{OwnerUID: ownerUID, Retain: verdict.Action != deletion.Delete, Forget: r.Forget}
+	a, err := r.request(ctx, id, apiVersion, options)
 	switch {
 	case r.Log == nil:
 	case core.IsCode(err, core.CodeNameConflict):

@@ -21,9 +21,9 @@ var reservedProperties = map[string]string{
 
 // desiredState returns the resource that a Recipe requests. An error means that the spec is invalid.
 func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t client.Type) (pairing.Desired, error) {
-	properties := map[string]any{
-		"application": p.Application.String(),
-		"environment": p.Environment.String(),
+	properties := map[string]any{"environment": p.Environment.String()}
+	if !p.Application.IsZero() { // A continued resource may have none.
+		properties["application"] = p.Application.String()
 	}
 	params, err := parameters(recipe)
 	if err != nil {
@@ -64,10 +64,15 @@ func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t cl
 		properties["recipe"] = chosen
 	}
 	owner := ownerOf(recipe, cluster)
+	id, continues := p.Group.Resource(recipe.Spec.Type, recipe.Name), recipe.Status.ContinuedResource != ""
+	if continues {
+		id = resourceID(recipe, cluster)
+	}
 	return pairing.Desired{
-		ID:         p.Group.Resource(recipe.Spec.Type, recipe.Name),
-		APIVersion: t.APIVersion,
-		RetryOn:    p.ETag,
+		ID:            id,
+		TakesDetached: continues,
+		APIVersion:    t.APIVersion,
+		RetryOn:       p.ETag,
 		Body: arm.Put{
 			Resource:        arm.Resource{Location: "global", Tags: tagsOf(recipe), Properties: properties, Owner: &owner},
 			ImplicitParents: true,
@@ -99,8 +104,13 @@ func tagsOf(recipe *radapp.Recipe) map[string]string {
 	return tags
 }
 
+// hasPolicyRetain includes Forget.
 func hasPolicyRetain(recipe *radapp.Recipe) bool {
-	return radapp.EffectiveDeletionPolicy(recipe.Spec.DeletionPolicy, recipe.Annotations) == radapp.DeletionPolicyRetain
+	return radapp.EffectiveDeletionPolicy(recipe.Spec.DeletionPolicy, recipe.Annotations) != radapp.DeletionPolicyDelete
+}
+
+func hasPolicyForget(recipe *radapp.Recipe) bool {
+	return recipe.Spec.DeletionPolicy == radapp.DeletionPolicyForget
 }
 
 // isProtected accepts any value of the annotation but "false", so that a misspelling cannot lose data.

@@ -61,6 +61,7 @@ type Server interface {
 	pairing.API
 	pairing.ActionAPI
 	Type(ctx context.Context, resourceType string) (client.Type, error)
+	List(ctx context.Context, path, apiVersion string) ([]arm.Resource, error)
 	Supersede(ctx context.Context, operation string) error
 	Leftovers(ctx context.Context, operation string) ([]string, error)
 }
@@ -110,6 +111,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		Named("recipe").
 		For(&radapp.Recipe{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: r.needsReconcile})).
 		Watches(&radapp.Recipe{}, r.secretConflictHandler()).
+		Watches(&radapp.Recipe{}, r.handoverHandler()).
 		Watches(&radapp.Recipe{}, handler.Funcs{DeleteFunc: r.noteDeletedHook}).
 		WatchesRawSource(o.Waker.Source(Kind)).
 		WatchesRawSource(r.secrets.Source(r.live)).

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
 	"k8s.io/utils/ptr"
@@ -75,6 +76,11 @@ func ownedKeys(s *corev1.Secret) map[string]bool {
 // isOwnedBy reports whether the Secret was created for the Recipe and is therefore deleted with it.
 func isOwnedBy(s *corev1.Secret, recipe *radapp.Recipe) bool {
 	return slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == recipe.UID })
+}
+
+// leavesSecret reports whether the Secret outlives the Recipe. It then has no owner reference, which a foreground deletion would follow.
+func leavesSecret(recipe *radapp.Recipe) bool {
+	return isRetainedHook(recipe) || hasPolicyForget(recipe)
 }
 
 // secretPlan lists the changes that a Secret needs.
@@ -153,8 +159,8 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 		if err := p.checkSecretConflict(ctx, s); err != nil {
 			return err
 		}
-		if isRetainedHook(p.recipe) && isOwnedBy(s, p.recipe) {
-			if err := p.detachSecret(ctx, s); err != nil {
+		if leavesSecret(p.recipe) && isOwnedBy(s, p.recipe) {
+			if err := detachSecret(ctx, p.r.cache, s, p.recipe.UID); err != nil {
 				return p.secretError(name, err)
 			}
 		}
@@ -211,7 +217,7 @@ func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
 		},
 		Data: data,
 	}
-	if !isRetainedHook(p.recipe) {
+	if !leavesSecret(p.recipe) {
 		s.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(p.recipe, radapp.GroupVersion.WithKind(Kind))}
 	}
 	return s
@@ -250,10 +256,13 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	if !candidate.Made && s.Annotations[annotationRecipe] != p.recipe.Name {
 		return nil // Another Recipe or the user has taken the Secret over.
 	}
+	if p.successor != nil && p.successor.Spec.SecretName == name {
+		return p.secretError(name, p.handOverSecret(ctx, s))
+	}
 	if from := p.recipe.Spec.ValuesFrom; from != nil && from.SecretName == name {
 		candidate.Keep = deletion.Source
 	}
-	if isRetainedHook(p.recipe) && !p.recipe.DeletionTimestamp.IsZero() {
+	if leavesSecret(p.recipe) && !p.recipe.DeletionTimestamp.IsZero() {
 		candidate.Keep = deletion.Retained
 	}
 	verdict := deletion.Decide(candidate)
@@ -261,7 +270,7 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	case verdict.Action == deletion.Delete:
 		err = p.r.cache.Delete(ctx, s, kube.Preconditions{UID: &s.UID, ResourceVersion: &s.ResourceVersion})
 	case candidate.Keep != "":
-		err = p.detachSecret(ctx, s)
+		err = detachSecret(ctx, p.r.cache, s, p.recipe.UID)
 	default:
 		_, err = p.removeKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
 	}
@@ -272,11 +281,37 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 }
 
 // detachSecret removes the references to the Recipe from a Secret, which then outlives it.
-func (p *pass) detachSecret(ctx context.Context, s *corev1.Secret) error {
+func detachSecret(ctx context.Context, c kube.Client, s *corev1.Secret, recipe types.UID) error {
 	patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
-	s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == p.recipe.UID })
+	s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == recipe })
 	delete(s.Annotations, annotationRecipe)
-	return p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
+	return c.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
+}
+
+// LeaveSecrets lets the Secrets of a Recipe outlive it. Without a controller its database does, and applications still read them.
+func LeaveSecrets(ctx context.Context, c kube.Client, key kube.ObjectKey) error {
+	var recipe unstructured.Unstructured
+	recipe.SetGroupVersionKind(radapp.GroupVersion.WithKind(Kind))
+	if err := c.Get(ctx, key, &recipe); err != nil {
+		return kube.IgnoreNotFound(err)
+	}
+
+	for _, field := range [][]string{{"spec", "secretName"}, {"status", "secret", "name"}} {
+		name := core.StringAt(recipe.Object, field...)
+		if name == "" {
+			continue
+		}
+
+		var s corev1.Secret
+		err := c.Get(ctx, kube.ObjectKey{Namespace: key.Namespace, Name: name}, &s)
+		if err == nil && metav1.IsControlledBy(&s, &recipe) {
+			err = detachSecret(ctx, c, &s, recipe.GetUID())
+		}
+		if kube.IgnoreNotFound(err) != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // removeKeys removes keys from a Secret, and optionally the Recipe annotation. It returns the new

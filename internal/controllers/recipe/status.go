@@ -22,7 +22,7 @@ import (
 )
 
 // stalledError stops a reconcile until the Recipe or one of its dependencies changes. It is not retried on a
-// timer.
+// timer, unless the step sets one.
 type stalledError struct{ reason, message string }
 
 func (e *stalledError) Error() string { return e.reason + ": " + e.message }
@@ -122,6 +122,7 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 		result.RequeueAfter = p.requeueAfter
 		p.settled = p.record.Operation == nil && len(p.record.Previous) == 0
 	case errors.As(err, &stalled):
+		result.RequeueAfter = p.requeueAfter
 	case errors.As(err, &wait):
 		result.RequeueAfter = wait.after
 	case ctx.Err() != nil:

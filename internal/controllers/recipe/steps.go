@@ -34,14 +34,18 @@ type pass struct {
 	parents pairing.Parents
 	desired pairing.Desired
 	outcome pairing.Outcome
+	// successor waits for the resource of a deleted Recipe. It is nil if there is none.
+	successor *radapp.Recipe
 
-	requeueAfter time.Duration // It applies after a successful reconcile.
+	requeueAfter time.Duration // It applies after a successful or stalled reconcile.
 	settled      bool          // Nothing is in progress or has failed.
 	finalized    bool          // The finalizer has been removed.
 }
 
 func newPass(r *reconciler, recipe *radapp.Recipe) *pass {
-	return &pass{r: r, before: recipe.DeepCopy(), recipe: recipe, record: recordFromStatus(&recipe.Status),
+	before := recipe.DeepCopy()
+	restoreContinuation(recipe)
+	return &pass{r: r, before: before, recipe: recipe, record: recordFromStatus(&recipe.Status),
 		log: r.Log.With("recipe", recipe.Namespace+"/"+recipe.Name)}
 }
 
@@ -54,16 +58,19 @@ type step struct {
 var (
 	provisionSteps = []step{
 		{"finalizer", (*pass).addFinalizer},
+		{"predecessor", (*pass).findPredecessor},
 		{"parents", (*pass).resolveParents},
 		{"desired state", (*pass).computeDesiredState},
 		{"intent", (*pass).recordIntent},
 		{"resource", (*pass).applyResource},
+		{"continuation", (*pass).recordContinuation},
 		{"secret", (*pass).applySecret},
 		{"previous", (*pass).removePrevious},
 		{"hook", (*pass).removeFinalizerOfHook},
 	}
 	deleteSteps = []step{
 		{"release", (*pass).leaveHelmRelease},
+		{"successor", (*pass).findSuccessor},
 		{"resource", (*pass).removeResource},
 		{"secret", (*pass).removeSecrets},
 		{"finalizer", (*pass).removeFinalizer},
@@ -106,13 +113,13 @@ func (p *pass) reportVerdict(verdict deletion.Verdict, object string) {
 func (p *pass) trackedIDs() []core.ID {
 	ref := reference(p.recipe, p.r.Cluster)
 	ids := append(ref.Candidates(), providerID(p.recipe.Spec.Type))
-	return append(ids, p.record.IDs(ref.ResourceID(p.recipe.Spec.Type, p.recipe.Name))...)
+	return append(ids, p.record.IDs(p.resourceID())...)
 }
 
 // plannedReads returns the requests that confirm a Ready Recipe, and none for a Recipe that is known to need work.
 func (p *pass) plannedReads() []arm.BatchRead {
 	spec, ref := p.recipe.Spec, reference(p.recipe, p.r.Cluster)
-	id := ref.ResourceID(spec.Type, p.recipe.Name)
+	id := p.resourceID()
 	if !p.wasReady() || p.record.Operation != nil || len(p.record.Previous) > 0 || id.IsZero() || radius.Provisioned(p.recipe) {
 		return nil
 	}
@@ -166,6 +173,11 @@ func (p *pass) patchMetadata(ctx context.Context, field string, value any) error
 // resolveParents resolves the environment, the application and the group.
 func (p *pass) resolveParents(ctx context.Context) error {
 	parents, err := pairing.FindParents(ctx, p.r.Server, reference(p.recipe, p.r.Cluster))
+	if err == nil && p.recipe.Status.ContinuedResource != "" {
+		if parents, err = p.continuedParents(ctx, parents); err != nil {
+			return err
+		}
+	}
 	if err == nil {
 		err = p.checkFixedEnvironment(ctx, parents)
 	}
@@ -200,13 +212,18 @@ func (p *pass) checkFixedEnvironment(ctx context.Context, parents pairing.Parent
 	return pairing.CheckFixedEnvironment(ctx, p.r.live, p.recipe.Namespace, parents, from)
 }
 
-// computeDesiredState builds the resource that the Recipe requests.
-func (p *pass) computeDesiredState(ctx context.Context) error {
+func (p *pass) resourceType(ctx context.Context) (client.Type, error) {
 	t, err := p.r.Server.Type(ctx, p.recipe.Spec.Type)
 	if core.IsCode(err, core.CodeInvalidResourceType) || core.IsCode(err, core.CodeInvalidAPIVersion) {
 		// Not every registration of a type appears in the change stream, so retry on a timer too.
-		return &waitingError{reason: radapp.ReasonTypeNotFound, message: err.Error(), after: p.r.MaxRetry, failed: true}
+		return t, &waitingError{reason: radapp.ReasonTypeNotFound, message: err.Error(), after: p.r.MaxRetry, failed: true}
 	}
+	return t, err
+}
+
+// computeDesiredState builds the resource that the Recipe requests.
+func (p *pass) computeDesiredState(ctx context.Context) error {
+	t, err := p.resourceType(ctx)
 	if err != nil {
 		return err
 	}
@@ -216,6 +233,7 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
+	p.desired.MustExist = p.isTakingOver()
 	return p.addExistingValues(ctx, t)
 }
 
@@ -225,7 +243,7 @@ func (p *pass) keepRecipeParameters(ctx context.Context, t client.Type) (client.
 	if len(t.Composed) == 0 {
 		return t, nil
 	}
-	live, _, err := p.r.Server.Get(ctx, p.parents.Group.Resource(p.recipe.Spec.Type, p.recipe.Name), t.APIVersion)
+	live, _, err := p.r.Server.Get(ctx, p.resourceID(), t.APIVersion)
 	if core.IsCode(err, core.CodeNotFound) {
 		return t, nil
 	} else if err != nil {
@@ -281,6 +299,9 @@ func (p *pass) applyResource(ctx context.Context) error {
 		}
 		return &waitingError{reason: radapp.ReasonProvisioning, message: beingProvisioned, after: out.RetryAfter}
 	}
+	if isPeer(out.Conflict, p.recipe, p.r.Cluster) {
+		return p.waitForHandover(out.Conflict.Name)
+	}
 	if out.Conflict != nil {
 		return &stalledError{radapp.ReasonNameConflict, out.Err.Message}
 	}
@@ -309,14 +330,17 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 // the policy was set together with a replacement, or just before the deletion.
 func (p *pass) remover() *pairing.Runner {
 	runner := p.r.runner
-	runner.Retain = hasPolicyRetain(p.recipe) || isProtected(p.recipe)
+	deleted := !p.recipe.DeletionTimestamp.IsZero()
+	leavesOwn := !deleted && p.recipe.Status.ContinuedResource != "" // Continuing one resource does not ask to delete another.
+	runner.Retain = hasPolicyRetain(p.recipe) || isProtected(p.recipe) || p.successor != nil || leavesOwn
+	runner.Forget = deleted && hasPolicyForget(p.recipe) && !isProtected(p.recipe) && !isRetainedHook(p.recipe) && p.successor == nil
 	runner.Interrupt = !runner.Retain
 	return &runner
 }
 
 // removeResource advances the deletion of the Recipe's current and previous resources.
 func (p *pass) removeResource(ctx context.Context) error {
-	id := reference(p.recipe, p.r.Cluster).ResourceID(p.recipe.Spec.Type, p.recipe.Name)
+	id := p.resourceID()
 	version := p.record.APIVersion
 	if version == "" {
 		t, err := p.r.Server.Type(ctx, p.recipe.Spec.Type)

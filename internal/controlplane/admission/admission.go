@@ -91,7 +91,8 @@ type Attempt struct {
 	Delete *store.Delete
 	// RunsOn, if set, is the row of an operation that does not run on the subject itself. Accept must store that row.
 	RunsOn core.ID
-	// Supersedes and Accept are as in [Pending].
+	// Forgets, Supersedes and Accept are as in [Pending].
+	Forgets    bool
 	Supersedes bool
 	Accept     func(context.Context) error
 
@@ -123,6 +124,7 @@ func (a *Attempt) Pending() Pending {
 	c := Pending{Stored: a.Stored, Live: a.Live, Nested: a.Parent != "", Supersedes: a.Supersedes, Undeletion: a.Undeletion, Accept: a.Accept}
 	if a.Delete != nil {
 		c.Kind, c.Delete = core.KindDelete, a.Delete
+		c.Forgets = a.Forgets
 	} else {
 		c.Kind, c.Write = core.KindWrite, &a.Write
 	}

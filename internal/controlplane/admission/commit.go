@@ -39,6 +39,8 @@ type Pending struct {
 	Live   *core.Operation
 	Write  *store.Write
 	Delete *store.Delete
+	// Forgets means that a deletion leaves the outputs of its resource.
+	Forgets bool
 	// Nested means that a running operation makes the change.
 	Nested bool
 	// Supersedes means that the change ends Live, whatever its kind.

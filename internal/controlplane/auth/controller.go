@@ -43,7 +43,7 @@ func (h *Authorizer) checkController(
 	switch {
 	case r.Method == http.MethodPut:
 		return w.checkPut(ctx, put)
-	case r.Method == http.MethodDelete:
+	case r.Method == http.MethodDelete, r.Method == http.MethodPost && strings.EqualFold(r.Segments[len(r.Segments)-1], wire.ActionForget):
 		return w.checkDelete(r.Header.Get(wire.HeaderOwnerUID))
 	case !w.actsFor(stored.Owner):
 		return w.forbidden("%s belongs to none of them", id)
@@ -93,7 +93,11 @@ func (w controllerWrite) checkPut(ctx context.Context, put wire.Put) error {
 		return w.forbidden("the body's owner is in cluster %s and namespace %q, which does not match the request", owner.Cluster, owner.Namespace)
 	}
 	w.caller.For = owner.ClusterNamespace()
-	if w.stored == nil || !w.actsFor(w.stored.Owner) {
+	if w.stored != nil && w.stored.Owner.IsZero() && put.Replaces == wire.NoOwner {
+		if err := w.checkTakeover(ctx); err != nil {
+			return err
+		}
+	} else if w.stored == nil || !w.actsFor(w.stored.Owner) {
 		if err := w.checkGroup(ctx, put.Properties); err != nil {
 			return err
 		}
@@ -105,6 +109,16 @@ func (w controllerWrite) checkPut(ctx context.Context, put wire.Put) error {
 		return err
 	}
 	return w.checkLinks(ctx, w.caller, w.id, put.Properties)
+}
+
+// checkTakeover lets a namespace own a detached resource only if it may already change it and read its secrets.
+func (w controllerWrite) checkTakeover(ctx context.Context) error {
+	for _, verb := range []Verb{Write, Secrets} {
+		if err := w.checkAsNamespace(ctx, w.grants, w.caller.For, w.effectiveAccess(Access{verb, w.id})); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkGroup rejects a new resource in a group that was not created for the namespace of its object.

@@ -390,3 +390,32 @@ func TestMemberClusterCannotSeeOtherTenants(t *testing.T) {
 	east.want(403, "GET", strings.TrimPrefix(westResponse.header.Get("Azure-AsyncOperation"), f.url), "")
 	east.want(403, "GET", groupOf("west", "team")+extenders+"missing", "")
 }
+
+func TestTakingOverAndForgettingNeedTheNamespacesRights(t *testing.T) {
+	t.Parallel()
+	f, root, east, west := startWithControllers(t)
+	at, properties := shop+extenders+"detached", `"properties":{"environment":"`+shop+env+`e",`+manual+`}`
+	root.awaitOperation(root.want(201, "PUT", at, "{"+properties+"}"))
+	take := func(namespace, replaces string) response {
+		return east.send("PUT", at, fmt.Sprintf(`{"replaces":%q,"owner":{"cluster":"east","namespace":%q,"kind":"Recipe","name":"r",`+
+			`"uid":%[2]q},%s}`, replaces, namespace, properties), ownerNamespace, "east/"+namespace)
+	}
+
+	f.check(take("team", "none"), 403, "without a role", "radial role assign namespace:east/team Contributor")
+	root.assignRole(shop, "reader", "namespace:east/team", "Reader")
+	f.check(take("team", "none"), 403, "as a Reader")
+	root.assignRole(shop, "team", "namespace:east/team", "Contributor")
+	f.check(take("team", ""), 409, "without asking for it")
+	taken := take("team", "none")
+	f.check(taken, 201, "as a Contributor")
+	east.awaitOperation(taken)
+
+	root.assignRole(shop, "ops", "namespace:east/ops", "Contributor")
+	f.check(take("ops", "none"), 409, "once it has an owner")
+	root.want(409, "POST", at+"/forget", "{}", "still requests it")
+	root.want(409, "POST", shop+env+"e/forget", "{}", "delete it instead")
+	f.check(west.send("POST", at+"/forget", "{}", "Radial-Owner-Uid", "team"), 403, "forgetting for another cluster")
+	f.check(east.send("POST", at+"/forget", "{}", "Radial-Owner-Uid", "other"), 409, "forgetting for another owner")
+	f.check(east.send("POST", at+"/forget", "{}", "Radial-Owner-Uid", "team"), 200, "forgetting for its owner")
+	root.want(404, "GET", at, "")
+}

@@ -121,6 +121,7 @@ func routeCases(operation string) []routeCase {
 		stack+"/exportTemplate")
 	add("POST", shopWriters, resource+"/listSecrets", deployment+"/listOutputsWithSecureValues", deployment+"/validate", deployment+"/whatIf",
 		deployment+"/cancel", stack+"/validate", stack+"/whatIf")
+	add("POST", shopWriters, resource+"/forget")
 	add("POST", shopOwners, shop+env+"e/pinRecipe")
 	for _, action := range []string{
 		"/checkRecipes", "/whatIfRecipe", "/planRollout", "/startRollout", "/pauseRollout", "/resumeRollout", "/undoRollout",

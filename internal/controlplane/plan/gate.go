@@ -96,6 +96,9 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 		},
 	}
 	switch {
+	case c.Forgets:
+		p.Kind, p.Parts["that it is only forgotten"] = arm.PlanOfDeletion, true
+		p.Preview = func(context.Context, Start) (Preview, error) { return previewForgetting(c.Stored), nil }
 	case c.Delete != nil:
 		p.Kind = arm.PlanOfDeletion
 	case isRefresh(c.Kind):
@@ -121,6 +124,14 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 		return Admission{}, err
 	}
 	return s.Admit(ctx, p)
+}
+
+// previewForgetting counts as destructive, because the resource leaves the protections of its environment.
+func previewForgetting(r core.Resource) (v Preview) {
+	v.Rows = []preview.Row{{Resource: r}}
+	v.Changes = []change.Change{{ID: r.ID, Affected: change.Affected{ID: r.ID.String()}, Action: change.Retain}}
+	v.Destruction = "forgets " + nameOf(r.ID) + " with its stored secrets, and leaves its objects"
+	return v
 }
 
 // checkAcceptable returns the conflict with which the store would refuse a request, so that nobody approves it in vain.

@@ -65,6 +65,10 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Re
 
 // decide asks the rule for deletions whether the resource is deleted or retained.
 func (m *removal) decide(ctx context.Context) (err error) {
+	if m.req.Forget {
+		return m.forget(ctx)
+	}
+
 	m.verdict, err = m.p.admitDeletion(ctx, m.Stored, m.req, m.Delete.OwnerUID)
 	if err != nil {
 		return err
@@ -76,6 +80,31 @@ func (m *removal) decide(ctx context.Context) (err error) {
 	byOwner := m.Delete.OwnerUID != ""
 	m.Supersedes = byOwner && m.p.onlyAppliesObjects(ctx, m.ID, m.Live)
 	return nil
+}
+
+// forget deletes the row without an operation, so that its outputs stay. It refuses a resource that would be written again.
+func (m *removal) forget(ctx context.Context) error {
+	r, byOwner := m.Stored, m.Delete.OwnerUID != ""
+	refuse := func(reason string) error {
+		return core.Errorf(core.CodeDeletionRefused, "cannot forget %s because %s", r.ID, reason).WithTarget(r.ID.String())
+	}
+
+	owner := r.Owner.Kind + " " + r.Owner.Namespace + "/" + r.Owner.Name
+	switch {
+	case byOwner:
+	case m.Synchronous || m.Delete.RequireUnused:
+		return refuse("it has no objects of its own: delete it instead")
+	case isProtected(r):
+		return refuse("it is protected: first remove " + radapp.AnnotationProtect)
+	case r.Owner.IsZero(), IsRetained(r):
+	case r.Owner.Kind == "Recipe":
+		return refuse(owner + " still requests it: set its spec.deletionPolicy to Forget, and then delete that Recipe")
+	default:
+		return refuse(owner + " still requests it: stop managing that object instead")
+	}
+
+	m.Synchronous, m.Forgets = true, true
+	return m.p.checkDetached(ctx, r, core.CodeDeletionRefused)
 }
 
 // retain tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace

@@ -118,7 +118,7 @@ func (p *Provider) checkMove(ctx context.Context, req Request, stored core.Resou
 		}
 	}
 	if !next.Owner.IsZero() {
-		return checkOwnerMove(req, stored, *next)
+		return nil // Editing the owner asks for a move.
 	}
 	m, err := p.findMove(ctx, stored, positionOf(*next), runs, p.storedParent)
 	if err != nil {
@@ -155,18 +155,6 @@ func (req Request) allows(m move) bool {
 		return req.leader != nil && m.follows(*req.leader)
 	}
 	return !m.changesLocation() || req.relocates
-}
-
-// checkOwnerMove checks a write by a controller. Editing the owner asks for a move, but a new owner must not move a
-// resource that was retained.
-func checkOwnerMove(req Request, stored, next core.Resource) error {
-	m := move{positionOf(stored), positionOf(next)}
-	if req.Move || !m.changesMembership() || !IsRetained(stored) || stored.Owner.IsZero() || stored.Owner.UID == next.Owner.UID {
-		return nil
-	}
-	return core.Errorf(core.CodeMoveRefused, "%s is retained, and this request would move it %s: "+
-		"to reuse it, request the same environment and application; otherwise use another name",
-		stored.ID, m.describe(req.Visible)).WithTarget(stored.ID.String())
 }
 
 // refuseMove returns the error for a move that the request has not asked for.

@@ -210,6 +210,8 @@ type Request struct {
 	Authorship AuthorshipFunc
 	// Force deletes a resource whose deletion policy is Retain. Retain applies that policy to this deletion.
 	Force, Retain bool
+	// Forget makes a deletion remove only the resource's row, and none of its outputs.
+	Forget bool
 	// Cause is why a resource is deleted. It defaults to [deletion.Named].
 	Cause deletion.Cause
 	// Rerun runs the recipe even if its inputs are unchanged.

@@ -176,6 +176,9 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 	}
 
 	advice := "to delete it and its data, run `radial resource delete " + r.ID.String() + " --force`"
+	if !r.Environment.IsZero() && !core.IsApplication(r.ID.Type()) {
+		advice += "; to leave it running without Radial, run `radial resource forget " + r.ID.String() + "`"
+	}
 	if o := r.Owner; isProtected(r) && !o.IsZero() {
 		advice = fmt.Sprintf("first remove that annotation from %s %s/%s", o.Kind, o.Namespace, o.Name)
 	} else if isProtected(r) || r.ID.IsScope() {

@@ -175,6 +175,9 @@ func (w *write) checkRetention(ctx context.Context) error {
 }
 
 func (w *write) checkMove(ctx context.Context) error {
+	if err := w.checkTakeover(ctx); err != nil {
+		return err
+	}
 	return w.p.checkMove(ctx, w.req, w.Stored, &w.Write.Resource, w.runsRecipe())
 }
 

@@ -2,6 +2,7 @@ package resourceapi
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -85,4 +86,16 @@ func awaitDeletion(ctx context.Context, changes *changefeed.Subscription, timeou
 			return
 		}
 	}
+}
+
+// forget serves [wire.ActionForget].
+func (s *API) forget(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
+	req := resource.Request{ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Forget: true}
+	a, err := s.Provider.Delete(forChange(r, nil), req, r.Header.Get(wire.HeaderOwnerUID))
+	if err == nil && a.Missing {
+		w.WriteHeader(http.StatusNoContent)
+	} else if err == nil {
+		w.WriteHeader(http.StatusOK)
+	}
+	return err
 }

@@ -175,6 +175,9 @@ func (s *API) action(w http.ResponseWriter, r *armhttp.Request) error {
 		w.Header().Set("Cache-Control", "no-store")
 		return armhttp.WriteJSON(w, http.StatusOK, secrets)
 	}
+	if strings.EqualFold(name, wire.ActionForget) {
+		return s.forget(w, r, id)
+	}
 	getGraph, pin := strings.EqualFold(name, "getGraph"), strings.EqualFold(name, "pinRecipe")
 	if !getGraph && !pin && !strings.EqualFold(name, "getMetadata") {
 		return unknown

@@ -62,7 +62,7 @@ func (s *API) ResourceRoutes(add auth.AddRoute) {
 		"PATCH":  auth.AtResource(auth.Write).To(s.patch),
 		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
 		"POST": auth.Actions(map[string]auth.Verb{
-			"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read, "pinRecipe": auth.Govern,
+			"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read, "pinRecipe": auth.Govern, "forget": auth.Delete,
 		}).To(s.action).As(quota.Lists.ForActions("getGraph", "getMetadata")),
 	}
 	add(planeResourcePattern, generic)

@@ -40,6 +40,8 @@ var nextSteps = map[string]string{
 	radapp.ReasonEnvironmentAmbiguous:    "name the environment by its full id",
 	radapp.ReasonEnvironmentRefused:      "correct the environment, or ask an administrator to grant the access that the message names",
 	radapp.ReasonRecipeNotFound:          "register the recipe with radial recipe register, or set spec.recipe to one of radial recipe list",
+	radapp.ReasonWaitingForHandover:      "delete the Recipe that still has the resource, which hands it over",
+	radapp.ReasonPredecessorNotFound:     "undelete the predecessor (see `radial recovery list`), or correct spec.continues",
 	radapp.ReasonNameConflict:            "rename this object, not the owner, or move it to another application",
 	radapp.ReasonSecretConflict:          "give the Recipe a spec.secretName that nothing else writes",
 	radapp.ReasonSecretFailed:            "remove what prevents the write, or choose another spec.secretName",

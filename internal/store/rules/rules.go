@@ -4,11 +4,13 @@
 package rules
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -70,7 +72,8 @@ func (c RowState) ownerConflict(id core.ID) error {
 		id, c.Owner.Kind, c.Owner.Namespace, c.Owner.Name, c.Owner.Cluster)
 	if c.Owner.IsZero() {
 		e = core.Errorf(core.CodeNameConflict,
-			"%s was created through the API and is not owned by a cluster object: rename the object", id)
+			"%s was created through the API and is not owned by a cluster object: rename the object, "+
+				"or name the resource in spec.continues of a Recipe to take it over with its data", id)
 	}
 	e = e.WithTarget(id.String())
 	e.Info = []core.ErrorInfo{{Type: "owner", Info: c.Owner}}
@@ -117,7 +120,7 @@ func (c RowState) PrepareWrite(w store.Write) (core.Resource, []core.Resource, e
 	if err := c.Check(r.ID, w.Expect); err != nil {
 		return r, nil, err
 	}
-	if c.Exists && !r.Owner.IsZero() && !sameOwner(c.Owner, r.Owner) && (w.Replaces == "" || w.Replaces != c.Owner.UID) {
+	if c.Exists && !r.Owner.IsZero() && !sameOwner(c.Owner, r.Owner) && w.Replaces != cmp.Or(c.Owner.UID, arm.NoOwner) {
 		return r, nil, c.ownerConflict(c.ID)
 	}
 	if !c.Exists && store.IsRecord(r.ID) {

@@ -27,7 +27,7 @@ import (
 // NewCommand returns radial resource.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{Use: "resource", Aliases: []string{"resources"}, Short: "Manage resources of any type"}
-	c.AddCommand(resourceList(f), resourceShow(f), resourceCreate(f), resourceDelete(f), resourceResetState(f))
+	c.AddCommand(resourceList(f), resourceShow(f), resourceCreate(f), resourceDelete(f), resourceForget(f), resourceResetState(f))
 	return c
 }
 
