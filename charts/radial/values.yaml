@@ -224,6 +224,21 @@ store:
     existingSecret: ""
     key: url
 
+# Scheduled backups of the store (docs/operate/backup.md). They do not contain the key.
+backup:
+  # A cron schedule, such as "0 3 * * *". Empty means no backups.
+  schedule: ""
+  # Number of backups to keep.
+  keep: 14
+  # Existing PersistentVolumeClaim to write to. If empty, the chart creates one and retains it on uninstall.
+  existingClaim: ""
+  size: 8Gi
+  # Defaults to store.sqlite.storageClass.
+  storageClass: ""
+
+# Stop the control plane, and run an idle pod in which `radial server` restores or moves the store.
+maintenance: false
+
 # The key that encrypts the keysets used to seal secrets. If it is lost, no stored secret can be recovered.
 keys:
   # Secret with the key. Generate the key with `radial keyset new-key` and back it up. If empty, the server generates a

@@ -6,12 +6,7 @@
     "cluster" .Values.cluster
     "log" (dict "level" .Values.server.log.level "format" .Values.server.log.format)
     "workerServer" (dict "maxOperationConcurrency" (int .Values.workerServer.maxOperationConcurrency)) -}}
-{{- if eq .Values.store.kind "sqlite" }}{{ $_ := set $config "store" "sqlite:/var/lib/radial/radial.db" }}{{ end -}}
-{{- if .Values.keys.existingSecret -}}
-{{- $_ := set $config "key" "file:///etc/radial/key/key" -}}
-{{- else -}}
-{{- $_ := set $config "keyFile" "/var/lib/radial/key" -}}
-{{- end -}}
+{{- $config = merge $config (include "radial.storeConfig" . | fromYaml) -}}
 {{- if .Values.server.tls.existingSecret -}}
 {{- $_ := set $config "tlsCertFile" "/etc/radial/tls/tls.crt" }}{{ $_ := set $config "tlsKeyFile" "/etc/radial/tls/tls.key" -}}
 {{- else -}}
@@ -222,19 +217,7 @@ spec:
         - name: cluster-{{ .name }}
           secret: {secretName: {{ .kubeconfigSecret }}, defaultMode: 0440}
         {{- end }}
-        - name: tmp
-          emptyDir: {sizeLimit: 1Gi}
-        {{- if $sqlite }}
-        - name: store
-          persistentVolumeClaim: {claimName: {{ $root.Values.store.sqlite.existingClaim | default "radial-store" }}}
-        {{- end }}
-        {{- with $root.Values.keys.existingSecret }}
-        - name: key
-          secret:
-            secretName: {{ . }}
-            defaultMode: 0440
-            items: [{key: {{ $root.Values.keys.key }}, path: key}]
-        {{- end }}
+        {{- include "radial.storeVolumes" $root | nindent 8 }}
         {{- with $root.Values.server.tls.existingSecret }}
         - name: tls
           secret: {secretName: {{ . }}, defaultMode: 0440}

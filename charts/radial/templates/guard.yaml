@@ -41,6 +41,10 @@ spec:
     - ports: [{port: api, protocol: TCP}]
       {{- with $.Values.networkPolicy.api }}
       from: {{- toYaml . | nindent 8 }}
+        {{- if ($.Values.backup).schedule }}
+        - podSelector:
+            matchLabels: {{- include "radial.selector" (dict "root" $ "name" "radial-backup") | nindent 14 }}
+        {{- end }}
       {{- end }}
     {{- end }}
     {{- if and (eq .name "radial-controller") (eq (include "radial.holding" $) "webhook") }}

@@ -1,6 +1,7 @@
 {{- if .Values.server.enabled }}
 {{- $sqlite := eq .Values.store.kind "sqlite" }}
 {{- $meta := dict "root" . "name" "radial-server" }}
+{{- $deployment := ternary "radial.serverDeployment" "radial.maintenanceDeployment" (not .Values.maintenance) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -14,7 +15,7 @@ data:
   issuers.yaml: {{ toYaml . | quote }}
   {{- end }}
 ---
-{{ include "radial.serverDeployment" (dict "root" . "name" "radial-server" "replicas" .Values.server.replicas
+{{ include $deployment (dict "root" . "name" "radial-server" "replicas" .Values.server.replicas
     "resources" .Values.server.resources
     "place" .Values.server "args" (ternary (list "--workers=false") list .Values.workers.separate)) }}
 ---
@@ -38,7 +39,7 @@ spec:
     - {name: https, port: {{ .Values.server.service.port }}, targetPort: api, appProtocol: https}
 {{- if .Values.workers.separate }}
 ---
-{{ include "radial.serverDeployment" (dict "root" . "name" "radial-workers" "replicas" .Values.workers.replicas
+{{ include $deployment (dict "root" . "name" "radial-workers" "replicas" .Values.workers.replicas
     "resources" .Values.workers.resources
     "place" .Values.workers "args" (list "--api=false")) }}
 {{- end }}

@@ -1,0 +1,141 @@
+{{- define "radial.storeClaim" -}}
+{{- .Values.store.sqlite.existingClaim | default "radial-store" -}}
+{{- end -}}
+
+{{- define "radial.backupClaim" -}}
+{{- (.Values.backup).existingClaim | default "radial-backups" -}}
+{{- end -}}
+
+{{- /*
+radial.storeConfig returns, as YAML, the server's settings for its store, its key and their backups. They do not depend on
+backup.schedule, so that setting it restarts no server.
+*/ -}}
+{{- define "radial.storeConfig" -}}
+{{- $sqlite := eq .Values.store.kind "sqlite" -}}
+backupAccounts: ["serviceAccount:{{ .Release.Namespace }}/radial-backup"]
+{{- if $sqlite }}
+store: sqlite:/var/lib/radial/radial.db
+{{- end }}
+{{- if .Values.keys.existingSecret }}
+key: file:///etc/radial/key/key
+{{- if $sqlite }}
+formerKeyFile: /var/lib/radial/key
+{{- end }}
+{{- else }}
+keyFile: /var/lib/radial/key
+{{- end }}
+{{- if eq (include "radial.volumesAccount" .) "radial-server" }}
+retainClaims:
+  - {{ .Release.Namespace }}/{{ include "radial.backupClaim" . }}
+  {{- if $sqlite }}
+  - {{ .Release.Namespace }}/{{ include "radial.storeClaim" . }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- /* radial.database returns the host and the database in a Secret's URL, from a namespace, a name and a key. It may be empty. */ -}}
+{{- define "radial.database" -}}
+{{- $url := lookup "v1" "Secret" .namespace .name | dig "data" .key "" | b64dec | trim -}}
+{{- regexReplaceAll "^[a-z]+://(.*@)?|[?].*$" $url "" -}}
+{{- end -}}
+
+{{- /*
+radial.maintenanceDeployment takes the place of radial.serverDeployment. It has the same name, so Kubernetes starts its pod only after
+every server has stopped.
+*/ -}}
+{{- define "radial.maintenanceDeployment" -}}
+{{- $root := .root -}}
+{{- $values := $root.Values -}}
+{{- $sqlite := eq $values.store.kind "sqlite" -}}
+{{- $backups := and (eq .name "radial-server") (or ($values.backup).schedule ($values.backup).existingClaim) -}}
+{{- $config := include "radial.config" $root | fromYaml -}}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ .name }}
+  namespace: {{ $root.Release.Namespace }}
+  labels: {{- include "radial.labels" . | nindent 4 }}
+spec:
+  replicas: 1
+  revisionHistoryLimit: 5
+  selector:
+    matchLabels: {{- include "radial.selector" . | nindent 6 }}
+  strategy:
+    type: Recreate
+  template:
+    metadata:
+      labels:
+        {{- include "radial.labels" . | nindent 8 }}
+        app.kubernetes.io/component: maintenance
+      {{- with $values.server.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      serviceAccountName: radial-server
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: {{- include "radial.podSecurity" $root | nindent 8 }}
+      {{- include "radial.pullSecrets" $root | nindent 6 }}
+      {{- include "radial.placement" .place | nindent 6 }}
+      containers:
+        - name: maintenance
+          image: {{ include "radial.image" (dict "root" $root "name" "radial") }}
+          imagePullPolicy: {{ $values.image.pullPolicy }}
+          args: [server, idle]
+          env:
+            - name: RADIAL_STORE
+              {{- if $sqlite }}
+              value: {{ quote $config.store }}
+              {{- else }}
+              valueFrom:
+                secretKeyRef: {name: {{ $values.store.postgres.existingSecret }}, key: {{ $values.store.postgres.key }}}
+              {{- end }}
+            {{- $key := $config.key | default $config.keyFile | trimPrefix "file://" }}
+            {{- if hasPrefix "/" $key }}
+            - {name: RADIAL_KEY_FILE, value: {{ quote $key }}}
+            {{- end }}
+            {{- include "radial.env" (dict "root" $root "env" $values.server.env) | trim | nindent 12 }}
+          resources: {{- include "radial.serverResources" . | nindent 12 }}
+          {{- /* The files of the store belong to the server's user. */}}
+          {{- if and (include "radial.workerValues" $root | fromYaml) $values.workers.sandbox.separateUser (not $values.openShift) }}
+          securityContext: {{- include "radial.workerSecurity" $root | nindent 12 }}
+          {{- else }}
+          securityContext: {{- include "radial.containerSecurity" $root | nindent 12 }}
+          {{- end }}
+          volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            {{- if $values.privateCA }}{{ include "radial.privateCAMount" . | nindent 12 }}{{ end }}
+            {{- if $sqlite }}
+            - {name: store, mountPath: /var/lib/radial}
+            {{- end }}
+            {{- if $values.keys.existingSecret }}
+            - {name: key, mountPath: /etc/radial/key, readOnly: true}
+            {{- end }}
+            {{- if $backups }}
+            - {name: backups, mountPath: /backups}
+            {{- end }}
+      volumes:
+        {{- include "radial.storeVolumes" $root | nindent 8 }}
+        {{- if $values.privateCA }}{{ include "radial.privateCAVolume" . | nindent 8 }}{{ end }}
+        {{- if $backups }}
+        - name: backups
+          persistentVolumeClaim: {claimName: {{ include "radial.backupClaim" $root }}}
+        {{- end }}
+{{- end -}}
+
+{{- /* radial.storeVolumes renders the volumes that a process needs to open the store. */ -}}
+{{- define "radial.storeVolumes" -}}
+- name: tmp
+  emptyDir: {sizeLimit: 1Gi}
+{{- if eq .Values.store.kind "sqlite" }}
+- name: store
+  persistentVolumeClaim: {claimName: {{ include "radial.storeClaim" . }}}
+{{- end }}
+{{- with .Values.keys.existingSecret }}
+- name: key
+  secret:
+    secretName: {{ . }}
+    defaultMode: 0440
+    items: [{key: {{ $.Values.keys.key }}, path: key}]
+{{- end }}
+{{- end -}}

@@ -1,0 +1,126 @@
+{{- /* radial.backupJob renders the spec of a Job that takes one backup through the API. Its pod has neither the store nor the key. */ -}}
+{{- define "radial.backupJob" -}}
+# A Job that hangs must not keep the next ones from starting.
+activeDeadlineSeconds: 3600
+template:
+  metadata:
+    labels: {{- include "radial.labels" (dict "root" . "name" "radial-backup") | nindent 6 }}
+  spec:
+    restartPolicy: Never
+    serviceAccountName: radial-backup
+    automountServiceAccountToken: false
+    enableServiceLinks: false
+    securityContext: {{- include "radial.podSecurity" . | nindent 6 }}
+    {{- include "radial.pullSecrets" . | nindent 4 }}
+    {{- include "radial.placement" (omit .Values.server "affinity" "topologySpreadConstraints") | nindent 4 }}
+    containers:
+      - name: backup
+        image: {{ include "radial.image" (dict "root" . "name" "radial") }}
+        imagePullPolicy: {{ .Values.image.pullPolicy }}
+        args: [server, backup, --to=/backups, --keep={{ .Values.backup.keep | default 14 | int }}]
+        env:
+          - {name: RADIAL_CONTEXTS, value: /etc/radial/contexts.yaml}
+        resources:
+          requests: {cpu: 10m, memory: 64Mi}
+          limits: {memory: 512Mi}
+        securityContext: {{- include "radial.containerSecurity" . | nindent 10 }}
+        volumeMounts:
+          - {name: backups, mountPath: /backups}
+          - {name: context, mountPath: /etc/radial, readOnly: true}
+          {{- if .Values.privateCA }}{{ include "radial.privateCAMount" . | nindent 10 }}{{ end }}
+    volumes:
+      {{- if .Values.privateCA }}{{ include "radial.privateCAVolume" . | nindent 6 }}{{ end }}
+      - name: backups
+        persistentVolumeClaim: {claimName: {{ include "radial.backupClaim" . }}}
+      - name: context
+        projected:
+          sources:
+            - configMap: {name: radial-backup}
+            - serviceAccountToken: {path: token, audience: {{ .Values.controller.server.audience }}, expirationSeconds: 3600}
+            {{- with include "radial.caConfigMap" . }}
+            - configMap: {name: {{ . }}, items: [{key: ca.crt, path: ca.crt}]}
+            {{- end }}
+{{- end -}}
+
+{{- if and .Values.server.enabled (.Values.backup).schedule }}
+{{- if and (eq .Values.store.kind "sqlite") (eq (include "radial.backupClaim" .) (include "radial.storeClaim" .)) }}
+{{- fail "backup.existingClaim is the claim of the store: name another, so that the backups outlive that volume" }}
+{{- end }}
+{{- $labels := include "radial.labels" (dict "root" . "name" "radial-backup") }}
+{{- $job := include "radial.backupJob" . }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: radial-backup
+  namespace: {{ .Release.Namespace }}
+  labels: {{- $labels | nindent 4 }}
+automountServiceAccountToken: false
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: radial-backup
+  namespace: {{ .Release.Namespace }}
+  labels: {{- $labels | nindent 4 }}
+data:
+  contexts.yaml: |
+    currentContext: radial
+    contexts:
+      - name: radial
+        server: {{ include "radial.serverURL" . }}
+        tokenFile: /etc/radial/token
+        {{- if include "radial.caConfigMap" . }}
+        caFile: /etc/radial/ca.crt
+        {{- end }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: radial-backup
+  namespace: {{ .Release.Namespace }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  schedule: {{ quote .Values.backup.schedule }}
+  suspend: {{ .Values.maintenance | default false }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec: {{- $job | nindent 6 }}
+{{- if not .Values.backup.existingClaim }}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: radial-backups
+  namespace: {{ .Release.Namespace }}
+  labels: {{- $labels | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  accessModes: [ReadWriteOnce]
+  {{- with .Values.backup.storageClass | default .Values.store.sqlite.storageClass }}
+  storageClassName: {{ . }}
+  {{- end }}
+  resources: {requests: {storage: {{ .Values.backup.size | default "8Gi" }}}}
+{{- if not (or .Values.maintenance ((lookup "v1" "PersistentVolumeClaim" .Release.Namespace "radial-backups").spec).volumeName) }}
+---
+# The first backup is taken at once, because Helm waits for a claim that most classes bind only for a pod. A Job cannot be changed,
+# so its name follows its spec.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: radial-backup-first-{{ print $job .Values.store.kind | sha256sum | trunc 8 }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- $labels | nindent 4 }}
+spec: {{- $job | nindent 2 }}
+      {{- if eq .Values.store.kind "sqlite" }}
+      # The maintenance pod mounts both volumes, so this one must be provisioned where that of the store is.
+      affinity:
+        podAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "radial.selector" (dict "root" . "name" "radial-server") | nindent 18 }}
+      {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
