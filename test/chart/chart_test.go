@@ -112,7 +112,8 @@ server: {enabled: false}
 controller: {server: {url: "https://radial.example.com", caConfigMap: authority, tokenSecret: token}}
 cluster: east
 `,
-	"server only": `{controller: {enabled: false}, holding: {enabled: false}, crds: {install: false}}`,
+	"scheduled backups": `{backup: {schedule: "0 3 * * *"}, networkPolicy: {api: [{namespaceSelector: {}}]}}`,
+	"server only":       `{controller: {enabled: false}, holding: {enabled: false}, crds: {install: false}}`,
 	"everything": `
 server:
   tls: {names: [radial.example.com]}

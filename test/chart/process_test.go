@@ -126,7 +126,7 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 		}
 	}
 	run("install", "radial", chartDir, "--create-namespace", "--take-ownership", "--set",
-		"server.replicas=0,controller.replicas=0,holding.enabled=false")
+		"server.replicas=0,controller.replicas=0,holding.enabled=false,backup.schedule=@daily")
 	defer run("uninstall", "radial")
 	objects := render(t, namespace, "")
 
@@ -193,6 +193,27 @@ func TestProgramsRunWithChartConfigAndRBAC(t *testing.T) {
 	body := `{"properties":{"role":"Reader","principal":{"kind":"user","name":"ann"}}}`
 	if _, err := admin.Put(ctx, assignment, "2023-10-01-preview", jsonBody(body)); err != nil {
 		t.Fatalf("the administrator of the cluster cannot assign a role: %v", err)
+	}
+
+	// The account of scheduled backups can take one with the chart's context, and do nothing else.
+	saved, _, _ := unstructured.NestedString(
+		find(t, render(t, namespace, valueSets["scheduled backups"]), "ConfigMap", "radial-backup").Object, "data", "contexts.yaml")
+	mount := t.TempDir()
+	for name, content := range map[string]string{
+		"contexts.yaml": strings.NewReplacer("/etc/radial", mount, "radial-server."+namespace+".svc:443", listen).Replace(saved),
+		"ca.crt":        bundle.Data["ca.crt"],
+		"token":         token(ctx, t, clients, namespace, "radial-backup", "radial"),
+	} {
+		if err := os.WriteFile(filepath.Join(mount, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for args, allowed := range map[string]bool{"server backup --keep=1 --to=" + t.TempDir(): true, "keyset list": false, "group list": false} {
+		cmd := exec.CommandContext(ctx, proctest.Program(t, "radial"), strings.Fields(args)...)
+		cmd.Env = []string{"RADIAL_CONTEXTS=" + filepath.Join(mount, "contexts.yaml")}
+		if out, err := cmd.CombinedOutput(); (err == nil) != allowed {
+			t.Errorf("radial %s as the backup account: %v, want allowed to be %t\n%s", args, err, allowed, out)
+		}
 	}
 
 	health := freeAddress(t)

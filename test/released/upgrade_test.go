@@ -137,6 +137,7 @@ func upgrade(t *testing.T, old, now version) {
 		compare(t, serve(t, now, store, filepath.Join(d.dir, "key")))
 	}
 	t.Run("PostgreSQL", func(t *testing.T) { restoreAndCompare(t, old, pgtest.URL(pgtest.Database(t))) })
+	t.Run("way back", func(t *testing.T) { d.wantWayBack(t, now, backup, responses) })
 	t.Run("backup", func(t *testing.T) { restoreAndCompare(t, now, "sqlite:"+filepath.Join(t.TempDir(), "radial.db")) })
 	t.Run("developer-mode directory with SQLite", func(t *testing.T) {
 		d := developerMode{now, t, d.dir}

@@ -50,6 +50,11 @@
       text: >-
         A container received the definition of each container that it calls, including its variables. That ends with the caller's next
         deployment, which replaces its pods. Rotate secrets that were in such variables.
+    - topic: all
+      critical: true
+      text: >-
+        Back up [as described for 0.4.0](operate/upgrade.md#from-040-or-earlier), with the image `radial` in your registry. The chart now
+        refuses another store outside maintenance, and the volume of the SQLite store stays after its claim is deleted.
     - topic: helm
       text: >-
         Registering a chart again keeps its results; remove one with `--unset-result`. `{{values.PATH}}` in a result is now expanded.

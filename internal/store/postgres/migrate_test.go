@@ -60,3 +60,12 @@ func TestMigrationBehindALongReadBlocksNoReplica(t *testing.T) {
 		})
 	}
 }
+
+func TestEveryTableCanBeChangedUnderLogicalReplication(t *testing.T) {
+	t.Parallel()
+	s := mustOpen(t, pgtest.Database(t), Options{})
+	mustExec(t, s, `CREATE PUBLICATION everything FOR ALL TABLES`)
+	mustExec(t, s, `UPDATE feed SET pruned = pruned + 1`)
+	mustExec(t, s, `DO $$ DECLARE name text; BEGIN
+		FOR name IN SELECT tablename FROM pg_publication_tables LOOP EXECUTE format('DELETE FROM %I WHERE false', name); END LOOP; END $$`)
+}

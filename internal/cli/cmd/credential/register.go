@@ -79,6 +79,7 @@ func googleCommands(f *cmdutil.Factory) []*cobra.Command {
 	wif.Flags().StringVar(&r.properties.ServiceAccount, "service-account", "", "address of a service account to impersonate")
 	key, r := newRegistration(f, arm.CloudGoogle, arm.CredentialServiceAccountKey, "key", "Register the key of a service account")
 	r.key, r.keyInFile = r.require(key, &r.properties.ServiceAccountKey, "key-file", "file with the JSON key"+fromInput), true
+	cmdutil.CompleteFiles(key, "key-file")
 	return []*cobra.Command{wif, key}
 }
 

@@ -80,10 +80,21 @@ func (o backupOptions) usesAPI(f *cmdutil.Factory) bool {
 	return o.store == "" && f.Getenv("RADIAL_STORE") == ""
 }
 
-// deleteOlder applies --keep.
+// deleteOlder applies --keep. The store of a paused control plane may be empty or old, so its backups must not displace the good ones.
 func (o backupOptions) deleteOlder(ctx context.Context, f *cmdutil.Factory, newest string) error {
 	if o.keep == 0 {
 		return nil
+	}
+
+	if o.usesAPI(f) {
+		state, err := f.Connection.API.Pause(ctx)
+		if err != nil {
+			return err
+		}
+		if state.Paused {
+			f.Term.PrintLine("Radial is paused, so all earlier backups are kept (see radial store diff).")
+			return nil
+		}
 	}
 	return prune(newest, o.keep)
 }

@@ -1,0 +1,190 @@
+package server
+
+import (
+	"bytes"
+	"crypto/rand"
+	"io"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/store/address"
+	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/testenv/servertest"
+)
+
+// run runs radial server with the control plane at url. Its output or its error must contain want.
+func run(t *testing.T, url, args, want string) {
+	t.Helper()
+	var out bytes.Buffer
+	f := cmdutil.NewFactory(ui.IOStreams{Out: &out, Err: &out}, func(string) string { return "" })
+	f.Server, f.Term.Output = url, "table"
+	c := NewCommand(f)
+	c.SetOut(io.Discard)
+	c.SetErr(&out)
+	c.SetArgs(strings.Fields(args))
+
+	if err := c.ExecuteContext(t.Context()); !strings.Contains(out.String(), want) {
+		t.Fatalf("radial server %s printed %q (%v), want %q", args, &out, err, want)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// contents returns the content of each file that matches a pattern.
+func contents(t *testing.T, pattern string) map[string]string {
+	t.Helper()
+	paths, err := filepath.Glob(pattern)
+	must(t, err)
+	all := map[string]string{}
+	for _, path := range paths {
+		content, err := os.ReadFile(path)
+		must(t, err)
+		all[path] = string(content)
+	}
+	return all
+}
+
+// openStore creates radial.db and its key in a new working directory, and returns the function that closes it.
+func openStore(t *testing.T) func() error {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	s, err := address.Address{File: "radial.db"}.Open(t.Context(), address.Options{})
+	must(t, err)
+	key, err := seal.LoadOrCreateKey("key")
+	must(t, err)
+	_, err = seal.Open(t.Context(), s, key)
+	must(t, err)
+	return s.Close
+}
+
+func TestBackupsOfARunningServerAreKeptUntilNewerOnesAreComplete(t *testing.T) {
+	plane := servertest.Start(t)
+	t.Chdir(t.TempDir())
+	must(t, os.WriteFile("radial-manual.backup", nil, 0o600))
+	run(t, plane.URL, "backup --to . --keep 2", "Backed up")
+	run(t, plane.URL, "backup --to . --keep 2", "Backed up")
+	plane.Environment("newest")
+	run(t, plane.URL, "backup --to . --keep 2", "Backed up")
+	kept := contents(t, "*")
+	if _, ok := kept["radial-manual.backup"]; !ok || len(kept) != 3 {
+		t.Fatalf("%d files are left, want two backups and the manual one", len(kept))
+	}
+
+	files, err := backupsAt(".")
+	must(t, err)
+	whole := kept[files[0]]
+	for want, respond := range map[string]func(http.ResponseWriter){
+		"makes no backups": func(w http.ResponseWriter) { w.WriteHeader(http.StatusNotFound) },
+		"is damaged":       func(w http.ResponseWriter) { _, _ = io.WriteString(w, whole[:len(whole)-4]) },
+		"did not finish": func(w http.ResponseWriter) {
+			w.Header().Set("Content-Length", "1000000")
+			_, _ = io.WriteString(w, whole[:100])
+		},
+	} {
+		plane.Intercept(func(w http.ResponseWriter, _ *http.Request) bool {
+			respond(w)
+			return true
+		})
+		run(t, plane.URL, "backup --to . --keep 1", want)
+		if !maps.Equal(kept, contents(t, "*")) {
+			t.Errorf("a backup that failed with %q has changed the directory", want)
+		}
+	}
+
+	plane.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if !strings.HasSuffix(r.URL.Path, "/pause") {
+			return false
+		}
+		_, _ = io.WriteString(w, `{"paused": true}`)
+		return true
+	})
+	run(t, plane.URL, "backup --to . --keep 1", "Radial is paused")
+	if got := len(contents(t, "*")); got != len(kept)+1 {
+		t.Errorf("a backup during a pause leaves %d files, want %d", got, len(kept)+1)
+	}
+
+	run(t, "", "restore --from . --store radial.db", "Restored")
+	run(t, "", "check --store radial.db", "is consistent")
+	if !strings.Contains(contents(t, "radial.db")["radial.db"], "environments/newest") {
+		t.Error("the restored store lacks the environment of the newest backup")
+	}
+}
+
+func TestReadingChangesNoFile(t *testing.T) {
+	closeStore := openStore(t)
+	run(t, "", "backup --store radial.db --to -", "is in use")
+	for name, content := range contents(t, "radial.db*") {
+		must(t, os.WriteFile("killed-"+name, []byte(content), 0o600))
+	}
+	must(t, closeStore())
+	must(t, os.Remove("radial.db.lock"))
+	must(t, os.WriteFile("empty.db", nil, 0o600))
+
+	before := contents(t, "*")
+	for _, name := range []string{"radial.db", "killed-radial.db"} {
+		run(t, "", "check --store "+name, "is consistent")
+		run(t, "", "backup --store "+name+" --to "+t.TempDir(), "Backed up")
+	}
+	run(t, "", "check --store empty.db", "there is no store")
+	run(t, "", "check --store missing.db", "there is no store")
+
+	for name, content := range contents(t, "*") {
+		if old, ok := before[name]; !ok || (content != old && !strings.HasSuffix(name, "-shm")) { // That is only an index of the log.
+			t.Errorf("%s was created or changed", name)
+		}
+	}
+}
+
+func TestRestoreReplacesAStoreOnlyWithABackupThatTheKeysOpen(t *testing.T) {
+	must(t, openStore(t)())
+	run(t, "", "backup --store radial.db --to backup", "Backed up")
+	run(t, "", "restore --from backup --store radial.db", "not empty")
+
+	server, err := address.Address{File: "radial.db"}.Open(t.Context(), address.Options{})
+	must(t, err)
+	run(t, "", "restore --replace --from backup --store radial.db", "is in use")
+	must(t, server.Close())
+
+	newKey, err := seal.NewKey(rand.Reader)
+	must(t, err)
+	files := contents(t, "*")
+	for name, content := range map[string]string{
+		"radial.db": "damaged", "radial.db-wal": "log", "new": newKey, "both": "\ufeff" + newKey + files["key"],
+		"cut": files["backup"][:len(files["backup"])-4],
+	} {
+		must(t, os.WriteFile(name, []byte(content), 0o600))
+	}
+
+	before := contents(t, "*")
+	for args, want := range map[string]string{
+		"cut": "is damaged", "backup --key-file new": "no key in new opens", "backup --key-file missing": "cannot read the key",
+	} {
+		run(t, "", "check --from "+args, want)
+		run(t, "", "restore --replace --store radial.db --from "+args, want)
+		run(t, "", "restore --store other.db --from "+args, want)
+		if !maps.Equal(before, contents(t, "*")) {
+			t.Errorf("the refused restore of %s has changed a file", args)
+		}
+	}
+
+	run(t, "", "restore --replace --store radial.db --from backup --key-file both", "Restored")
+	run(t, "", "check --store radial.db", "is consistent")
+	kept := contents(t, "radial.db.replaced-*")
+	for name, content := range kept {
+		if content == "damaged" && kept[name+"-wal"] == "log" {
+			return
+		}
+	}
+	t.Errorf("kept %q, want the replaced store with its log", kept)
+}
