@@ -33,12 +33,13 @@ type world struct {
 	*testing.T
 	o       Options
 	cluster *fake.FakeDynamicClient
+	keyFile string
 	// failures holds the errors with which the cluster answers, by verb.
 	failures map[string]error
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, failures: map[string]error{}}
+	w := &world{T: t, keyFile: filepath.Join(t.TempDir(), "key"), failures: map[string]error{}}
 	w.cluster = fake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(),
 		map[schema.GroupVersionResource]string{recipeResource: "RecipeList"})
 	w.cluster.PrependReactor("*", "*", func(a kubetesting.Action) (bool, runtime.Object, error) {
@@ -59,8 +60,12 @@ func (w *world) newStore() {
 	feed := changefeed.New()
 	db, err := sqlite.Open(w.Context(), filepath.Join(w.TempDir(), "db"), sqlite.Options{Listener: feed.Publish})
 	w.must(err)
+	w.useStore(db, feed)
+}
+
+func (w *world) useStore(db store.Store, feed *changefeed.Broker) {
 	w.Cleanup(func() { _ = db.Close() })
-	key, err := seal.LoadOrCreateKey(filepath.Join(w.TempDir(), "key"))
+	key, err := seal.LoadOrCreateKey(w.keyFile)
 	w.must(err)
 	sealer, err := seal.Open(w.Context(), db, key)
 	w.must(err)
