@@ -38,7 +38,8 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 	kubeconfig := "--kubeconfig=" + filepath.Join(i.dir, "kubeconfig")
 	shop, stacks := i.newSite(t, "shop"), i.newSite(t, "stacks")
 	apply := func(stack, withCache string) []string {
-		return []string{"stack", "apply", stack, "-f", "testdata/pause/stack.bicep", "-p", "withCache=" + withCache, "-e", "stacks", "-g", "stacks"}
+		return []string{"stack", "apply", stack, "-f", "testdata/pause/stack.bicep", "-p", "withCache=" + withCache,
+			"-e", "stacks", "-g", "stacks"}
 	}
 	diff := func() arm.StoreDiff { return decode[arm.StoreDiff](t, i.mustRun(t, "store", "diff", "-o", "json")) }
 	shop.register("chart")
@@ -68,6 +69,7 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 	for _, s := range []site{shop, stacks, newer} {
 		data[s] = s.write(1, "rows")
 	}
+	entry := shop.entries(1)[0].Name
 	lost := strings.TrimSpace(shop.kubectl("get", "pv", "-l", "radapp.io/recovery-lost", "-o", "name"))
 
 	i.mustRun(t, "dev", "stop")
@@ -88,15 +90,14 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 		apply("former", "false"),
 		{"stack", "delete", "former", "-g", "stacks", "--yes"},
 		{"resource", "create", caches, "other", "-e", "shop"},
-		{"recovery", "purge", "--all", "-e", "shop", "--yes"},
+		{"recovery", "purge", entry, "--yes"},
 		{"why", "recipe/db", "-n", "newer", kubeconfig},
 		{"doctor", "-A", kubeconfig},
 	} {
 		a := i.run(t, args...)
-		t.Log(args, a.code, a.out, a.err)
 		shop.wantText(a.out+a.err, "its store is older than the cluster", "radial store resume")
 	}
-	t.Log(i.mustRun(t, "store", "diff"))
+	shop.wantText(i.mustRun(t, "recovery", "list", "-e", "shop"), entry)
 	shop.wantText(i.mustRun(t, "store", "diff"), "Recipe newer/db", "StatefulSet shop/server", "NotInStore (data at risk)", "Expired")
 	i.mustFail(t, []string{"store", "resume"}, "data is at risk", "--force")
 
@@ -106,7 +107,7 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 	i.mustRun(t, "store", "resume", "--force")
 	shop.kubectl("wait", "--for=delete", lost, "--timeout=2m")
 
-	t.Log(i.mustRun(t, apply("former", "false")...))
+	shop.wantText(i.mustRun(t, apply("former", "false")...), "0 deleted, 1 detached")
 	i.mustRun(t, apply("successor", "true")...)
 	wait.For(t, "the store has caught up", func() error {
 		got := diff()

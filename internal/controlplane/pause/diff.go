@@ -222,8 +222,10 @@ func eachObject(ctx context.Context, objects dynamic.ResourceInterface, selector
 	}
 }
 
-// each visits the objects of the cluster. A registered cluster grants only single namespaces, so there it visits those that the store knows.
-func (c *clusterDiff) each(ctx context.Context, r schema.GroupVersionResource, labels string, visit func(*unstructured.Unstructured)) error {
+// each visits the objects of the cluster. A registered cluster grants only single namespaces, so there it visits the known ones.
+func (c *clusterDiff) each(
+	ctx context.Context, r schema.GroupVersionResource, labels string, visit func(*unstructured.Unstructured),
+) error {
 	if err := eachObject(ctx, c.client.Resource(r), labels, visit); !apierrors.IsForbidden(err) {
 		return err
 	}

@@ -24,7 +24,8 @@ import (
 func TestMain(m *testing.M) { clustertest.Main(m) }
 
 func TestRunningReplicasPauseOnlyWhenPostgreSQLGoesBack(t *testing.T) {
-	w, config, primary := newWorld(t), clustertest.Start(t).Config, pgtest.Start(t)
+	w := newWorld(t)
+	config, primary := clustertest.Start(t).Config, pgtest.Start(t)
 	standby, address := primary.Standby(t), pgtest.NewAddress(t, primary)
 	var replicas []*Service
 	for range 3 {
