@@ -37,10 +37,10 @@ rules:
   - apiGroups: [dapr.io]
     resources: [components]
     verbs: [get, list, watch, create, patch, delete]
-  # Required to recognize a claim that is bound only when a pod uses it.
+  # Required to recognize a claim that is bound only when a pod uses it, and to look for a default class at the first start.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
-    verbs: [get]
+    verbs: [get, list]
   # Terraform's kubernetes_manifest reads the schemas of custom resources.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]

@@ -37,6 +37,7 @@ type options struct {
 	retainClaims       []string
 	kubeconfig         string
 	cluster            string
+	defaultEnvironment bool
 	members            []string
 	clusterTimeout     time.Duration
 	azureScopes        []string
@@ -133,6 +134,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster that recipes run against; in a pod, defaults to "+
 		"the pod's cluster; without a cluster, recipes that create Kubernetes objects fail")
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "`name` of that cluster in resource IDs")
+	f.BoolVar(&c.defaultEnvironment, "default-environment", false,
+		"give a new store the default environment with the bundled recipes, unless --store-mark shows an earlier store")
 	f.StringSliceVar(&c.members, "member-cluster", nil,
 		"additional cluster that templates may target, as `name=file` with its kubeconfig; may be repeated")
 	f.DurationVar(&c.clusterTimeout, "cluster-timeout", relay.DefaultTimeout,

@@ -191,6 +191,7 @@ func (p *components) openServer(ctx context.Context) error {
 	if generated, ok := p.gatewayDeps.Certificates.(*serving.SelfSigned); ok {
 		o.CABundle = generated.Bundle
 	}
+	o.Defaults = defaultsOptions(c)
 	p.server, err = awaitStore(ctx, p.startup, func() (*server.Server, error) { return server.New(ctx, o) })
 	return err
 }

@@ -108,6 +108,8 @@ type Options struct {
 	RecoveryWindow *time.Duration
 	// StoreMark is [pause.Options].Mark.
 	StoreMark string
+	// Defaults gives a new installation the default environment. If it is nil, a new store stays empty.
+	Defaults *DefaultsOptions
 	// MaxRequestsPerCaller is the limit passed to [quota.NewRequests]. Zero means no limit.
 	MaxRequestsPerCaller int
 	// Keys configures the rotation of data keysets.
@@ -205,7 +207,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	}
 
 	resources := s.resourceAPI(manifests)
-	if err := resources.EnsurePlane(ctx, recovery.NewPlaneStatus); err != nil {
+	if err := s.initializeStore(ctx, resources); err != nil {
 		return nil, err
 	}
 

@@ -42,6 +42,7 @@
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
 {{- with (.Values.recovery).window }}{{ $_ := set $config "recoveryWindow" . }}{{ end -}}
 {{- $_ := set $config "storeMark" "radial" -}}
+{{- if (.Values.defaultEnvironment).enabled }}{{ $_ := set $config "defaultEnvironment" true }}{{ end -}}
 {{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}
 {{- if and (kindIs "map" $v) (hasKey $config $k) -}}

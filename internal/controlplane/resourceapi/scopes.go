@@ -19,13 +19,13 @@ import (
 // lists of AWS and Azure planes are empty.
 var planeTypes = []string{"radius", "aws", "azure"}
 
-// EnsurePlane creates the local plane with the given status, unless it exists.
-func (s *API) EnsurePlane(ctx context.Context, status string) error {
-	_, _, err := s.Store.Get(ctx, armhttp.LocalPlane)
+// EnsureScope creates the local plane or a resource group with the given status, unless it exists.
+func (s *API) EnsureScope(ctx context.Context, id core.ID, status []byte) error {
+	_, _, err := s.Store.Get(ctx, id)
 	if !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
-	_, err = s.Store.Accept(ctx, s.scopeWrite(armhttp.LocalPlane, core.Resource{Status: []byte(status)}, nil))
+	_, err = s.Store.Accept(ctx, s.scopeWrite(id, core.Resource{Status: status}, nil))
 	if core.IsCode(err, store.CodeChanged) { // Another process created it first.
 		return nil
 	}

@@ -1,0 +1,79 @@
+package server_test
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/server"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/seal"
+	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/servertest"
+)
+
+func TestDefaultEnvironmentIsCreatedOnce(t *testing.T) {
+	errInterrupted := errors.New("interrupted")
+	starts := map[string]*server.DefaultsOptions{
+		"off":         nil,
+		"on":          {HasStorageClass: func(context.Context) (bool, error) { return true, nil }},
+		"classless":   {HasStorageClass: func(context.Context) (bool, error) { return false, nil }},
+		"interrupted": {HasStorageClass: func(context.Context) (bool, error) { return false, errInterrupted }},
+	}
+	id := core.MustParseID(servertest.EnvironmentID("default"))
+
+	for history, want := range map[string]string{
+		"on":                 "builtin:redis@sha256:",
+		"interrupted on":     "builtin:redis@sha256:",
+		"classless on":       `"storage":""`,
+		"off on":             "",
+		"interrupted off on": "",
+		"on delete on":       "",
+	} {
+		t.Run(history, func(t *testing.T) {
+			o := optionsWithNewStore(t)
+			for step := range strings.FieldsSeq(history) {
+				var err error
+				if step == "delete" {
+					_, err = o.Store.AcceptDelete(t.Context(), store.Delete{ID: id, Expect: "*"})
+				} else {
+					o.Defaults = starts[step]
+					_, err = server.New(t.Context(), o)
+				}
+				if err != nil && !errors.Is(err, errInterrupted) {
+					t.Fatalf("%s: %v", step, err)
+				}
+			}
+
+			got, _, err := o.Store.Get(t.Context(), id)
+			if core.IsCode(err, core.CodeNotFound) != (want == "") || !strings.Contains(string(got.Properties), want) {
+				t.Errorf("the environment is %s (%v), want %q", got.Properties, err, want)
+			}
+		})
+	}
+}
+
+func optionsWithNewStore(t *testing.T) server.Options {
+	dir, feed := t.TempDir(), changefeed.New()
+	db, err := sqlite.Open(t.Context(), filepath.Join(dir, "radial.db"), sqlite.Options{Listener: feed.Publish})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+
+	key, err := seal.LoadOrCreateKey(filepath.Join(dir, "key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	sealer, err := seal.Open(t.Context(), db, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return server.Options{Store: db, Feed: feed, Sealer: sealer, Recipes: recipe.NewEngine(authority.Unconfined, recipe.Options{})}
+}
