@@ -6,10 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -75,5 +79,9 @@ func optionsWithNewStore(t *testing.T) server.Options {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return server.Options{Store: db, Feed: feed, Sealer: sealer, Recipes: recipe.NewEngine(authority.Unconfined, recipe.Options{})}
+
+	fetcher := oci.New(oci.Options{Bundled: bundled.NewTemplates(db, feed, sealer, time.Now).Read})
+	drivers := map[string]recipe.Driver{"template": arm.New(arm.Options{Fetcher: fetcher})}
+	engine := recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: drivers})
+	return server.Options{Store: db, Feed: feed, Sealer: sealer, Recipes: engine}
 }
