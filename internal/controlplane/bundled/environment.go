@@ -27,6 +27,7 @@ func registration(r recipes.Recipe, volumes bool) map[string]any {
 	}
 	if r.Storage && !volumes {
 		entry["parameters"] = map[string]any{"storage": ""}
+		entry["publicParameters"] = []any{"storage"} // radial doctor must see it to warn of it.
 	}
 
 	var locked []any
