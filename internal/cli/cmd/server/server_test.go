@@ -29,7 +29,8 @@ func run(t *testing.T, url, args, want string) {
 	c.SetErr(&out)
 	c.SetArgs(strings.Fields(args))
 
-	if err := c.ExecuteContext(t.Context()); !strings.Contains(out.String(), want) {
+	err := c.ExecuteContext(t.Context())
+	if !strings.Contains(out.String(), want) {
 		t.Fatalf("radial server %s printed %q (%v), want %q", args, &out, err, want)
 	}
 }
