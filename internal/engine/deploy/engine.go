@@ -177,15 +177,15 @@ func (e *Engine) expand(ctx context.Context, q Request, azure template.Azure) (*
 	}
 	seed := q.Seed
 	if len(seed) == 0 && e.opts.NewGUID != nil {
-		o.NewGUID = e.opts.NewGUID
+		o.NewGUID = q.reporting(e.opts.NewGUID)
 		return t.Expand(o)
 	}
 	if len(seed) == 0 {
 		seed = make([]byte, 32)
 		rand.Read(seed)
 	}
-	o.NewGUID = guidGenerator(seed, "")
-	o.ConfigureNested = nestedGUIDs(seed, "")
+	o.NewGUID = q.reporting(guidGenerator(seed, ""))
+	o.ConfigureNested = q.nestedGUIDs(seed, "")
 	return t.Expand(o)
 }
 
@@ -211,10 +211,22 @@ func (q *Request) deploymentName() string {
 }
 
 // nestedGUIDs returns a hook that gives each nested deployment its own GUID sequence.
-func nestedGUIDs(seed []byte, path string) func(*template.Resource, *template.Options) {
+func (q *Request) nestedGUIDs(seed []byte, path string) func(*template.Resource, *template.Options) {
 	return func(res *template.Resource, o *template.Options) {
 		path := path + "/" + res.Symbol
-		o.NewGUID, o.ConfigureNested = guidGenerator(seed, path), nestedGUIDs(seed, path)
+		o.NewGUID, o.ConfigureNested = q.reporting(guidGenerator(seed, path)), q.nestedGUIDs(seed, path)
+	}
+}
+
+// reporting returns a newGuid() function that passes its results to [Request].Generated.
+func (q *Request) reporting(newGUID func() string) func() string {
+	if q.Generated == nil {
+		return newGUID
+	}
+	return func() string {
+		guid := newGUID()
+		q.Generated(guid)
+		return guid
 	}
 }
 

@@ -41,6 +41,8 @@ type Request struct {
 	Azure Azure
 	// Started is the value of utcNow(). It must be the same for all attempts.
 	Started time.Time
+	// Generated, if set, receives each result of newGuid(). It is called concurrently.
+	Generated func(guid string)
 	// Begin, if set, is called with the ID of each nested deployment before it starts. An error fails that
 	// deployment before it creates anything.
 	Begin func(ctx context.Context, id core.ID) error

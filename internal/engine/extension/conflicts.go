@@ -15,4 +15,6 @@ type Conflicts struct {
 	KeepAdded bool
 	// LastApplied, if set, returns the [Ref].Applied that an earlier run has recorded for an object. The deployment engine sets it.
 	LastApplied func(object core.ID) string
+	// Values, if set, is asked before each write of a Kubernetes object, and before its preview.
+	Values ValueGuard
 }

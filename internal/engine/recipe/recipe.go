@@ -234,7 +234,7 @@ type Result struct {
 	ManagedSecret, Unoffered string
 	// Warnings are shown to the user.
 	Warnings []string
-	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists. The driver has
-	// logged it, and the resource's status shows it.
+	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists, or that existing data has
+	// a new password. The driver has logged it, and the resource's status shows it.
 	StateLoss string
 }

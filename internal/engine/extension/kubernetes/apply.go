@@ -92,7 +92,7 @@ func (t *Target) put(ctx context.Context, a objectHandle, r extension.Resource) 
 			w, err = t.updateIfChanged(ctx, a, live)
 		case uid == "":
 			w.object, err = t.create(ctx, a)
-		case !r.Owner.IsZero() && !retainsValues(a.object) && !t.leavesReplicas(a, a.object.Object):
+		case !r.Owner.IsZero() && !a.needsLiveValues() && !t.leavesReplicas(a, a.object.Object):
 			w, err = t.updateUnread(ctx, a, uid)
 		default:
 			err = errStale // Read the live object first.
@@ -116,6 +116,9 @@ func (t *Target) create(ctx context.Context, a objectHandle) (*unstructured.Unst
 	o := a.object.DeepCopy()
 	if err := prepareSecret(o, nil); err != nil {
 		return nil, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
+	}
+	if err := t.checkValues(ctx, a, o, nil); err != nil {
+		return nil, err
 	}
 	o.SetResourceVersion(onlyIfAbsent)
 	result, created, err := t.apply(ctx, a, o)
@@ -161,12 +164,15 @@ func (t *Target) updateIfChanged(ctx context.Context, a objectHandle, live *unst
 		return written{}, err
 	}
 	a.guest = isGuest(live, a.owner)
-	if isNoop(a.object, live, a.manager()) {
-		return written{object: live, unchanged: true}, nil
-	}
 	o, err := updateOf(a, live, live.GetUID())
 	if err != nil {
 		return written{}, err
+	}
+	if err := t.checkValues(ctx, a, o, live); err != nil {
+		return written{}, err
+	}
+	if isNoop(a.object, live, a.manager()) {
+		return written{object: live, unchanged: true}, nil
 	}
 	w, err := t.newOverwrite(a, o, live).apply(ctx)
 	return w, t.checkUpdate(ctx, a, w.object, err)

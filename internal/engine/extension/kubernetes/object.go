@@ -42,9 +42,9 @@ func ownerHash(id core.ID) string {
 // 30m, up to [maxReadyTimeout], or 0 to skip the wait.
 const readyTimeoutKey = radapp.AnnotationReadyTimeout
 
-// retainsValues reports whether a Secret retains live values and must therefore be read before it is written.
-func retainsValues(o *unstructured.Unstructured) bool {
-	return o.GetAnnotations()[dataloss.KeepKey] != ""
+// needsLiveValues reports whether a Secret must be read before it is written, because it retains live values or has a guard.
+func (a objectHandle) needsLiveValues() bool {
+	return a.object.GetAnnotations()[dataloss.KeepKey] != "" || (isSecret(a.object) && a.conflicts.Values != nil)
 }
 
 // isGuest reports whether a deployment without an owner is modifying an object that Radial did not create.

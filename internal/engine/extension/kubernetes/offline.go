@@ -158,6 +158,9 @@ func (offlineTarget) Await(_ context.Context, applied extension.State, _ Wait) (
 // CheckCreation implements [ReleaseTarget].
 func (offlineTarget) CheckCreation(context.Context, extension.Resource) error { return nil }
 
+// CheckValues implements [ReleaseTarget].
+func (offlineTarget) CheckValues(context.Context, extension.Resource) error { return nil }
+
 // AwaitIdle implements [ReleaseTarget].
 func (offlineTarget) AwaitIdle(context.Context, extension.Ref, Wait) error { return nil }
 

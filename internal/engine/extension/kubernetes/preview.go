@@ -176,6 +176,11 @@ func (t *Target) previewApply(
 	if err := prepareSecret(o, live); err != nil {
 		return extension.State{}, core.Errorf(core.CodeInvalidTemplate, "%s: %w", a.description, err)
 	}
+	if live != nil && !a.force {
+		if err := t.checkValues(ctx, a, o, live); err != nil {
+			return extension.State{}, err
+		}
+	}
 	if skipNoop && live != nil && isNoop(o, live, a.manager()) {
 		return t.state(a, live, live), nil
 	}

@@ -107,6 +107,9 @@ func (c *proxyCall) create(ctx context.Context, desired *unstructured.Unstructur
 		desired.SetResourceVersion(onlyIfAbsent)
 	}
 	c.body, _ = desired.MarshalJSON()
+	if err := c.checkValues(ctx, nil); err != nil {
+		return nil, err
+	}
 	if err := c.record(ctx, c.handle.object); err != nil {
 		return nil, err
 	}
@@ -156,6 +159,9 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 		c.query.Set("force", "true") // The owner's earlier recipe may have been a template.
 	}
 	if err := c.prepareUpdate(desired, live); err != nil {
+		return nil, err
+	}
+	if err := c.checkValues(ctx, live); err != nil {
 		return nil, err
 	}
 	update := c.update

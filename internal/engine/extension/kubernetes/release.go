@@ -32,6 +32,8 @@ type ReleaseTarget interface {
 	Lookup(ctx context.Context, apiVersion, kind, namespace, name string) (map[string]any, error)
 	// CheckCreation returns the error with which an object would be refused if its owner deleted and created it. It changes nothing.
 	CheckCreation(ctx context.Context, r extension.Resource) error
+	// CheckValues only asks the [extension.Conflicts].Values of a resource about its write.
+	CheckValues(ctx context.Context, r extension.Resource) error
 	// Await waits for an object that was applied with [extension.Resource].NoWait until Helm would take it for ready, and returns it.
 	Await(ctx context.Context, applied extension.State, w Wait) (map[string]any, error)
 	// AwaitIdle waits until deleting a Job or a Pod would interrupt no work, whatever its outcome is.

@@ -104,9 +104,10 @@ func wrapRecipeError(err error, code core.Code, def recipe.Definition) error {
 }
 
 // Execute implements recipe.Driver.
-func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
-	def := run.Definition
-	request, err := d.request(ctx, run)
+func (d *Driver) Execute(ctx context.Context, run recipe.Run) (res recipe.Result, _ error) {
+	def, guard := run.Definition, newValueGuard(run)
+	defer func() { guard.Report(run, guard.generation(), &res) }()
+	request, err := d.request(ctx, run, guard)
 	if err != nil {
 		return recipe.Result{}, err
 	}
@@ -117,7 +118,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if deployed.Waiting {
 		return recipe.Result{}, recipe.ErrWaiting
 	}
-	res, err := d.result(ctx, request.Parsed, run, outputValues(deployed))
+	res, err = d.result(ctx, request.Parsed, run, outputValues(deployed))
 	if err != nil {
 		return recipe.Result{}, locateOutput(request.Parsed, err)
 	}
@@ -138,7 +139,7 @@ func locateOutput(t *lang.Template, err error) error {
 }
 
 // request returns the deployment that runs a recipe.
-func (d *Driver) request(ctx context.Context, run recipe.Run) (deploy.Request, error) {
+func (d *Driver) request(ctx context.Context, run recipe.Run, guard *valueGuard) (deploy.Request, error) {
 	def, t := run.Definition, run.Content.(*lang.Template)
 	params, err := parameters(t, run)
 	if err != nil {
@@ -157,6 +158,7 @@ func (d *Driver) request(ctx context.Context, run recipe.Run) (deploy.Request, e
 	q := deploy.Request{Settings: recipe.ApplySettings(run), Scope: run.Owner.Scope(), Azure: azureOf(run), Started: run.Started}
 	q.Name, q.Parsed = "recipe-"+run.Owner.Name(), t // The name is the same in every run, so that names derived from it are stable.
 	q.Parameters, q.Resources, q.Park = params, run.Resources, run.Resources != nil
+	q.Conflicts.Values, q.Generated = guard, guard.noteGUID
 	return q, nil
 }
 

@@ -10,7 +10,7 @@ import (
 // Preview implements [recipe.Driver].
 func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
 	def := run.Definition
-	request, err := d.request(ctx, run)
+	request, err := d.request(ctx, run, newValueGuard(run))
 	if err != nil {
 		return recipe.Preview{}, err
 	}

@@ -22,6 +22,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		return recipe.Result{}, recipeError(err, run.Definition)
 	}
 	res, err := r.install(ctx)
+	r.live.Report(run, r.generation, &res)
 	res.Version = versionOf(run.Content.(oci.Content).Data)
 	return res, recipeError(err, run.Definition)
 }

@@ -165,8 +165,8 @@ func (f *fixture) request() (context.Context, *recipe.Engine, recipe.Request) {
 	drivers := map[string]recipe.Driver{Kind: New(f.options)}
 	engine := recipe.NewEngine(f.policy, recipe.Options{Drivers: drivers, Config: &recipeconfig.Reader{}})
 	return ctx, engine, recipe.Request{
-		Execution: execution.Local,
-		Resource:  core.Resource{ID: group.Resource(resourceType, f.namespace), Tags: f.tags}, Properties: f.properties, Environment: environment,
+		Execution: execution.Local, HashKey: []byte("key"),
+		Resource: core.Resource{ID: group.Resource(resourceType, f.namespace), Tags: f.tags}, Properties: f.properties, Environment: environment,
 		Previous: slices.Collect(maps.Values(f.inventory)), Record: f.record, State: f, RunID: fmt.Sprint("run-", f.run),
 		Progress: func(line string) {
 			f.mu.Lock()

@@ -55,6 +55,9 @@ type release struct {
 	// fresh reports that the rendering has generated a value that no earlier run has stored.
 	fresh    bool
 	warnings []string
+	// live holds what the release would do to the live values, and generation describes its own.
+	live       *recipe.LiveValues
+	generation recipe.Generation
 	// control renders the chart with other secrets, at most once.
 	control func() *control
 }
@@ -81,15 +84,7 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 		run.Started = d.o.Now()
 	}
 	r.state.begin(options.Name, chart.Digest, values, run.Started)
-	if err := d.renderObjects(ctx, r, chart); err != nil {
-		return r, err
-	}
-
-	if inherited, err := r.inheritLiveValues(ctx); err != nil || !inherited {
-		return r, err
-	}
-	second := &release{installer: r.installer, options: options, served: r.served, values: values, definition: run.Definition}
-	return second, d.renderObjects(ctx, second, chart)
+	return d.renderWithLiveValues(ctx, *r, chart)
 }
 
 // renderObjects executes the chart's templates with the state of a release.

@@ -172,7 +172,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 }
 
 // Execute implements [recipe.Driver].
-func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+func (d *Driver) Execute(ctx context.Context, run recipe.Run) (result recipe.Result, _ error) {
 	j, err := d.prepare(ctx, run)
 	if err != nil {
 		return recipe.Result{}, err
@@ -180,9 +180,13 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if j.state, err = d.o.State.Open(ctx, run); err != nil {
 		return recipe.Result{}, err
 	}
+	guard := newValueGuard(run, j)
+	j.conflicts.Values = guard
+	defer func() { guard.Report(run, guard.generation(), &result) }()
+
 	var warnings []string
 	err = d.inWorkspace(ctx, j, func(w *workspace) error {
-		err := w.apply(ctx, retention(run), run.Execution.PlanCheck())
+		err := w.applyWithLiveValues(ctx, run, guard)
 		warnings = w.warnings
 		return err
 	})
@@ -197,7 +201,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err != nil {
 		return recipe.Result{}, core.Errorf(core.CodeRecipeOutputs, "%s wrote no readable state", j.Recipe)
 	}
-	result, err := readResult(outputValues(state), j.module, run.Definition)
+	result, err = readResult(outputValues(state), j.module, run.Definition)
 	if err != nil {
 		return recipe.Result{}, err
 	}

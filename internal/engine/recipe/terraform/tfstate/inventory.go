@@ -1,7 +1,6 @@
 package tfstate
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -57,6 +56,11 @@ type object struct {
 	written  bool
 	// visible means that the program knows the object, and gone that the object does not exist.
 	visible, gone bool
+	// added means that this run has created the object or taken it over. For any other, foundUID and foundValues are what the program has
+	// read last.
+	added       bool
+	foundUID    string
+	foundValues []string
 }
 
 func (h handle) output() core.Output {
@@ -101,7 +105,7 @@ func (s *Session) classifyObjects() {
 		known := o.Tracked && (!s.record.Foreign || s.record.Edited && !removedByHand)
 		o.Named = here && (named || removedByHand)
 		o.Released = o.Released || here && removedByHand
-		o.visible = here && (named || known || o.Ref.UID != "" && bytes.Contains(s.state, []byte(o.Ref.UID)))
+		o.visible = here && (named || known || inState.mention(o.Ref))
 	}
 }
 
@@ -127,7 +131,7 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	if err := outlastOutage(ctx, func() error { return s.run.Record(ctx, []core.Output{h.output()}, nil) }); err != nil {
 		return err
 	}
-	s.objects[ref.ID.Key()] = &object{handle: h, recorded: h.tracking, visible: true}
+	s.objects[ref.ID.Key()] = &object{handle: h, recorded: h.tracking, visible: true, added: true}
 	return nil
 }
 
@@ -138,6 +142,25 @@ func (s *Session) Update(id core.ID, applied, mark string) {
 	if o := s.objects[id.Key()]; o != nil {
 		o.Ref.Applied, o.Mark, o.written = applied, mark, true
 	}
+}
+
+// Found implements [kubernetes.Inventory].
+func (s *Session) Found(id core.ID, uid string, values []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if o := s.objects[id.Key()]; o != nil && !o.added {
+		o.foundUID, o.foundValues = uid, values
+	}
+}
+
+// FoundValues returns the live values of the objects that the program has known before the run. They are secret.
+func (s *Session) FoundValues() (values []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, o := range s.objects {
+		values = append(values, o.foundValues...)
+	}
+	return values
 }
 
 // Remove implements [kubernetes.Inventory].
@@ -260,7 +283,13 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 
 // track updates what is known about an object that still exists after a run.
 func (s *Session) track(o *object, inState instances, succeeded bool) {
-	named := o.visible && inState.include(o.Ref)
+	found := o.Ref
+	found.UID = cmp.Or(o.foundUID, o.Ref.UID)
+	named := o.visible && (inState.include(o.Ref) || inState.include(found))
+	if succeeded && found.UID != o.Ref.UID { // Until then, the values of a restored object do not count as recorded.
+		o.Ref, o.written = found, true
+	}
+
 	if o.Named && !named {
 		verdict := deletion.Decide(deletion.Candidate{Cause: deletion.Removed, Made: true, Keep: deletion.Released})
 		s.run.Progress(verdict.Describe(o.Ref.ID.String()))

@@ -75,3 +75,16 @@ func TestObjectThatLeavesTheStateUndeletedIsReleased(t *testing.T) {
 		}
 	}
 }
+
+func TestObjectOfAKilledRunIsTakenOverAlthoughADataSourceHasReadIt(t *testing.T) {
+	for mode, hidden := range map[string]bool{"data": true, "managed": false} {
+		f, id := newFixture(t), core.KubernetesID("local", "n", "apps", "StatefulSet", "db")
+		killed := f.open()
+		f.check(killed.Add(t.Context(), extension.Ref{ID: id, UID: "uid-a"}))
+		post(killed, `{"version":4,"lineage":"a","serial":1,"resources":[{"mode":"`+mode+`","type":"other_objects","name":"a",
+			"instances":[{"attributes":{"objects":[{"metadata":{"uid":"uid-a"}}]}}]}]}`)
+		if got := f.open().Hidden(id); got != hidden {
+			t.Errorf("with a resource of the mode %s the object is hidden: %t, want %t", mode, got, hidden)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package tfstate
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -23,9 +24,10 @@ type HelmRelease struct{ Namespace, Name string }
 type instance struct {
 	address, resourceType, provider string
 	// uid or id identifies the Kubernetes object that the instance is, if it is one.
-	uid     string
-	id      core.ID
-	release HelmRelease
+	uid        string
+	id         core.ID
+	release    HelmRelease
+	attributes json.RawMessage
 }
 
 type instances []instance
@@ -51,6 +53,7 @@ func instancesOf(state []byte, cluster string) (all instances) {
 			if stored.Key != nil {
 				i.address += fmt.Sprintf("[%s]", stored.Key)
 			}
+			i.attributes = stored.Attributes
 			i.identify(stored.Attributes, cluster)
 			all = append(all, i)
 		}
@@ -90,6 +93,13 @@ func (i instance) is(ref extension.Ref) bool {
 
 func (all instances) include(ref extension.Ref) bool {
 	return slices.ContainsFunc(all, func(i instance) bool { return i.is(ref) })
+}
+
+// mention reports whether a resource has the UID of an object in any attribute, as those of other providers may.
+func (all instances) mention(ref extension.Ref) bool {
+	return ref.UID != "" && slices.ContainsFunc(all, func(i instance) bool {
+		return i.resourceType != "terraform_data" && bytes.Contains(i.attributes, []byte(ref.UID))
+	})
 }
 
 func (s *Session) instances() instances { return instancesOf(s.state, s.run.Scope.Cluster) }
