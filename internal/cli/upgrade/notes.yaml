@@ -31,6 +31,9 @@
       text: >-
         A Recipe or a DeploymentTemplate that is a hook of Helm or Argo CD is retained by default. Set `deletionPolicy: Delete` if each
         release should get an empty database. Installing over one that is being deleted is refused until it is gone.
+    - topic: templates
+      text: >-
+        `loadYamlContent` refuses a repeated key that hides a list or a mapping, as Bicep does. A stack used to delete the hidden entries.
     - topic: approval
       text: >-
         A run that withdraws a value which workloads receive counts as destructive. It also fails `recipe what-if --check`,

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -102,6 +103,19 @@ func ignoredNames(files fs.FS) map[string]bool {
 		}
 	}
 	return names
+}
+
+// misplacedTemplate returns the first template of a repository that its configuration names only outside the list, or "".
+func misplacedTemplate(files fs.FS) string {
+	entries, _ := readConfig(files) // Its error prevents every removal.
+	for _, name := range slices.Sorted(maps.Keys(ignoredNames(files))) {
+		listed := slices.ContainsFunc(entries, func(e entry) bool { return e.Name == name || e.Params == name })
+		isTemplate := path.Ext(name) == ".bicep" || path.Ext(name) == ".json"
+		if _, err := fs.Stat(files, name); err == nil && isTemplate && !listed {
+			return name
+		}
+	}
+	return ""
 }
 
 // complete checks an entry, and sets its defaults: the namespace and the group are named after the file.

@@ -247,6 +247,21 @@ func testConfiguration(n *tenant) {
 	n.publish(all)
 	n.awaitEvent("b.bicep is neither deployed nor deleted")
 
+	// The file is renamed, and its new entry is not read.
+	all["c.bicep"], all[configName] = all["b.bicep"], "config:"+entryOfA+"\nconfg:"+n.entry("c")
+	n.publish(all)
+	n.await("b.bicep", radapp.ReasonWaitingForSuccessor, "c.bicep may declare")
+
+	all[configName] = "config: ["
+	n.publish(all)
+	must(n.t, n.admin.Delete(n.t.Context(), n.await("a.bicep", radapp.ReasonInvalidConfig, "")))
+	n.await("a.bicep", radapp.ReasonInvalidConfig, "The deletion waits")
+	n.wantMaps("a=3 b=1")
+	all[configName] = "config:" + entryOfA + n.entry("b")
+	n.publish(all)
+	n.await("a.bicep", radapp.ReasonReady, "")
+	n.await("b.bicep", radapp.ReasonReady, "")
+
 	must(n.t, n.admin.Delete(n.t.Context(), repository))
 	n.await("b.bicep", radapp.ReasonSourceNotFound, "")
 	n.wantMaps("a=3 b=1")

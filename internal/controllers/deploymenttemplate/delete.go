@@ -3,6 +3,7 @@ package deploymenttemplate
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -64,20 +65,43 @@ func (p *pass) keepIfListed(ctx context.Context) error {
 	if err := p.r.live.Get(ctx, kube.ObjectKey{Name: t.Namespace}, &namespace); err != nil || !namespace.DeletionTimestamp.IsZero() {
 		return err
 	}
-	err := p.readSource(ctx)
-	var entries []entry
-	if err == nil {
-		entries, err = p.readEntries(ctx)
-	}
-	if s, ok := errors.AsType[*stop](err); ok && s.reason == radapp.ReasonArtifactFailed && s.state == retrying {
-		s.after = accessRetry
-	} else if ok { // Nothing asks for the template again.
-		p.source, err = nil, nil
-	}
-	if err != nil || !slices.ContainsFunc(entries, func(e entry) bool { return e.describes(t) }) {
+
+	listed, err := p.isStillListed(ctx)
+	s, unread := errors.AsType[*stop](err)
+	switch {
+	case listed:
+		return p.removeFinalizer(ctx)
+	case !unread:
 		return err
+	case s.reason == radapp.ReasonSourceNotFound, s.reason == radapp.ReasonSourceRefused, p.action() == detach:
+		p.source = nil // Nothing asks for the template again, or its resources stay anyway.
+		return nil
 	}
-	return p.removeFinalizer(ctx)
+	s.after = accessRetry
+	s.message += ". The deletion waits until the configuration can be read; to delete the resources regardless, remove the annotation " +
+		radapp.AnnotationRepository
+	return s
+}
+
+// isStillListed reports whether the configuration has an entry for the template. It returns a stop if it cannot tell.
+func (p *pass) isStillListed(ctx context.Context) (bool, error) {
+	if err := p.readSource(ctx); err != nil {
+		return false, err
+	}
+	files, err := p.r.download(ctx, p.source)
+	if err != nil {
+		return false, err
+	}
+
+	entries, err := readConfig(files)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		p.source = nil // It has no peers to offer either.
+		return false, nil
+	case err != nil:
+		return false, configError(p.source.Ref, err)
+	}
+	return slices.ContainsFunc(entries, func(e entry) bool { return e.key() == kube.ObjectKeyFromObject(p.template) }), nil
 }
 
 // deleteStack returns nil when the template has no stack left. The server decides about each resource.

@@ -93,13 +93,23 @@ func (p *pass) declarePeers(ctx context.Context) error {
 		return nil
 	}
 	peers, err := p.unsettledPeers(ctx)
-	if err != nil || len(peers) == 0 {
+	if err != nil {
+		return err
+	}
+	unlisted, err := p.misplacedPeer(ctx)
+	if err != nil || (len(peers) == 0 && unlisted == "") {
 		return err
 	}
 	if p.request != nil {
 		if d, err := p.declare(ctx); err == nil && !d.Removes {
 			return nil
 		}
+	}
+
+	if unlisted != "" {
+		return p.fail(&stop{reason: radapp.ReasonWaitingForSuccessor, state: retrying, message: fmt.Sprintf(
+			"nothing is changed or deleted yet, because %s may declare a resource that this template gives up, and %s: "+
+				"move it into the list, or remove it", unlisted, misplaced)})
 	}
 	for _, peer := range peers {
 		err := peer.declareAsPeer(ctx)
@@ -114,6 +124,18 @@ func (p *pass) declarePeers(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// misplacedPeer returns the [misplacedTemplate] of the configuration that the template comes from, or "".
+func (p *pass) misplacedPeer(ctx context.Context) (string, error) {
+	if !isListed(p.template) || p.source == nil {
+		return "", nil
+	}
+	files, err := p.r.download(ctx, p.source)
+	if err != nil {
+		return "", p.fail(err)
+	}
+	return misplacedTemplate(files), nil
 }
 
 // waitsFor reports whether a peer that cannot be read holds this template's removals: if it has the same commit, or is new.
@@ -152,7 +174,7 @@ func (p *pass) peers(ctx context.Context) ([]radapp.DeploymentTemplate, error) {
 		return nil, p.fail(err)
 	}
 	if f := p.template.Status.Failure; f == nil || f.Hash != p.inputs || f.Count < manifestAttempts {
-		for _, name := range templatesIn(files, p.template.Namespace) {
+		for _, name := range templatesIn(files.All(), p.template.Namespace) {
 			if !slices.ContainsFunc(list.Items, func(t radapp.DeploymentTemplate) bool { return t.Name == name }) {
 				announced := radapp.DeploymentTemplate{}
 				announced.Namespace, announced.Name = p.template.Namespace, name

@@ -2,9 +2,9 @@ package deploymenttemplate
 
 import (
 	"bytes"
+	"iter"
 	"path"
 
-	"github.com/radial-project/radial/internal/controllers/flux"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -12,17 +12,20 @@ import (
 const maxManifestBytes = 1 << 20
 
 // templatesIn returns the names of the DeploymentTemplates that the manifests in a source may create in a namespace. It skips
-// what it cannot read, such as the templates of a chart.
-func templatesIn(files *flux.Files, namespace string) (names []string) {
+// what it cannot read, such as the templates of a chart. A manifest beyond the limit counts as a new template, named after its file.
+func templatesIn(files iter.Seq2[string, []byte], namespace string) (names []string) {
 	var yaml document.KubernetesYAML
 	left := maxManifestBytes
-	for name, text := range files.All() {
+	for name, text := range files {
 		if extension := path.Ext(name); extension != ".yaml" && extension != ".yml" {
 			continue
 		}
 		for part := range bytes.SplitSeq(text, []byte("\n---")) {
-			if len(part) > left || !bytes.Contains(part, []byte(Kind)) {
+			if !bytes.Contains(part, []byte(Kind)) {
 				continue
+			}
+			if len(part) > left {
+				return append(names, "(in "+name+")")
 			}
 			var o struct {
 				Kind     string

@@ -133,12 +133,17 @@ func yamlScalar(n *yaml.Node) any {
 
 func (r *yamlReader) mapping(n *yaml.Node, depth int) any {
 	object, seen := template.NewObject(), map[string]bool{}
+	hasEntries := map[string]bool{}
 	for pair := range slices.Chunk(n.Content, 2) {
 		key, v := cmp.Or(pair[0].Alias, pair[0]), r.value(pair[1], depth+1)
 		if key.Kind != yaml.ScalarNode {
 			r.err = fmt.Errorf("the key on line %d is not a string", key.Line)
 		}
 		if key.ShortTag() != "!!merge" {
+			if hasEntries[key.Value] { // A stack would delete the resources of the entries that are hidden.
+				r.err = cmp.Or(r.err, fmt.Errorf("the key on line %d is repeated, which hides its earlier entries: join them", key.Line))
+			}
+			hasEntries[key.Value] = len(cmp.Or(pair[1].Alias, pair[1]).Content) > 0
 			object.Set(key.Value, v)
 			seen[key.Value] = true
 			continue

@@ -15,3 +15,18 @@ func TestYAMLNumbersAreDecimalUnlessTheyHaveAPrefix(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedYAMLKeyHidesNoEntries(t *testing.T) {
+	for text, refused := range map[string]bool{
+		"databases: [a]\ndatabases: [b]":     true,
+		"all:\n  db: {a: 1}\n  db:":          true,
+		"a: &x [1]\nb: *x\nb: []":            true,
+		"size: 1\nsize: 2":                   false,
+		"databases: []\ndatabases: [b]":      false,
+		"a: &x {v: [1]}\nb: {<<: *x, v: []}": false,
+	} {
+		if got, err := ParseYAML(text); (err != nil) != refused {
+			t.Errorf("%q gives %v, %v; want it refused: %t", text, got, err, refused)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/wire"
@@ -46,6 +47,22 @@ func (d *Driver) findRenderedOnce(ctx context.Context, r *release, q wire.Reques
 	// A chart that cannot be rendered in this way proves nothing, so its objects stay.
 	r.once = slices.DeleteFunc(absent, func(o *object) bool { return rendered.Error == "" && !slices.ContainsFunc(first, o.sameName) })
 	return nil
+}
+
+// keepUnread adds to r.once all that a rendering lacks, if Helm has not read the whole output of some templates.
+func (r *release) keepUnread(templates []string) {
+	if len(templates) == 0 {
+		return
+	}
+	r.warnings = append(r.warnings, "no object is removed from the release, because Helm does not read all that "+
+		core.Truncate(strings.Join(templates, ", "), 500)+` renders: put a line "---" before each object`)
+
+	present := slices.Concat(r.objects, r.hooks, r.once)
+	for _, o := range r.recorded() {
+		if !hasObject(present, o.ref.ID) && !o.runsToEnd() {
+			r.once = append(r.once, o)
+		}
+	}
 }
 
 // answers reports whether a lookup returns the object, alone or in a list.

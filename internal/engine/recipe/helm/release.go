@@ -45,7 +45,7 @@ type release struct {
 	definition, mapped recipe.Definition
 	// crds holds the objects of crds/ that the cluster lacks.
 	crds, objects, hooks []*object
-	// once holds the objects that the chart renders only for an installation, or only while they are missing.
+	// once holds the objects that the chart renders only for an installation, only while they are missing, or perhaps unread.
 	once []*object
 	// values are the values that were given to the chart. fullName is the name that the helper of helm create would give its objects.
 	values   json.RawMessage
@@ -108,6 +108,7 @@ func (d *Driver) renderObjects(ctx context.Context, r *release, chart oci.Conten
 		err = d.findRenderedOnce(ctx, r, request)
 	}
 	r.mapped, r.warnings, r.fullName = withDeclaredOutputs(r.definition, rendered.Outputs), rendered.Warnings, rendered.FullName
+	r.keepUnread(rendered.Unread)
 	return cmp.Or(redact.From(ctx).Err(), err, checkOutputs(r.mapped.Outputs))
 }
 

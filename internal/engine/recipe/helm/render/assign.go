@@ -21,6 +21,8 @@ const maxRounds = 6
 // rendering is the result of executing a chart's templates once.
 type rendering struct {
 	objects, hooks []wire.Manifest
+	// unread is as in [wire.Response].
+	unread []string
 	// used holds the result of each call of a random function, with its places in this rendering.
 	used map[string]wire.Generated
 	// calls holds the description of each call of a random function, by the call's key.

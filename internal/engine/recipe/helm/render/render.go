@@ -57,6 +57,7 @@ func render(c *chart.Chart, given map[string]any, rel wire.Release, lookup Looku
 	markCalls(c)
 	result, err := renderInPlace(rel, t.execute)
 	r.Objects, r.Hooks, r.Generated, r.FullName = result.objects, result.hooks, result.used, fullName(c, rel.Name, final)
+	r.Unread = result.unread
 	if c.Metadata.Deprecated {
 		r.Warnings = append(r.Warnings, "the chart is deprecated")
 	}
@@ -161,6 +162,7 @@ func sortObjects(files map[string]string, r *rendering) error {
 	if err != nil {
 		return fmt.Errorf("the chart renders invalid YAML: %w", err)
 	}
+	r.unread = unreadFiles(files)
 	for _, m := range manifests { // Helm adds a line break to each, which a block of text at its end may retain.
 		if r.objects, err = appendObjects(r.objects, wire.Manifest{Source: m.Name}, m.Content+"\n"); err != nil {
 			return err

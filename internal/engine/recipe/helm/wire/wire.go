@@ -103,6 +103,8 @@ type Response struct {
 	// Secrets is what the chart declares about the given values, as in [secrecy.Guess].
 	Secrets  secrecy.Tree `json:",omitzero"`
 	Warnings []string     `json:",omitempty"`
+	// Unread names the templates that render text which Helm does not read, and which may be an object.
+	Unread []string `json:",omitempty"`
 }
 
 // Selected is a version of a chart. URL and Digest are those of its entry in an index.
