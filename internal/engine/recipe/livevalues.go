@@ -3,6 +3,7 @@ package recipe
 import (
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -87,11 +88,12 @@ func (g Generation) Refusal(writes ...extension.Write) error {
 // Inputs holds the texts that people have given to a run.
 type Inputs []string
 
-// InputsOf returns the texts in decoded JSON values.
+// InputsOf returns the texts in decoded JSON values, also as a URL has them.
 func InputsOf(values ...any) (in Inputs) {
 	redact.MapFields("", values, func(_ string, v any) any {
 		if v != nil && v != "" {
-			in = append(in, fmt.Sprint(v))
+			text := fmt.Sprint(v)
+			in = append(in, text, strings.ReplaceAll(url.QueryEscape(text), "+", "%20"))
 		}
 		return nil
 	})

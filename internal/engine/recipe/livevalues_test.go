@@ -13,7 +13,7 @@ func TestGeneratedValuesAreReadBackOrRefused(t *testing.T) {
 	g := Generation{
 		Texts: []string{"new-first", "new-other"}, Stored: []string{"stored-one"},
 		Derives: func(_ extension.Write, v extension.Value) bool {
-			return !InputsOf(map[string]any{"a": "given"}).Explain(v)
+			return !InputsOf(map[string]any{"a": "my word"}).Explain(v)
 		},
 	}
 	type values = []extension.Value
@@ -35,7 +35,7 @@ func TestGeneratedValuesAreReadBackOrRefused(t *testing.T) {
 		"a new key":             {values{{Desired: "new-first"}}, "", false},
 		"a recorded value":      {values{{Live: "old", Desired: "new-first", Recorded: true}}, "", false},
 		"a rotation":            {values{{Live: "stored-one", Desired: "new-first"}}, "", false},
-		"a parameter":           {values{{Live: "u:old", Desired: "u:given"}}, "", false},
+		"a parameter":           {values{{Live: "u:old", Desired: "u:my%20word"}}, "", false},
 		"only another host":     {values{{Live: "new-first@a", Desired: "new-first@b"}}, "", false},
 	} {
 		live, w := NewLiveValues(Run{}), extension.Write{Kind: "Secret", Values: c.values}

@@ -104,7 +104,9 @@ func isReplaceable(live *unstructured.Unstructured, name string) bool {
 }
 
 // describeWrite describes a write for the handle's guard. The live object is nil for a creation.
-func (t *Target) describeWrite(ctx context.Context, a objectHandle, desired, live *unstructured.Unstructured, isPatch bool) extension.Write {
+func (t *Target) describeWrite(
+	ctx context.Context, a objectHandle, desired, live *unstructured.Unstructured, isPatch bool,
+) extension.Write {
 	w := extension.Write{Object: t.c.ref(a.object, a.owner).ID, Kind: a.gvk.Kind, Namespace: a.object.GetNamespace(), New: live == nil}
 	recorded := a.conflicts.Values.Recorded(w.Object)
 	w.Values = a.valuesOf(ctx, desired, live, recorded, isPatch)
@@ -144,9 +146,14 @@ func (t *Target) CheckValues(ctx context.Context, r extension.Resource) error {
 		return err
 	}
 
-	isForeign := live != nil && t.checkOwnership(ctx, a, live, a.owner) != nil
+	isForeign := live != nil && !isOwner(live, a.owner) && !WasLeftBy(live, a.owner)
 	if isForeign || prepareSecret(a.object, live) != nil {
 		return nil // The write reports that.
+	}
+	if live != nil {
+		if err := t.authorizeChange(ctx, a, live); err != nil {
+			return err
+		}
 	}
 	return t.checkValues(ctx, a, a.object, live)
 }
