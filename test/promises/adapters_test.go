@@ -95,7 +95,9 @@ func TestHistoriesUseEveryVerbAndCombineEveryDriverWithEveryWay(t *testing.T) {
 	}
 	var wanted []string
 	for _, v := range verbs {
-		wanted = append(wanted, v.name)
+		if !v.alone {
+			wanted = append(wanted, v.name)
+		}
 	}
 	for verb, arguments := range map[string][]string{"toggle": optionNames(), "hand": handworkNames()} {
 		wanted = append(wanted, names(arguments, func(argument string) string { return verb + " " + argument })...)

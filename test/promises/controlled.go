@@ -44,7 +44,7 @@ func (r *run) answer(s *site, w *watched) outcome {
 	ready := w.Status.Conditions[i]
 	out := outcome{message: ready.Reason + ": " + ready.Message}
 	switch ready.Reason {
-	case "Provisioning", "Deleting", "ServerUnavailable", "SourceNotFound", "SourceNotReady":
+	case "Provisioning", "Deleting", "ServerUnavailable", "SourceNotFound", "SourceNotReady", "WaitingForHandover":
 	case "Ready":
 		if w.Metadata.DeletionTimestamp == "" {
 			out.state = succeeded
@@ -93,7 +93,11 @@ func (u use) recipeManifest(retries int) object {
 	if u.has("retain") {
 		spec["deletionPolicy"] = "Retain"
 	}
-	return object{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": object{"name": u.name}, "spec": spec}
+	renames := u.site.renames[u.name]
+	if renames > 0 {
+		spec["continues"] = recipeName(u.name, renames-1)
+	}
+	return object{"apiVersion": "radapp.io/v1alpha3", "kind": "Recipe", "metadata": object{"name": recipeName(u.name, renames)}, "spec": spec}
 }
 
 func (it item) collection() string {
@@ -103,29 +107,40 @@ func (it item) collection() string {
 	return "recipes"
 }
 
-// sendManifests applies Recipes and workloads and deletes the former ones without waiting in between, as the release of a chart does.
-func (r *run) sendManifests(o *owner) outcome {
-	var manifests []any
+func (o *owner) manifests() (all []any) {
 	for _, it := range o.design.items {
 		if u := (use{it, o.design, o.site}); it.driver.manifest != nil {
-			manifests = append(manifests, it.driver.manifest(u))
+			all = append(all, it.driver.manifest(u))
 		} else {
-			r.takeBackDeletion(o, it.collection(), it.name, it)
-			manifests = append(manifests, u.recipeManifest(o.retries))
+			all = append(all, u.recipeManifest(o.retries))
 		}
 	}
-	r.declare(o.site, manifests...)
+	return all
+}
+
+// sendManifests applies Recipes and workloads and deletes the former ones without waiting in between, as the release of a chart does.
+func (r *run) sendManifests(o *owner) outcome {
+	for _, it := range o.design.items {
+		if it.driver.manifest == nil {
+			r.takeBackDeletion(o, it.collection(), o.objectName(it), it)
+		}
+	}
+	r.declare(o.site, o.manifests()...)
 	for _, it := range o.dropped() {
-		r.kubectl(o.site, "delete", it.collection(), it.name, "--wait=false", "--ignore-not-found")
+		r.kubectl(o.site, "delete", it.collection(), o.objectName(it), "--wait=false", "--ignore-not-found")
 	}
 	return r.await("the Recipes and workloads", func() outcome {
 		worst := outcome{state: succeeded}
 		for _, it := range slices.Concat(o.design.items, o.dropped()) {
-			w, declared := r.watch(o.site, it.collection(), it.name), o.design.index(it.name) >= 0
+			w, declared := r.watch(o.site, it.collection(), o.objectName(it)), o.design.index(it.name) >= 0
+			if w == nil { // A later Recipe of the item has no predecessor.
+				delete(o.site.renames, it.name)
+			}
+
 			var out outcome
 			switch {
 			case w == nil && declared: // It was applied while it was being deleted.
-				r.declare(o.site, manifests...)
+				r.declare(o.site, o.manifests()...)
 			case w == nil, it.driver.manifest != nil && worst.state != succeeded:
 				continue
 			case it.driver.manifest != nil:
@@ -164,7 +179,7 @@ func (r *run) awaitReplacements(o *owner) {
 			if len(stored.Properties.Status.ReplacedOutputs) == 0 {
 				return ""
 			}
-			w := r.watch(o.site, it.collection(), it.name)
+			w := r.watch(o.site, it.collection(), o.objectName(it))
 			stopped := w == nil || slices.ContainsFunc(w.Status.Conditions, func(c condition) bool {
 				return c.Type == "Replacing" && c.Reason != "WaitingForRollout"
 			})
@@ -186,9 +201,13 @@ func (r *run) takeBackDeletion(o *owner, collection, name string, items ...item)
 	r.kubectl(o.site, "patch", collection, name, "--type=merge", "-p", `{"spec": {"deletionPolicy": "Retain"}}`)
 	defer func(approving bool) { r.approving = approving }(r.approving)
 	r.approving = true // An environment can demand approval even of a deletion that keeps everything.
-	r.await("the deletion with Retain", func() outcome {
-		if w := r.watch(o.site, collection, name); w != nil {
-			return outcome{message: r.answer(o.site, w).message}
+	r.awaitRemoval(o.site, collection, name)
+}
+
+func (r *run) awaitRemoval(s *site, collection, name string) {
+	r.await("a deletion that keeps everything", func() outcome {
+		if w := r.watch(s, collection, name); w != nil {
+			return outcome{message: r.answer(s, w).message}
 		}
 		return outcome{state: succeeded}
 	})

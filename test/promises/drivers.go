@@ -197,7 +197,7 @@ func compute(u use) resource {
 func adopted(u use) object {
 	annotations := object{"radapp.io/enabled": "true", "radapp.io/environment": u.site.environment}
 	if source, ok := u.design.source(u.item); ok {
-		annotations["radapp.io/connection-db"] = source.name
+		annotations["radapp.io/connection-db"] = recipeName(source.name, u.site.renames[source.name])
 	}
 	labels := object{"app": u.name}
 	return object{

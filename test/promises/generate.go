@@ -44,7 +44,7 @@ func Generate(seed uint64, p Profile) History {
 		g.ways, g.drivers = g.some(wayNames(), 2), g.some(driverNames(), 2)
 	}
 	for _, v := range verbs {
-		if (p.Calm && v.rough) || v.name == "upgrade" {
+		if (p.Calm && v.rough) || v.alone || v.name == "upgrade" {
 			continue
 		}
 		if (v.name == "edit" || v.name == "undelete" || g.IntN(4) > 0) && !slices.Contains(p.Without, v.name) {

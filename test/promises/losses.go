@@ -76,9 +76,9 @@ func planNamespaceDeletion(p place) bool {
 	return true
 }
 
-// deleteNamespace deletes a site's namespace with kubectl, and follows the manual to bring back the namespace, the items and their data.
-func (r *run) deleteNamespace(p place) {
-	s, before := p.site, p.site.seen
+// recreateNamespace deletes a site's namespace with kubectl, and creates it again.
+func (r *run) recreateNamespace(s *site) {
+	before := s.seen
 	r.approving = true
 	r.kubectl(s, "delete", "namespace", s.name, "--wait=false")
 	r.eventually("the deletion of the namespace", func() string {
@@ -98,6 +98,13 @@ func (r *run) deleteNamespace(p place) {
 
 	r.createNamespace(s)
 	clear(s.sources)
+}
+
+// deleteNamespace deletes a site's namespace with kubectl, and follows the manual to bring back the namespace, the items and their data.
+func (r *run) deleteNamespace(p place) {
+	s, before := p.site, p.site.seen
+	r.recreateNamespace(s)
+	clear(s.renames)
 	for _, o := range s.sortedOwners() {
 		o.revision = ""
 		if len(o.design.items) > 0 {

@@ -153,6 +153,9 @@ type site struct {
 	// recoverable has the claim of each volume that has entered the recovery window. Expiring is set while that is too short to observe.
 	recoverable map[string]string
 	expiring    bool
+	// renames counts how often the Recipe of each item was continued under another name.
+	renames map[string]int
+	writes  oracle.Writes
 }
 
 func (s *site) sortedOwners() (all []*owner) {
@@ -186,6 +189,7 @@ type model struct {
 	sites map[string]*site
 	// tenants gives each site to another user, and both environments the same name.
 	tenants, started bool
+	hasBackup        bool
 }
 
 func newModel(prefix string) *model {
@@ -194,6 +198,7 @@ func newModel(prefix string) *model {
 		m.sites[letter] = &site{
 			name: prefix + letter, owners: map[string]*owner{}, used: map[string]*driver{}, approval: "None", drift: "report",
 			touched: map[string]bool{}, remains: oracle.Excuses{}, sources: map[string]string{}, recoverable: map[string]string{},
+			renames: map[string]int{}, writes: oracle.NewWrites(),
 		}
 	}
 	return m

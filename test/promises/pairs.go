@@ -20,7 +20,7 @@ func missingPairs(histories []History) (lines []string) {
 
 	var all []string
 	for _, v := range verbs {
-		if v.scope != ofHistory {
+		if v.scope != ofHistory && !v.alone {
 			all = append(all, v.name)
 		}
 	}

@@ -152,3 +152,22 @@ func TestPreviewsAgreeWithOutcomes(t *testing.T) {
 		t.Error("too much is unknown")
 	}
 }
+
+// Each of these histories replaces the store, so it has an installation to itself.
+func TestRestoresAndRenamesKeepThePromises(t *testing.T) {
+	for _, driver := range []string{"bicep", "helm", "terraform"} {
+		t.Run(driver, func(t *testing.T) {
+			text, err := os.ReadFile("histories/restores/" + driver + ".txt")
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			h := parse(t, string(text))
+			if result := Start(t, Options{Terraform: driver == "terraform"}).runSteps(h); result.Failed() {
+				t.Error(result)
+			} else if len(result.Steps) != len(h) {
+				t.Errorf("only these steps have applied:\n%s", result.Steps)
+			}
+		})
+	}
+}

@@ -28,6 +28,8 @@ type run struct {
 	hasty, overlapping bool
 	// once makes a command's answer count even if it asks to try again.
 	once bool
+	// backup is the file with the last backup of the store.
+	backup string
 }
 
 // Result is how a history has ended.
@@ -212,6 +214,12 @@ func (r *run) step(s Step) {
 	r.started = true
 	r.count("steps %s", s.Verb)
 	v.do(r, p)
+
+	for _, site := range r.sites {
+		if site.exists {
+			r.checkReach(site)
+		}
+	}
 }
 
 // enter begins the work at a place, and forgets the decisions of the work before it.
@@ -289,6 +297,7 @@ func (r *run) judge(s *site, preview *oracle.Preview) (before oracle.Snapshot) {
 	if s.approval != "None" {
 		r.report(r.approvedPlans().CheckLosses(before, oracle.Losses(before, s.seen))...)
 	}
+	s.noteDisconnections()
 	r.checkRecovery(s, before)
 	r.report(oracle.CheckSecrecy("an object, a status or an event", s.seen.Public)...)
 	r.checkSeparation(s)

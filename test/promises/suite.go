@@ -100,6 +100,9 @@ func Start(t *testing.T, o Options) *Suite {
 	s.azure.SetDelays(armtest.Late)
 	s.azure.Unregister("Microsoft.Network")
 	flags := append([]string{"--lease", Lease.String(), "--allow-private-addresses", s.registry, "--azure-endpoint", s.azure.URL}, o.Flags...)
+	if os.Getenv("RADIAL_PROGRAMS") == "" { // Earlier versions lack the flag.
+		flags = append(flags, "--store-mark", "radial")
+	}
 	if o.Terraform {
 		flags = append(flags, tofutest.ServerFlags(t)...)
 	}
@@ -129,17 +132,22 @@ func Start(t *testing.T, o Options) *Suite {
 	return s
 }
 
-// prepare signs the users in, and publishes the type and the recipes.
+// prepare signs the users in, and fills the store.
 func (r *run) prepare() {
 	r.check(os.CopyFS(r.File("sources"), recipeFiles))
 	r.signIn(Root, r.Cluster.Config, "--kubeconfig-user")
-	r.must(r.radial(Root, "group", "create", "default"))
 	for _, user := range []string{Red, Blue, approver} {
 		r.kubectl(&site{name: "default"}, "create", "serviceaccount", user)
 		token := r.Token(r.t, "default", user, "radial")
 		r.check(os.WriteFile(r.File(user+".token"), []byte(token), 0o600))
 		r.signIn(user, &rest.Config{BearerToken: token}, "--token-file", r.File(user+".token"))
 	}
+	r.fillStore()
+}
+
+// fillStore gives the users their roles, and publishes the type and the recipes.
+func (r *run) fillStore() {
+	r.must(r.radial(Root, "group", "create", "default"))
 	for _, tenant := range []string{Red, Blue} { // Without any role, a tenant could not even list.
 		r.must(r.radial(Root, "group", "create", tenant))
 		r.must(r.radial(Root, "role", "assign", "serviceAccount:default/"+tenant, "Owner", "-g", tenant))

@@ -29,6 +29,8 @@ type verb struct {
 	whileWaiting, exclusive bool
 	// rough is set if a calm profile leaves it out.
 	rough bool
+	// alone is set if its history needs an installation to itself, and so is never generated.
+	alone bool
 	// plan changes the model, and reports whether the step applies. If not, it changes nothing.
 	plan func(p place) bool
 	do   func(r *run, p place)
@@ -96,6 +98,14 @@ func init() {
 		{name: "expire", scope: ofItem, weight: 2, rough: true, plan: planExpire, do: (*run).expire},
 		{name: "reuse", scope: ofItem, weight: 2, rough: true, plan: planReuse, do: (*run).reuse},
 		{name: "delete-namespace", scope: ofSite, weight: 2, rough: true, plan: planNamespaceDeletion, do: (*run).deleteNamespace},
+		{name: "continue", scope: ofItem, weight: 4, rough: true, plan: planContinue, do: (*run).continueRecipe},
+		{name: "restore-namespace", scope: ofSite, weight: 2, rough: true, do: (*run).restoreNamespace, plan: func(p place) bool {
+			return p.site.hasOnlyRecipes()
+		}},
+
+		{name: "backup", scope: ofSite, rough: true, alone: true, plan: planBackup, do: (*run).backUp},
+		{name: "restore-store", scope: ofSite, rough: true, alone: true, plan: planStoreLoss, do: (*run).restoreStore},
+		{name: "lose-store", scope: ofSite, rough: true, alone: true, plan: planStoreLoss, do: (*run).loseStore},
 	}
 }
 
@@ -178,7 +188,11 @@ func planToggle(p place) bool {
 func planRename(p place) bool {
 	renamed := p.item
 	renamed.name = p.Arg
-	return !p.item.has("existing") && p.site.claim(p.Arg, p.item.driver) && p.owner.change(p.owner.design.without(p.Item).with(renamed))
+	d := p.owner.design.without(p.Item)
+	if p.owner.way.manifests { // A Recipe keeps its place, and so its workloads.
+		d.items = slices.Insert(d.items, p.owner.design.index(p.Item), renamed)
+	}
+	return !p.item.has("existing") && p.site.claim(p.Arg, p.item.driver) && p.owner.change(d.with(renamed))
 }
 
 func planRemove(p place) bool {

@@ -57,8 +57,10 @@ type Installation struct {
 	URL        string
 	Controller *Program
 
-	options     Options
-	started     int
+	options Options
+	started int
+	// storeName is the name of the store's database or file.
+	storeName   string
 	connections sync.Map
 	mu          sync.Mutex
 	replicas    []*Program
@@ -76,7 +78,7 @@ type Program struct {
 // Start runs an installation until the test ends.
 func Start(t *testing.T, o Options) *Installation {
 	t.Helper()
-	i := &Installation{options: o, Cluster: clustertest.Dedicated(t, 1)[0]}
+	i := &Installation{options: o, storeName: "radial", Cluster: clustertest.Dedicated(t, 1)[0]}
 	i.Admin = kubernetes.NewForConfigOrDie(i.Cluster.Config)
 	clustertest.WriteKubeconfig(t, i.File("kubeconfig"), i.Cluster.Config)
 	manifests := fs.FS(installation.Files)
@@ -109,12 +111,36 @@ func Start(t *testing.T, o Options) *Installation {
 // createStore returns the location of a new store.
 func (i *Installation) createStore(t *testing.T) (string, error) {
 	if i.options.SQLite {
-		return i.File("radial.db"), nil
+		return i.File(i.storeName + ".db"), nil
 	}
 
-	i.Database = pgtest.Start(t)
-	i.Address = pgtest.NewAddress(t, i.Database)
-	return i.Database.CreateDatabase("radial")
+	if i.Database == nil {
+		i.Database = pgtest.Start(t)
+		i.Address = pgtest.NewAddress(t, i.Database)
+	}
+	return i.Database.CreateDatabase(i.storeName)
+}
+
+// ReplaceStore kills the servers, and starts others on a new store, into which fill may restore a backup. The controller keeps running.
+func (i *Installation) ReplaceStore(t *testing.T, fill func(store string)) {
+	t.Helper()
+	replicas := i.Replicas()
+	for _, old := range replicas {
+		old.Kill()
+	}
+
+	i.storeName = fmt.Sprint("radial", i.started)
+	store, err := i.createStore(t)
+	if err != nil {
+		t.Fatal(err)
+	}
+	i.Store = store
+	fill(store)
+
+	for _, old := range replicas {
+		i.AddReplica(t)
+		i.Remove(old)
+	}
 }
 
 // Upgrade applies this tree's manifests, and then replaces each server and the controller with this tree's.
@@ -212,7 +238,7 @@ func (i *Installation) AddReplica(t *testing.T) {
 	t.Helper()
 	store := i.Store
 	if !i.options.SQLite {
-		store = pgtest.URL(i.Address.DSN("radial"))
+		store = pgtest.URL(i.Address.DSN(i.storeName))
 	}
 
 	p := i.start(t, "server", i.options.Env, slices.Concat(i.options.Flags, []string{

@@ -1,0 +1,78 @@
+package oracle
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// These are the variables with which a workload reaches its database.
+const (
+	hostVariable     = "$CONNECTION_DB_HOST"
+	passwordVariable = "$CONNECTION_DB_PASSWORD"
+)
+
+// Writes stands in for the databases of an environment and their clients. A workload writes to the volume behind its address. A database
+// reads its password only when it first starts on a volume.
+type Writes struct {
+	// volumes has the volume to which each workload writes, and passwords the password of each volume that has been in use.
+	volumes, passwords map[string]string
+}
+
+// NewWrites returns those of a new environment.
+func NewWrites() Writes { return Writes{map[string]string{}, map[string]string{}} }
+
+// reachedBy returns the volume behind a workload's address, or an empty string.
+func (s Snapshot) reachedBy(workload string) string {
+	for key, o := range s.Objects {
+		if name, ok := strings.CutPrefix(key, "Service/"); ok && o.Fields["address"] == s.Objects[workload].Fields[hostVariable] {
+			return s.Objects["PersistentVolumeClaim/"+name+"-data"].Volume
+		}
+	}
+	return ""
+}
+
+// Check returns a violation if a workload no longer reaches its data. It may turn to other data that has existed before. Reported says
+// that Radial tells of its move to an empty volume, which excuses no wrong password.
+func (w Writes) Check(s Snapshot, workload string, reported bool) []Violation {
+	volume, hasWritten := s.reachedBy(workload), w.volumes[workload] != ""
+	password, used := w.passwords[volume]
+
+	switch {
+	case hasWritten && volume == "":
+		return []Violation{{Data, workload, "reaches no database, and Radial does not say so"}}
+	case hasWritten && !used && !reported:
+		return []Violation{{Data, workload, "has moved from its data to an empty volume, and Radial does not say so"}}
+	case password != "" && password != s.Objects[workload].Fields[passwordVariable]:
+		return []Violation{{Data, workload, "has another password than its data, and Radial does not say so"}}
+	}
+	return nil
+}
+
+// Record starts the databases of a snapshot, and lets workloads write.
+func (w Writes) Record(s Snapshot, workloads []string) {
+	for key, claim := range s.Objects {
+		if _, used := w.passwords[claim.Volume]; claim.Volume != "" && !used {
+			name := strings.TrimSuffix(strings.TrimPrefix(key, "PersistentVolumeClaim/"), "-data")
+			w.passwords[claim.Volume] = s.Objects["Secret/"+name+"-login"].Fields[PasswordField]
+		}
+	}
+	for _, workload := range workloads {
+		w.volumes[workload] = s.reachedBy(workload)
+	}
+}
+
+// KeepOnly forgets what other workloads have written, because a person has disconnected them.
+func (w Writes) KeepOnly(workloads []string) {
+	maps.DeleteFunc(w.volumes, func(workload, _ string) bool { return !slices.Contains(workloads, workload) })
+}
+
+// Unlock accepts any password for a volume from now on, because a person has taken charge of it.
+func (w Writes) Unlock(volume string) {
+	if volume != "" {
+		w.passwords[volume] = ""
+	}
+}
+
+// Copy records that a backup tool has filled a volume with the data of another.
+func (w Writes) Copy(from, to string) { w.passwords[to] = w.passwords[from] }
