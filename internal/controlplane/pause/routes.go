@@ -100,7 +100,8 @@ func (s *Service) CheckController(r *armhttp.Request) error {
 // still be revoked, because the store may have brought it back.
 func (s *Service) CheckDeletion(r *armhttp.Request) error {
 	revokes := strings.Contains(strings.ToLower(r.URL.Path), "/providers/system.") || strings.Contains(r.Pattern, "/members/")
-	if strings.HasSuffix(r.Pattern, "/expunge") || (r.Method == http.MethodDelete && !revokes) {
+	forgets := r.Method == http.MethodPost && strings.EqualFold(r.Segments[len(r.Segments)-1], arm.ActionForget)
+	if forgets || strings.HasSuffix(r.Pattern, "/expunge") || (r.Method == http.MethodDelete && !revokes) {
 		return s.Check(r.Context())
 	}
 	return nil
