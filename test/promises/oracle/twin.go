@@ -53,6 +53,8 @@ type Side struct {
 	Declared string
 	// Database identifies what the recipe has created. A replacement has another identity.
 	Database string
+	// Volume is the one with the data of the database.
+	Volume string
 }
 
 // Ready returns the number of the application's ready pods.
@@ -184,6 +186,9 @@ func (d *Day) Bypassed() {
 	d.coupled = Version{}
 }
 
+// Uninstalled takes note that the tool has uninstalled the release by itself. The database may be made again, but on its volume.
+func (d *Day) Uninstalled() { d.last.Database = "" }
+
 // Rest takes note of a state that Check has accepted.
 func (d *Day) Rest(radial Side) {
 	d.last = radial
@@ -209,6 +214,9 @@ func (d *Day) Check(radial, twin Side, succeeded bool) []Violation {
 
 	if d.last.Database != "" && radial.Database != d.last.Database {
 		found.add(Data, "the database was deleted")
+	}
+	if d.last.Volume != "" && radial.Volume != d.last.Volume {
+		found.add(Data, "the database is no longer on the volume that it began with")
 	}
 	if d.running() && !refused(radial.Requested) && !radial.Provisioned {
 		found.add(BadDays, "the Recipe is not Ready")

@@ -66,7 +66,12 @@ func (r *run) useFlux(s *side, install Step) {
 		release.AddHealthChecks(r.t)
 	}
 
-	s.deploy = func(_ Step, v values) verdict {
+	s.deploy = func(step Step, v values) verdict {
+		if step.has("renamed") {
+			release.Configure(r.t, fmt.Sprint("releaseName: app-", v.step))
+			r.day.Uninstalled()
+		}
+
 		timeout := r.patience
 		if r.mayFail(s, v) {
 			timeout = fluxTimeout

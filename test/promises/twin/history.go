@@ -17,8 +17,8 @@ var grammar = map[string]string{
 	// the installation and before each upgrade. With late it always runs last, and with early first, after a Recipe that is a hook too.
 	"install": `( helm3| helm4| argocd| flux (rollback|uninstall|retry))( recreate)?( early| late)?( size=[SML])?`,
 	// upgrade releases a new image, which may crash, another size, or a misspelt connection. Without these it repeats the last release.
-	// Helm may be told not to wait, or be killed during its hook or its wait.
-	"upgrade": `( image| crash)?( size=(XS|S|M|L|XL))?( misspelt)?( nowait| killed-in-hook| killed)?`,
+	// Helm may be told not to wait, or be killed during its hook or its wait. renamed gives a release of Flux another name.
+	"upgrade": `( image| crash)?( size=(XS|S|M|L|XL))?( misspelt)?( renamed)?( nowait| killed-in-hook| killed)?`,
 	// rollback returns to the last earlier release that has worked, with Helm. undo returns to the last such image, with kubectl.
 	"rollback": `( nowait)?`,
 	"undo":     ``,

@@ -154,6 +154,10 @@ func (r *run) look(s *side) oracle.Side {
 	r.must(client.IgnoreNotFound(err))
 	seen.Database = string(database.UID)
 
+	claim, err := r.Admin.CoreV1().PersistentVolumeClaims(s.namespace).Get(ctx, "database", metav1.GetOptions{})
+	r.must(client.IgnoreNotFound(err))
+	seen.Volume = claim.Spec.VolumeName
+
 	raw, err := r.Admin.Discovery().RESTClient().Get().AbsPath("/apis/radapp.io/v1/namespaces", s.namespace, "recipes/db").DoRaw(ctx)
 	if err != nil {
 		r.must(client.IgnoreNotFound(err))

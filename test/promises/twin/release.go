@@ -52,6 +52,7 @@ func (r *run) install(step Step) {
 	}
 	r.rotate(step)
 	r.release(step)
+	r.until("the database has a volume", func() bool { return r.look(r.radial).Volume != "" })
 }
 
 func (r *run) newImage(name string) string { return fmt.Sprintf("%s:%d", name, len(r.steps)) }

@@ -99,6 +99,14 @@ func (r *run) outage(step Step) {
 
 // rest waits until the twin has settled and the oracle accepts the side with Radial.
 func (r *run) rest() {
+	if uninstalled := r.steps[0].has("uninstall") && r.look(r.twin).Template.Image == ""; uninstalled {
+		r.until("the release with Radial is gone too", func() bool {
+			left := r.look(r.radial)
+			return len(left.Pods) == 0 && left.Database == "" && left.Requested == ""
+		})
+		r.day.Uninstalled()
+		return
+	}
 	r.day.Wrote(r.look(r.radial))
 
 	var radial oracle.Side

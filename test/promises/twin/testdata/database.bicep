@@ -1,4 +1,4 @@
-// A ConfigMap stands for the database. The size XS fails, and L takes a while to start.
+// A ConfigMap and a claim stand for the database. The size XS fails, and L takes a while to start.
 param context object
 
 extension kubernetes with {
@@ -10,6 +10,11 @@ var size = context.resource.properties.size
 
 resource database 'core/ConfigMap@v1' = {
   metadata: { name: 'database', labels: { size: size == 'XS' ? 'too small' : size } }
+}
+
+resource volume 'core/PersistentVolumeClaim@v1' = {
+  metadata: { name: 'database' }
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
 }
 
 resource server 'apps/Deployment@v1' = if (size == 'L') {
