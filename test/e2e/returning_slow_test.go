@@ -39,7 +39,7 @@ func TestDataReturnsWithItsRecipe(t *testing.T) {
 		},
 		"several": site.testSeveralEntries, "obstacle": site.testReturnStalls, "anew": site.testNamespaceMadeAnew,
 		"unrecorded": site.testRecordLost, "major": site.testReturnToAnotherVersion, "approved": site.testReturnUnderApproval,
-		"skipped": site.testRestoredClaim, "copied": site.testRestoredVolume,
+		"skipped": site.testRestoredClaim, "copied": site.testRestoredVolume, "waiting": site.testUndeletionEndsTheWait,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -256,6 +256,25 @@ func (s site) testRestoredClaim() {
 	entry := s.entries(1)[0].Name
 	s.restore(claim)
 	s.wantText(s.declare(caches, byPerson, "UndeletionRefused"), "radial recovery undelete "+entry)
+	s.undelete()
+	s.awaitReason("Ready", "Ready")
+	s.wantData(1, data)
+}
+
+// testUndeletionEndsTheWait restores the claim of a resource that still exists, whose next run then waits for it.
+func (s site) testUndeletionEndsTheWait() {
+	s.declare(caches, byPerson, "Ready")
+	data := s.write(1, "first")
+	_, claim := s.backUp()
+	s.kubectl("delete", "statefulsets", "--all")
+	s.entries(1)
+	s.restore(claim)
+
+	s.kubectl("patch", "recipe", "db", "--type=merge", "-p", `{"spec": {"parameters": {"size": "M"}}}`)
+	wait.For(s.T, "the advice", func() error {
+		why := s.i.run(s.T, "why", "recipe/db", "-n", s.name)
+		return wait.Unless(strings.Contains(why.out, "radial recovery undelete"), "got %s%s", why.out, why.err)
+	})
 	s.undelete()
 	s.awaitReason("Ready", "Ready")
 	s.wantData(1, data)

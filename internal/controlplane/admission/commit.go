@@ -56,6 +56,8 @@ type Undeletion struct {
 	Record core.ID
 	// Changes says what happens to claims. A plan lists them beside the changes of the run.
 	Changes []change.Change
+	// Awaited reports that a restored claim names one of the volumes, so a run in progress would wait for it in vain.
+	Awaited bool
 }
 
 // Parts returns what the undeletion adds to the identity of a request in its plan.

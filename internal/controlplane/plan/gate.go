@@ -136,7 +136,7 @@ func previewForgetting(r core.Resource) (v Preview) {
 
 // checkAcceptable returns the conflict with which the store would refuse a request, so that nobody approves it in vain.
 func (s *Service) checkAcceptable(ctx context.Context, c admission.Pending) error {
-	if c.Live != nil && !c.Live.Kind.Yields() {
+	if c.Live != nil && !c.Live.Kind.Yields() && !c.Undeletion.Awaited {
 		return core.Errorf(core.CodeConflict, "The target resource is in progress state: %s.", c.Stored.State).WithTarget(c.Stored.ID.String())
 	}
 	if c.Delete == nil || !c.Delete.RequireUnused {

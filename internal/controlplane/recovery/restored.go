@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
@@ -32,7 +31,7 @@ func (r *run) dataOfRestoredClaims(ctx context.Context) (*record, []placedVolume
 		if placeOf(from.Owner) != placeOf(r.resource.Owner) {
 			continue
 		}
-		awaited, err := r.awaitedVolumes(ctx, from)
+		awaited, err := r.clusters.awaitedVolumes(ctx, from)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -55,16 +54,16 @@ func (r *run) checkSameTenant(ctx context.Context, from *record) error {
 
 // awaitedVolumes returns the kept volumes of a record that their claims name. A cluster that does not answer has none, because
 // the run may no longer need it.
-func (r *run) awaitedVolumes(ctx context.Context, from *record) (awaited []placedVolume, _ error) {
-	volumes, err := r.clusters.volumesOf(ctx, from.name, from.clusterNames())
-	if apierrors.IsForbidden(err) || errors.Is(err, scope.ErrUnknownCluster) || core.IsCode(err, core.CodeTarget) {
+func (cs *clusters) awaitedVolumes(ctx context.Context, from *record) (awaited []placedVolume, _ error) {
+	volumes, err := cs.volumesOf(ctx, from.name, from.clusterNames())
+	if errors.Is(err, scope.ErrUnknownCluster) || core.IsCode(err, core.CodeTarget) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
 
 	for _, v := range recoverable(volumes) {
-		u, err := r.clusters.open[v.cluster].find(ctx, claimResource, v.claimRef())
+		u, err := cs.open[v.cluster].find(ctx, claimResource, v.claimRef())
 		if err != nil {
 			return nil, err
 		}

@@ -331,7 +331,11 @@ func (s *Service) previewUndeletion(ctx context.Context, from *record) (stored c
 		return stored, u, err
 	}
 	e, err := p.prepareExchange(ctx, from, returning, "")
-	return stored, admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes()}, err
+	if err != nil {
+		return stored, u, err
+	}
+	awaited, err := p.clusters.awaitedVolumes(ctx, from)
+	return stored, admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes(), Awaited: len(awaited) > 0}, err
 }
 
 // allow returns nil if the caller may write a resource with these properties.

@@ -204,9 +204,7 @@ func (w *write) skipRunForPolicies(ctx context.Context) error {
 }
 
 func (w *write) askGate(ctx context.Context) (err error) {
-	if undeletes := !w.Undeletion.Record.IsZero(); undeletes && w.Live != nil { // The run may be waiting for these very volumes.
-		w.Supersedes = len(w.Live.Causes) == 0 && w.p.onlyAppliesObjects(ctx, w.ID, w.Live)
-	}
+	w.Supersedes = w.Undeletion.Awaited && w.p.onlyAppliesObjects(ctx, w.ID, w.Live)
 	w.Clearance, err = w.p.Gate(ctx, w.Pending())
 	return err
 }
