@@ -115,7 +115,8 @@ server:
   # Member clusters, each {name, kubeconfigSecret, controller}. The Secret contains a kubeconfig (key kubeconfig). The
   # optional controller is the principal of that cluster's controller. See docs/guides/member-clusters.md.
   memberClusters: []
-  # OIDC issuers whose tokens the server accepts, in the format of --oidc-file (docs/operate/access.md).
+  # OIDC issuers whose tokens the server accepts, in the format of --oidc-file (docs/operate/access.md). An issuer's
+  # dashboard.existingSecret names a Secret with the secret of that client (key clientSecret).
   oidcIssuers: []
   # Private destinations that users' recipes, kubeconfigs, linked templates and Bicep modules may refer to, such as an
   # in-cluster registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/operate/private-addresses.md).

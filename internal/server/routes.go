@@ -47,6 +47,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 
 	return []func(auth.AddRoute){
 		resources.ChangeRoutes,
+		dashboard.SignIn{Issuers: o.Auth.DashboardIssuers()}.Routes,
 		dashboard.Routes,
 		topology.API{Hub: s.topology, Types: o.Types, Metrics: o.Metrics}.Routes,
 		resources.ScopeRoutes,

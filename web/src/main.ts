@@ -2,5 +2,6 @@ import { mount } from 'svelte';
 import './theme.css';
 import './page.css';
 import App from './shell/App.svelte';
+import { openSession } from './shell/session.svelte.ts';
 
-mount(App, { target: document.body });
+void openSession().then(() => mount(App, { target: document.body }));

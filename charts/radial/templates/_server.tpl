@@ -204,6 +204,11 @@ spec:
             - {name: extension-{{ $i }}-token, mountPath: /etc/radial/extensions/{{ $i }}-token, readOnly: true}
             {{- end }}
             {{- end }}
+            {{- range $i, $issuer := $root.Values.server.oidcIssuers }}
+            {{- if dig "dashboard" "existingSecret" "" $issuer }}
+            - {name: oidc-{{ $i }}, mountPath: /etc/radial/oidc/{{ $i }}, readOnly: true}
+            {{- end }}
+            {{- end }}
             {{- range $root.Values.server.memberClusters }}
             - {name: cluster-{{ .name }}, mountPath: /etc/radial/clusters/{{ .name }}, readOnly: true}
             {{- end }}
@@ -214,6 +219,13 @@ spec:
         {{- if $root.Values.privateCA }}{{ include "radial.privateCAVolume" . | nindent 8 }}{{ end }}
         - name: config
           configMap: {name: radial-server}
+        {{- range $i, $issuer := $root.Values.server.oidcIssuers }}
+        {{- with dig "dashboard" "existingSecret" "" $issuer }}
+        # Without this Secret, only the dashboard's sign-in fails.
+        - name: oidc-{{ $i }}
+          secret: {secretName: {{ quote . }}, defaultMode: 0440, optional: true}
+        {{- end }}
+        {{- end }}
         {{- range $root.Values.server.memberClusters }}
         - name: cluster-{{ .name }}
           secret: {secretName: {{ .kubeconfigSecret }}, defaultMode: 0440}

@@ -12,7 +12,14 @@ data:
   config.yaml: |
     {{- include "radial.config" . | nindent 4 }}
   {{- with .Values.server.oidcIssuers }}
-  issuers.yaml: {{ toYaml . | quote }}
+  {{- $issuers := deepCopy . }}
+  {{- range $i, $issuer := $issuers }}
+  {{- if dig "dashboard" "existingSecret" "" $issuer }}
+  {{- $_ := set $issuer.dashboard "clientSecretFile" (printf "/etc/radial/oidc/%d/clientSecret" $i) }}
+  {{- $_ := unset $issuer.dashboard "existingSecret" }}
+  {{- end }}
+  {{- end }}
+  issuers.yaml: {{ toYaml $issuers | quote }}
   {{- end }}
 ---
 {{ include $deployment (dict "root" . "name" "radial-server" "replicas" .Values.server.replicas

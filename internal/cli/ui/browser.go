@@ -8,6 +8,11 @@ import (
 	"runtime"
 )
 
+// HasDisplay reports whether the default browser can be shown.
+func HasDisplay() bool {
+	return runtime.GOOS == "darwin" || os.Getenv("DISPLAY")+os.Getenv("WAYLAND_DISPLAY") != ""
+}
+
 // OpenBrowser shows an address in the program that BROWSER names, or in the default browser. It does not wait, because
 // the program may run until the user closes it.
 func OpenBrowser(url string) error {
@@ -16,7 +21,7 @@ func OpenBrowser(url string) error {
 	case program != "":
 	case runtime.GOOS == "darwin":
 		program = "open"
-	case os.Getenv("DISPLAY")+os.Getenv("WAYLAND_DISPLAY") == "":
+	case !HasDisplay():
 		return errors.New("cannot open a browser without a display")
 	default:
 		program = "xdg-open"

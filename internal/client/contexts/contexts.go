@@ -58,8 +58,7 @@ type Account struct {
 	Audience   string `json:"audience,omitempty"`
 }
 
-// OIDC authenticates with an issuer's device authorization flow. The user signs in with a browser on any
-// machine.
+// OIDC authenticates with the ID tokens of an issuer, at which the user has signed in with [File.SignIn].
 type OIDC struct {
 	Issuer   string   `json:"issuer"`
 	ClientID string   `json:"clientId"`
@@ -174,7 +173,7 @@ func (f *File) Remove(name string) error {
 	if f.CurrentContext == name {
 		f.CurrentContext = ""
 	}
-	if err := os.Remove(f.signInPath(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := removeTokens(f.signInPath(name)); err != nil {
 		return err
 	}
 	return f.Save()

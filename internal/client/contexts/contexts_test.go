@@ -16,6 +16,9 @@ import (
 	"time"
 
 	jose "github.com/go-jose/go-jose/v4"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/platform/oidcclient"
 )
 
 func TestFileStoresAndValidatesContexts(t *testing.T) {
@@ -194,13 +197,18 @@ func TestSignInRenewsTokenUntilRejected(t *testing.T) {
 	}
 	c := Context{Name: "c", Server: server.URL, CAFile: ca, OIDC: &OIDC{Issuer: i.URL, ClientID: "cli", CAFile: ca}}
 	i.lifetime = 10 * time.Second // This is short enough to need renewal on first use.
-	err = f.SignIn(t.Context(), c, func(url, code string) {
-		if url != i.URL+"/open" || code != "WORD-1" {
+	err = f.SignIn(t.Context(), c, "", func(client *oidcclient.Client) (arm.SignInTokens, error) {
+		device, err := client.StartDevice(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if url, code := device.VerificationURI, device.UserCode; url != i.URL+"/open" || code != "WORD-1" {
 			t.Errorf("got URL %s and code %s, want the issuer's /open URL and WORD-1", url, code)
 		}
 		i.mu.Lock()
 		i.approved = true
 		i.mu.Unlock()
+		return client.AwaitDevice(t.Context(), device)
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -1,24 +1,23 @@
 package contexts
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
+	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-	"golang.org/x/oauth2"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/platform/oidcclient"
+	"github.com/radial-project/radial/internal/platform/process"
 )
 
 // signIn is a session with an OIDC issuer. Its tokens are stored in a separate file that only its owner can
@@ -27,13 +26,15 @@ type signIn struct {
 	options OIDC
 	name    string
 	path    string
-	mu      sync.Mutex
 }
 
 type storedTokens struct {
-	IDToken      string `json:"idToken"`
-	RefreshToken string `json:"refreshToken,omitempty"`
+	arm.SignInTokens
+	ClientSecret string `json:"clientSecret,omitempty"`
 }
+
+// lockSuffix names the lock of a file of tokens. The file itself cannot be locked, because a write replaces it.
+const lockSuffix = ".lock"
 
 func (f *File) signInPath(name string) string {
 	return filepath.Join(filepath.Dir(f.path), "sign-ins", name+".json")
@@ -43,133 +44,126 @@ func (f *File) signIn(c Context) *signIn {
 	return &signIn{options: *c.OIDC, name: c.Name, path: f.signInPath(c.Name)}
 }
 
-// SignIn runs the device authorization flow. It calls show with the URL to open and the code to enter, and
-// waits until the user has signed in.
-func (f *File) SignIn(ctx context.Context, c Context, show func(url, code string)) error {
+// SignIn saves the tokens that flow obtains from the issuer of a context. The client's secret, which may be empty, is saved with them.
+func (f *File) SignIn(ctx context.Context, c Context, secret string, flow func(*oidcclient.Client) (arm.SignInTokens, error)) error {
 	s := f.signIn(c)
-	ctx, config, err := s.config(ctx)
+	client, err := s.client(ctx, secret)
 	if err != nil {
 		return err
 	}
-	if config.Endpoint.DeviceAuthURL == "" {
-		return fmt.Errorf("the OIDC issuer %s does not support device authorization; obtain a token with another tool and use --token-file",
-			s.options.Issuer)
-	}
-	device, err := config.DeviceAuth(ctx)
+	tokens, err := flow(client)
 	if err != nil {
-		return fmt.Errorf("cannot start signing in with the OIDC issuer %s: %w (the scopes were %s; change them with --oidc-scopes)",
-			s.options.Issuer, redactOAuthError(err), strings.Join(config.Scopes, ","))
+		return err
 	}
-	show(cmp.Or(device.VerificationURIComplete, device.VerificationURI), device.UserCode)
-	token, err := config.DeviceAccessToken(ctx, device)
+
+	lock, err := lockTokens(s.path)
 	if err != nil {
-		return fmt.Errorf("signing in with %s failed: %w", s.options.Issuer, redactOAuthError(err))
+		return err
 	}
-	return s.save(token, "")
+	defer lock.Close()
+	return s.save(storedTokens{tokens, secret})
 }
 
-// redactOAuthError keeps the code and description of an OAuth error and drops the response body, which may
-// contain secrets.
-func redactOAuthError(err error) error {
-	var r *oauth2.RetrieveError
-	if errors.As(err, &r) && r.ErrorCode != "" {
-		return errors.New(strings.TrimSpace(r.ErrorCode + " " + r.ErrorDescription))
+// lockTokens waits until no other goroutine or process is changing a file of tokens. Closing the result releases the lock, and so
+// does the end of the process.
+func lockTokens(path string) (io.Closer, error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return nil, err
 	}
-	if errors.As(err, &r) {
-		return fmt.Errorf("the issuer returned %s", r.Response.Status)
+	lock, err := process.WaitLock(path+lockSuffix, time.Minute)
+	if err != nil {
+		return nil, fmt.Errorf("cannot lock the saved tokens: %w", err)
 	}
-	return err
+	return lock, nil
 }
 
-func (s *signIn) config(ctx context.Context) (context.Context, *oauth2.Config, error) {
+// removeTokens deletes a file of tokens, after any renewal that would write it again.
+func removeTokens(path string) error {
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	lock, err := lockTokens(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.Remove(path), os.Remove(path+lockSuffix), lock.Close())
+}
+
+func (s *signIn) client(ctx context.Context, secret string) (*oidcclient.Client, error) {
 	var ca []byte
 	if s.options.CAFile != "" {
 		var err error
 		if ca, err = os.ReadFile(s.options.CAFile); err != nil {
-			return ctx, nil, fmt.Errorf("cannot read the CA bundle of the OIDC issuer: %w", err)
+			return nil, fmt.Errorf("cannot read the CA bundle of the OIDC issuer: %w", err)
 		}
 	}
 	client, err := httpclient.ForIssuer(ca)
 	if err != nil {
-		return ctx, nil, err
+		return nil, err
 	}
-	ctx = context.WithValue(oidc.ClientContext(ctx, client), oauth2.HTTPClient, client)
-	provider, err := oidc.NewProvider(ctx, s.options.Issuer)
+	provider, err := oidc.NewProvider(oidc.ClientContext(ctx, client), s.options.Issuer)
 	if err != nil {
-		return ctx, nil, fmt.Errorf("discovery of the OIDC issuer %s failed: %w", s.options.Issuer, err)
+		return nil, fmt.Errorf("discovery of the OIDC issuer %s failed: %w", s.options.Issuer, err)
 	}
-	scopes := s.options.Scopes
-	if len(scopes) == 0 {
-		scopes = defaultScopes(provider)
-	}
-	return ctx, &oauth2.Config{ClientID: s.options.ClientID, Endpoint: provider.Endpoint(), Scopes: scopes}, nil
+	return oidcclient.New(provider, client, oidcclient.Registration{ID: s.options.ClientID, Secret: secret, Scopes: s.options.Scopes}), nil
 }
 
-// defaultScopes returns the useful scopes that an issuer advertises, or the standard
-// ones if it advertises none. Issuers may refuse a sign-in for one unknown scope.
-func defaultScopes(provider *oidc.Provider) []string {
-	var discovery struct {
-		Scopes []string `json:"scopes_supported"`
-	}
-	if provider.Claims(&discovery) != nil || len(discovery.Scopes) == 0 {
-		return []string{oidc.ScopeOpenID, "profile", "email", oidc.ScopeOfflineAccess}
-	}
-	scopes := []string{oidc.ScopeOpenID}
-	for _, scope := range []string{"profile", "email", "groups", oidc.ScopeOfflineAccess} {
-		if slices.Contains(discovery.Scopes, scope) {
-			scopes = append(scopes, scope)
-		}
-	}
-	return scopes
-}
-
-func (s *signIn) save(token *oauth2.Token, refresh string) error {
-	id, _ := token.Extra("id_token").(string)
-	if id == "" {
-		return fmt.Errorf("the OIDC issuer %s returned no ID token; request the openid scope", s.options.Issuer)
-	}
-	raw, err := json.Marshal(storedTokens{id, cmp.Or(token.RefreshToken, refresh)})
+func (s *signIn) save(stored storedTokens) error {
+	raw, err := json.Marshal(stored)
 	if err != nil {
 		return err
 	}
 	return writePrivateFile(s.path, raw)
 }
 
-// token returns the stored ID token, renewing it first if it is about to expire.
+// token returns the stored ID token, renewing it first if it is about to expire. All commands share one renewal, because an issuer that
+// sees a refresh token twice may take it for stolen, and end the session.
 func (s *signIn) token(ctx context.Context) (string, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	errExpired := fmt.Errorf("the session of context %s has expired; use radial login again", s.name)
+	seen, err := s.load()
+	if err != nil {
+		return "", s.errExpired()
+	}
+	if time.Until(expiry(seen.IDToken)) > 30*time.Second {
+		return seen.IDToken, nil
+	}
+
+	lock, err := lockTokens(s.path)
+	if err != nil {
+		return "", err
+	}
+	defer lock.Close()
+
 	stored, err := s.load()
-	if err != nil {
-		return "", errExpired
-	}
-	if time.Until(expiry(stored.IDToken)) > 30*time.Second {
-		return stored.IDToken, nil
-	}
-	if stored.RefreshToken == "" {
-		return "", errExpired
-	}
-	ctx, config, err := s.config(ctx)
-	if err != nil {
-		return "", err
-	}
-	token, err := config.TokenSource(ctx, &oauth2.Token{RefreshToken: stored.RefreshToken}).Token()
-	var refused *oauth2.RetrieveError
 	switch {
-	case errors.As(err, &refused) && refused.Response.StatusCode < http.StatusInternalServerError:
-		return "", errExpired
-	case err != nil:
-		return "", fmt.Errorf("cannot renew the token of context %s: %w", s.name, redactOAuthError(err))
+	case err == nil && stored != seen:
+		return stored.IDToken, nil
+	case err != nil, stored.RefreshToken == "":
+		return "", s.errExpired()
 	}
-	if id, _ := token.Extra("id_token").(string); id == "" {
-		return "", fmt.Errorf("the OIDC issuer %s does not renew ID tokens, so %w", s.options.Issuer, errExpired)
-	}
-	if err := s.save(token, stored.RefreshToken); err != nil {
+	return s.renew(ctx, stored)
+}
+
+func (s *signIn) renew(ctx context.Context, stored storedTokens) (string, error) {
+	client, err := s.client(ctx, stored.ClientSecret)
+	if err != nil {
 		return "", err
 	}
-	stored, err = s.load()
-	return stored.IDToken, err
+
+	// An interrupted command must still save the new refresh token, because the old one is used up.
+	stored.SignInTokens, err = client.Exchange(context.WithoutCancel(ctx), arm.SignInGrant{RefreshToken: stored.RefreshToken})
+	switch {
+	case oidcclient.CodeOf(err) != "":
+		return "", s.errExpired()
+	case errors.Is(err, oidcclient.ErrNoIDToken):
+		return "", fmt.Errorf("the OIDC issuer %s does not renew ID tokens, so %w", s.options.Issuer, s.errExpired())
+	case err != nil:
+		return "", fmt.Errorf("cannot renew the token of context %s: %w", s.name, err)
+	}
+	return stored.IDToken, s.save(stored)
+}
+
+func (s *signIn) errExpired() error {
+	return fmt.Errorf("the session of context %s has expired; use radial login again", s.name)
 }
 
 func (s *signIn) load() (stored storedTokens, err error) {

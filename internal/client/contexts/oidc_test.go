@@ -31,11 +31,11 @@ func TestSignInAsksOnlyForSupportedScopes(t *testing.T) {
 		"openid profile email offline_access": "openid profile email offline_access",
 		"groups phone email":                  "openid email groups",
 	} {
-		_, config, err := signInAt(t, supported).config(t.Context())
+		client, err := signInAt(t, supported).client(t.Context(), "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(config.Scopes, " "); got != want {
+		if got := strings.Join(client.Scopes(), " "); got != want {
 			t.Errorf("supported scopes %q: requested %q, want %q", supported, got, want)
 		}
 	}

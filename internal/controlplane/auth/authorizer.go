@@ -67,6 +67,8 @@ func (h *Authorizer) decide(ctx context.Context, identity Identity, w *requireme
 		return d, grantsErr
 	case reviewErr != nil:
 		return d, reviewErr
+	case identity.groupsOmitted:
+		d.Reason += "; " + omittedGroups
 	}
 	return d, nil
 }

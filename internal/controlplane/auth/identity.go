@@ -39,6 +39,8 @@ type Identity struct {
 	// external is true if the caller is not a user of the cluster, even if the cluster has a user of the same
 	// name.
 	external bool
+	// groupsOmitted is true if the token says that the user has groups, but does not list them.
+	groupsOmitted bool
 	// member is the token of a registered cluster.
 	member memberToken
 }

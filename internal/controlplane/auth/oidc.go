@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -24,8 +25,11 @@ import (
 type IssuerOptions struct {
 	// URL is the issuer's URL, as it appears in the iss claim.
 	URL string `json:"issuer"`
-	// Audience is the audience that tokens must have, usually the client id.
-	Audience string `json:"audience"`
+	// A token must be for Audience, one of Audiences, or the client of Dashboard. An audience is usually a client id.
+	Audience  string   `json:"audience,omitempty"`
+	Audiences []string `json:"audiences,omitempty"`
+	// Dashboard, if set, gives the dashboard a button to sign in with this issuer.
+	Dashboard *DashboardClient `json:"dashboard,omitempty"`
 	// UsernameClaim defaults to "sub". If it is "email", the claim email_verified must be true.
 	UsernameClaim string `json:"usernameClaim,omitempty"`
 	// GroupsClaim defaults to "groups". The claim is a string or a list of strings.
@@ -48,11 +52,14 @@ type IssuerOptions struct {
 // Issuer verifies the tokens of one OIDC issuer. It fetches the discovery document and the keys when the first
 // token arrives, so that the server can start while the issuer is down.
 type Issuer struct {
-	opts   IssuerOptions
-	client *http.Client
+	opts      IssuerOptions
+	client    *http.Client
+	audiences []string
+	// warnOfGroups logs only the first token whose groups are left out.
+	warnOfGroups sync.Once
 
 	mu       sync.Mutex
-	verifier *oidc.IDTokenVerifier
+	provider *oidc.Provider
 	// lastErr is returned until retryAt, so that not every request contacts an unavailable issuer.
 	lastErr error
 	retryAt time.Time
@@ -67,7 +74,14 @@ func NewIssuer(o IssuerOptions) (*Issuer, error) {
 	if err != nil || u.Scheme != "https" || u.Host == "" {
 		return nil, fmt.Errorf("invalid OIDC issuer %q: it must be an https URL", o.URL)
 	}
-	if o.Audience == "" {
+	audiences := slices.DeleteFunc(append([]string{o.Audience}, o.Audiences...), func(a string) bool { return a == "" })
+	if d := o.Dashboard; d != nil && !slices.Contains(audiences, d.ClientID) {
+		if d.ClientID == "" {
+			return nil, fmt.Errorf("the OIDC issuer %s has dashboard settings without a clientId", o.URL)
+		}
+		audiences = append(audiences, d.ClientID)
+	}
+	if len(audiences) == 0 {
 		return nil, fmt.Errorf("the OIDC issuer %s has no audience: specify the audience of its tokens for Radial", o.URL)
 	}
 	o.Prefix = cmp.Or(o.Prefix, "oidc:")
@@ -84,14 +98,14 @@ func NewIssuer(o IssuerOptions) (*Issuer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("OIDC issuer %s: %w", o.URL, err)
 	}
-	return &Issuer{opts: o, client: client}, nil
+	return &Issuer{opts: o, client: client, audiences: audiences}, nil
 }
 
-func (i *Issuer) loadVerifier() (*oidc.IDTokenVerifier, error) {
+func (i *Issuer) discover() (*oidc.Provider, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.verifier != nil {
-		return i.verifier, nil
+	if i.provider != nil {
+		return i.provider, nil
 	}
 	if i.lastErr != nil && i.opts.Now().Before(i.retryAt) {
 		return nil, i.lastErr
@@ -103,10 +117,8 @@ func (i *Issuer) loadVerifier() (*oidc.IDTokenVerifier, error) {
 		i.lastErr, i.retryAt = err, i.opts.Now().Add(issuerRetryDelay)
 		return nil, err
 	}
-	i.verifier, i.lastErr = provider.Verifier(&oidc.Config{
-		ClientID: i.opts.Audience, SupportedSigningAlgs: i.opts.Algorithms, Now: i.opts.Now,
-	}), nil
-	return i.verifier, nil
+	i.provider, i.lastErr = provider, nil
+	return provider, nil
 }
 
 // issuerStatus finds the HTTP status in the errors of go-oidc, which have no type.
@@ -143,7 +155,7 @@ func (i *Issuer) anonymousAccessError(err error) error {
 }
 
 func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
-	v, err := i.loadVerifier()
+	provider, err := i.discover()
 	if refusal := i.anonymousAccessError(err); refusal != nil {
 		return Identity{}, refusal
 	}
@@ -151,7 +163,9 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 		return Identity{}, core.Errorf(core.CodeUnavailable,
 			"cannot reach the OIDC issuer %s, so its tokens cannot be verified: try again", i.opts.URL)
 	}
-	token, err := v.Verify(ctx, raw)
+	// The library compares only one audience, so they are checked below.
+	config := &oidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: i.opts.Algorithms, Now: i.opts.Now}
+	token, err := provider.Verifier(config).Verify(ctx, raw)
 	var expired *oidc.TokenExpiredError
 	switch {
 	case errors.As(err, &expired):
@@ -163,15 +177,19 @@ func (i *Issuer) verify(ctx context.Context, raw string) (Identity, error) {
 		}
 		return Identity{}, core.Errorf(core.CodeUnavailable,
 			"cannot fetch the keys of the OIDC issuer %s, so its tokens cannot be verified: try again", i.opts.URL)
-	case err != nil && strings.Contains(err.Error(), "audience"):
-		return Identity{}, unauthorized("the bearer token from %s does not have the audience %q, which this server requires",
-			i.opts.URL, i.opts.Audience)
 	case err != nil:
 		// The error may quote the token, so it is neither returned nor logged.
 		return Identity{}, unauthorized("the bearer token is not a valid token from %s: get a new one (radial login)", i.opts.URL)
+	case !slices.ContainsFunc(token.Audience, func(a string) bool { return slices.Contains(i.audiences, a) }):
+		return Identity{}, unauthorized(`the bearer token from %s does not have the audience "%s", which this server requires`,
+			i.opts.URL, strings.Join(i.audiences, `" or "`))
 	}
 	return i.identity(token)
 }
+
+// omittedGroups explains why a user lacks the roles of their groups.
+const omittedGroups = "no role of a group applies, because the issuer has left the groups out of the token (_claim_names), " +
+	"as Entra ID does above 200 groups: have it send only the groups that are assigned to the application"
 
 // identity returns the user and the groups that a verified token names.
 func (i *Issuer) identity(token *oidc.IDToken) (Identity, error) {
@@ -196,6 +214,12 @@ func (i *Issuer) identity(token *oidc.IDToken) (Identity, error) {
 	}
 	identity := Identity{Name: i.opts.Prefix + name, UID: token.Subject, Method: MethodOIDC, external: !i.opts.SharedWithCluster}
 	switch groups := c[i.opts.GroupsClaim].(type) {
+	case nil:
+		// Entra ID refers to its own API in place of a long list. The user's own roles still apply.
+		if elsewhere, _ := c["_claim_names"].(map[string]any); elsewhere[i.opts.GroupsClaim] != nil || c["hasgroups"] == true {
+			identity.groupsOmitted = true
+			i.warnOfGroups.Do(func() { i.opts.Log.Warn(omittedGroups, "issuer", i.opts.URL, "user", identity.Name) })
+		}
 	case string:
 		identity.Groups = []string{i.opts.Prefix + groups}
 	case []any:

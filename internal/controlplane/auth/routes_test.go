@@ -47,6 +47,8 @@ func routeCases(operation string) []routeCase {
 		}
 	}
 	add("GET", anybody, "/healthz", "/livez", "/readyz", "/version", "/dashboard/index.html", "/dashboard")
+	add("GET", anybody, "/dashboard/signin", "/dashboard/signin/start")
+	add("POST", anybody, "/dashboard/signin/token")
 	add("GET", authenticated, "/", "/apis", "/apis/api.ucp.dev", "/openapi/v2", system+"/permissions")
 	add("GET", onlyRoot, "/debug/pprof", "/metrics", shop+"/what/ever", plane+"/accounts/a")
 	add("GET", withAnyRole, "/openapi/v3", "/openapi/v3/apis/api.ucp.dev/v1alpha3", "/watch/changes?since=never", "/planes", "/planes/radius",

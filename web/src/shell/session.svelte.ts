@@ -1,8 +1,8 @@
 import { Client } from '../api/client.ts';
 import { Topology } from '../api/topology.svelte.ts';
 import { address } from './address.svelte.ts';
+import { finishSignIn, renew, RENEWAL, TOKEN } from './oidc.ts';
 
-const TOKEN = 'radial.token';
 const KEY = 'radial.key';
 
 // `radial dashboard` passes the key of its local proxy in the fragment, which browsers do not send. The key is useless
@@ -17,23 +17,40 @@ if (key) {
 export const session = $state({
   /** The server's reason for rejecting the credentials, or empty. */
   rejection: '',
-  hasToken: sessionStorage.getItem(TOKEN) !== null,
+  /** Why single sign-on has failed, or empty. */
+  signInFailure: '',
+  hasToken: false,
+  /** Whether `radial dashboard` serves the page. No issuer would redirect to its address. */
+  proxied: localStorage.getItem(KEY) !== null,
   /** Whether anything but the first page has been opened, which needs the whole topology. */
   needsTopology: false,
 });
+
+/** Settles the credentials. It must finish before the first request. */
+export async function openSession() {
+  await finishSignIn().catch((error: Error) => (session.signInFailure = error.message));
+  session.hasToken = sessionStorage.getItem(TOKEN) !== null;
+}
 
 /** Uses a bearer token in this tab, or none. It reloads the page, so that no data of the previous user remains. */
 export function setToken(token: string | undefined) {
   if (token) sessionStorage.setItem(TOKEN, token);
   else sessionStorage.removeItem(TOKEN);
+  sessionStorage.removeItem(RENEWAL);
   location.reload();
 }
 
-export const api = new Client(new URL('..', location.href).href, async (url, init) => {
+function send(url: string, init: RequestInit): Promise<Response> {
   const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(KEY);
   const headers = new Headers(init.headers);
   if (token) headers.set('Authorization', `Bearer ${token}`);
-  const response = await fetch(url, { ...init, headers });
+  return fetch(url, { ...init, headers });
+}
+
+export const api = new Client(new URL('..', location.href).href, async (url, init) => {
+  const token = sessionStorage.getItem(TOKEN);
+  let response = await send(url, init);
+  if (response.status === 401 && !session.rejection && (await renew(token))) response = await send(url, init);
   if (response.status === 401) {
     const body = await response
       .clone()

@@ -46,6 +46,7 @@ type options struct {
 	kubeconfigUser           bool
 	issuer, clientID, oidcCA string
 	scopes                   []string
+	oidc                     signInOptions
 }
 
 // NewCommand returns radial login.
@@ -59,10 +60,11 @@ verifies the credentials with the server and makes the context the current one.
 
   --account          use short-lived ServiceAccount tokens, requested with your kubeconfig
   --kubeconfig-user  use your kubeconfig's client certificate, or the token from its plugin
-  --oidc-issuer      sign in with a browser
+  --oidc-issuer      sign in with your browser, or without one by a code (see --oidc-flow)
   --token-file       use a token that another program refreshes
 
-The contexts file contains no secrets. OIDC tokens are stored next to it, readable only by you.`,
+The contexts file contains no secrets. OIDC tokens and the client's secret are stored next to it,
+readable only by you.`,
 		Example: `  radial login https://radial.example.com --oidc-issuer https://sso.example.com --oidc-client-id radial-cli
   radial login https://localhost:8443 --ca-file ca.crt --account radial-system/ann`,
 		Args:    cobra.ExactArgs(1),
@@ -72,7 +74,7 @@ The contexts file contains no secrets. OIDC tokens are stored next to it, readab
 			if err != nil {
 				return err
 			}
-			return withCertificateHint(logIn(cmd, c, f))
+			return withCertificateHint(o.logIn(cmd, c, f))
 		},
 	}
 	flags := cmd.Flags()
@@ -88,6 +90,7 @@ The contexts file contains no secrets. OIDC tokens are stored next to it, readab
 	flags.StringVar(&o.oidcCA, "oidc-ca-file", "", "CA certificates for verifying the OIDC issuer")
 	flags.StringSliceVar(&o.scopes, "oidc-scopes", nil,
 		"scopes to request (default: openid, profile, email, groups and offline_access, if the issuer supports them)")
+	o.oidc.add(cmd)
 	return cmd
 }
 
@@ -122,7 +125,7 @@ func (o options) context(server string) (contexts.Context, error) {
 }
 
 // logIn signs in, and saves the context as the current one if the server accepts it.
-func logIn(cmd *cobra.Command, c contexts.Context, f *cmdutil.Factory) error {
+func (o options) logIn(cmd *cobra.Command, c contexts.Context, f *cmdutil.Factory) error {
 	file, err := openContexts(f)
 	if err != nil {
 		return err
@@ -131,10 +134,7 @@ func logIn(cmd *cobra.Command, c contexts.Context, f *cmdutil.Factory) error {
 		return err
 	}
 	if c.OIDC != nil {
-		err := file.SignIn(cmd.Context(), c, func(url, code string) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "Open %s\nand enter the code %s\n", url, code)
-		})
-		if err != nil {
+		if err := o.oidc.signIn(cmd.Context(), f, file, c); err != nil {
 			return err
 		}
 	}

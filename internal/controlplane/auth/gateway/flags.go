@@ -76,7 +76,7 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 		"the cluster uses the same issuer, prefix and claims, so it may authenticate the issuer's users and grant them root")
 	flags.StringVar(&f.issuerCA, "oidc-ca-file", "", "`file` with CAs for the issuer's TLS certificate, in addition to the system's")
 	flags.StringVar(&f.IssuerFile, "oidc-file", "",
-		"`file` with a list of issuers, in YAML: issuer, audience, usernameClaim, groupsClaim, prefix, sharedWithCluster, ca")
+		"`file` with a list of issuers, in YAML: issuer, audiences, dashboard, usernameClaim, groupsClaim, prefix, sharedWithCluster, ca")
 	flags.StringVar(&f.ClientCA, "client-ca-file", "",
 		"`file` with CAs for client certificates; the common name is the user, the organizations are the groups")
 	flags.StringVar(&f.ProxyCA, "front-proxy-ca-file", "", "`file` with CAs of a front proxy whose X-Remote-* headers are trusted")
@@ -246,7 +246,7 @@ func (f *Flags) issuers() (out []auth.IssuerOptions, err error) {
 			out[i].Prefix = "oidc:"
 		}
 		if seen[o.URL] {
-			return nil, fmt.Errorf("the OIDC issuer %s is given twice", o.URL)
+			return nil, fmt.Errorf("the OIDC issuer %s is given twice: give it once, and list its clients in audiences", o.URL)
 		}
 		seen[o.URL] = true
 		for _, first := range out[:i] {
