@@ -85,6 +85,12 @@ func TestModulesRefuseWhatTemplatesRefuse(t *testing.T) {
 			}
 		})
 	}
+	t.Run("an old PostgreSQL", func(t *testing.T) {
+		t.Parallel()
+		f := newFixture(t, terraform, "postgresql", typeOf("postgresql"))
+		_, err := f.engine.Preview(t.Context(), f.request(input{Parameters: map[string]any{"image": "postgres:14"}}))
+		checkVerdict(t, "postgres:14", err, true, "PostgreSQL 15 or newer")
+	})
 	if !all {
 		return
 	}

@@ -173,6 +173,16 @@ func TestVersionsThatCannotOpenTheVolumesAreRefused(t *testing.T) {
 	}
 }
 
+func TestPostgreSQLThatCannotRunTheStartScriptIsRefused(t *testing.T) {
+	for image, refused := range map[string]bool{
+		"postgres:14": true, "postgres:12.22-bookworm": true, "postgis/postgis:14-3.5": true, "pgvector/pgvector:0.8.0-pg14": true,
+		"postgres:15": false, "postgres:latest": false, "mirror.test:14/postgres:17": false, "mirror.test/db:12": false,
+	} {
+		_, err := podtest.NewRecipe(t, "postgresql", typeOf("postgresql"), "db").Try(nil, map[string]any{"image": image})
+		checkVerdict(t, image, err, refused, "PostgreSQL 15 or newer")
+	}
+}
+
 func TestAServerWithoutAVolumeTakesAnyVersion(t *testing.T) {
 	r := podtest.NewRecipe(t, "mysql", typeOf("mysql"), "db")
 	r.Deploy(map[string]any{"version": "8.4"}, map[string]any{"storage": ""})

@@ -23,6 +23,9 @@ locals {
       PGHOST   = "/tmp"
     }
     problems = [
+      # The start script uses \getenv. local.major cannot be used here, because it depends on local.server.
+      can(regex("postg[^@]*:1[0-4]([.@-]|$)|[:-]pg1[0-4]([.@-]|$)", var.image)) ?
+      "This recipe needs PostgreSQL 15 or newer: set image to such a version." : "",
       can(regex("^(public|none|radial_replication)$|^pg_", local.username)) ?
       "PostgreSQL reserves this user name: set username to another than public, none, radial_replication or one that starts with pg_." : "",
       local.database == "template0" ? "PostgreSQL accepts no connections to this database: set database to another name." : "",

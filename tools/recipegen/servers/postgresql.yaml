@@ -20,6 +20,11 @@ variables:
   newestOpened: "[add(variables('oldestOpened'), 9999)]"
   versionRule: PostgreSQL opens only the data of its own major version
   serverProblems:
+    # The start script uses \getenv. In an image with another name, a low tag may count its owner's builds.
+    - >-
+      [if(and(contains(range(10, 5), variables('major')),
+      or(contains(variables('image'), 'postg'), contains(variables('image'), concat('pg', string(variables('major')))))),
+      'This recipe needs PostgreSQL 15 or newer: set image to such a version.', '')]
     - >-
       [if(or(contains(createArray('', 'public', 'none', 'radial_replication'), variables('settings').USERNAME),
       equals(take(variables('settings').USERNAME, 3), 'pg_')),
