@@ -21,3 +21,19 @@ func TestIssuersReachTheServerAndRestartIt(t *testing.T) {
 		t.Error("a changed issuer does not change the pods")
 	}
 }
+
+func TestSecretOfTheDashboardsClientIsMounted(t *testing.T) {
+	t.Parallel()
+	objects := render(t, "a", `server: {oidcIssuers: [{issuer: "https://east.test", audiences: [a]},
+  {issuer: "https://sso.test", dashboard: {clientId: web, existingSecret: sso}}]}`)
+
+	issuers := fmt.Sprint(find(t, objects, "ConfigMap", "radial-server").Object["data"].(map[string]any)["issuers.yaml"])
+	if !strings.Contains(issuers, "clientSecretFile: /etc/radial/oidc/1/clientSecret") || strings.Contains(issuers, "existingSecret") {
+		t.Errorf("issuers = %s, want a file in place of the Secret's name", issuers)
+	}
+	for _, want := range []string{"mountPath:/etc/radial/oidc/1 name:oidc-1", "optional:true secretName:sso"} {
+		if server := fmt.Sprint(find(t, objects, "Deployment", "radial-server")); !strings.Contains(server, want) {
+			t.Errorf("the server lacks %q: %s", want, server)
+		}
+	}
+}

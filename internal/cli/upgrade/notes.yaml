@@ -34,6 +34,10 @@
     - topic: templates
       text: >-
         `loadYamlContent` refuses a repeated key that hides a list or a mapping, as Bicep does. A stack used to delete the hidden entries.
+    - topic: oidc
+      text: >-
+        In a desktop's terminal, or with `BROWSER` set, `radial login` now [opens the browser](reference/authentication.md#oidc-flows)
+        unless the issuer refuses that at once. Register `http://localhost:8000` as a redirect URI, or add `--oidc-flow device`.
     - topic: approval
       text: >-
         A run that withdraws a value which workloads receive counts as destructive. It also fails `recipe what-if --check`,

@@ -256,3 +256,39 @@ func TestNewIssuerRejectsInvalidOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestIssuerAcceptsEachOfItsClientsAndNoOther(t *testing.T) {
+	t.Parallel()
+	i := newIssuer(t, "")
+	f := start(t, nil, auth.AuthenticatorOptions{Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{
+		URL: i.url, CA: i.ca(), Audiences: []string{"cli", "proxy"}, Dashboard: &auth.DashboardClient{ClientID: "web"},
+	})}}, auth.Principal{Kind: auth.KindUser, Name: "oidc:u-1"})
+
+	for audience, status := range map[any]int{"cli": 200, "proxy": 200, "web": 200, [2]string{"x", "web"}: 200, "x": 401, "": 401, nil: 401} {
+		f.bearer(i.token(t, i.key, map[string]any{"aud": audience})).want(status, "GET", plane, "")
+	}
+
+	for grant, want := range map[string]string{
+		`{"issuer":"https://127.0.0.1:1","refreshToken":"r"}`:                                  "has no client",
+		`{"issuer":"` + i.url + `","code":"c","redirectUri":"https://a.test/dashboard/"}`:      "its verifier",
+		`{"issuer":"` + i.url + `","code":"c","verifier":"v","redirectUri":"https://a.test/"}`: "redirectUri",
+	} {
+		f.caller().want(400, "POST", "/dashboard/signin/token", grant, want)
+	}
+}
+
+func TestGroupsThatATokenLeavesOutAreExplained(t *testing.T) {
+	t.Parallel()
+	i := newIssuer(t, "")
+	f := start(t, nil, auth.AuthenticatorOptions{
+		Issuers: []*auth.Issuer{newAuthIssuer(t, auth.IssuerOptions{URL: i.url, Audience: "radial-cli", CA: i.ca()})},
+	}, auth.Principal{Kind: auth.KindUser, Name: "oidc:u-1"})
+	root := f.bearer(i.token(t, i.key, nil))
+	root.want(200, "PUT", shop, `{}`)
+
+	user := f.bearer(i.token(t, i.key, map[string]any{"sub": "u-2", "_claim_names": map[string]string{"groups": "src1"}}))
+	user.want(403, "GET", "/planes", "", "_claim_names")
+	root.assignRole(shop, "own", "user:oidc:u-2", "Reader")
+	user.want(200, "GET", shop, "")
+	user.want(403, "PUT", shop, `{}`, "_claim_names")
+}
