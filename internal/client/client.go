@@ -10,7 +10,7 @@
 //   - Requests are sent only to the base URL. A resume token contains absolute URLs and may be stored where
 //     users can edit it. The client replaces its host, so an old token works after the server moves and a
 //     forged token cannot redirect a request.
-//   - No call outlasts its context, or [Options.Timeout] if the context has no deadline.
+//   - No call outlasts its context. If that has no deadline, [Options.Timeout] limits each attempt.
 package client
 
 import (
@@ -28,6 +28,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
@@ -56,6 +57,11 @@ type Options struct {
 	// AwaitApproval, if set, is called with the error of a request that waits for approval. If it returns nil, the request is
 	// sent again.
 	AwaitApproval func(ctx context.Context, refusal error) error
+	// Patience is how long a call keeps trying after it has lost the server. A write is repeated only after the server has been asked
+	// whether it arrived. Zero suits programs that retry by themselves.
+	Patience time.Duration
+	// OnOutage, if set, is called when a call has been trying for long enough that a user would wonder.
+	OnOutage func()
 }
 
 // Client calls one control plane. It is safe for concurrent use.
@@ -68,6 +74,12 @@ type Client struct {
 	pipeline runtime.Pipeline
 	// awaitApproval may be nil.
 	awaitApproval func(context.Context, error) error
+
+	patience time.Duration
+	onOutage func()
+	// reached and gaveUp say how the last call has ended. They keep a command from waiting for a server that it has never reached, or
+	// from waiting anew in each call.
+	reached, gaveUp atomic.Bool
 }
 
 // New returns a client for the server at baseURL, with or without the prefix /apis/api.ucp.dev/v1alpha3. To
@@ -95,7 +107,7 @@ func New(baseURL string, o Options) *Client {
 	o.UserAgent = cmp.Or(o.UserAgent, "radial/"+core.Version)
 	c := &Client{
 		base: base, http: &http.Client{Transport: telemetry.Transport(o.Transport)}, agent: o.UserAgent, timeout: o.Timeout, random: o.Random,
-		awaitApproval: o.AwaitApproval,
+		awaitApproval: o.AwaitApproval, patience: o.Patience, onOutage: o.OnOutage,
 	}
 	// The SDK's pipeline is used only for polling. Retries are disabled because every caller has its own. It
 	// gets no credential because the SDK refuses to send one without TLS, which developer mode does not use.
@@ -207,9 +219,8 @@ func (c *Client) callWithin(
 	ctx context.Context, timeout time.Duration, method, path string, query url.Values, header http.Header, body any,
 ) (*response, error) {
 	for ; ; timeout = previewTimeout { // The server previews an approved request again.
-		limited, cancel := withTimeout(ctx, timeout)
-		a, err := c.callOnce(limited, method, path, query, header, body)
-		if cancel(); c.awaitApproval == nil || !core.IsCode(err, core.CodeApprovalRequired) {
+		a, err := c.outlast(ctx, &request{method: method, path: path, query: query, header: header, body: body, timeout: timeout})
+		if c.awaitApproval == nil || !core.IsCode(err, core.CodeApprovalRequired) {
 			return a, err
 		}
 		if err := c.awaitApproval(ctx, err); err != nil {
@@ -296,8 +307,12 @@ func (c *Client) responseError(resp *http.Response, body []byte) error {
 		return e
 	}
 	code := cmp.Or(statusCodes[resp.StatusCode], core.CodeInternal)
-	return core.Errorf(code, "%s %s: the server at %s returned %s without an explanation; is it a Radial server?",
+	e = core.Errorf(code, "%s %s: the server at %s returned %s without an explanation; is it a Radial server?",
 		resp.Request.Method, resp.Request.URL.Path, c.URL(), resp.Status)
+	if code == core.CodeUnavailable {
+		return e.WithTarget(c.URL()) // A proxy has answered in place of the server.
+	}
+	return e
 }
 
 // decodeError returns the "error" field of an error envelope or an operation status, or nil if there is none.

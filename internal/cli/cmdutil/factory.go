@@ -25,6 +25,9 @@ import (
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 )
 
+// outagePatience is how long a request waits for a server that has gone away. It is enough for the only pod to be replaced.
+const outagePatience = time.Minute
+
 // Factory gives commands the terminal, the environment and the connection that the global flags select.
 type Factory struct {
 	Term   *ui.Terminal
@@ -84,8 +87,11 @@ func (f *Factory) Connect() (*ControlPlane, error) {
 	if u, err := neturl.Parse(url); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, exit.Usagef("%q is not the URL of a control plane, such as http://127.0.0.1:8080 (--server, RADIAL_SERVER)", url)
 	}
-	api := client.New(url, client.Options{Transport: transport, UserAgent: "radial-cli/" + core.Version, AwaitApproval: f.awaitApproval})
 	notify := func(message string) { f.Term.PrintLine(ui.Printable(message)) }
+	api := client.New(url, client.Options{
+		Transport: transport, UserAgent: "radial-cli/" + core.Version, AwaitApproval: f.awaitApproval, Patience: outagePatience,
+		OnOutage: func() { notify("The server is unavailable. Waiting for it to come back.") },
+	})
 	f.Connection = &ControlPlane{API: api, Term: f.Term, Names: resolve.New(api, f.Getenv, notify)}
 	return f.Connection, nil
 }

@@ -191,6 +191,7 @@ func (m *Admitter) setSystemData(_ context.Context, a *Attempt) error {
 		data = core.SystemData{CreatedBy: a.By.CreatedBy, CreatedByType: a.By.CreatedByType, CreatedAt: cmp.Or(a.By.CreatedAt, now.UTC())}
 	}
 	data.LastModifiedBy, data.LastModifiedByType, data.LastModifiedAt = a.By.LastModifiedBy, a.By.LastModifiedByType, now.UTC()
+	data.RequestID = a.By.RequestID
 	a.Write.Resource.ID, a.Write.Resource.SystemData, a.Write.Expect, a.Write.Now = a.ID, data, a.Stored.ETag, now
 	return nil
 }
@@ -207,6 +208,9 @@ func (m *Admitter) addOperation(ctx context.Context, a *Attempt) error {
 	}
 
 	op := m.NewOperation(ctx, row, a.Verb, c.Kind, a.APIVersion, a.By.LastModifiedBy)
+	if err := m.NameAfterRequest(ctx, op, a.By); err != nil {
+		return err
+	}
 	op.Parent = a.Parent
 	if record := a.Undeletion.Record; !record.IsZero() {
 		op.Causes = []core.ID{record}

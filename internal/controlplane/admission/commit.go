@@ -127,6 +127,19 @@ func (m *Admitter) NewOperation(
 	}
 }
 
+// NameAfterRequest gives a new operation the id of its request, if that has one. The client can then find the operation without a
+// response, and a request that arrives twice starts only one. The store refuses a second one too, but less clearly.
+func (m *Admitter) NameAfterRequest(ctx context.Context, op *core.Operation, by core.SystemData) error {
+	if by.RequestID == "" {
+		return nil
+	}
+	if _, err := m.Store.Operation(ctx, by.RequestID); err == nil {
+		return core.Errorf(core.CodeConflict, "a request with the same key has started operation %s: follow that, or use a new key", by.RequestID)
+	}
+	op.ID = by.RequestID
+	return nil
+}
+
 // OwnOperation returns an operation that the server starts by itself. The tenant of the stored resource pays for it.
 func (m *Admitter) OwnOperation(ctx context.Context, r core.Resource, kind core.OperationKind) *core.Operation {
 	op := m.NewOperation(ctx, r, core.VerbPut, kind, r.APIVersion, "")

@@ -9,6 +9,7 @@ package armhttp
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -19,6 +20,9 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/google/uuid"
+
+	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -151,6 +155,24 @@ func (r *Request) URLOf(path string) string {
 // SystemData returns the author of a write. ARM's system data header is used only if authentication is
 // disabled.
 func (r *Request) SystemData() core.SystemData {
+	d := r.author()
+	d.RequestID = r.RequestID(r.Header.Get(wire.HeaderRequestKey))
+	return d
+}
+
+// RequestID returns the server's id for a request key of the caller, or "" if the key is not a UUID. It depends on the caller, so that
+// nobody can find or occupy the id of another. It keeps the time of a version 7 key, because it also names the request's operation.
+func (r *Request) RequestID(key string) string {
+	id, err := uuid.Parse(key)
+	if err != nil {
+		return ""
+	}
+	hash := uuid.NewHash(sha256.New(), id, []byte(r.author().LastModifiedBy), 7)
+	copy(id[6:], hash[6:])
+	return id.String()
+}
+
+func (r *Request) author() core.SystemData {
 	if r.Author != nil {
 		return *r.Author
 	}

@@ -50,6 +50,7 @@ func routeCases(operation string) []routeCase {
 	add("GET", anybody, "/dashboard/signin", "/dashboard/signin/start")
 	add("POST", anybody, "/dashboard/signin/token")
 	add("GET", authenticated, "/", "/apis", "/apis/api.ucp.dev", "/openapi/v2", system+"/permissions")
+	add("GET", authenticated, system+"/receipts/k") // A caller finds only its own requests.
 	add("GET", onlyRoot, "/debug/pprof", "/metrics", shop+"/what/ever", plane+"/accounts/a")
 	add("GET", withAnyRole, "/openapi/v3", "/openapi/v3/apis/api.ucp.dev/v1alpha3", "/watch/changes?since=never", "/planes", "/planes/radius",
 		plane+"/resourceGroups", plane+"/resources", plane+"/providers", plane+"/providers/My.Types", system+"/resourceProviders",

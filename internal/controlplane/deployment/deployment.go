@@ -180,6 +180,7 @@ type inputs struct {
 	ExtensionConfigs map[string]map[string]any `json:"extensionConfigs,omitempty"`
 	ExternalInputs   map[string]any            `json:"externalInputs,omitempty"`
 	URI              string                    `json:"uri,omitempty"`
+	Fetched          deploy.Fetched            `json:"fetched,omitempty"`
 	// Seed determines the results of newGuid().
 	Seed []byte `json:"seed"`
 	// HashKey is the row's key for the hashes of what it has written.

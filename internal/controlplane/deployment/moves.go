@@ -9,10 +9,12 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/plancheck"
+	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
 	"github.com/radial-project/radial/internal/runtime/redact"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // predictionTimeout limits how long a request waits for the linked templates that its prediction reads.
@@ -84,7 +86,7 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 	o := s.planOptions(ctx, a)
 	o.Redact = func(v any) { redact.Add(ctx, v) }
 	if s.o.Link != nil {
-		o.Link = func(l template.Link) ([]byte, error) { return s.o.Link(ctx, l) }
+		o.Link = func(l template.Link) ([]byte, error) { return s.fetchOnce(ctx, a, l) }
 	}
 	expansion, err := a.template.Expand(o)
 	if err != nil {
@@ -115,6 +117,25 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 		return extension.Flat(map[string]any{"id": w.ID.String(), "name": w.ID.Name(), "type": r.Type, "properties": state})
 	})
 	return writes, named
+}
+
+// fetchOnce returns a linked file, and keeps it for the run of the request. It does not keep one that may contain a kubeConfig, which
+// must never be stored.
+func (s *Service) fetchOnce(ctx context.Context, a *request, l template.Link) ([]byte, error) {
+	if text := a.in.Fetched.Get(l); text != nil {
+		return text, nil
+	}
+	text, err := s.o.Link(ctx, l)
+	var content any
+	if err != nil || document.DecodeJSON(text, &content) != nil || findKubeConfig("file", content) != "" {
+		return text, err
+	}
+
+	if a.in.Fetched == nil {
+		a.in.Fetched = deploy.Fetched{}
+	}
+	a.in.Fetched.Add(l, text)
+	return text, nil
 }
 
 // membershipOf returns the properties of a body that name its environment and its application. Unlike other

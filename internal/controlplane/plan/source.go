@@ -71,6 +71,7 @@ func (r *Request) build(from *http.Request, plan string) *http.Request {
 	to := &url.URL{Path: "/" + strings.Join(r.Segments, "/"), RawQuery: r.Query.Encode()}
 	out, _ := http.NewRequestWithContext(from.Context(), r.Method, to.String(), strings.NewReader(string(r.Body))) // Both were valid before.
 	out.Host, out.RemoteAddr, out.TLS = from.Host, from.RemoteAddr, from.TLS
+	out.Header.Set(arm.HeaderRequestKey, from.Header.Get(arm.HeaderRequestKey))
 	if r.OwnerUID != "" {
 		out.Header.Set(arm.HeaderOwnerUID, r.OwnerUID)
 	}

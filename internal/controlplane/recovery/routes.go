@@ -412,6 +412,9 @@ func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.
 		write.Resource.ID, write.Resource.Owner, write.Parents[0].ID = id, from.Owner, id.Scope()
 	}
 	op := admitter.NewOperation(ctx, write.Resource, core.VerbPatch, core.KindUndelete, r.APIVersion, r.SystemData().LastModifiedBy)
+	if err := admitter.NameAfterRequest(ctx, op, r.SystemData()); err != nil {
+		return "", err
+	}
 	op.Causes, write.Operation, write.Resource.State = []core.ID{u.Record}, op, core.StateAccepted
 	admitted.Bind(op)
 	_, err = admitter.Commit(ctx, admission.Pending{Kind: op.Kind, Stored: stored, Write: &write}, admitted)

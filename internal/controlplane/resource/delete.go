@@ -44,6 +44,7 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Re
 		m = &removal{p: p, tv: tv, req: req, Attempt: admission.Attempt{
 			ID: id, Verb: core.VerbDelete, APIVersion: req.APIVersion, Parent: req.Parent, Preconditions: req.Preconditions,
 			Synchronous: tv.Synchronous(), Delete: &store.Delete{RequireUnused: p.KindOf(tv).RefusesDeleteInUse, OwnerUID: ownerUID},
+			By: core.SystemData{RequestID: req.SystemData.RequestID}, // The step History names the author.
 		}}
 		return removalSteps.Run(ctx, p.Admitter, m, admission.Read, admission.Commit)
 	})

@@ -21,7 +21,7 @@ import (
 // operationStatus returns an operation. With `Prefer: wait=<seconds>` it blocks until the operation finishes or
 // the wait times out.
 func (s *API) operationStatus(w http.ResponseWriter, r *armhttp.Request) error {
-	op, err := s.await(r)
+	op, err := s.await(r, r.Vars["operation"])
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (s *API) operationStatus(w http.ResponseWriter, r *armhttp.Request) error {
 // cancellation 409 regardless of the error code, because pollers treat 404 as a finished deletion and retry
 // after 429 and 5xx.
 func (s *API) operationResult(w http.ResponseWriter, r *armhttp.Request) error {
-	op, err := s.await(r)
+	op, err := s.await(r, r.Vars["operation"])
 	if err != nil {
 		return err
 	}
@@ -61,8 +61,7 @@ func (s *API) operationResult(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 // await reads an operation. If the client requested a wait, it first waits for the operation to finish.
-func (s *API) await(r *armhttp.Request) (core.Operation, error) {
-	id := r.Vars["operation"]
+func (s *API) await(r *armhttp.Request, id string) (core.Operation, error) {
 	wait := r.Wait()
 	if wait == 0 {
 		return s.Store.Operation(r.UncanceledContext(), id)

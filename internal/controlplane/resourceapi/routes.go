@@ -42,6 +42,7 @@ func (s *API) ScopeRoutes(add auth.AddRoute) {
 // Radial's clients use System.Resources.
 func (s *API) OperationRoutes(add auth.AddRoute) {
 	const statuses = armhttp.PlanePattern + "/providers/{namespace}/locations/{location}/operationstatuses"
+	add(armhttp.SystemPattern+"/receipts/{key}", auth.Methods{"GET": auth.Authenticated.ToSystem(s.getReceipt).As(quota.LongPolls)})
 	add(statuses, auth.Methods{"GET": discover.To(s.listOperations).As(quota.Lists)})
 	add(statuses+"/{operation}", auth.Methods{"GET": auth.AtOperation(auth.Read).To(s.operationStatus).As(quota.LongPolls)})
 	add(statuses+"/{operation}/messages", auth.Methods{"GET": auth.AtOperation(auth.Read).To(s.operationMessages).As(quota.LongPolls)})

@@ -166,7 +166,9 @@ func (s *API) putScope(w http.ResponseWriter, r *armhttp.Request) error {
 		if err := r.Preconditions().Check(id, stored.ETag); err != nil {
 			return err
 		}
-		res, err := s.Store.Accept(r.Context(), s.scopeWrite(id, stored, body.Tags))
+		write := s.scopeWrite(id, stored, body.Tags)
+		write.Resource.SystemData.RequestID = r.SystemData().RequestID
+		res, err := s.Store.Accept(r.Context(), write)
 		if err != nil {
 			return err
 		}

@@ -88,7 +88,7 @@ func (s API) changeRollout(
 	}
 	var rollout wire.Rollout
 	err = admitted.Commit(r.UncanceledContext(), nil, func() (err error) {
-		rollout, err = change(s.Rollouts.WithPlan(admitted.Plan()))
+		rollout, err = change(s.Rollouts.WithPlan(admitted.Plan()).forRequest(r.SystemData().RequestID))
 		return err
 	})
 	if err != nil {

@@ -162,6 +162,9 @@ func (s *Service) editRollout(
 		if err := edit(r); err != nil {
 			return err
 		}
+		if s.request != "" {
+			r.RequestID = s.request
+		}
 		err = s.Registrations.SaveRollout(ctx, r)
 		out = r.Rollout.Rollout
 		return err

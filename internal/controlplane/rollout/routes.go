@@ -53,8 +53,8 @@ func (s API) Routes(add auth.AddRoute) {
 	post("planRollout", auth.Govern, quota.Submissions, s.savePlan)
 	post("startRollout", auth.Govern, quota.Class{}, s.start)
 	post("getRollout", auth.Read, quota.LongPolls, s.get)
-	post("pauseRollout", auth.Govern, quota.Class{}, s.edit(s.Rollouts.PauseRollout))
-	post("resumeRollout", auth.Govern, quota.Class{}, s.edit(s.Rollouts.ResumeRollout))
+	post("pauseRollout", auth.Govern, quota.Class{}, s.edit((*Service).PauseRollout))
+	post("resumeRollout", auth.Govern, quota.Class{}, s.edit((*Service).ResumeRollout))
 	post("undoRollout", auth.Govern, quota.Class{}, s.undo)
 }
 
@@ -190,14 +190,14 @@ func (s API) start(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 // edit returns the handler of an action that changes the state of a rollout.
-func (s API) edit(action func(context.Context, core.ID, wire.RolloutRequest) (wire.Rollout, error)) armhttp.Handler {
+func (s API) edit(action func(*Service, context.Context, core.ID, wire.RolloutRequest) (wire.Rollout, error)) armhttp.Handler {
 	return func(w http.ResponseWriter, r *armhttp.Request) error {
 		var q wire.RolloutRequest
 		recipeSet, err := s.read(w, r, &q)
 		if err != nil {
 			return err
 		}
-		rollout, err := action(r.UncanceledContext(), recipeSet, q)
+		rollout, err := action(s.Rollouts.forRequest(r.SystemData().RequestID), r.UncanceledContext(), recipeSet, q)
 		if err != nil {
 			return err
 		}

@@ -42,7 +42,13 @@ type Service struct {
 	Types         *manifest.Registry
 	Log           *slog.Logger
 
-	plan string
+	plan, request string
+}
+
+// forRequest returns a service that marks the rollouts that it changes with the id of a request.
+func (s Service) forRequest(id string) *Service {
+	s.request = id
+	return &s
 }
 
 // WithPlan returns a service whose rollouts are started and undone under the named plan, if the name is not empty.

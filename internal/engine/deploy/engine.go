@@ -173,7 +173,7 @@ func (e *Engine) expand(ctx context.Context, q Request, azure template.Azure) (*
 		Run: redact.From(ctx), FindSecrets: q.Kind != "", // The context of a recipe carries secrets in a plain parameter.
 	}
 	if e.opts.Link != nil {
-		o.Link = func(l template.Link) ([]byte, error) { return e.loadLink(ctx, l) }
+		o.Link = func(l template.Link) ([]byte, error) { return e.loadLink(ctx, l, q.Fetched) }
 	}
 	seed := q.Seed
 	if len(seed) == 0 && e.opts.NewGUID != nil {
@@ -190,8 +190,10 @@ func (e *Engine) expand(ctx context.Context, q Request, azure template.Azure) (*
 }
 
 // loadLink loads a linked template or parameter file, and checks it against the plan of the run.
-func (e *Engine) loadLink(ctx context.Context, l template.Link) ([]byte, error) {
-	text, err := e.opts.Link(ctx, l)
+func (e *Engine) loadLink(ctx context.Context, l template.Link, fetched Fetched) (text []byte, err error) {
+	if text = fetched.Get(l); text == nil {
+		text, err = e.opts.Link(ctx, l)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,8 @@ type Request struct {
 	Template []byte
 	// URI is the location of a linked template, against which its relative links resolve.
 	URI string
+	// Fetched has the linked files that are not fetched again.
+	Fetched Fetched
 	// Parsed is used instead of Template if the caller has already parsed it.
 	Parsed *template.Template
 	// Parameters, ExtensionConfigs and ExternalInputs are as in [template.Options].
