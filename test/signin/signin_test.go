@@ -23,8 +23,9 @@ import (
 )
 
 const (
-	ann    = "ann@example.com"
-	secret = "hunter2+&:/~"
+	chromium = "CHROMIUM"
+	ann      = "ann@example.com"
+	secret   = "hunter2+&:/~"
 )
 
 // fixture is a server and its issuer. The programs run in dir.
@@ -104,23 +105,22 @@ func (f fixture) login(t *testing.T, home, client string) *exec.Cmd {
 func TestEveryKindOfClientSignsInAndRenewsOnce(t *testing.T) {
 	const code, withSecret = `Open (\S+)\nand enter the code`, " --oidc-client-secret-file secret"
 	for name, c := range map[string]struct {
-		client     string
-		hasBrowser bool
+		// browser is the value of BROWSER.
+		client, browser string
 		// printed matches the address that the user has to open, unless the command does that.
 		printed string
 	}{
-		"the browser opens":                  {"both", true, ""},
-		"a script gets a code":               {"both", false, code},
-		"a client with only the device flow": {"device" + withSecret, true, code},
-		"a client without the device flow":   {"code" + withSecret, false, `go to\n(\S+)\n`},
+		"the browser opens":                  {"both", chromium, ""},
+		"a script gets a code":               {"both", "", code},
+		"a script that inherits a browser":   {"both", "true", code},
+		"a client with only the device flow": {"device" + withSecret, chromium, code},
+		"a client without the device flow":   {"code" + withSecret, "", `go to\n(\S+)\n`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, home := start(t), t.TempDir()
 			browser, log := f.issuer.Browser(t, ann), filepath.Join(home, "log")
 			cmd := f.login(t, home, c.client)
-			if c.hasBrowser {
-				cmd.Env = append(cmd.Env, "BROWSER="+browser)
-			}
+			cmd.Env = append(cmd.Env, "BROWSER="+strings.Replace(c.browser, chromium, browser, 1))
 			login, err := proctest.Start(cmd, log)
 			must(t, err)
 			if c.printed != "" {

@@ -36,7 +36,7 @@
         `loadYamlContent` refuses a repeated key that hides a list or a mapping, as Bicep does. A stack used to delete the hidden entries.
     - topic: oidc
       text: >-
-        In a desktop's terminal, or with `BROWSER` set, `radial login` now [opens the browser](reference/authentication.md#oidc-flows)
+        In a desktop's terminal, `radial login` now [opens the browser](reference/authentication.md#oidc-flows)
         unless the issuer refuses that at once. Register `http://localhost:8000` as a redirect URI, or add `--oidc-flow device`.
     - topic: approval
       text: >-

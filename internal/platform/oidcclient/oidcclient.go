@@ -48,7 +48,7 @@ type Registration struct {
 	Scopes     []string
 }
 
-// Client is a registered client of one issuer. It is not safe for concurrent use.
+// Client is a registered client of one issuer. It is not safe for concurrent use, but its copies are independent.
 type Client struct {
 	config oauth2.Config
 	http   *http.Client

@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/platform/oidcclient"
 )
 
@@ -65,11 +66,11 @@ func (s session) withBrowser(ctx context.Context) (arm.SignInTokens, error) {
 		return arm.SignInTokens{}, unusableError{fmt.Errorf("the client may not use the browser with the redirect URI %s (%w)", redirect, err)}
 	}
 
-	fmt.Fprintf(s.term.Err, "Sign in with your browser. If it does not open, go to\n%s\n", start.URL)
+	fmt.Fprintf(s.out, "Sign in with your browser. If it does not open, go to\n%s\n", start.URL)
 	if s.client.HasDeviceFlow() {
-		fmt.Fprintln(s.term.Err, "To enter a code on another machine instead, add --oidc-flow device.")
+		fmt.Fprintln(s.out, "To enter a code on another machine instead, add --oidc-flow device.")
 	}
-	_ = s.open(start.URL) // The user has the address.
+	_ = ui.OpenBrowser(start.URL) // The user has the address.
 
 	code, err := awaitCode(ctx, listener, start.State)
 	if err != nil {

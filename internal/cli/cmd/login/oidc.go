@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/oauth2"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -74,13 +76,9 @@ func (o signInOptions) signIn(ctx context.Context, f *cmdutil.Factory, file *con
 		return err
 	}
 
-	// A script that reads the code from the output has no terminal there.
-	atDesktop := f.Term.Raw.Terminal && ui.HasDisplay() && f.Getenv("SSH_CONNECTION") == ""
-	preferBrowser := atDesktop || f.Getenv("BROWSER") != "" || o.redirectURL != ""
-
 	return file.SignIn(ctx, c, secret, func(client *oidcclient.Client) (arm.SignInTokens, error) {
-		s := session{client: client, term: f.Term, redirects: redirects, open: ui.OpenBrowser}
-		tokens, err := s.run(ctx, o.flow, preferBrowser)
+		s := session{client: *client, out: f.Term.Err, redirects: redirects}
+		tokens, err := o.run(ctx, f, s)
 		if err != nil {
 			return tokens, fmt.Errorf("signing in with %s failed: %w%s", c.OIDC.Issuer, err, remedy(err, client))
 		}
@@ -88,12 +86,11 @@ func (o signInOptions) signIn(ctx context.Context, f *cmdutil.Factory, file *con
 	})
 }
 
-// session is a sign-in in progress.
+// session is a sign-in in progress. Each flow works on its own copy.
 type session struct {
-	client    *oidcclient.Client
-	term      *ui.Terminal
+	client    oidcclient.Client
+	out       io.Writer
 	redirects []string
-	open      func(url string) error
 }
 
 // unusableError means that a flow could not begin, so that the user has not been asked for anything.
@@ -101,18 +98,28 @@ type unusableError struct{ error }
 
 func (e unusableError) Unwrap() error { return e.error }
 
-// run signs in with a flow. The automatic one uses the other flow if the issuer refuses the preferred one.
-func (s session) run(ctx context.Context, flow string, preferBrowser bool) (arm.SignInTokens, error) {
+// run signs in with the flow that the flags and the surroundings select.
+func (o signInOptions) run(ctx context.Context, f *cmdutil.Factory, s session) (arm.SignInTokens, error) {
+	namesBrowser := f.Getenv("BROWSER") != ""
+	atDesktop := ui.HasDisplay() && f.Getenv("SSH_CONNECTION") == ""
+
 	first, second := s.withDevice, s.withBrowser
-	if flow == flowBrowser || (flow == flowAuto && preferBrowser) {
+	switch {
+	case o.flow == flowDevice:
+		return s.withDevice(ctx)
+	case o.flow == flowBrowser, o.redirectURL != "":
+		return s.withBrowser(ctx)
+	case f.Term.Raw.Terminal && (namesBrowser || atDesktop):
 		first, second = second, first
+	case namesBrowser:
+		return s.withBoth(ctx)
 	}
 
 	tokens, err := first(ctx)
-	if flow != flowAuto || !errors.As(err, new(unusableError)) {
+	if !errors.As(err, new(unusableError)) {
 		return tokens, err
 	}
-	fmt.Fprintf(s.term.Err, "Trying another flow, because %s.\n", err)
+	fmt.Fprintf(s.out, "Trying another flow, because %s.\n", err)
 	return second(ctx)
 }
 
@@ -125,9 +132,45 @@ func (s session) withDevice(ctx context.Context) (arm.SignInTokens, error) {
 	if err != nil {
 		return arm.SignInTokens{}, err
 	}
+	return s.awaitDevice(ctx, device)
+}
 
-	fmt.Fprintf(s.term.Err, "Open %s\nand enter the code %s\n", cmp.Or(device.VerificationURIComplete, device.VerificationURI), device.UserCode)
+func (s session) awaitDevice(ctx context.Context, device *oauth2.DeviceAuthResponse) (arm.SignInTokens, error) {
+	fmt.Fprintf(s.out, "Open %s\nand enter the code %s\n", cmp.Or(device.VerificationURIComplete, device.VerificationURI), device.UserCode)
 	return s.client.AwaitDevice(ctx, device)
+}
+
+// withBoth opens the browser and also prints a code, and returns the result of the flow that ends first. It is for a script, which may
+// have set BROWSER, or may only have inherited it and wait for the code.
+func (s session) withBoth(ctx context.Context) (arm.SignInTokens, error) {
+	browser := s
+	device, err := s.client.StartDevice(ctx)
+	if err != nil {
+		return browser.withBrowser(ctx)
+	}
+
+	type result struct {
+		tokens arm.SignInTokens
+		err    error
+	}
+	fromBrowser := make(chan result, 1)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	browser.out = io.Discard
+	go func() {
+		if tokens, err := browser.withBrowser(ctx); !errors.As(err, new(unusableError)) {
+			fromBrowser <- result{tokens, err}
+			cancel()
+		}
+	}()
+
+	tokens, err := s.awaitDevice(ctx, device)
+	select {
+	case r := <-fromBrowser:
+		return r.tokens, r.err
+	default:
+		return tokens, err
+	}
 }
 
 // remedy returns the next step after a failed sign-in as a suffix of its error, if one is known.
