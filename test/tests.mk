@@ -92,7 +92,7 @@ ci-programs: test-programs programs $(BIN)/prebuilt/devcluster $(BIN)/versitygw 
 	@tools/install.sh pgbouncer
 
 .PHONY: slow-programs
-slow-programs: ci-programs tools $(if $(filter 1,$(CONTAINERS)),realnode) ## Build and install what tests with the tag slow need
+slow-programs: ci-programs tools $(if $(filter 1,$(CONTAINERS)),real-node-programs) ## Build and install what tests with the tag slow need
 
 .PHONY: browser
 browser:
@@ -162,11 +162,15 @@ long-real-node:
 
 # A machine can run only one real node, so the packages run one after another.
 REAL_NODE_FLAGS = $(GO_TEST_FLAGS) -p=1 -count=1 -run=RealNode $(TESTFLAGS)
-REAL_NODE_TESTS = -tags=$(SLOW_TAGS) ./test/images ./internal/cli -- $(REAL_NODE_FLAGS)
+REAL_NODE_TESTS = -tags=$(SLOW_TAGS) ./test/images ./test/operate ./internal/cli -- $(REAL_NODE_FLAGS)
+
+# test/operate runs make push without a network, so its programs are compiled first.
+.PHONY: real-node-programs
+real-node-programs: programs realnode buildkit $(BIN)/registry $(BIN)/helm $(BIN)/mkimage databases released browser
+	@tools/install.sh nginx-light openssl curl
 
 .PHONY: test-realnode
-test-realnode: core-programs $(BIN)/registry buildkit testrun
-test-realnode: realnode ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
+test-realnode: real-node-programs testrun ## Test real pods on this machine (needs root; modifies the host and restores it afterwards)
 	cd devcluster && RADIAL_REAL_NODE=1 $(TESTRUN) -tags=$(SLOW_TAGS) ./e2e -- $(REAL_NODE_FLAGS)
 	RADIAL_REAL_NODE=1 $(TESTRUN) $(REAL_NODE_TESTS)
 
