@@ -26,6 +26,10 @@ const (
 	addressBits = "24"
 	cgroup      = "devcluster-node"
 
+	// Without an address of its own, a bridge borrows that of a port. When that pod goes, the others lose the node and its DNS
+	// until their ARP entries expire.
+	bridgeMAC = "02:00:0a:f4:07:01"
+
 	kubeletPort      = 10260
 	proxyHealthPort  = 10356
 	proxyMetricsPort = 10349

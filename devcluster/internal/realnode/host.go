@@ -87,7 +87,7 @@ func (h *Host) Prepare(c Config) error {
 		return fmt.Errorf("create cgroups: %w", err)
 	}
 	for _, args := range [][]string{
-		{"link", "add", bridge, "type", "bridge"},
+		{"link", "add", bridge, "address", bridgeMAC, "type", "bridge"},
 		{"addr", "add", Address + "/" + addressBits, "dev", bridge},
 		{"link", "set", bridge, "up"},
 	} {
