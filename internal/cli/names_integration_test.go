@@ -96,6 +96,8 @@ func newWalker(t *testing.T, s *session, use cli.Use) *walker {
 	proxy := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == arm.DeletedPath { // Only a cluster has volumes.
 			_ = json.NewEncoder(out).Encode(deletedResources())
+		} else if r.URL.Path == arm.AbandonedPath {
+			_ = json.NewEncoder(out).Encode(abandonedData())
 		} else if r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/credentials/") { // Only its grant has an environment.
 			fmt.Fprint(out, "{}")
 		} else if w.stops(r) {
@@ -123,6 +125,13 @@ func deletedResources() (list arm.DeletedList) {
 		list.Value = append(list.Value, arm.DeletedResource{
 			Name: entry, ResourceID: idIn(environment, cacheType, name), Environment: idIn("default", envType, environment),
 		})
+	}
+	return list
+}
+
+func abandonedData() (list arm.AbandonmentList) {
+	for _, e := range deletedResources().Value {
+		list.Value = append(list.Value, arm.Abandonment{Name: e.Name, ResourceID: e.ResourceID, Environment: e.Environment})
 	}
 	return list
 }

@@ -16,7 +16,7 @@ var withoutNames = []string{
 	"audit", "bicep", "cluster", "context", "credential list", "credential show", "credential unregister", "dashboard", "dev", "group",
 	"init", "installation", "keyset", "login", "logout", "operation cancel", "operation logs", "operation retry", "operation show",
 	"organizations", "plan apply", "plan approve", "plan delete", "plan reject", "plan show", "projects", "resource-provider",
-	"resource-type", "server", "services", "store", "upgrade", "version",
+	"recovery acknowledge", "resource-type", "server", "services", "store", "upgrade", "version",
 }
 
 // withOwnFlags are the commands in which those flags do not select among namesakes, with what they do there.
@@ -110,6 +110,7 @@ var Uses = []Use{
 	{Line: "recipe show extenders/default", Subject: NoName},
 	{Line: "recipe unregister default", Subject: NoName},
 	{Line: "recipe what-if default -p a=b", Subject: NoName},
+	{Line: "recovery abandoned -o json", Subject: AList},
 	{Line: "recovery list -o json", Subject: AList},
 	{Line: "recovery purge NAME --yes", Subject: AResource},
 	{Line: "recovery undelete NAME", Subject: AResource},

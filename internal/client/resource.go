@@ -39,6 +39,8 @@ type Precondition struct {
 	Plan string
 	// Manager is the field manager that last changed the owner of the resource, for its history.
 	Manager string
+	// Predecessor is the id of the resource that this owner has used until now.
+	Predecessor string
 }
 
 // writeQuery returns the query of a write.
@@ -88,6 +90,9 @@ func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body an
 		}
 		if p.Manager != "" {
 			h.Set(arm.HeaderOwnerManager, p.Manager)
+		}
+		if p.Predecessor != "" {
+			h.Set(arm.HeaderPredecessor, p.Predecessor)
 		}
 	}
 	a, err := c.call(ctx, http.MethodPut, id.String(), writeQuery(apiVersion, p), h, body)

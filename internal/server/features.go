@@ -160,6 +160,7 @@ func (s *Server) explanationAPI(resources *resourceapi.API) explanation.API {
 	api := explanation.API{
 		Store: s.o.Store, Types: s.o.Types, Provider: s.provider, Plans: s.plans, Topology: s.topology,
 		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation, Pause: s.pause.Status,
+		Abandoned: s.recovery.Abandoned,
 	}
 	if s.o.Installation != nil {
 		api.ServiceCluster = s.o.Installation.Cluster

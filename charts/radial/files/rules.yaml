@@ -105,6 +105,12 @@ groups:
         annotations:
           summary: Objects differ from what Radial applied
           description: Run radial drift to see which fields were changed and by whom, and radial drift repair to restore them.
+      - alert: RadialDataAbandoned
+        expr: max(radial_abandoned_data) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A workload or a resource has moved from its data to empty volumes
+          description: Run radial recovery abandoned. Undo each move before its recovery window ends, or acknowledge it.
       - alert: RadialRecoveryOverLimit
         expr: max by (environment, resource) (radial_recovery_over_limit_bytes) > 0
         for: 15m

@@ -64,6 +64,9 @@ func (e *Effects) Write(b *strings.Builder, effects []arm.ResourceForecast) {
 		if len(f.Withdrawn) > 0 {
 			ui.Layoutf(b, "      - %s\n", WithdrawalText(f))
 		}
+		for _, move := range f.Abandons {
+			ui.Layoutf(b, "      - abandons data: it %s\n", ui.OneLine(move))
+		}
 		if action, text := remainder(f); text != "" {
 			e.counts[action]++
 			ui.Layoutf(b, "      %s %s\n", objectSigns[action], text)

@@ -83,7 +83,8 @@
         database, purge its entry first.
     - topic: approval
       text: >-
-        `Destructive` also covers ending an environment's `Retain`, shortening its window, and a recipe that leaves retained data.
+        `Destructive` also covers ending any `Retain` or other protection, shortening a window, and a
+        [move to an empty volume](guides/recovery.md#a-move-to-an-empty-volume), which also raises the alert `RadialDataAbandoned`.
     - topic: approval
       critical: true
       text: >-

@@ -190,6 +190,7 @@ func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeVi
 	d.values, err = pairing.Values(ctx, r.API, res, id, v.version)
 	d.Properties = slices.Sorted(maps.Keys(d.values))
 	d.Grants = identity.StatusOf(res).Grants
+	d.abandoned = radial.AbandonedBy(res)
 	return d, err
 }
 

@@ -90,6 +90,9 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 	if !ok || !p.requestAccess(desired) {
 		return pairing.Outcome{State: pairing.InProgress}, nil
 	}
+	if waits, err := p.awaitsReplacement(ctx, desired); waits || err != nil {
+		return pairing.Outcome{State: pairing.InProgress}, err
+	}
 	if s.record.Resource == "" && !slices.Contains(p.initial.Finalizers, Finalizer) {
 		s.liveChecked = true // The finalizer precedes the first PUT, so a new workload has no resource to recognize.
 	}
@@ -108,6 +111,7 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 		s.liveChecked = err == nil || core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden)
 	}
 	out, err := p.r.Runner.Apply(ctx, desired, &s.record)
+	p.container = out.Resource
 	if err == nil && out.State == pairing.Done && !p.postponeRemovals(desired, out) && out.NeedsCleanup {
 		out, err = p.r.Runner.Clean(ctx, string(p.current.UID), &s.record)
 	}

@@ -41,6 +41,8 @@ type delivery struct {
 	revoked bool
 	// fromSecret means that the delivery was read from a Secret, and not from the server.
 	fromSecret bool
+	// abandoned holds the moves to empty volumes that the server has reported with the data.
+	abandoned []arm.Abandonment
 }
 
 func (d delivery) usable() bool { return d.values != nil }

@@ -45,6 +45,8 @@ type pass struct {
 
 	// outage is the error with which the server has failed to answer. The pass then sends it no more requests.
 	outage error
+	// container is the workload's resource, if the pass has read it.
+	container *arm.Resource
 
 	hook      hook
 	recipes   []recipeView
@@ -71,6 +73,7 @@ var (
 		{"data", (*pass).readConnections},
 		{"access", (*pass).planAccess},
 		{"container", (*pass).applyContainer},
+		{"abandoned data", (*pass).reportAbandonment},
 		{"grants", (*pass).awaitGrants},
 		{"connections", (*pass).planInjection},
 		{"helm", (*pass).awaitHelmRelease},

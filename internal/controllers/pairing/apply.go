@@ -208,7 +208,10 @@ func (rec *Record) complete(desired Desired, hash string, live *arm.Resource, et
 
 // put sends the desired state. If the resource belongs to an object that no longer exists, put takes it over.
 func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *arm.Resource, rec *Record) (Outcome, error) {
-	options := client.Precondition{Rerun: desired.rerun}
+	options := client.Precondition{Rerun: desired.rerun, Predecessor: desired.Predecessor}
+	if len(rec.Previous) > 0 { // The later ones may never have been used.
+		options.Predecessor = rec.Previous[0].ID
+	}
 	if desired.MustExist {
 		options.IfMatch = "*"
 	}

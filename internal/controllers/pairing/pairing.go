@@ -56,6 +56,8 @@ type Desired struct {
 	RetryOn string
 	// MustExist forbids creating the resource. TakesDetached allows taking over one that has no owner.
 	MustExist, TakesDetached bool
+	// Predecessor is the id of another object's resource whose place this one takes, if any.
+	Predecessor string
 
 	// rerun runs the recipe even if its inputs are unchanged.
 	rerun bool

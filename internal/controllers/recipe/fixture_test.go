@@ -27,6 +27,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/lru"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -181,7 +182,7 @@ func (fx *fixture) newReconciler(change ...func(*Options)) *reconciler {
 	for _, f := range change {
 		f(&o)
 	}
-	r := &reconciler{Options: o, cache: c, live: c, events: events.NewFakeRecorder(100)}
+	r := &reconciler{Options: o, cache: c, live: c, events: events.NewFakeRecorder(100), secretSources: lru.New(maxSecretSources)}
 	r.runner = pairing.Runner{API: o.Server, OwnerGone: OwnerGone(c, o.Cluster), Now: o.Now}
 	return r
 }

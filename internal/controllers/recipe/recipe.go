@@ -32,6 +32,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/lru"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
@@ -60,6 +61,7 @@ const fieldManager = "radial-controller"
 type Server interface {
 	pairing.API
 	pairing.ActionAPI
+	pairing.Acknowledger
 	Type(ctx context.Context, resourceType string) (client.Type, error)
 	List(ctx context.Context, path, apiVersion string) ([]arm.Resource, error)
 	Supersede(ctx context.Context, operation string) error
@@ -103,6 +105,7 @@ func Setup(mgr manager.Manager, o Options) error {
 		events:  mgr.GetEventRecorder(fieldManager),
 	}
 	r.sources.Interval = sourceInterval
+	r.secretSources = lru.New(maxSecretSources)
 	r.runner = pairing.Runner{
 		API: o.Server, Supersede: o.Server.Supersede, OwnerGone: OwnerGone(r.live, o.Cluster), OwnerManager: OwnerManager(r.live),
 		Log: o.Log, Now: o.Now,
@@ -143,6 +146,8 @@ type reconciler struct {
 	histories sync.Map
 	// deletedHooks maps the name of a Recipe that was deleted without a finalizer to its last version.
 	deletedHooks sync.Map
+	// secretSources has, by the name of a Secret, the id of the resource whose values a Recipe last wrote there.
+	secretSources *lru.Cache
 	// earlierCRD is set once the API server has refused status.readySpecHash.
 	earlierCRD atomic.Bool
 }

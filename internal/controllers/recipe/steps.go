@@ -61,10 +61,12 @@ var (
 		{"predecessor", (*pass).findPredecessor},
 		{"parents", (*pass).resolveParents},
 		{"desired state", (*pass).computeDesiredState},
+		{"earlier source", (*pass).findEarlierSource},
 		{"intent", (*pass).recordIntent},
 		{"resource", (*pass).applyResource},
 		{"continuation", (*pass).recordContinuation},
 		{"secret", (*pass).applySecret},
+		{"secret source", (*pass).noteSecretSource},
 		{"previous", (*pass).removePrevious},
 		{"hook", (*pass).removeFinalizerOfHook},
 	}
@@ -280,6 +282,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	out, err := p.r.runner.Apply(ctx, p.desired, &p.record)
 	p.outcome = out
 	p.reportDrift(ctx, out.Resource)
+	p.reportAbandonment(ctx, out.Resource)
 	if out.Diverged {
 		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "ResourceDiverged", "Provision",
 			"the resource changed while the controller was stopped, or a backup was restored; the recipe runs again to match the cluster")

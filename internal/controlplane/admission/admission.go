@@ -57,6 +57,8 @@ const (
 	Registrations
 	// Existing stores the connection data of something that Radial has not created.
 	Existing
+	// Abandonment records the data that a write leaves for new and empty volumes.
+	Abandonment
 	// Prune records which replaced outputs a controller has confirmed as unused.
 	Prune
 	// Policy skips to Approval if an owner changes nothing but policies, which needs no operation.

@@ -84,6 +84,8 @@ func routeCases(operation string) []routeCase {
 	add("POST", withAnyRole, system+"/plans/p/approve", system+"/plans/p/reject", system+"/plans/p/apply")
 	add("GET", withAnyRole, system+"/deletedResources", system+"/recovery") // Each entry decides who may use it.
 	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge")
+	add("GET", withAnyRole, system+"/abandonedData") // Its handler filters the resources.
+	add("POST", shopWriters, system+"/abandonedData/a/acknowledge?id="+shop+extenders+"db")
 	add("GET", shopReaders, system+"/recovery/outlook?id="+shop+extenders+"db")
 	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")

@@ -33,6 +33,8 @@ type API struct {
 	AddDrift func(context.Context, core.ID, *wire.Explanation) error
 	// Pause says whether Radial is paused.
 	Pause func(context.Context) (wire.Pause, error)
+	// Abandoned lists the moves to empty volumes that the caller may see.
+	Abandoned func(context.Context) ([]wire.Abandonment, error)
 	// ShowOperation returns an operation as the caller may see it.
 	ShowOperation func(context.Context, core.Operation) wire.Operation
 	// ServiceCluster is the cluster in which services run, if they are enabled.
@@ -68,6 +70,11 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	explanation, err := diagnose.Explain(ctx, sources, id)
 	if err == nil {
 		err = s.AddDrift(ctx, s.Types.CanonicalID(id), &explanation)
+	}
+	if err == nil && (core.IsApplication(id.Type()) || core.IsEnvironment(id.Type())) {
+		var moves []wire.Abandonment
+		moves, err = s.Abandoned(ctx)
+		diagnose.AddAbandoned(&explanation, s.Types.CanonicalID(id), moves)
 	}
 	if err == nil {
 		err = s.explainPlans(ctx, &explanation)

@@ -44,6 +44,9 @@ func (r row) destructionOf(f arm.ResourceForecast) string {
 			return fmt.Sprintf("may delete or replace %s of %s", objectName(o), nameOf(r.ID))
 		}
 	}
+	if len(f.Abandons) > 0 {
+		return r.describeAbandonment(f.Abandons)
+	}
 	if len(f.Withdrawn) > 0 {
 		return r.describeWithdrawal(f.Withdrawn)
 	}
@@ -51,6 +54,14 @@ func (r row) destructionOf(f arm.ResourceForecast) string {
 		return "may delete or replace objects of " + nameOf(r.ID)
 	}
 	return ""
+}
+
+// describeAbandonment names the first of some moves to empty volumes, or returns "".
+func (r row) describeAbandonment(moves []string) string {
+	if len(moves) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("abandons data: %s %s", nameOf(r.ID), moves[0])
 }
 
 func (r row) describeWithdrawal(names []string) string {
@@ -79,8 +90,9 @@ func (c *content) destruction(mayName func(core.ID) bool) string {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Rows)) {
-		if destruction := cmp.Or(c.Rows[key].Destruction, c.Rows[key].destructionOf(c.Forecasts[key])); destruction != "" {
-			found = append(found, difference{c.Rows[key].ID, destruction})
+		r := c.Rows[key]
+		if destruction := cmp.Or(r.Destruction, r.Abandonment, r.destructionOf(c.Forecasts[key])); destruction != "" {
+			found = append(found, difference{r.ID, destruction})
 		}
 	}
 	if i := slices.IndexFunc(found, func(d difference) bool { return d.about.IsZero() || mayName(d.about) }); i >= 0 {

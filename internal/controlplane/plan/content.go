@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -90,6 +91,9 @@ type row struct {
 	Estimated bool `json:"estimated,omitempty"`
 	// Destruction says why the change of the row itself is destructive, if it is.
 	Destruction string `json:"harm,omitempty"`
+	// Abandonment describes a connection that moves to empty volumes. That is destructive too, but a plan that does not know all values
+	// of the row cannot list it.
+	Abandonment string `json:"abandonment,omitempty"`
 	// Protects means that the row is an environment that begins to demand approval, or may do so.
 	Protects bool `json:"protects,omitempty"`
 	// Foreign means that the row only follows from the request, in an environment that the request does not concern. Its refresh
@@ -322,12 +326,13 @@ func (s *Service) rowOf(ctx context.Context, c *content, stored core.Resource, d
 		r.After = c.hash(s.o.Provider.Fields(ctx, next))
 	}
 	r.Protects = levelOf(stored) == none && levelOf(next) != none
+	r.Abandonment = r.describeAbandonment(abandonment.MadeBy(stored, next))
 
 	switch weakened := s.weakenedBy(ctx, stored, next); {
 	case drafted.Deleted:
 		r.Destruction = "deletes " + nameOf(next.ID)
 	case weakened != "":
-		r.Destruction = "weakens the " + weakened + " of environment " + next.ID.Name()
+		r.Destruction = "weakens the " + weakened
 	case !stored.Environment.IsZero() && !stored.Environment.Equal(next.Environment):
 		r.Destruction = fmt.Sprintf("moves %s out of environment %s", nameOf(next.ID), stored.Environment.Name())
 	}

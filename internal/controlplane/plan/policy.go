@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -101,7 +102,8 @@ func (p Policies) sharing(pack core.ID) (found []policy) {
 	return found
 }
 
-// EnvironmentsOf returns the environments that a change of the resources concerns: their own, and then those of their applications.
+// EnvironmentsOf returns the environments that a change of the resources concerns: their own, those whose data they are about to
+// leave, and then those of their applications.
 func (s *Service) EnvironmentsOf(ctx context.Context, resources ...core.Resource) (found []core.ID, _ error) {
 	seen := map[string]bool{}
 	isNew := func(id core.ID) bool {
@@ -111,6 +113,9 @@ func (s *Service) EnvironmentsOf(ctx context.Context, resources ...core.Resource
 	for _, r := range resources {
 		if isNew(r.Environment) {
 			found = append(found, r.Environment)
+		}
+		if origin := abandonment.Of(r).Origin; origin != nil && isNew(origin.Environment) {
+			found = append(found, origin.Environment)
 		}
 	}
 	for _, r := range resources {

@@ -13,8 +13,22 @@ import (
 	"github.com/radial-project/radial/internal/engine/change"
 )
 
-// weakenedBy names a protection of data that the write of an environment weakens, or returns "".
+// weakenedBy names a protection of data that a write weakens, with what it protects, or returns "".
 func (s *Service) weakenedBy(ctx context.Context, stored, next core.Resource) string {
+	if stored.ID.IsZero() {
+		return ""
+	}
+	if setting := s.weakenedSetting(ctx, stored, next); setting != "" {
+		return setting + " of environment " + next.ID.Name()
+	}
+	if protection := s.o.Provider.LostProtection(ctx, stored, next); protection != "" {
+		return protection + " of " + nameOf(next.ID)
+	}
+	return ""
+}
+
+// weakenedSetting names the setting of an environment that a write weakens, or returns "".
+func (s *Service) weakenedSetting(ctx context.Context, stored, next core.Resource) string {
 	switch {
 	case levelOf(next) < levelOf(stored):
 		return "approval"

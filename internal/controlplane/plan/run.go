@@ -158,7 +158,8 @@ func (s *Service) checkNested(ctx context.Context, r *run, c admission.Pending, 
 		planned = r.plan.content
 	}
 	now := s.rowOf(ctx, planned, c.Stored, preview.RowOf(c))
-	if err := r.checkApproved(concerned, now.changes(), now.Destruction, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
+	destruction := cmp.Or(now.Destruction, now.Abandonment)
+	if err := r.checkApproved(concerned, now.changes(), destruction, "changes "+nameOf(now.ID)); err != nil || r.plan == nil {
 		return err
 	}
 

@@ -43,6 +43,8 @@ type RefreshPreview struct {
 	Outputs []string
 	// Withdrawn names the connection data that workloads would lose.
 	Withdrawn []string
+	// Abandons describes the moves from existing data to new and empty volumes.
+	Abandons []string
 	// Rows, if the outputs may change, holds the resource after the refresh and its recipe set after the proposal, for a [Draft].
 	// They contain secrets.
 	Rows []Row
@@ -125,7 +127,10 @@ func summarize(p *resource.Provider, r *resource.Opened, preview recipe.Preview)
 		return c.Action == change.Retain && slices.Contains(r.Decoded.RetainedOutputs, c.ID.String()) ||
 			c.Action == change.Delete && slices.Contains(r.Decoded.ReplacedOutputs, c.ID.String())
 	})
-	return RefreshPreview{Digest: preview.Digest, Changes: preview.Changes, Outputs: changedOutputs(p, r, preview.Result)}
+	return RefreshPreview{
+		Digest: preview.Digest, Changes: preview.Changes, Outputs: changedOutputs(p, r, preview.Result),
+		Abandons: r.Decoded.Data.Predict(preview.Changes),
+	}
 }
 
 // loadRefresh returns the request with which the proposal would refresh a resource, and whether its inputs would

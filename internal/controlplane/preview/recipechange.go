@@ -99,6 +99,7 @@ func (s *Service) previewResource(
 		s.ExplainUndo(ctx, o.Row.Resource.ID, o.Changes)
 		nested = append(nested, forecastOf(ctx, o))
 		preview.Changes = append(preview.Changes, changesInside(o)...)
+		preview.Abandons = append(preview.Abandons, o.Abandons...)
 		for _, name := range o.Withdrawn {
 			preview.Withdrawn = append(preview.Withdrawn, o.Row.Resource.ID.Name()+"/"+name)
 		}
@@ -177,6 +178,7 @@ func forecast(ctx context.Context, preview RefreshPreview) arm.ResourceForecast 
 	}
 	out := arm.ResourceForecast{Effect: arm.EffectNone, Digest: preview.Digest, Outputs: redactAll(preview.Outputs)}
 	out.Withdrawn = redactAll(preview.Withdrawn)
+	out.Abandons = preview.Abandons // They name only ids, which are public.
 	has := map[change.Action]bool{}
 	var spent []arm.ObjectForecast // They come last, so that the first deletion in the list is one that loses something.
 	for _, c := range preview.Changes {
@@ -198,7 +200,7 @@ func forecast(ctx context.Context, preview RefreshPreview) arm.ResourceForecast 
 		}
 	}
 	switch out.Objects = append(out.Objects, spent...); {
-	case out.DataLoss, has[change.Retain]:
+	case out.DataLoss, has[change.Retain], len(out.Abandons) > 0:
 		out.Effect = arm.EffectReplace
 	case has[change.Unknown]:
 		out.Effect = arm.EffectUnknown

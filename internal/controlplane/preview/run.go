@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -95,6 +96,11 @@ func (d *Draft) predictRow(ctx context.Context, row Row, depth int) (*draftRun, 
 		}
 	}
 	out.Row.Pending, out.Row.Resource.State = "", core.StateSucceeded
+
+	if len(abandonment.Of(row.Resource).Moves) > 0 {
+		stored, _, _ := d.rows.reader.Get(ctx, row.Resource.ID) // A new resource has none, and the caller watches for outages.
+		out.Abandons = append(out.Abandons, abandonment.MadeBy(stored, row.Resource)...)
+	}
 	return v, nil
 }
 
@@ -215,6 +221,13 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resou
 		return err
 	}
 
+	if created := abandonment.Created(preview.Changes); len(created) > 0 { // A later write to the draft may connect to them.
+		status.Data.Stores = created
+		if row.Resource.Status, err = status.Encode(); err != nil {
+			return err
+		}
+	}
+
 	row.Estimated = slices.ContainsFunc(preview.Changes, func(c change.Change) bool { return c.Action == change.Create })
 	if row.Unknown = preview.Result == nil; row.Unknown {
 		return nil
@@ -266,7 +279,7 @@ func (v *draftRun) clearResults(ctx context.Context) error {
 
 	if !status.Existing {
 		r.Secrets = nil
-		if r.Status, err = (resource.Status{Authorship: status.Authorship}).Encode(); err != nil {
+		if r.Status, err = (resource.Status{Authorship: status.Authorship, Data: status.Data}).Encode(); err != nil {
 			return err
 		}
 	}

@@ -119,7 +119,7 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	var next resource.Status
+	next := resource.Status{Data: status.Data}
 	if status.Authorship.Writers == resource.WritersOthers { // A later write by root must not make it root's.
 		next.Authorship = status.Authorship
 	}

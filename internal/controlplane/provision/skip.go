@@ -62,6 +62,6 @@ func (c *Controller) skipRecipe(
 	r := job.Resource
 	r.Secrets = nil
 	c.provider.Sealer.Stamp(&r)
-	r.Status, err = resource.Status{Authorship: status.Authorship, Warning: redact.Text(ctx, reason)}.Encode()
+	r.Status, err = resource.Status{Authorship: status.Authorship, Data: status.Data, Warning: redact.Text(ctx, reason)}.Encode()
 	return worker.Outcome{Resource: &r}, err
 }

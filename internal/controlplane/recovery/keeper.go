@@ -54,6 +54,8 @@ type keeper struct {
 	rejected map[string]string
 	// named holds the records that a volume named in the last pass, with the id of their resource.
 	named map[string]core.ID
+	// observed says of the bound claims that no record listed, by their UIDs, whether their resource has been looked at.
+	observed map[string]bool
 }
 
 // watch holds the volumes of one cluster.
@@ -277,7 +279,9 @@ func (k *keeper) pass(ctx context.Context) (next time.Time, failure error) {
 			failure, unreachable[u.read.cluster] = cmp.Or(failure, err), errors.Is(err, context.DeadlineExceeded)
 		}
 	}
-	return d.next, cmp.Or(failure, d.failure, k.collectUnnamed(ctx, records, volumes))
+
+	again, err := k.observeClaims(ctx, records, volumes)
+	return earliest(d.next, again), cmp.Or(failure, d.failure, err, k.collectUnnamed(ctx, records, volumes))
 }
 
 func (k *keeper) write(ctx context.Context, c *cluster, u update) error {

@@ -62,6 +62,7 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 		if err := r.before(ctx); err != nil {
 			return worker.Outcome{}, err
 		}
+		known := slices.Clone(r.known)
 		out, err := next.Run(ctx, job)
 		if out.Park || core.IsCode(err, core.CodeFenced) || ctx.Err() != nil && !worker.Canceled(ctx) {
 			return out, err
@@ -71,7 +72,10 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseWait)
 			defer cancel()
 		}
-		return r.after(ctx, out, err)
+		if out, err = r.after(ctx, out, err); err != nil {
+			return out, err
+		}
+		return r.observeStores(ctx, out, known)
 	})
 }
 

@@ -86,14 +86,18 @@ type Service struct {
 	table   records.Table[summary]
 	// records has the records by name and without their content, so that matching a volume with its record reads nothing.
 	// The volumes of an unreadable record count as having none.
-	records *changefeed.Cache[map[string]*record]
+	records   *changefeed.Cache[map[string]*record]
+	abandoned *changefeed.Cache[abandonments]
 }
 
 // New returns a Service that asks drivers for the passwords of the data that it keeps.
 func New(drivers recipe.Recoverer, o Options) *Service {
 	o.Cluster = strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
 	table := records.Table[summary]{Type: recordType, Noun: "recovery record", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
-	return &Service{o: o, drivers: drivers, table: table, records: records.NewCache(table, recordOf)}
+	s := &Service{o: o, drivers: drivers, table: table, records: records.NewCache(table, recordOf)}
+	s.abandoned = s.newAbandonments()
+	o.Metrics.CountAbandoned(s.abandonedCounter())
+	return s
 }
 
 var localPlane = core.MustParseID("/planes/radius/local")

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/applier"
@@ -34,13 +35,7 @@ var kinds = map[string]schema.GroupVersionResource{
 const maxOrdinals = 200
 
 // hasVolumes reports whether an output is a claim or a StatefulSet of its resource.
-func hasVolumes(o core.Output) bool {
-	if !o.Managed || !strings.EqualFold(o.ID.Plane.Type, "kubernetes") {
-		return false
-	}
-	kind := kinds[strings.ToLower(o.ID.Type())]
-	return kind == claimResource || kind == setResource
-}
+func hasVolumes(o core.Output) bool { return o.Managed && abandonment.MayHaveVolumes(o.ID) }
 
 // refOf returns the name of the object that a [core.KubernetesID] stands for.
 func refOf(id core.ID) (r ref) {

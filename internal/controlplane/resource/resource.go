@@ -204,6 +204,8 @@ type Request struct {
 	SystemData    core.SystemData
 	// Manager is the field manager that last changed the owner of a written resource, according to its controller.
 	Manager string
+	// Predecessor is the resource that this owner has used until now, according to its controller.
+	Predecessor core.ID
 	// Parent is the ID of the operation that waits for this request's operation, if any.
 	Parent string
 	// Authorship, if not nil, overrides [Options].Authorship.

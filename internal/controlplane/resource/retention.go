@@ -98,16 +98,21 @@ func (p *Provider) inheritedRetention(ctx context.Context, r core.Resource) (Ret
 
 // readPolicies reads an environment for its deletion policies. Only a failure of the store is an error, because
 // resources must remain deletable when their environment or its recipe packs are missing or inconsistent.
-func (p *Provider) readPolicies(ctx context.Context, id core.ID) (env recipe.Environment, failure error) {
-	load := func(ctx context.Context, id core.ID) (core.Resource, error) {
-		r, _, err := p.Store.Get(ctx, id)
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
-			failure = err
-		}
-		return r, nil
+func (p *Provider) readPolicies(ctx context.Context, id core.ID) (recipe.Environment, error) {
+	stored, err := p.find(ctx, id)
+	if err != nil {
+		return recipe.Environment{}, err
 	}
-	stored, _ := load(ctx, id)
-	env, _ = recipe.ReadEnvironment(ctx, stored, load)
+	return p.policiesIn(ctx, stored)
+}
+
+// policiesIn is [Provider.readPolicies] for an environment that need not be stored.
+func (p *Provider) policiesIn(ctx context.Context, environment core.Resource) (env recipe.Environment, failure error) {
+	env, _ = recipe.ReadEnvironment(ctx, environment, func(ctx context.Context, id core.ID) (core.Resource, error) {
+		r, err := p.find(ctx, id)
+		failure = cmp.Or(failure, err)
+		return r, nil
+	})
 	return env, failure
 }
 

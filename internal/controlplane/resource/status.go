@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/grant"
@@ -45,6 +46,8 @@ type Status struct {
 	Refresh json.RawMessage `json:"refresh,omitempty"`
 	// Drift is nil until a run has recorded what it applied, or a check has found something.
 	Drift *baseline.State `json:"drift,omitempty"`
+	// Data says which volumes the resource uses, and which data it or its connections have left.
+	Data abandonment.State `json:"data,omitzero"`
 	// Write is what the last write has added to the policy for drift.
 	Write driftpolicy.Write `json:"write,omitzero"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.

@@ -50,6 +50,7 @@ func writeSteps() admission.Steps[*write] {
 		admission.Move:          (*write).checkMove,
 		admission.Registrations: (*write).checkRegistrations,
 		admission.Existing:      (*write).storeExisting,
+		admission.Abandonment:   (*write).recordAbandonment,
 		admission.Prune:         (*write).confirmUnused,
 		admission.Policy:        (*write).skipRunForPolicies,
 		admission.History:       (*write).recordChanges,

@@ -74,6 +74,9 @@ func (p *Provider) toWireWithOutputs(
 			wire["drift"] = shown
 		}
 	}
+	if moves := status.Data.Shown(r); len(moves) > 0 {
+		wire["abandoned"] = asJSON(moves)
+	}
 	if len(status.HeldPacks) > 0 {
 		wire["heldPacks"] = heldPackIDs(status)
 	}

@@ -25,9 +25,11 @@ func resourceRequest(r *armhttp.Request) (resource.Request, error) {
 		return resource.Request{}, core.Errorf(core.CodeMethodNotAllowed,
 			"The request method '%s' is invalid: %s names a collection, and only a resource can be written.", r.Method, id)
 	}
+
+	predecessor, _ := core.ParseID(r.Header.Get(wire.HeaderPredecessor)) // An invalid id names no resource.
 	return resource.Request{
 		ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Move: r.Move(), Visible: visibleTo(r),
-		Drift: driftpolicy.Write{Force: r.ForceConflicts()}, Manager: r.Header.Get(wire.HeaderOwnerManager),
+		Drift: driftpolicy.Write{Force: r.ForceConflicts()}, Manager: r.Header.Get(wire.HeaderOwnerManager), Predecessor: predecessor,
 	}, nil
 }
 

@@ -163,6 +163,7 @@ func (q *inquiry) delegate(ctx context.Context, l link, id core.ID, err error) *
 	for _, what := range e.Skipped {
 		q.skip(what)
 	}
+	q.noteAbandoned(e.Abandoned)
 	first := &link{Cause: e.Chain[0], ready: e.Ready, operation: e.Operation, events: e.Events, drift: e.Drift}
 	for _, c := range e.Chain[1:] {
 		first.root().cause = &link{Cause: c}

@@ -152,8 +152,9 @@ type inquiry struct {
 
 	mu sync.Mutex // guards the fields below
 	// reads holds a function that returns the result of each request, so that no request is sent twice.
-	reads   map[string]func() (any, error)
-	skipped []string
+	reads     map[string]func() (any, error)
+	skipped   []string
+	abandoned []arm.Cause
 	// visits holds the examinations by key, and visited counts them.
 	visits  map[string][]*visit
 	visited int
@@ -188,7 +189,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	case first.Reason == ReasonNotFound && !isObject(subject):
 		return arm.Explanation{}, core.Errorf(core.CodeNotFound, "%s does not exist", Describe(first.Cause))
 	}
-	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first), Drift: driftIn(first)}
+	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first), Drift: driftIn(first), Abandoned: q.abandoned}
 	for l := first; l != nil; l = l.cause {
 		out.Chain, out.NextStep, out.Operation = append(out.Chain, boundCause(l.Cause)), bound(l.nextStep), cmp.Or(l.operation, out.Operation)
 	}

@@ -68,6 +68,7 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 		l.operation = &operations[0]
 	}
 	l.ID, l.Kind, l.Name, l.resource = r.ID, r.Type, r.Name, r
+	q.noteAbandoned(abandonedBy(id, r))
 	state := core.State(core.StringAt(r.Properties, "provisioningState"))
 	if state != core.StateSucceeded && hasType(id, typeBucket, typeCredential) {
 		return q.examineStorage(ctx, p, l, id, r)

@@ -53,6 +53,12 @@ func Text(e arm.Explanation) string {
 			fmt.Fprintf(&b, "  <- %s: %s (%s)\n", Describe(c), c.Message, c.Reason)
 		}
 	}
+	if len(e.Abandoned) > 0 {
+		b.WriteString("\nWarning: data was abandoned:\n")
+	}
+	for _, c := range e.Abandoned {
+		fmt.Fprintf(&b, "  - %s\n", c.Message)
+	}
 	if len(e.Drift) > 0 {
 		b.WriteString("\nChanged outside Radial (see radial drift):\n")
 	}

@@ -3,6 +3,7 @@ package telemetry
 import (
 	"runtime"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -40,6 +41,7 @@ type Metrics struct {
 	kept      prometheus.Gauge
 	keptBytes prometheus.Gauge
 	overLimit prometheus.Gauge
+	abandoned atomic.Pointer[func() int64]
 	paused    prometheus.Gauge
 	// spaceUsed has a series for each of spaceUsers.
 	spaceUsed  *prometheus.GaugeVec
@@ -104,6 +106,7 @@ func NewMetrics() *Metrics {
 	}
 	build := f.gauge("build_info", "Always 1, labeled with the versions of Radial and Go.", "version", "goversion")
 	build.WithLabelValues(core.Version, runtime.Version()).Set(1)
+	m.registerAbandoned(f)
 	m.startAtZero()
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
@@ -207,6 +210,22 @@ func (m *Metrics) OperationCompleted(op core.Operation, s core.State, now time.T
 	class := classLabel(op.ResourceID)
 	m.completed.WithLabelValues(class, verbLabel(op.Verb), stateLabel(s)).Inc()
 	m.duration.WithLabelValues(class, verbLabel(op.Verb)).Observe(nonNegativeSeconds(now.Sub(op.Created)))
+}
+
+// CountAbandoned sets the function that each scrape asks for the number of resources that have abandoned data.
+func (m *Metrics) CountAbandoned(count func() int64) {
+	if m != nil {
+		m.abandoned.Store(&count)
+	}
+}
+
+func (m *Metrics) registerAbandoned(f factory) {
+	const help = "Resources and workloads that have moved from their data to empty volumes, until that is undone or acknowledged."
+	m.CountAbandoned(func() int64 { return 0 })
+	f.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "radial", Name: "abandoned_data", Help: help}, func() float64 {
+		count := *m.abandoned.Load()
+		return float64(count())
+	})
 }
 
 // SetDrifted records the number of resources and stacks that have drifted.

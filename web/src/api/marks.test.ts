@@ -49,3 +49,9 @@ test('an application whose plan waits comes before the other ready ones', () => 
   const marked = withMarks(nodes, { drift: [], plans: [{ name: 'p', target: '/web' } as Plan] });
   expect(sortApplications([...applicationsOf(marked).values()], '').map(({ name }) => name)).toEqual(['shop', 'blog']);
 });
+
+test('abandoned data marks its resource and what contains that', () => {
+  const abandoned = [{ name: 'a', resourceId: '/API', application, environment, time: '', message: '' }];
+  const marked = [...withMarks(nodes, { drift: [], plans: [], abandoned }).values()].filter((node) => node.abandoned);
+  expect(marked.map(({ name }) => name)).toEqual(['staging', 'shop', 'api']);
+});

@@ -1,5 +1,5 @@
 import { keyOf, nameOf } from './client.ts';
-import type { DriftReport, Plan, TopologyNode } from './types.gen.ts';
+import type { Abandonment, DriftReport, Plan, TopologyNode } from './types.gen.ts';
 
 /** What a page shows in place of the health Ready for something that has drifted. The server never sends it. */
 export const DRIFTED = 'Drifted';
@@ -10,6 +10,8 @@ export interface MarkedNode extends TopologyNode {
   drift?: string;
   /** The names of the plans that would change the node or its members, and that wait for approval. */
   plans?: string[];
+  /** The node or one of its members has moved from its data to empty volumes. */
+  abandoned?: boolean;
 }
 
 export interface Marks {
@@ -17,6 +19,8 @@ export interface Marks {
   drift: DriftReport[];
   /** The plans that wait for approval. */
   plans: Plan[];
+  /** The moves to empty volumes that have been neither undone nor acknowledged. */
+  abandoned?: Abandonment[];
 }
 
 /** Describes a report by its first change. The server's summary has the whole path and the time, which a line cannot hold. */
@@ -34,9 +38,9 @@ export function driftOf({ summary = '', objects = [], omitted = 0 }: DriftReport
 /** Adds marks to the nodes that they concern, and to the applications and environments of those. */
 export function withMarks(
   nodes: ReadonlyMap<string, TopologyNode>,
-  { drift, plans }: Marks,
+  { drift, plans, abandoned = [] }: Marks,
 ): ReadonlyMap<string, MarkedNode> {
-  if (!drift.length && !plans.length) return nodes;
+  if (!drift.length && !plans.length && !abandoned.length) return nodes;
   const marked = new Map<string, MarkedNode>(nodes);
   const change = (id: string | undefined, fields: (node: MarkedNode) => Partial<MarkedNode>) => {
     const node = marked.get(keyOf(id));
@@ -52,6 +56,9 @@ export function withMarks(
     for (const part of [id, `${id}/recipes/current`]) markDrift(part, driftOf(report));
     for (const object of objects) markDrift(object.id, 'It differs from what Radial has applied.');
     for (const container of [application, environment]) markDrift(container, `${nameOf(id)} has drifted.`);
+  }
+  for (const { resourceId, application, environment } of abandoned) {
+    for (const id of [resourceId, application, environment]) change(id, () => ({ abandoned: true }));
   }
   for (const plan of plans) {
     // A plan of an earlier release names only its target.

@@ -7,7 +7,8 @@ const MAX_RETRY_MS = 3_000;
 
 /** The nodes that the user may see. It follows the server's topology stream and reconnects by itself. */
 export class Topology {
-  private received: ReadonlyMap<string, TopologyNode> = $state.raw(new Map());
+  /** The nodes as the server has sent them. */
+  received: ReadonlyMap<string, TopologyNode> = $state.raw(new Map());
   /** The drift and the plans that the nodes show. They are not part of the stream. */
   marks: Marks = $state.raw({ drift: [], plans: [] });
   /** The nodes by keyOf(id). Each change replaces the map, and leaves the unchanged nodes without marks identical. */

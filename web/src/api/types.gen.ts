@@ -5,6 +5,21 @@ export interface APIVersion {
   rulesInactive?: boolean;
 }
 
+export interface Abandonment {
+  name: string;
+  resourceId: string;
+  application?: string;
+  environment?: string;
+  connection?: string;
+  from?: string;
+  time: string;
+  message: string;
+}
+
+export interface AbandonmentList {
+  value: Abandonment[];
+}
+
 export interface ActionOnUnmanage {
   resources: string;
   resourceGroups: string;

@@ -1,4 +1,4 @@
-<!-- @component Links to what needs a person although it may be healthy: plans that wait for approval, and drift. -->
+<!-- @component Links to what needs a person although it may be healthy: abandoned data, waiting plans and drift. -->
 <script lang="ts">
   import type { Marks } from '../api/marks.ts';
   import Icon from '../components/Icon.svelte';
@@ -7,8 +7,16 @@
   let { marks }: { marks: Marks } = $props();
   const waiting = $derived(marks.plans.length);
   const drifted = $derived(marks.drift.length);
+  const moves = $derived(marks.abandoned?.length ?? 0);
 </script>
 
+{#if moves}
+  <a class="mark bad" href={href({ page: 'recovery' })}>
+    <Icon name="warn" />
+    {moves}
+    {moves > 1 ? 'moves' : 'move'} to empty volumes
+  </a>
+{/if}
 {#if waiting}
   <a class="mark plan" href={href({ page: 'plans' })}>
     <Icon name="plan" />

@@ -15,6 +15,7 @@
   import { api } from '../shell/session.svelte.ts';
   import Causes from './Causes.svelte';
   import Deletion from './Deletion.svelte';
+  import Abandoned from '../pages/recovery/Abandoned.svelte';
   import Drift from './Drift.svelte';
   import Facts from './Facts.svelte';
   import Images from './Images.svelte';
@@ -102,6 +103,7 @@
 {:else if node.reason && !healthy}
   <p class="notice">{node.reason}</p>
 {/if}
+<Abandoned id={drifting || id} />
 {#if drifting}<Drift id={drifting} />{/if}
 {#if node.images}<Images images={node.images} />{/if}
 {#if provisioned && !cloudOf(id)}<Inspection {node} />{/if}

@@ -4,10 +4,11 @@ import type { Query } from '../api/query.svelte.ts';
 import type { DriftList, PlanList } from '../api/types.gen.ts';
 import { readDrift } from '../pages/drift/drift.ts';
 import { readPlans, WAITING } from '../pages/plans/plans.ts';
+import { followAbandoned } from '../pages/recovery/moves.svelte.ts';
 import { api, shownTopology, summary, topology } from './session.svelte.ts';
 
 /**
- * Follows the drift and the waiting plans of the whole installation, with one request each, and marks the topologies
+ * Follows the drift, the waiting plans and the abandoned data of the whole installation, and marks the topologies
  * with them. Call it while a component initializes.
  */
 export function followMarks(): { drift: Query<DriftList> } {
@@ -16,13 +17,16 @@ export function followMarks(): { drift: Query<DriftList> } {
   const drift = longPoll<DriftList>((known, o) => readDrift(api, '', known, o), refused);
   const query = { state: WAITING, affected: 'true' };
   const plans = longPoll<PlanList>((known, o) => readPlans(api, known, { ...o, query }), refused);
+  const abandoned = followAbandoned();
   // Most responses change nothing, and new marks would make every page compute its nodes again.
-  const revision = $derived(`${drift.value?.revision} ${plans.value?.value.map(({ name }) => name)}`);
+  const names = (list?: { value: { name: string }[] }) => list?.value.map(({ name }) => name) ?? [];
+  const revision = $derived(`${drift.value?.revision} ${names(plans.value)} ${names(abandoned.value)}`);
   $effect.pre(() => {
     void revision;
     topology.marks = summary.marks = untrack(() => ({
       drift: drift.value?.value.filter((report) => report.summary) ?? [],
       plans: plans.value?.value ?? [],
+      abandoned: abandoned.value?.value,
     }));
   });
   return { drift };

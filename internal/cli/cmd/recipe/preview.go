@@ -415,6 +415,9 @@ func (f changePreview) String() string {
 		if len(r.Withdrawn) > 0 {
 			ui.Layoutf(&b, "  %s\n", preview.WithdrawalText(r))
 		}
+		for _, move := range r.Abandons {
+			ui.Layoutf(&b, "  abandons data: it %s\n", ui.OneLine(move))
+		}
 		new(preview.Effects).Write(&b, r.Dependents)
 	}
 	return b.String() + "\n" + countEffects(f.resources) + "."

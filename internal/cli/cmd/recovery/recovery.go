@@ -25,7 +25,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 their claims are deleted, by Radial or by anybody else. An entry has the volumes that were lost
 together, with the request and the passwords that belong to them.`,
 	}
-	c.AddCommand(list(f), undelete(f), purge(f))
+	c.AddCommand(list(f), undelete(f), purge(f), abandoned(f), acknowledge(f))
 	return c
 }
 

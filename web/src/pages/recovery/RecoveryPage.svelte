@@ -12,6 +12,7 @@
   import { groupOf } from '../catalog/ids.ts';
   import { live } from '../catalog/live.svelte.ts';
   import Table from '../catalog/Table.svelte';
+  import Abandoned from './Abandoned.svelte';
   import { DELETED, formatBytes } from './recovery.ts';
 
   const deleted = live(
@@ -37,6 +38,7 @@
 </script>
 
 <Frame title="Recovery" about="The volumes of deleted resources and stacks, which can still be brought back.">
+  <Abandoned />
   <Loaded query={deleted}>
     {#snippet children({ value: entries, bytes, unreachable })}
       {#if unreachable?.length}

@@ -1,0 +1,87 @@
+package recovery
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+func abandoned(f *cmdutil.Factory) *cobra.Command {
+	var in filter
+	c := &cobra.Command{
+		Use: "abandoned", Short: "List the moves from existing data to empty volumes", Args: cobra.NoArgs,
+		Long: `List the resources and the connections that have moved from existing data to new, empty volumes.
+A move stays in the list until it is undone or acknowledged.`,
+		Annotations: cmdutil.Formats("name"),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
+			all, err := cp.API.Abandoned(ctx)
+			if err != nil {
+				return err
+			}
+			all = slices.DeleteFunc(all, func(a arm.Abandonment) bool {
+				return !in.Allows(locate(arm.DeletedResource{ResourceID: a.ResourceID, Environment: a.Environment}))
+			})
+
+			t := ui.NewTable("MOVE", "RESOURCE", "GROUP", "SINCE", "WHAT HAPPENED")
+			t.Empty = "No data is abandoned."
+			names := []string{}
+			for _, a := range all {
+				t.Add(a.Name, ui.NameAndType(a.ResourceID), ui.GroupFromID(a.ResourceID), ui.FormatTime(a.Time), summaryOf(a))
+				names = append(names, a.Name)
+			}
+			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
+				return err
+			}
+
+			if len(all) > 0 && !f.Term.PrintsData() {
+				f.Term.PrintLine("radial why RESOURCE names the way back. Accept a move with radial recovery acknowledge MOVE.")
+			}
+			return nil
+		}),
+	}
+	in.addFlags(f, c)
+	return c
+}
+
+// summaryOf returns the sentence of a move's message that precedes the advice.
+func summaryOf(a arm.Abandonment) string {
+	summary, _, _ := strings.Cut(a.Message, ". ")
+	return summary
+}
+
+func completeMoves(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]arm.Abandonment, error) { return cp.API.Abandoned(ctx) },
+		func(a arm.Abandonment) string { return a.Name + "\t" + ui.NameAndType(a.ResourceID) })
+}
+
+func acknowledge(f *cmdutil.Factory) *cobra.Command {
+	return &cobra.Command{
+		Use: "acknowledge MOVE", Short: "Accept a move from existing data to empty volumes", Args: cobra.ExactArgs(1),
+		Long: `End the condition DataAbandoned and the alert for one move. This deletes nothing, and a later move
+is reported again. It needs the right to change the resource that has moved.`,
+		Example:     "  radial recovery acknowledge 5d41402abc4b",
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeMoves),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			all, err := cp.API.Abandoned(ctx)
+			if err != nil {
+				return err
+			}
+			i := slices.IndexFunc(all, func(a arm.Abandonment) bool { return a.Name == args[0] })
+			if i < 0 {
+				return core.Errorf(core.CodeNotFound, "no move is named %q, or you may not see it: see `radial recovery abandoned`", args[0])
+			}
+
+			if err := cp.API.Acknowledge(ctx, all[i]); err != nil && !core.IsCode(err, core.CodeNotFound) { // It may just have ended.
+				return err
+			}
+			return f.Term.ShowNamed(all[i].Name, all[i], "Acknowledged that %s.", summaryOf(all[i]))
+		}),
+	}
+}

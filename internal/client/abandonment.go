@@ -1,0 +1,34 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+
+	"github.com/radial-project/radial/api/arm"
+)
+
+// Abandoned returns the moves to empty volumes that have been neither undone nor acknowledged.
+func (c *Client) Abandoned(ctx context.Context) ([]arm.Abandonment, error) {
+	var list arm.AbandonmentList
+	_, err := c.callJSON(ctx, http.MethodGet, arm.AbandonedPath, nil, nil, nil, &list)
+	return list.Value, err
+}
+
+// Acknowledge ends the report of a move.
+func (c *Client) Acknowledge(ctx context.Context, a arm.Abandonment) error {
+	query := versionQuery(apiVersionUCP)
+	query.Set("id", a.ResourceID)
+	_, err := c.call(ctx, http.MethodPost, arm.AbandonedPath+"/"+url.PathEscape(a.Name)+"/acknowledge", query, nil, json.RawMessage("{}"))
+	return err
+}
+
+// AbandonedBy returns the moves in the status of a resource.
+func AbandonedBy(r *arm.Resource) (moves []arm.Abandonment) {
+	if status, _ := r.Properties["status"].(map[string]any); status["abandoned"] != nil {
+		raw, _ := json.Marshal(status["abandoned"]) // It was decoded from JSON, which the server wrote from this type.
+		_ = json.Unmarshal(raw, &moves)
+	}
+	return moves
+}

@@ -1,0 +1,36 @@
+package pairing
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Acknowledger is implemented by *client.Client.
+type Acknowledger interface {
+	Acknowledge(context.Context, arm.Abandonment) error
+}
+
+// Abandoned acknowledges the moves of a resource that the annotations of its owner name, and returns the messages of the others. If
+// that fails, the move is still among them.
+func Abandoned(
+	ctx context.Context, api Acknowledger, live *arm.Resource, annotations map[string]string,
+) (messages []string, failure error) {
+	accepted := strings.Fields(strings.ReplaceAll(annotations[radapp.AnnotationAcknowledgeAbandoned], ",", " "))
+	for _, a := range client.AbandonedBy(live) {
+		if slices.Contains(accepted, a.Name) && client.State(live).Terminal() {
+			err := api.Acknowledge(ctx, a)
+			if err == nil || core.IsCode(err, core.CodeNotFound) {
+				continue
+			}
+			failure = err
+		}
+		messages = append(messages, a.Message)
+	}
+	return messages, failure
+}

@@ -1,0 +1,140 @@
+// Package abandonment decides when a resource, or one of its connections, has moved from existing data to new and empty volumes, and
+// when that move is undone. Its functions are pure, and their result is a part of the resource's status.
+//
+// A write finds the moves of connections, and notes the data that a first run would leave. A look at the claims, after a run or when
+// another volume is bound, finds the moves of the resource itself.
+package abandonment
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// State is the field "data" in the stored status of a resource.
+type State struct {
+	// Stores are those that the resource used when it was last looked at. They are nil, not empty, if it never was.
+	Stores []Store `json:"stores,omitzero"`
+	// Reused means that the resource has received volumes which already held data.
+	Reused bool `json:"reused,omitempty"`
+	// Origin is set from the write that leaves data outside the resource until the next successful run.
+	Origin *Origin `json:"origin,omitempty"`
+	// Predecessor is the resource with data that the owner had before this one.
+	Predecessor core.ID `json:"predecessor,omitzero"`
+	Moves       []Move  `json:"moves,omitempty"`
+}
+
+// Origin is another resource with its environment. The zero value is a server that Radial has not provisioned.
+type Origin struct {
+	Resource    core.ID `json:"resource,omitzero"`
+	Environment core.ID `json:"environment,omitzero"`
+}
+
+// Move is one that has been neither undone nor acknowledged.
+type Move struct {
+	Time time.Time `json:"time"`
+	// Summary is a predicate, whose subject is the resource.
+	Summary    string `json:"summary"`
+	Connection string `json:"connection,omitempty"`
+	// From is the other resource that had the data, and Left has the stores that the resource itself had. At most one is set.
+	From core.ID `json:"from,omitzero"`
+	Left []Store `json:"left,omitempty"`
+	// To names the new stores.
+	To []string `json:"to,omitempty"`
+}
+
+// maxMoves limits the size of a status. The first moves are kept, because they lead back to the original data.
+const maxMoves = 20
+
+func (s *State) add(m Move) {
+	s.Moves = append(s.Moves[:min(len(s.Moves), maxMoves-1)], m)
+}
+
+// Of returns the state of a stored resource. An unreadable one counts as absent.
+func Of(r core.Resource) State {
+	var status struct {
+		Data State `json:"data"`
+	}
+	if json.Unmarshal(r.Status, &status) != nil {
+		return State{}
+	}
+	return status.Data
+}
+
+// Name identifies a move of a resource.
+func (m Move) Name(resource core.ID) string {
+	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Append(nil, resource.Key(), m.Time.UnixNano(), m.Summary)))
+}
+
+// Acknowledge removes the move with a name, and reports whether there was one.
+func (s *State) Acknowledge(resource core.ID, name string) bool {
+	before := len(s.Moves)
+	s.Moves = slices.DeleteFunc(s.Moves, func(m Move) bool { return m.Name(resource) == name })
+	return len(s.Moves) < before
+}
+
+// MadeBy returns the summaries of the moves that a write adds to a resource.
+func MadeBy(stored, next core.Resource) (summaries []string) {
+	written := next.SystemData.LastModifiedAt
+	if written.Equal(stored.SystemData.LastModifiedAt) {
+		return nil
+	}
+
+	for _, m := range Of(next).Moves {
+		if m.Time.Equal(written) {
+			summaries = append(summaries, m.Summary)
+		}
+	}
+	return summaries
+}
+
+// Shown returns the moves of r, which has this state, as the API shows them. A retained resource has none, because nobody requests it.
+func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
+	if r.Tags[radapp.TagRetained] != "" {
+		return nil
+	}
+
+	for _, m := range s.Moves {
+		name := m.Name(r.ID)
+		accept := "run `radial recovery acknowledge " + name + "`"
+		if o := r.Owner; !o.IsZero() {
+			accept += fmt.Sprintf(", or annotate %s %s with %s=%s", o.Kind, o.Name, radapp.AnnotationAcknowledgeAbandoned, name)
+		}
+
+		happened := strings.Replace(m.Summary, "moves", "has moved", 1)
+		all = append(all, arm.Abandonment{
+			Name: name, ResourceID: r.ID.String(), Connection: m.Connection, From: m.From.String(), Time: m.Time,
+			Message: fmt.Sprintf("%s %s. %s. To accept the move, %s", r.ID.Name(), happened, m.wayBack(r.Owner), accept),
+		})
+	}
+	return all
+}
+
+func (m Move) wayBack(owner core.Owner) string {
+	const undelete = "If `radial recovery list` then still has the earlier volumes, run `radial recovery undelete`"
+	switch {
+	case len(m.Left) > 0:
+		return "Take back the change that caused this, if any. " + undelete
+	case m.From.IsZero():
+		return "No data was copied. To go back, give it the values of that server again"
+	case owner.IsZero():
+		return "To go back, take back the change. " + undelete
+	}
+	return "To go back, take back the change; a returning Recipe of Flux is undeleted by itself. " + undelete +
+		". A Recipe keeps its data under another name with spec.continues"
+}
+
+// describe names a resource that may have a namesake in another group.
+func describe(id core.ID) string {
+	if id.Group() == "" {
+		return id.Name()
+	}
+	return id.Name() + " in group " + id.Group()
+}

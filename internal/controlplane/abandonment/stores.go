@@ -1,0 +1,162 @@
+package abandonment
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+)
+
+// Store is a claim, or all claims of one template of a StatefulSet. Those count as replicas: the data lasts while one of them does.
+type Store struct {
+	// Name has the form "namespace/claim", without the ordinal of a pod.
+	Name string `json:"name"`
+	// Members holds the UIDs of the claims and the names of their volumes. It is empty while a StatefulSet has no claims.
+	Members []string `json:"members,omitempty"`
+	// Filled means that a claim had data before the resource began to use it.
+	Filled bool `json:"-"`
+}
+
+// isIn reports whether one of some stores has the data of s.
+func (s Store) isIn(others []Store) bool {
+	return slices.ContainsFunc(others, func(other Store) bool {
+		if len(s.Members) == 0 || len(other.Members) == 0 {
+			return s.Name == other.Name
+		}
+		return slices.ContainsFunc(s.Members, func(member string) bool { return slices.Contains(other.Members, member) })
+	})
+}
+
+// MayHaveVolumes reports whether an id is that of a claim or a StatefulSet.
+func MayHaveVolumes(id core.ID) bool {
+	kind := strings.ToLower(id.Type())
+	return strings.EqualFold(id.Plane.Type, "kubernetes") && (kind == "core/persistentvolumeclaim" || kind == "apps/statefulset")
+}
+
+// Observe compares the stores that a resource uses now with those that it had. It ends the moves that are undone, and adds one if
+// new and empty stores have taken the place of data.
+func (s *State) Observe(current []Store, now time.Time) {
+	current = s.withAwaitedClaims(current)
+
+	var empty []string
+	var gotData bool
+	for _, store := range current {
+		returned := slices.ContainsFunc(s.Moves, func(m Move) bool { return store.isIn(m.Left) })
+		switch {
+		case store.isIn(s.Stores):
+			s.Reused = s.Reused || store.Filled
+		case store.Filled, returned:
+			gotData = true
+		default:
+			empty = append(empty, store.Name)
+		}
+	}
+
+	gone := slices.DeleteFunc(slices.Clone(s.Stores), func(store Store) bool { return len(store.Members) == 0 || store.isIn(current) })
+	s.Moves = slices.DeleteFunc(s.Moves, func(m Move) bool {
+		allBack := len(m.Left) > 0 && !slices.ContainsFunc(m.Left, func(left Store) bool { return !left.isIn(current) })
+		restored := gotData && len(empty) == 0 && m.ledOnlyTo(gone)
+		return allBack || restored
+	})
+
+	switch left := s.extendMoves(gone, empty); {
+	case len(empty) == 0:
+		s.Reused = s.Reused || gotData
+	case len(left) > 0:
+		s.add(Move{Time: now, Summary: summarize("the data of claim "+list(namesOf(left)), empty), Left: left, To: empty})
+	case s.Origin != nil:
+		s.add(Move{Time: now, Summary: summarize(s.Origin.describe(), empty), From: s.Origin.Resource, To: empty})
+	}
+	s.Stores = current
+	s.Origin = nil
+}
+
+// withAwaitedClaims gives a StatefulSet that has no claims at the moment those that it had, so that its next ones are compared with them.
+func (s *State) withAwaitedClaims(current []Store) []Store {
+	all := append([]Store{}, current...)
+	for i, store := range all {
+		earlier := slices.IndexFunc(s.Stores, func(other Store) bool { return other.Name == store.Name })
+		if len(store.Members) == 0 && earlier >= 0 {
+			all[i] = s.Stores[earlier]
+		}
+	}
+	return all
+}
+
+// ledOnlyTo reports whether all new stores of a move are among some stores.
+func (m Move) ledOnlyTo(stores []Store) bool {
+	names := namesOf(stores)
+	return len(m.To) > 0 && !slices.ContainsFunc(m.To, func(name string) bool { return !slices.Contains(names, name) })
+}
+
+// extendMoves lets a move whose new stores are gone lead on to the next empty ones. It returns the gone stores that no move has led to.
+func (s *State) extendMoves(gone []Store, empty []string) []Store {
+	for i, m := range s.Moves {
+		if len(empty) > 0 && m.ledOnlyTo(gone) {
+			gone = slices.DeleteFunc(gone, func(store Store) bool { return slices.Contains(m.To, store.Name) })
+			s.Moves[i].To = empty
+		}
+	}
+	return gone
+}
+
+// UseExisting ends the moves of a resource that is given the values of an existing server.
+func (s *State) UseExisting() {
+	s.Origin = nil
+	s.Moves = slices.DeleteFunc(s.Moves, func(m Move) bool { return m.Connection == "" })
+}
+
+// Created returns the stores that a run with some changes may create. A preview does not say whether a StatefulSet has claims.
+func Created(changes []change.Change) (stores []Store) {
+	for _, c := range changes {
+		if MayHaveVolumes(c.ID) && (c.Action == change.Create || c.Action == change.Replace) {
+			stores = append(stores, Store{Name: c.ID.Name()})
+		}
+	}
+	return stores
+}
+
+// Predict returns the summary of the move that a run with some changes would make, if it would make one.
+func (s State) Predict(changes []change.Change) []string {
+	hasNoVolumes := s.Stores != nil && len(s.Stores) == 0
+	switch created := namesOf(Created(changes)); {
+	case len(created) == 0:
+	case s.Origin != nil:
+		return []string{summarize(s.Origin.describe(), created)}
+	case !hasNoVolumes && slices.ContainsFunc(changes, leavesVolume):
+		return []string{summarize("its present data", created)}
+	}
+	return nil
+}
+
+// leavesVolume reports whether a change gives up volumes, or lets a workload mount another claim in the place of one.
+func leavesVolume(c change.Change) bool {
+	if c.Action == change.Update {
+		return slices.ContainsFunc(c.Paths, func(path string) bool { return strings.HasSuffix(path, "claimName") })
+	}
+	return MayHaveVolumes(c.ID) && (c.Action.Destroys() || c.Action == change.Retain)
+}
+
+func (o Origin) describe() string {
+	if o.Resource.IsZero() {
+		return "an existing server"
+	}
+	return "the data of " + describe(o.Resource)
+}
+
+func summarize(from string, to []string) string {
+	return "moves from " + from + " to new, empty volumes (" + list(to) + ")"
+}
+
+func namesOf(stores []Store) (names []string) {
+	for _, s := range stores {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+func list(names []string) string {
+	return core.Truncate(strings.Join(slices.Sorted(slices.Values(names)), ", "), 150)
+}

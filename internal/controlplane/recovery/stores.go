@@ -1,0 +1,230 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// This file shows package abandonment the claims of a resource: after each run, and when a claim appears between runs.
+
+// isStale reports whether a claim or a StatefulSet is in the inventory although the recipe no longer declares it.
+func isStale(stale resource.Stale, at ref) bool {
+	return slices.ContainsFunc(slices.Concat(stale.ReplacedOutputs, stale.RetainedOutputs), func(text string) bool {
+		id, err := core.ParseID(text)
+		return err == nil && abandonment.MayHaveVolumes(id) && refOf(id) == at
+	})
+}
+
+// storesOf groups claims into stores, and leaves out the stale ones.
+func storesOf(sets []set, claims []claim, stale resource.Stale) (stores []abandonment.Store) {
+	for _, s := range sets {
+		for _, template := range s.Templates {
+			store := abandonment.Store{Name: s.Namespace + "/" + template + "-" + s.Name}
+			for _, c := range claims {
+				if _, uses := (set{ref: s.ref, Templates: []string{template}}).ordinal(c.ref); uses {
+					store.Members = append(store.Members, c.members()...)
+				}
+			}
+			if !isStale(stale, s.ref) {
+				stores = append(stores, store)
+			}
+		}
+	}
+
+	for _, c := range claims {
+		if c.Set == "" && !isStale(stale, c.ref) {
+			stores = append(stores, abandonment.Store{Name: c.String(), Members: c.members()})
+		}
+	}
+	return stores
+}
+
+// members returns what identifies the data of a claim. An undeletion gives its volume another claim.
+func (c claim) members() []string {
+	if c.Volume == "" {
+		return []string{c.UID}
+	}
+	return []string{c.UID, c.Volume}
+}
+
+// stores returns the stores that a resource uses. Its outputs are stale as now says, and were so as before says.
+func (v *survey) stores(before, now resource.Stale) []abandonment.Store {
+	isMounted := func(c liveClaim) bool {
+		return slices.ContainsFunc(v.workloads, func(w object) bool { return w.mounts(c) })
+	}
+	mountsAny := slices.ContainsFunc(v.claims, isMounted) // Otherwise the claims are for the pods of others.
+
+	var claims []claim
+	filled := map[string]bool{}
+	for _, c := range v.current() {
+		if isMounted(c) || !mountsAny {
+			claims = append(claims, c.claim)
+			filled[c.UID] = v.cameWithData(c, before)
+		}
+	}
+
+	stores := storesOf(v.sets, claims, now)
+	for i, s := range stores {
+		stores[i].Filled = slices.ContainsFunc(s.Members, func(uid string) bool { return filled[uid] })
+	}
+	return stores
+}
+
+// cameWithData reports whether a claim was undeleted, cloned or restored from a backup, or has been used before.
+func (v *survey) cameWithData(c liveClaim, stale resource.Stale) bool {
+	created := c.live.GetCreationTimestamp()
+	undeleted := c.live.GetAnnotations()[radapp.AnnotationRecovered] != ""
+	cloned := core.StringAt(c.live.Object, "spec", "dataSourceRef", "name") != ""
+
+	// A backup also brings back the managed fields, in which the status is then older than its object.
+	restored := isRestored(c.live) || slices.ContainsFunc(c.live.GetManagedFields(),
+		func(m metav1.ManagedFieldsEntry) bool { return m.Subresource == "status" && m.Time.Before(&created) })
+
+	usedBefore := isStale(stale, c.ref) || slices.ContainsFunc(v.workloads, func(w object) bool {
+		return string(w.GetUID()) == c.Set && (isStale(stale, w.ref) || w.GetCreationTimestamp().After(created.Time))
+	})
+	return undeleted || cloned || restored || usedBefore
+}
+
+// observeStores adds to the outcome of a successful run which stores the resource uses. known holds its records from before the run.
+func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*record) (_ worker.Outcome, err error) {
+	if out.Failure != nil || out.Resource == nil || deployment.IsStack(r.resource.ID) {
+		return out, nil
+	}
+
+	before, status := statusOf(r.job.Resource), statusOf(*out.Resource)
+	var current []abandonment.Store
+	switch mayHaveVolumes := slices.ContainsFunc(r.outputs, hasVolumes); {
+	case status.Existing, mayHaveVolumes && r.survey == nil:
+		return out, nil
+	case mayHaveVolumes:
+		current = r.survey.stores(before.Stale, status.Stale)
+	case status.Data.Stores == nil && status.Data.Origin == nil:
+		return out, nil
+	}
+
+	if status.Data.Stores == nil {
+		if status.Data.Stores, err = r.recordedStores(ctx, known, before); err != nil {
+			return out, err
+		}
+	}
+	status.Data.Observe(current, r.o.Now().UTC())
+	if undeleted(r.job) != "" {
+		r.warnIfUnused(ctx)
+	}
+
+	out.Resource.Status, err = status.Encode()
+	return out, err
+}
+
+// recordedStores returns the stores of a resource whose status has none. If an earlier release has provisioned it, they are in its
+// record. For its first run, they are those that remain of a deleted resource of its id.
+func (r *run) recordedStores(ctx context.Context, known []*record, before resource.Status) ([]abandonment.Store, error) {
+	provisioned := before.Drift != nil || before.LastRun != nil || len(before.ComputedValues) > 0
+	for _, earlier := range known {
+		if earlier.Resource.is(r.resource) != provisioned {
+			continue
+		}
+		if provisioned {
+			return storesOf(earlier.Sets, earlier.Claims, before.Stale), nil
+		}
+
+		same, err := r.sameTenant(ctx, earlier, r.resource)
+		if err != nil {
+			return nil, err
+		}
+		if !same {
+			continue
+		}
+		if remains, _ := r.clusters.needs(ctx, earlier, nil); remains { // Without an answer, it may remain.
+			return storesOf(earlier.Sets, earlier.Claims, resource.Stale{}), nil
+		}
+	}
+	return nil, nil
+}
+
+// observeClaims looks at the resources for which a claim has been bound that no record lists, once for each such claim. It returns
+// when to look again at those that are busy.
+func (k *keeper) observeClaims(ctx context.Context, records map[string]*record, volumes []placedVolume) (next time.Time, failure error) {
+	m, observed := newMatcher(records), map[string]bool{}
+	for _, v := range volumes {
+		r := m.candidate(v)
+		done, seen := k.observed[v.ClaimUID]
+		if r == nil || !v.Bound || (!seen && m.byClaim[v.ClaimUID] != nil) {
+			continue
+		}
+
+		if !done {
+			var err error
+			done, err = k.observeClaimsOf(ctx, r, v.ClaimUID)
+			failure = cmp.Or(failure, err)
+		}
+		observed[v.ClaimUID] = done
+		if !done {
+			next = k.o.Now().Add(holdInterval)
+		}
+	}
+
+	k.observed = observed
+	return next, failure
+}
+
+// observeClaimsOf compares the claims of the resource of a record with its status, unless that has the claim with a UID.
+func (k *keeper) observeClaimsOf(ctx context.Context, r *record, uid string) (done bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	stored, live, err := k.o.Store.Get(ctx, r.Resource.ID)
+	if err != nil {
+		return core.IsCode(err, core.CodeNotFound), ignoreNotFound(err)
+	}
+
+	status := statusOf(stored)
+	data := status.Data
+	hasClaim := slices.ContainsFunc(data.Stores, func(s abandonment.Store) bool { return slices.Contains(s.Members, uid) })
+	switch {
+	case !r.Resource.is(stored), deployment.IsStack(stored.ID), status.Existing, hasClaim, data.Origin != nil:
+		return true, nil
+	case live != nil:
+		return false, nil
+	case data.Stores == nil && stored.State != core.StateSucceeded: // Its first successful run looks at the claims.
+		return true, nil
+	case data.Stores == nil:
+		data.Stores = storesOf(r.Sets, r.Claims, status.Stale)
+	}
+
+	outputs, err := k.o.Store.Outputs(ctx, stored.ID)
+	if err != nil {
+		return false, err
+	}
+	found, err := k.newClusters().survey(ctx, stored.ID, outputs)
+	if err != nil {
+		return false, err
+	}
+
+	// Only a run changes which stores a resource has. A failed one may have added some, and a missing one may return.
+	current := slices.Clone(data.Stores)
+	for _, now := range found.stores(status.Stale, status.Stale) {
+		if i := slices.IndexFunc(current, func(s abandonment.Store) bool { return s.Name == now.Name }); i >= 0 {
+			current[i] = now
+		}
+	}
+	if reflect.DeepEqual(current, data.Stores) {
+		return true, nil
+	}
+
+	data.Observe(current, k.o.Now().UTC())
+	err = k.o.Provider.SaveData(ctx, stored, data)
+	return err == nil, err
+}
