@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/doctest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 )
 
@@ -24,8 +25,8 @@ func commandsOf(t *testing.T, page, heading string) (commands []string) {
 		t.Fatalf("%s has no section %q: %v", page, heading, err)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
-	for _, s := range stepsOf(section) {
-		commands = append(commands, s.command)
+	for _, s := range doctest.Steps(section) {
+		commands = append(commands, s.Command)
 	}
 	return commands
 }
