@@ -125,8 +125,13 @@ func backUp(c *company) {
 	c.startClient("newer")
 }
 
+// upgradeAndRollBack upgrades to another tag of the same images. The other test has two real versions.
 func upgradeAndRollBack(c *company) {
-	c.run("make push REGISTRY=registry.example.com/radial VERSION=next")
+	c.run(`index=application/vnd.oci.image.index.v1+json
+		registry() { curl -fsS --cacert company.crt -u "$REGISTRY_USER:$REGISTRY_PASSWORD" -H "Accept: $index" -H "Content-Type: $index" "$@"; }
+		for image in https://registry.example.com/v2/radial/radial{,-server,-controller}; do
+			registry $image/manifests/dev | registry -X PUT --data-binary @- $image/manifests/next
+		done`)
 	c.env = append(c.env, "TAG=next")
 	c.follow(upgradePage, "Prepare")
 	c.follow(upgradePage, "Back up and upgrade")
