@@ -338,7 +338,9 @@ func (r *record) replaces(earlier *record, lost []placedVolume) bool {
 }
 
 // awaitRelease waits for the volumes whose claims are being deleted, and starts the window of those that are released.
-func (r *run) awaitRelease(ctx context.Context, volumes []placedVolume, settings recoverywindow.Settings, limit time.Duration) []placedVolume {
+func (r *run) awaitRelease(
+	ctx context.Context, volumes []placedVolume, settings recoverywindow.Settings, limit time.Duration,
+) []placedVolume {
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for i, v := range volumes {
