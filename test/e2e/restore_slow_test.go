@@ -108,7 +108,7 @@ func (db *postgres) declare(name, more string) {
 }
 
 func (db *postgres) awaitReady(recipe string) {
-	db.i.mustRun(db.T, "wait", "recipe/"+recipe, "-n", db.name)
+	db.kubectl("wait", "--for=condition=Ready", "recipe/"+recipe, "--timeout=2m")
 }
 
 func (db *postgres) start() {
