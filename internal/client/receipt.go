@@ -36,7 +36,8 @@ func (r *request) onlyReads() bool {
 
 // removes reports whether a request has reached its goal if its subject is missing.
 func (r *request) removes() bool {
-	return (r.method == http.MethodDelete && r.isARM()) || slices.Contains([]string{"expunge", "forget", "revoke"}, r.action())
+	actions := []string{"acknowledge", "expunge", "forget", "revoke"}
+	return (r.method == http.MethodDelete && r.isARM()) || slices.Contains(actions, r.action())
 }
 
 // subject returns the path of what a request writes.

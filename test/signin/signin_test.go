@@ -169,7 +169,7 @@ func TestMissingSecretIsNamed(t *testing.T) {
 
 func TestDashboardSignsInReturnsToItsViewAndRenewsOnce(t *testing.T) {
 	f := start(t)
-	page := f.issuer.Dashboard(t, f.url+"/dashboard/?page=types", ann, "redisCaches")
+	page := f.issuer.Dashboard(t, f.url+"/dashboard/?page=types", ann, "What you can request")
 	if n := f.issuer.Renewals(t); !strings.Contains(page, "user:oidc:"+ann) || n != 1 {
 		t.Errorf("after %d renewals the page shows %s, want the user after one", n, page)
 	}

@@ -58,8 +58,19 @@ func (a Admission) Start() (Start, bool) {
 // Bind gives the request's operation its plan, and with that another ID. op may be nil.
 func (a Admission) Bind(op *core.Operation) {
 	if op != nil && a.binds != "" {
-		op.ID, op.Plan = store.PlannedOperationID(a.binds), a.binds
+		prefix := BoundIDPrefix(op.ID)
+		op.ID, op.Plan = prefix+store.PlannedOperationID(a.binds)[len(prefix):], a.binds
 	}
+}
+
+// BoundIDPrefix returns what remains of an operation's id when a plan binds it: all but the UUID's version and its last group, which
+// becomes the plan's name. A receipt finds the operation by it.
+func BoundIDPrefix(id string) string {
+	const versionAt, lastGroupAt = 14, 24
+	if len(id) < lastGroupAt {
+		return ""
+	}
+	return id[:versionAt] + "8" + id[versionAt+1:lastGroupAt]
 }
 
 // Commit uses up the plan and then calls accept, which starts op unless that is nil. Of two concurrent calls for a plan, one fails.
