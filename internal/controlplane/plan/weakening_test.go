@@ -12,7 +12,6 @@ import (
 
 func TestRemovingAProtectionNeedsApproval(t *testing.T) {
 	const db, retain = extenders + "db", `,"deletionPolicy":"Retain"`
-	pack := strings.Replace(db, "Applications.Core/extenders", "Radius.Core/recipePacks", 1)
 	packWith := func(policy string) string {
 		return `{"properties":{"recipes":{"Applications.Datastores/redisCaches":{"kind":"bicep","source":"both"` + policy + `}}}}`
 	}

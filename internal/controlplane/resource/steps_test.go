@@ -183,6 +183,13 @@ var stepCases = map[string]stepCase{
 			w.body.Existing, w.body.Properties[propProvisioning] = &arm.Existing{Values: map[string]any{"host": "h"}}, provisioningManual
 		},
 	},
+	"Abandonment notes the server that a recipe replaces": {
+		step: admission.Abandonment, holds: func(w *write) bool { return statusOf(w).Data.Origin != nil },
+		arrange: func(w *write) { w.Stored.Properties = []byte(`{"resourceProvisioning":"manual"}`) },
+	},
+	"Abandonment notes nothing for a repeated write": {
+		step: admission.Abandonment, holds: func(w *write) bool { return statusOf(w).Data.Origin == nil },
+	},
 	"Prune confirms only replaced outputs": {
 		step: admission.Prune, holds: func(w *write) bool { return slices.Equal(statusOf(w).UnusedOutputs, []string{"a"}) },
 		arrange: func(w *write) {
