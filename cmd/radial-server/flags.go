@@ -171,15 +171,19 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	})
 	f.DurationVar(&c.auditRetention, "keep-audit", store.DefaultAuditRetention, "how long to retain audit records")
 	f.DurationVar(&c.shutdownTimeout, "shutdown-timeout", 10*time.Second, "how long to wait for in-flight requests on shutdown")
+	c.addTelemetryFlags(f)
+	c.limits.addFlags(f)
+	c.gateway.Add(f)
+	c.extensions.Add(f)
+}
+
+func (c *options) addTelemetryFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn or error")
 	f.StringVar(&c.logFormat, "log-format", "text", "`format` of the log on standard error: text or json")
 	f.StringVar(&c.metricsListen, "metrics-listen", "",
 		"`address` for unauthenticated /metrics, /healthz and /readyz: plain HTTP on loopback, "+
 			"otherwise TLS with the API's certificate; 0 disables it (default "+defaultMetricsAddress+", or a free port in developer mode)")
 	f.BoolVar(&c.pprof, "pprof", false, "serve profiles under /debug/pprof/")
-	c.limits.addFlags(f)
-	c.gateway.Add(f)
-	c.extensions.Add(f)
 }
 
 // newSettings maps the flags to environment variables and configuration file keys.

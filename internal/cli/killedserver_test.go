@@ -71,7 +71,8 @@ func TestDeployOutlastsAKillWhileItsRequestWaitsForALinkedTemplate(t *testing.T)
 	}
 	defer stop()
 
-	if wait.Receive(t, "the end of the command", ended); fetches.Load() != 2 {
+	wait.Receive(t, "the end of the command", ended)
+	if fetches.Load() != 2 {
 		t.Errorf("the template was fetched %d times, want once by each server", fetches.Load())
 	}
 }

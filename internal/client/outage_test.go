@@ -48,7 +48,8 @@ func TestWriteThatHasArrivedIsFollowedAndNotRepeated(t *testing.T) {
 	c, writes := lossyClient(p, nil), 0
 	once := func(what string, err error) {
 		t.Helper()
-		if writes++; err != nil {
+		writes++
+		if err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}

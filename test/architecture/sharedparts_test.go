@@ -52,6 +52,7 @@ var yamlReader = sharedPart{
 		"internal/engine/recipe/helm/render/chart.go":  "runs in the bounded process",
 		"internal/engine/recipe/helm/render/render.go": "runs in the bounded process",
 		"internal/engine/recipe/helm/render/select.go": "runs in the bounded process",
+		"internal/engine/recipe/helm/render/unread.go": "runs in the bounded process",
 	},
 }
 

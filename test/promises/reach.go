@@ -23,7 +23,8 @@ func (s *site) noteDisconnections() {
 	for _, o := range s.sortedOwners() {
 		connected = append(connected, names(o.clients(), item.workloadKey)...)
 		for _, it := range o.design.items {
-			if claim, _ := it.dataKeys(); it.has("hook") || s.touched[it.name] {
+			if it.has("hook") || s.touched[it.name] {
+				claim, _ := it.dataKeys()
 				s.writes.Unlock(s.seen.Objects[claim].Volume)
 			}
 		}

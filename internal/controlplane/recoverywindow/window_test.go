@@ -22,7 +22,7 @@ func TestReadAcceptsOnlySettingsThatCannotBeMistaken(t *testing.T) {
 		`{"maxSize": "500m"}`:                    nil,
 		`{"maxSize": "1e999999999"}`:             nil,
 	} {
-		if got, err := Read([]byte(`{"recovery": `+text+`}`), Default); (err != nil) != (want == nil) || want != nil && got != *want {
+		if got, err := Read([]byte(`{"recovery": `+text+`}`), Default); (err != nil) != (want == nil) || (want != nil && got != *want) {
 			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)
 		}
 	}

@@ -84,8 +84,12 @@ func (p *Provider) toWireWithOutputs(
 		props[propStatus] = wire
 	}
 	props[propProvisioningState] = string(cmp.Or(r.State, core.StateSucceeded))
+	return envelope(r, props)
+}
 
-	out := arm.Resource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), Location: r.Location, Tags: r.Tags, Properties: props}
+// envelope returns a resource of the API with the given properties.
+func envelope(r core.Resource, props map[string]any) (out arm.Resource, err error) {
+	out = arm.Resource{ID: r.ID.String(), Name: r.ID.Name(), Type: r.ID.Type(), Location: r.Location, Tags: r.Tags, Properties: props}
 	if out.SystemData, err = encodeSystemData(r.SystemData); err != nil {
 		return out, err
 	}

@@ -57,9 +57,13 @@ func (g *valueGuard) Check(w extension.Write) error {
 		return v.Desired == "" || slices.Contains(g.stored, v.Desired) || !slices.Contains(g.inputs(), v.Desired)
 	})
 
-	// An apply that is going to fail takes nothing else over, because the next one may delete what a failed resource has.
-	if err := g.LiveValues.Check(w); !doubtful && (!takesOver || len(g.postponed) == 0) {
+	if err := g.LiveValues.Check(w); err != nil {
 		return err
+	}
+
+	// An apply that is going to fail takes nothing else over, because the next one may delete what a failed resource has.
+	if !doubtful && (!takesOver || len(g.postponed) == 0) {
+		return nil
 	}
 	g.postponed = append(g.postponed, w)
 	return core.Errorf(core.CodeConflict, "Radial has postponed the write, because the module would replace values that its state lacks")
