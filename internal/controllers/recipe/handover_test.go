@@ -85,7 +85,7 @@ func TestRecipeWithoutPredecessorProvisionsNothing(t *testing.T) {
 	fx.start()
 	fx.createRecipe("orders", radapp.RecipeSpec{Continues: "db"})
 	stalled := condition(fx.awaitReason("orders", radapp.ReasonPredecessorNotFound), radapp.ConditionStalled)
-	if stalled == nil || !strings.Contains(stalled.Message, "radial recovery undelete db") || len(fx.resources()) > 0 {
+	if stalled == nil || !strings.Contains(stalled.Message, "radial recovery undelete db -g ") || len(fx.resources()) > 0 {
 		t.Errorf("got %v and the resources %v, want a stall that names the undeletion", stalled, fx.resources())
 	}
 

@@ -157,10 +157,16 @@ func isPeer(o *arm.Owner, recipe *radapp.Recipe, cluster string) bool {
 
 func (p *pass) predecessorNotFound(name string) error {
 	p.requeueAfter = p.r.MaxRetry // The resource may return under an id that the Recipe does not know.
+
+	// Without the group, the command would prefer a namesake in the user's current environment, and replace its data.
+	entry := name
+	if group := p.resourceID().Group(); group != "" {
+		entry += " -g " + group
+	}
 	return &stalledError{radapp.ReasonPredecessorNotFound, fmt.Sprintf(
 		"this Recipe continues %.300q, which does not exist or is not visible to this namespace, so nothing was provisioned. "+
-			"If it was deleted, run `radial recovery undelete %.300[1]s` (see `radial recovery list`), and this Recipe takes it over. "+
-			"A resource of another group needs its id in spec.continues. For a new, empty resource, remove that field", name)}
+			"If it was deleted, run `radial recovery undelete %.400s` (see `radial recovery list`), and this Recipe takes it over. "+
+			"A resource of another group needs its id in spec.continues. For a new, empty resource, remove that field", name, entry)}
 }
 
 // hasType reports whether a resource has a type or an alias of it. Only the server knows the aliases.
