@@ -162,8 +162,9 @@ func (db *postgres) wantTakeover() {
 	db.check(err)
 	id, err := core.ParseID(db.kubectl("get", "recipe", "db", "-o", "jsonpath={.status.resource}"))
 	db.check(err)
+	version := db.kubectl("get", "recipe", "db", "-o", "jsonpath={.status.pairing.apiVersion}")
 	var secrets struct{ URL string }
-	db.check(client.New(strings.TrimSpace(string(server)), client.Options{}).Action(db.Context(), id, "listSecrets", "", nil, &secrets))
+	db.check(client.New(strings.TrimSpace(string(server)), client.Options{}).Action(db.Context(), id, "listSecrets", version, nil, &secrets))
 	db.wantText(secrets.URL, db.handedOut("url"))
 	db.wantRows()
 }
