@@ -163,6 +163,7 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 			if err := detachSecret(ctx, p.r.cache, s, p.recipe.UID); err != nil {
 				return p.secretError(name, err)
 			}
+			p.r.histories.Delete(p.recipe.UID) // This change must not count as an overwrite.
 		}
 		version = s.ResourceVersion
 	}
