@@ -176,7 +176,7 @@ func (s *Service) unfinishedOperations(ctx context.Context) ([]arm.StoreDifferen
 		}
 		found = append(found, arm.StoreDifference{
 			Reason: unfinished, Object: "Operation " + op.ID, ResourceID: op.ResourceID.String(), DataAtRisk: op.Kind == core.KindDelete,
-			Message: fmt.Sprintf("this %s goes on, unless you end it with radial operation cancel", op.Verb),
+			Message: fmt.Sprintf("this %s of %s goes on, unless you end it with radial operation cancel %s", op.Verb, op.ResourceID, op.ID),
 		})
 	}
 	return found, nil
