@@ -259,6 +259,7 @@ func (s *Server) createServices() (err error) {
 		return s.plans.Gate(ctx, c)
 	})
 	s.resources = provision.NewController(s.provider, o.Recipes, o.Log)
+	s.resources.Resumed = s.pause.Resumed
 	s.plans = s.newPlans()
 	s.projects, err = project.New(project.Options{
 		Store: o.Store, Feed: o.Feed, Provider: s.provider, Installation: o.Installation, Log: o.Log, Now: o.Now, Stopping: s.stopping,

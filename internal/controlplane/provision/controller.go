@@ -35,6 +35,9 @@ type Recipes interface {
 // Controller is the default controller for every type. It stores inert resources unchanged and runs
 // the recipe of all others. On deletion, it deletes the outputs before the resource.
 type Controller struct {
+	// Resumed, if set, returns when the control plane last resumed with a restored store.
+	Resumed func() time.Time
+
 	provider *resource.Provider
 	recipes  Recipes
 	log      *slog.Logger
@@ -53,7 +56,9 @@ func (c *Controller) Recipes() Recipes { return c.recipes }
 
 // ForDraft returns a controller like c that uses no other store than the given one.
 func (c *Controller) ForDraft(s resource.Store) *Controller {
-	return NewController(c.provider.ForDraft(s), c.recipes, c.log)
+	draft := *c
+	draft.provider = c.provider.ForDraft(s)
+	return &draft
 }
 
 // Run implements [worker.Controller]. It redacts every secret used during the run from failure messages,

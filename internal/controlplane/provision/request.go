@@ -50,6 +50,9 @@ func (c *Controller) BaseRequest(
 		Recorded: status.Recipe, Record: job.SaveOutputs, State: c.StateOf(job.Resource.ID, &job.Operation),
 		Progress: job.Log, Permit: job.Permit,
 	}
+	if c.Resumed != nil {
+		req.Restored = c.Resumed()
+	}
 	var err error
 	if req.Resources, req.RunID, req.Seed, err = c.RecipeAPI(job); err != nil {
 		return req, err

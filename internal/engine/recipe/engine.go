@@ -131,6 +131,7 @@ type Request struct {
 	RunID     string
 	Seed      []byte
 	Started   time.Time
+	Restored  time.Time
 }
 
 // ObtainPermit returns the permit under which a driver must run a program with outside effects. It returns nil for a run
@@ -251,7 +252,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		Record:     r.Record,
 		Progress:   r.Progress,
 		State:      r.State,
-		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started,
+		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started, Restored: r.Restored,
 		Request: &r,
 	}
 	run.grantPlaceholders()

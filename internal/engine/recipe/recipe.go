@@ -160,6 +160,9 @@ type Run struct {
 	Seed      []byte
 	// Started is the start time of the run, the same for all attempts. It defaults to the current time.
 	Started time.Time
+	// Restored is when the control plane last resumed with a restored store, or zero. An earlier run that seems to have been
+	// interrupted may have finished.
+	Restored time.Time
 	// Request is the original request, for drivers that render a type themselves. It contains secrets.
 	Request *Request
 }

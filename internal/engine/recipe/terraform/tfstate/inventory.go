@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -30,6 +31,8 @@ type handle struct {
 	Workspace string `json:"workspace"`
 	// Token is set in the entry of the workspace itself; see [recipe.TagResetState].
 	Token string `json:"token,omitempty"`
+	// Added is when the run started that has added a provisional object.
+	Added time.Time `json:"added,omitzero"`
 	tracking
 	// keep is the way in which the request of a deletion keeps the object, if it does.
 	keep deletion.Keep
@@ -125,6 +128,12 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 	h := handle{Handle: applier.Handle{Kind: recipeKind, Scope: s.run.Scope, Ref: ref}, Workspace: s.name}
 	planned := s.objects[ref.ID.Key()]
 	h.Provisional = s.isEmpty() && (ref.UID == "" || planned != nil && planned.Provisional)
+	if planned != nil && planned.Provisional && s.predatesRestore(planned) {
+		h.Provisional = false
+	}
+	if h.Provisional {
+		h.Added = s.run.Started
+	}
 	if h.Provisional && (planned == nil || planned.CreatedBy == s.run.RunID) {
 		h.CreatedBy = s.run.RunID
 	}

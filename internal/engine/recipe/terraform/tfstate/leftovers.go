@@ -117,7 +117,12 @@ func (s *Session) rollBackFirstRun(ctx context.Context) error {
 	return s.manager.settle(ctx, objects, map[string]bool{s.name: true}, s.run)
 }
 
-func (s *Session) rollsBack(o *object) bool { return o.Provisional && s.isEmpty() && !s.retain }
+func (s *Session) rollsBack(o *object) bool {
+	return o.Provisional && s.isEmpty() && !s.retain && !s.predatesRestore(o)
+}
+
+// predatesRestore reports whether a provisional object may be in use, because its run may have finished after the store's backup.
+func (s *Session) predatesRestore(o *object) bool { return o.Added.Before(s.run.Restored) }
 
 // settleLeftovers deletes or gives up the objects that the program has not deleted. alive holds the names of the resource's
 // workspaces that have not been destroyed.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -85,6 +86,22 @@ func TestObjectOfAKilledRunIsTakenOverAlthoughADataSourceHasReadIt(t *testing.T)
 			"instances":[{"attributes":{"objects":[{"metadata":{"uid":"uid-a"}}]}}]}]}`)
 		if got := f.open().Hidden(id); got != hidden {
 			t.Errorf("with a resource of the mode %s the object is hidden: %t, want %t", mode, got, hidden)
+		}
+	}
+}
+
+func TestFirstRunIsNotRolledBackIfABackupWasTakenDuringIt(t *testing.T) {
+	started := time.Now()
+	for restored, want := range map[time.Time]bool{{}: true, started.Add(-time.Hour): true, started.Add(time.Hour): false} {
+		f, id := newFixture(t), core.KubernetesID("local", "n", "apps", "StatefulSet", "db")
+		f.run.Started = started
+		first := f.open()
+		f.check(first.Add(t.Context(), extension.Ref{ID: id}))
+		f.check(first.Add(t.Context(), extension.Ref{ID: id, UID: "uid-a"}))
+
+		first.run.Restored = restored
+		if got := first.rollsBack(first.objects[id.Key()]); got != want {
+			t.Errorf("with a restore at %s the object is deleted: %t, want %t", restored, got, want)
 		}
 	}
 }
