@@ -21,6 +21,7 @@ var withoutAdapter = map[string]string{
 	"internal/engine/extension/cloudauth": "It describes the sign-in to a cloud, and creates nothing.",
 	"internal/engine/recipe/imagebuild":   "It builds images for a driver, and deletes nothing.",
 	"DeploymentResource":                  "It only shows a resource of a DeploymentTemplate.",
+	"StoreMark":                           "It only identifies the store.",
 }
 
 // productParts returns the drivers and the ways in that the source tree has.
