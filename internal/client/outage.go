@@ -47,6 +47,10 @@ func (c *Client) outlast(ctx context.Context, r *request) (*response, error) {
 	a, err := c.attempt(ctx, r)
 	if c.isLost(err) {
 		a, err = c.retry(ctx, r, err)
+	} else if r.mayConflictWithItself(err) {
+		if first, _ := c.findResponse(ctx, r); first != nil { // Without proof of an earlier arrival, the refusal stands.
+			a, err = first, nil
+		}
 	}
 	lost := c.isLost(err)
 	if ctx.Err() == nil {

@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -122,6 +123,50 @@ func TestWriteThatAProxyHasNotDeliveredIsRepeated(t *testing.T) {
 	written, err := c.Put(t.Context(), redis, servertest.APIVersion, redisBody())
 	if err != nil || c.Wait(t.Context(), written.Token) != nil || p.Recipes.Runs(redis.String()) != 1 {
 		t.Errorf("got %v and %d runs, want one that succeeds", err, p.Recipes.Runs(redis.String()))
+	}
+}
+
+// repeating delivers every PUT twice and returns the second response, as nginx does when a replica dies.
+type repeating struct{}
+
+func (repeating) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method != http.MethodPut {
+		return http.DefaultTransport.RoundTrip(r)
+	}
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return nil, err
+	}
+	send := func() (*http.Response, error) {
+		clone := r.Clone(r.Context())
+		clone.Body = io.NopCloser(bytes.NewReader(body))
+		return http.DefaultTransport.RoundTrip(clone)
+	}
+
+	first, err := send()
+	if err != nil {
+		return nil, err
+	}
+	_ = first.Body.Close()
+	return send()
+}
+
+func TestWriteThatAProxyRepeatsDoesNotConflictWithItself(t *testing.T) {
+	t.Parallel()
+	p, ctx := servertest.Start(t), t.Context()
+	c := client.New(p.URL, client.Options{Patience: wait.Timeout, Transport: repeating{}})
+
+	written, err := c.Put(ctx, redis, servertest.APIVersion, redisBody(), client.Precondition{Rerun: true})
+	if err != nil || c.Wait(ctx, written.Token) != nil || p.Recipes.Runs(redis.String()) != 1 {
+		t.Errorf("got %v and %d runs, want one that succeeds", err, p.Recipes.Runs(redis.String()))
+	}
+
+	group, absent := core.GroupID("new"), client.Precondition{IfNoneMatch: "*"}
+	if _, err := c.Put(ctx, group, servertest.APIVersion, arm.Resource{}, absent); err != nil {
+		t.Errorf("a creation: %v", err)
+	}
+	if _, err := c.Put(ctx, group, servertest.APIVersion, arm.Resource{}, absent); !core.IsCode(err, core.CodePrecondition) {
+		t.Errorf("another creation: got %v, want a failed precondition", err)
 	}
 }
 

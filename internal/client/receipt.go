@@ -40,6 +40,13 @@ func (r *request) removes() bool {
 	return (r.method == http.MethodDelete && r.isARM()) || slices.Contains(actions, r.action())
 }
 
+// mayConflictWithItself reports whether an error may be the answer to a second arrival of a write. When a replica dies, a proxy such as
+// nginx repeats a PUT or a DELETE at another one, and the client sees only that answer.
+func (r *request) mayConflictWithItself(err error) bool {
+	repeatable := r.isARM() && (r.method == http.MethodPut || r.method == http.MethodDelete)
+	return repeatable && (core.IsCode(err, core.CodeConflict) || core.IsCode(err, core.CodePrecondition))
+}
+
 // subject returns the path of what a request writes.
 func (r *request) subject() string {
 	segments := strings.Split(r.path, "/")
