@@ -138,7 +138,7 @@ func TestNoReadRouteOrStreamShowsAnotherTenantsDeletedResource(t *testing.T) {
 
 	values := map[string][]string{
 		"planeType": {"radius"}, "plane": {"local"}, "group": {"vault", path.Base(groupOf("east-2", "team"))},
-		"namespace": {"Applications.Core"}, "location": {"global"}, "operation": operations, "cluster": {"east-2"},
+		"namespace": {"Applications.Core"}, "location": {"global"}, "operation": operations, "key": operations, "cluster": {"east-2"},
 		"rest...": {"Applications.Core/extenders", "Applications.Core/extenders/private-db", "Applications.Core/environments"},
 	}
 	for _, name := range strings.Fields("name type version hash organization project service step file... path...") {

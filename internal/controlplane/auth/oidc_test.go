@@ -286,7 +286,10 @@ func TestGroupsThatATokenLeavesOutAreExplained(t *testing.T) {
 	root := f.bearer(i.token(t, i.key, nil))
 	root.want(200, "PUT", shop, `{}`)
 
-	user := f.bearer(i.token(t, i.key, map[string]any{"sub": "u-2", "_claim_names": map[string]string{"groups": "src1"}}))
+	user := f.bearer(i.token(t, i.key, map[string]any{
+		"sub": "u-2", "_claim_names": map[string]string{"groups": "src1"},
+		"_claim_sources": map[string]any{"src1": map[string]string{"endpoint": i.url + "/groups"}},
+	}))
 	user.want(403, "GET", "/planes", "", "_claim_names")
 	root.assignRole(shop, "own", "user:oidc:u-2", "Reader")
 	user.want(200, "GET", shop, "")

@@ -74,7 +74,7 @@ func TestIssuerFileRejectsInvalidOrOverlappingIssuers(t *testing.T) {
 		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://b, audience: x, prefix: 'b:'}":   "",
 		"- {issuer: https://a, audience: x}\n- {issuer: https://b, audience: x}":                               "could collide",
 		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://a, audience: y, prefix: 'b:'}":   "twice",
-		"- {issuer: https://a, audiences: x}":                                                                  "unknown field",
+		"- {issuer: https://a, clientIds: x}":                                                                  "unknown field",
 		"- {issuer: https://a, audience: x, prefix: 'a:'}\n- {issuer: https://b, audience: x, prefix: 'a:b:'}": "neither begins",
 		"- {issuer: https://a, audience: x, prefix: 'oidc:a:'}\n- {issuer: https://b, audience: x}":            "neither begins",
 		"issuer: https://a": "not a list",
