@@ -129,6 +129,9 @@ func (r *Release) reconcile(t *testing.T, spec string) metav1.Condition {
 		}
 		r.read(t, r.object, &status)
 		ready = meta.FindStatusCondition(status.Conditions, "Ready")
+		if ready != nil && ready.Reason == "UninstallSucceeded" && !meta.IsStatusConditionTrue(status.Conditions, "Stalled") {
+			return fmt.Errorf("the release is about to be installed again: %s", ready.Message)
+		}
 		return wait.Unless(status.LastHandledReconcileAt == strconv.Itoa(r.requests) && ready != nil &&
 			ready.ObservedGeneration == r.object.GetGeneration() && ready.Status != metav1.ConditionUnknown &&
 			ready.Reason != "ArtifactFailed" && ready.Reason != "SourceNotReady", "%+v", status) // Flux's cache may lack the new source.

@@ -83,6 +83,9 @@ func (r *run) useFlux(s *side, install Step) {
 		if ready.Status != metav1.ConditionTrue && !install.has("retry") {
 			release.AwaitStalled(r.t)
 		}
+		if s == r.twin && ready.Status != metav1.ConditionTrue && install.has("uninstall") {
+			r.day.Uninstalled() // Flux may have installed it again since.
+		}
 		return verdict{succeeded: ready.Status == metav1.ConditionTrue, message: ready.Message}
 	}
 }
