@@ -37,13 +37,15 @@ func (s Snapshot) reachedBy(workload string) string {
 func (w Writes) Check(s Snapshot, workload string, reported bool) []Violation {
 	volume, hasWritten := s.reachedBy(workload), w.volumes[workload] != ""
 	password, used := w.passwords[volume]
+	// The nested recipe returns no password. For the others, the facts of a workload demand the variable.
+	given, isGiven := s.Objects[workload].Fields[passwordVariable]
 
 	switch {
 	case hasWritten && volume == "":
 		return []Violation{{Data, workload, "reaches no database, and Radial does not say so"}}
 	case hasWritten && !used && !reported:
 		return []Violation{{Data, workload, "has moved from its data to an empty volume, and Radial does not say so"}}
-	case password != "" && password != s.Objects[workload].Fields[passwordVariable]:
+	case isGiven && password != "" && password != given:
 		return []Violation{{Data, workload, "has another password than its data, and Radial does not say so"}}
 	}
 	return nil
