@@ -48,7 +48,7 @@ func (c *Client) outlast(ctx context.Context, r *request) (*response, error) {
 	if c.isLost(err) {
 		a, err = c.retry(ctx, r, err)
 	} else if r.mayConflictWithItself(err) {
-		if first, _ := c.findResponse(ctx, r); first != nil { // Without proof of an earlier arrival, the refusal stands.
+		if first, _ := c.findResponse(ctx, r); first != nil { // Without proof of an earlier arrival, the error is returned.
 			a, err = first, nil
 		}
 	}
@@ -98,7 +98,7 @@ func (c *Client) patienceFor(r *request, err error) time.Duration {
 	return c.patience
 }
 
-// isLost reports whether an error stands for the absence of the server's answer.
+// isLost reports whether an error means that the server has not answered.
 func (c *Client) isLost(err error) bool {
 	e, ok := errors.AsType[*core.Error](err)
 	return ok && e.Code == core.CodeUnavailable && e.Target == c.URL()

@@ -21,7 +21,7 @@ const issuerAddress = "10.244.7.1:9443"
 // company is what a team has before it installs Radial: a cluster, a registry with a login, a private CA and nginx.
 type company struct {
 	*testing.T
-	// dir is the administrator's folder, which stands in for a clone.
+	// dir is the administrator's folder, which imitates a clone.
 	dir string
 	env []string
 	// examples replaces the addresses in the pages that cannot be used as they are.

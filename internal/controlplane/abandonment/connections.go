@@ -49,7 +49,7 @@ func sameType(a, b core.ID) bool { return strings.EqualFold(a.Type(), b.Type()) 
 type Target struct {
 	State
 	Created time.Time
-	// HasVolumes is false for an External resource, which stands for a server that Radial has not provisioned.
+	// HasVolumes is false for an External resource, which represents a server that Radial has not provisioned.
 	HasVolumes, External bool
 	// InUse means that it was there before the previous write of the switching resource, and that another one relies on it.
 	InUse bool

@@ -28,7 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
-// world is a store and a cluster. Each call of New with its options stands for another process.
+// world is a store and a cluster. Each call of New with its options simulates another process.
 type world struct {
 	*testing.T
 	o       Options

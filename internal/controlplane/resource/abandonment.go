@@ -115,7 +115,7 @@ func (w *write) noteConnections(ctx context.Context, before core.Resource, data 
 	return nil
 }
 
-// isExternal reports whether a resource stands for a server that Radial has not provisioned.
+// isExternal reports whether a resource represents a server that Radial has not provisioned.
 func (p *Provider) isExternal(r core.Resource) bool {
 	props, _ := jsonvalue.Decode(r.Properties) // Unreadable properties name no server.
 	return IsManual(props) && !p.DriverOf(r.ID).Stateless

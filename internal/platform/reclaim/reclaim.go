@@ -51,7 +51,7 @@ const (
 	//
 	//radial:annotation on PersistentVolumes; by the server
 	dueKey = "radapp.io/recovery-due"
-	// originKey identifies the cluster and the storage for which the volume got its marks, so that a restored copy can be told apart.
+	// originKey identifies the cluster and the storage for which the volume got its marks, so that a restored copy can be recognized.
 	//
 	//radial:annotation on PersistentVolumes; by the server
 	originKey = "radapp.io/recovery-origin"

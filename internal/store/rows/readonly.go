@@ -16,7 +16,7 @@ type ReadOnly interface {
 	Close() error
 }
 
-// columnSet holds the columns of a store that was not migrated, each as TABLE.COLUMN. Nil stands for the schema of this release.
+// columnSet holds the columns of a store that was not migrated, each as TABLE.COLUMN. Nil means the schema of this release.
 // Since the first release, the exported data has gained only attachments and columns of operations.
 type columnSet map[string]bool
 

@@ -12,7 +12,7 @@ const (
 	passwordVariable = "$CONNECTION_DB_PASSWORD"
 )
 
-// Writes stands in for the databases of an environment and their clients. A workload writes to the volume behind its address. A database
+// Writes models the databases of an environment and their clients. A workload writes to the volume behind its address. A database
 // reads its password only when it first starts on a volume.
 type Writes struct {
 	// volumes has the volume to which each workload writes, and passwords the password of each volume that has been in use.

@@ -21,7 +21,7 @@ func isDirectory(path string) bool {
 	return path != "-" && err == nil && info.IsDir()
 }
 
-// backupsAt returns the backups in a directory, oldest first and at least one. Any other path stands for itself.
+// backupsAt returns the backups in a directory, oldest first and at least one. Any other path is returned unchanged.
 func backupsAt(path string) (files []string, _ error) {
 	if !isDirectory(path) {
 		return []string{path}, nil
