@@ -149,6 +149,14 @@ $(BIN)/flux/kustomize-controller: tools/flux/go.mod tools/flux/go.sum
 	  cat "$$(go list -m -f '{{.Dir}}' github.com/fluxcd/$$name)"/config/crd/bases/*.yaml >$(@D)/$$name.crd.yaml || exit 1; done
 	@touch $@
 
+.PHONY: cloudnative-pg
+cloudnative-pg: $(BIN)/cloudnative-pg/manager ## Build the CloudNativePG operator into bin/cloudnative-pg/ (minutes)
+
+$(BIN)/cloudnative-pg/manager: tools/cloudnative-pg/go.mod tools/cloudnative-pg/go.sum
+	cd tools/cloudnative-pg && $(BUILD) -ldflags "-s -w" -o $(@D)/ tool && \
+	cat "$$(go list -m -f '{{.Dir}}/releases/cnpg-{{slice .Version 1}}.yaml' github.com/cloudnative-pg/cloudnative-pg)" >$(@D)/operator.yaml
+	@touch $@
+
 # The two programs look for the same provider under different host names.
 .PHONY: opentofu
 opentofu: ## Install OpenTofu, Terraform and providers from conda-forge into bin/, if micromamba is available

@@ -166,7 +166,7 @@ REAL_NODE_TESTS = -tags=$(SLOW_TAGS) ./test/images ./test/operate ./internal/cli
 
 # test/operate runs make push without a network, so its programs are compiled first.
 .PHONY: real-node-programs
-real-node-programs: programs realnode buildkit $(BIN)/registry $(BIN)/helm $(BIN)/mkimage databases released browser
+real-node-programs: programs realnode buildkit cloudnative-pg $(BIN)/registry $(BIN)/helm $(BIN)/mkimage databases released browser
 	@tools/install.sh nginx-light openssl curl
 
 .PHONY: test-realnode

@@ -2,7 +2,6 @@ package podtest
 
 import (
 	"encoding/json"
-	"fmt"
 	"os/exec"
 	"runtime"
 	"strings"
@@ -12,50 +11,78 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"oras.land/oras-go/v2"
 	"oras.land/oras-go/v2/registry/remote"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 // layerScript prints a tar archive of the folders that it is given, with this machine's shell, tools and their libraries.
 const layerScript = `set -eu
 mkdir -p etc usr/bin tmp
 ln -s usr/bin bin
-printf '%s\n' root:x:0:0::/:/bin/sh server:x:999:999::/tmp:/bin/sh >etc/passwd
-for name in bash sh cat chmod date env getent grep locale ls mkdir mv rm sed sleep tee timeout touch; do
+printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:26:26::/tmp:/bin/sh server:x:999:999::/tmp:/bin/sh >etc/passwd
+for name in bash sh awk base64 cat chmod cmp cp cut date dd diff du env find getconf getent grep gzip head id ldd ln locale ls md5sum \
+  mkdir mkfifo mktemp mv od rm sed sha256sum sleep sort sync tail tee timeout touch tr wc; do
   cp -L "$(type -P $name)" usr/bin/
 done
-libraries=$(ldd usr/bin/* | grep -o '[[:space:]]/[^ ]*' | sort -u)
+libraries=$(ldd usr/bin/* 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u)
 libc=$(dirname $(grep /libc.so <<<"$libraries"))
 cp -rL --parents $libraries "$libc"/lib{m.so.6,dl.so.2,pthread.so.0,rt.so.1,resolv.so.2} /usr/lib/locale/C.utf8 .
 chmod -R a+rX . && chmod 1777 tmp
 tar -c --exclude=include --exclude='*.a' --exclude=doc --exclude=man . "$@"`
 
 // PushImage pushes a stand-in for an image of Docker Hub, such as postgres:17, to a registry without TLS. A real node
-// that has this registry as its mirror then runs the real server, but not the official image.
-func PushImage(t testing.TB, registry, name string) {
+// that has this registry as its mirror then runs the real server, but not the official image. An alias is another repository
+// and tag for the same stand-in.
+func PushImage(t testing.TB, registry, name string, aliases ...string) {
+	t.Helper()
+	image := findImage(t, name)
+	dir := t.TempDir()
+	if err := image.writeAdapters(dir); err != nil {
+		t.Fatal(err)
+	}
+	files := pack(t, dir, layerScript, image.installed...)
+	for _, reference := range append([]string{"library/" + name}, aliases...) {
+		push(t, registry+"/"+reference, files, image.environment())
+	}
+}
+
+// PushCloudNativePG pushes a stand-in for the image of the CloudNativePG operator, which has only the real program.
+func PushCloudNativePG(t testing.TB, registry string) {
+	t.Helper()
+	const script = `set -eu; mkdir operator; cp "$1/manager" "$2"; ln -s "$2" manager; chmod -R a+rX .; tar -c .`
+	files := pack(t, t.TempDir(), script, proctest.Program(t, "cloudnative-pg"), "operator/manager_"+runtime.GOARCH)
+	push(t, registry+"/cloudnative-pg/cloudnative-pg:1.30.2", files, nil)
+}
+
+// pack returns the archive that a script prints.
+func pack(t testing.TB, dir, script string, args ...string) []byte {
+	t.Helper()
+	var problems strings.Builder
+	cmd := exec.Command("bash", append([]string{"-c", script, "bash"}, args...)...)
+	cmd.Dir, cmd.Stderr = dir, &problems
+	files, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("pack an image: %v: %s", err, &problems)
+	}
+	return files
+}
+
+func push(t testing.TB, reference string, files []byte, env []string) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
-			t.Fatalf("push %s: %v", name, err)
+			t.Fatalf("push %s: %v", reference, err)
 		}
 	}
-	image := findImage(t, name)
-	var problems strings.Builder
-	pack := exec.Command("bash", append([]string{"-c", layerScript, "bash"}, image.installed...)...)
-	pack.Dir, pack.Stderr = t.TempDir(), &problems
-	must(image.writeAdapters(pack.Dir))
-	files, err := pack.Output()
-	if err != nil {
-		must(fmt.Errorf("%w: %s", err, &problems))
-	}
-
-	repository, err := remote.NewRepository(registry + "/library/" + name)
+	repository, err := remote.NewRepository(reference)
 	must(err)
 	repository.PlainHTTP = true
 	layer, err := oras.PushBytes(t.Context(), repository, ocispec.MediaTypeImageLayer, files)
 	must(err)
 	settings, err := json.Marshal(ocispec.Image{
 		Platform: ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH},
-		Config:   ocispec.ImageConfig{Env: image.environment()},
+		Config:   ocispec.ImageConfig{Env: env},
 		RootFS:   ocispec.RootFS{Type: "layers", DiffIDs: []digest.Digest{layer.Digest}},
 	})
 	must(err)
