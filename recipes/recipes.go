@@ -6,6 +6,7 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 )
 
@@ -18,7 +19,7 @@ const (
 )
 
 // BuiltinPrefix begins the path of a template that the server has itself. Such a recipe needs no registry, and has no module.
-// For one of [Local], the path goes on with DIR@DIGEST.
+// For one of [Local] or [Optional], the path goes on with DIR@DIGEST.
 const BuiltinPrefix = "builtin:"
 
 // The paths of the built-in templates.
@@ -72,8 +73,11 @@ func (r Recipe) Template() []byte {
 }
 
 // LockedParameters returns the parameters that choose the code which runs, and which a new registration therefore locks. Only the
-// recipes of servers have any.
+// recipes of servers and the optional ones have any.
 func (r Recipe) LockedParameters() []string {
+	if o, ok := optional[r.Dir]; ok {
+		return slices.Clone(o.locked)
+	}
 	if !r.Storage {
 		return nil
 	}

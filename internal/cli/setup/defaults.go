@@ -241,6 +241,7 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	have, exists := ofType[r.Name].(map[string]any)
 	current := TemplateOf(have)
 	r.DeletionPolicy = cmp.Or(r.DeletionPolicy, current.DeletionPolicy)
+	r.LockedParameters = slices.Concat(r.LockedParameters, firstLocks(current.Path, r.Path))
 	r.LockedParameters = namesAfter(current.LockedParameters, r.LockedParameters, r.Unlock)
 	r.SecretParameters, r.PublicParameters = namesAfter(current.SecretParameters, r.SecretParameters, r.PublicParameters),
 		namesAfter(current.PublicParameters, r.PublicParameters, r.SecretParameters)

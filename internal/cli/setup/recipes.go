@@ -72,6 +72,16 @@ func registration(r recipes.Recipe, t Template) Registration {
 	return Registration{ResourceType: r.Type, Name: r.Name, Template: t, storage: r.Storage}
 }
 
+// firstLocks returns the locks of an optional recipe that takes the place of another template. A new version adds none, since the
+// Owner may have removed some.
+func firstLocks(currentPath, path string) []string {
+	r, optional := recipes.FindOptional(path)
+	if current, _ := recipes.FindOptional(currentPath); !optional || current == r {
+		return nil
+	}
+	return r.LockedParameters()
+}
+
 // FitStorage turns off the persistent volumes of local recipes if the cluster has no default StorageClass, because
 // their claims would never be bound.
 func FitStorage(ctx context.Context, cfg *rest.Config, local []Registration) error {

@@ -31,7 +31,7 @@ const RecordType = "System.Resources/recipeTemplates"
 // Paths returns the paths of this release's templates by their names. Callers must not change it.
 var Paths = sync.OnceValue(func() map[string]string {
 	paths := map[string]string{}
-	for _, r := range recipes.Local() {
+	for _, r := range slices.Concat(recipes.Local(), recipes.Optional()) {
 		paths[r.Dir] = recipes.BuiltinPrefix + r.Dir + "@" + digest.FromBytes(r.Template()).String()
 	}
 	return paths
