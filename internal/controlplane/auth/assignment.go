@@ -35,7 +35,7 @@ func parseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 	}
 	a := Assignment{ID: id, Principal: p.Principal, Role: p.Role, Scope: id.Scope(), Cluster: p.Cluster}
 	if _, ok := roleVerbs[p.Role]; !ok {
-		return invalid("role", "is %q: it must be Reader, Approver, Contributor, Owner or Controller", p.Role)
+		return invalid("role", "is %q: it must be Reader, Approver, Operator, Contributor, Owner or Controller", p.Role)
 	}
 	switch p.Principal.Kind {
 	case KindUser, KindGroup:

@@ -143,7 +143,7 @@ func httpMethod(v Verb) string {
 		return http.MethodGet
 	case Delete:
 		return http.MethodDelete
-	case Secrets:
+	case Secrets, Operate:
 		return http.MethodPost
 	}
 	return http.MethodPut

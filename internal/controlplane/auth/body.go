@@ -26,7 +26,7 @@ func (h *Authorizer) checkBody(w http.ResponseWriter, r *armhttp.Request, identi
 	}
 	if d.Clusters != nil {
 		switch required.Verb {
-		case Write, Delete:
+		case Operate, Write, Delete:
 			sendsStack := r.Method == http.MethodPut || r.Method == http.MethodPost && strings.EqualFold(r.Vars["action"], wire.ActionDeclare)
 			if sendsStack && !required.body && strings.EqualFold(required.ID.Type(), typeStack) {
 				return nil // The handler reads the larger body, and calls [Caller.CheckStackOwner].

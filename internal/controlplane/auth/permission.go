@@ -194,7 +194,7 @@ func (h *Authorizer) effectiveAccess(a Access) Access {
 	if name, ok := h.opts.Canonical(a.ID.Type()); ok {
 		a.ID = a.ID.WithType(name)
 	}
-	if (a.Verb == Write || a.Verb == Delete) && Governs(a.ID.Type()) {
+	if (a.Verb == Operate || a.Verb == Write || a.Verb == Delete) && Governs(a.ID.Type()) {
 		a.Verb = Govern
 	}
 	return a

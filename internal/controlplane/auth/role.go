@@ -21,6 +21,9 @@ const (
 	Secrets Verb = "secrets"
 	// Inspect allows reading the logs of a resource's pods and the YAML of its objects, in the namespaces that are granted.
 	Inspect Verb = "inspect"
+	// Operate allows acting on what others have declared: undeleting, purging, checking, repairing, rotating and running it again. A
+	// request with this verb has no properties, so its caller chooses neither code nor a namespace.
+	Operate Verb = "operate"
 	// Write allows creating and updating resources, and canceling and retrying operations.
 	Write Verb = "write"
 	// Delete allows deleting resources.
@@ -42,6 +45,8 @@ const (
 	Reader      Role = "Reader"
 	Contributor Role = "Contributor"
 	Owner       Role = "Owner"
+	// Operator reads, and operates existing resources. It is the role of a team that shares its environment.
+	Operator Role = "Operator"
 	// Approver reads, and decides about plans. It changes nothing itself.
 	Approver Role = "Approver"
 	// Controller is for the controller of one cluster. It reads, writes and deletes on behalf of that cluster's
@@ -51,10 +56,11 @@ const (
 
 var roleVerbs = map[Role][]Verb{
 	Reader:      {Discover, Read},
-	Contributor: {Discover, Read, Secrets, Inspect, Write, Delete},
-	Owner:       {Discover, Read, Secrets, Inspect, Write, Delete, Govern, Approve},
+	Operator:    {Discover, Read, Operate},
+	Contributor: {Discover, Read, Operate, Secrets, Inspect, Write, Delete},
+	Owner:       {Discover, Read, Operate, Secrets, Inspect, Write, Delete, Govern, Approve},
 	Approver:    {Discover, Read, Approve},
-	Controller:  {Discover, Read, Secrets, Write, Delete},
+	Controller:  {Discover, Read, Operate, Secrets, Write, Delete},
 }
 
 // Allows reports whether the role includes the verb.
@@ -62,7 +68,7 @@ func (r Role) Allows(v Verb) bool { return slices.Contains(roleVerbs[r], v) }
 
 // minimumRole returns the least privileged role that includes the verb, or "" if there is none.
 func minimumRole(v Verb) Role {
-	for _, r := range []Role{Reader, Approver, Contributor, Owner} {
+	for _, r := range []Role{Reader, Approver, Operator, Contributor, Owner} {
 		if r.Allows(v) {
 			return r
 		}

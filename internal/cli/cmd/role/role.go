@@ -26,7 +26,8 @@ everything below it: the plane, a resource group (-g) or a single resource.
 
   Reader       can view resources, operations and graphs
   Approver     a Reader who can approve and reject plans
-  Contributor  a Reader who can write and delete resources, and read secrets
+  Operator     a Reader who can undelete, purge, check, repair, rotate and rerun existing resources
+  Contributor  an Operator who can write and delete resources, and read secrets
   Owner        can also manage role assignments, types, environments and recipe packs, and approve
   Controller   can write only on behalf of one cluster's objects; for that cluster's controller`,
 	}
@@ -34,7 +35,7 @@ everything below it: the plane, a resource group (-g) or a single resource.
 	return c
 }
 
-var roleNames = []string{"Reader", "Approver", "Contributor", "Owner", "Controller"}
+var roleNames = []string{"Reader", "Approver", "Operator", "Contributor", "Owner", "Controller"}
 
 func roleList(f *cmdutil.Factory) *cobra.Command {
 	var group string
