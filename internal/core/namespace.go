@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -54,6 +55,12 @@ func SameCluster(a, b string) bool {
 		b = LocalCluster
 	}
 	return strings.EqualFold(a, b)
+}
+
+// ClusterFor decides the cluster in which something is made for a Recipe, a template or a team. The requester's own cluster comes first,
+// because its workloads must reach the result. Then come that of the environment and that of the server. Each may be empty.
+func ClusterFor(requester, environment, server string) string {
+	return cmp.Or(requester, environment, server, LocalCluster)
 }
 
 // ClusterNamespace returns the cluster and namespace of the owner.

@@ -11,13 +11,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/dev"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/core"
 )
 
 // KubernetesFlags select a cluster in the same way as kubectl.
@@ -152,35 +150,4 @@ func (k *KubernetesFlags) objectNames(
 		names = append(names, item.GetName())
 	}
 	return names, nil
-}
-
-// EnvironmentClients returns the user's clients for the cluster of an environment. It refuses a kubeconfig that is known to be
-// that of another cluster.
-func EnvironmentClients(
-	ctx context.Context, f *Factory, cp *ControlPlane, flags *KubernetesFlags, cluster string,
-) (*kube.Clients, error) {
-	selected := flags.Kubeconfig != "" || flags.Context != ""
-	if cluster == core.LocalCluster {
-		if flags.PreferDevelopmentCluster(f) && !selected { // $KUBECONFIG may name a cluster that this server does not know.
-			dir, _, _ := f.StateDir() // Developer mode was found in it.
-			flags.Kubeconfig = dev.Dir(dir).Kubeconfig()
-		}
-		return flags.Clients("reach")
-	}
-	clients, err := flags.Clients("reach")
-	if err != nil || selected {
-		return clients, err
-	}
-	typed, err := clients.Typed()
-	if err != nil {
-		return nil, err
-	}
-	members, _ := cp.API.Clusters(ctx) // Without them, the cluster counts as another.
-	system, err := typed.CoreV1().Namespaces().Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{})
-	if err != nil || !slices.ContainsFunc(members, func(m arm.Cluster) bool {
-		return core.SameCluster(m.Name, cluster) && m.Fingerprint == string(system.UID)
-	}) {
-		return nil, fmt.Errorf("the current context is not known to be that of cluster %q: select it with --kube-context", cluster)
-	}
-	return clients, nil
 }

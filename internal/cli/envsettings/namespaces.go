@@ -33,18 +33,24 @@ func Cluster(env arm.Resource) string {
 		core.StringAt(env.Properties, "compute", "cluster"), core.LocalCluster))
 }
 
+// SetCluster sets the cluster of an environment, whose path depends on the environment's type.
+func SetCluster(env *arm.Resource, cluster string) {
+	if !core.SameCluster(Cluster(*env), cluster) {
+		computeOf(env)["cluster"] = cluster
+	}
+}
+
 // Namespace returns the namespace in which an environment's recipes create objects.
 func Namespace(env arm.Resource) core.Namespace {
 	return core.Namespace{Cluster: Cluster(env), Name: resolve.NamespaceOf(env)}
 }
 
-// setComputeNamespace sets the namespace property, whose path depends on the environment's type.
-func setComputeNamespace(env *arm.Resource, namespace string) {
+// computeOf returns the object that has the cluster and the namespace of an environment, and adds it if it is missing.
+func computeOf(env *arm.Resource) map[string]any {
 	if strings.HasPrefix(env.Type, "Radius.Core/") {
-		setup.Object(setup.Object(env.Properties, "providers"), "kubernetes")["namespace"] = namespace
-	} else {
-		setup.Object(env.Properties, "compute")["namespace"] = namespace
+		return setup.Object(setup.Object(env.Properties, "providers"), "kubernetes")
 	}
+	return setup.Object(env.Properties, "compute")
 }
 
 // GroupsAnnotation lists the resource groups to which a namespace is granted. Package confine reads it.
@@ -63,6 +69,6 @@ func ChangeNamespaces(env *arm.Resource, namespace string, allow, disallow []str
 		env.Properties["allowedNamespaces"] = now
 	}
 	if namespace != "" {
-		setComputeNamespace(env, namespace)
+		computeOf(env)["namespace"] = namespace
 	}
 }
