@@ -56,6 +56,10 @@ func (s *Service) compareSources(ctx context.Context, o *owner, recorded []recip
 		return err
 	}
 	defer leave()
+	hashKey, err := s.o.Resources.Provider().OpenRandom(o.Resource, resource.HashKeySecret)
+	if err != nil {
+		return err
+	}
 	current := slices.Clone(recorded)
 	for i, source := range current {
 		cluster, err := kubernetes.ResolveForRelease(ctx, extension.WithGuard(s.o.Resolver, recipe.InventoryGuard), source.Scope)
@@ -66,9 +70,9 @@ func (s *Service) compareSources(ctx context.Context, o *owner, recorded []recip
 		if err != nil || live == nil {
 			return err
 		}
-		current[i].Version = core.StringAt(live, "metadata", "resourceVersion")
+		current[i].Version = source.VersionOf(live, hashKey)
 	}
-	if slices.Equal(current, recorded) {
+	if slices.EqualFunc(current, recorded, func(a, b recipe.Source) bool { return a.Version == b.Version }) {
 		return nil
 	}
 	return refresh.New(s.o.Resources).RenewResults(ctx, o.Resource, current)

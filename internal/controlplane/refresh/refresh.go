@@ -121,7 +121,7 @@ func (s *Service) RenewResults(ctx context.Context, stored core.Resource, source
 	ctx, secrets := redact.With(ctx)
 	r, err := s.candidateOf(ctx, stored)
 	if r != nil && err == nil {
-		r.Decoded.Sources = sources
+		r.Decoded.Sources, r.Decoded.LastRun = sources, nil
 		_, err = s.refresh(ctx, r, true)
 	}
 	return secrets.Error(err)

@@ -346,6 +346,10 @@ func (n *node) cacheState(state map[string]any, force bool) {
 	}
 	size := sizeOf(state)
 	r := n.f.r
+	if r.req.SawSecret != nil && n.IsKubernetes() && strings.EqualFold(n.res.Type, "core/Secret") {
+		scope, _ := n.Dest.Snapshot()
+		r.req.SawSecret(Secret{Scope: scope, Object: state, Existing: n.res.Existing})
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if force || r.stateBytes+size <= r.e.maxStateBytes {

@@ -45,6 +45,8 @@ type Request struct {
 	Started time.Time
 	// Generated, if set, receives each result of newGuid(). It is called concurrently.
 	Generated func(guid string)
+	// SawSecret, if set, receives each Kubernetes Secret that the template writes or reads. It is called concurrently.
+	SawSecret func(Secret)
 	// Begin, if set, is called with the ID of each nested deployment before it starts. An error fails that
 	// deployment before it creates anything.
 	Begin func(ctx context.Context, id core.ID) error
@@ -56,6 +58,14 @@ type (
 	Scope    = change.Scope
 	Identity = change.Identity
 )
+
+// Secret is a live Kubernetes Secret.
+type Secret struct {
+	Scope  extension.Scope
+	Object map[string]any
+	// Existing means that the template only reads it.
+	Existing bool
+}
 
 // Result is the outcome of a deployment, whether it succeeded or failed.
 type Result struct {

@@ -194,7 +194,8 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 		return partial, err
 	}
 	res.Definition, res.Authority, res.Fingerprint = partial.Definition, run.Execution.Authority, fingerprint
-	if res.Definition.Digest, res.Definition.ResolvedVersion = run.Definition.Digest, res.Version; len(res.Sources) > 0 {
+	res.Definition.Digest, res.Definition.ResolvedVersion = run.Definition.Digest, res.Version
+	if slices.ContainsFunc(res.Sources, func(s Source) bool { return len(s.Keys) == 0 }) {
 		res.Fingerprint = "" // The same inputs may give other results.
 	}
 	return res, nil

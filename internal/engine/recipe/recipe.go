@@ -192,15 +192,6 @@ type Deletion struct {
 	RunID     string
 }
 
-// Source is a Secret or a ConfigMap, in the resource version that a run has read.
-type Source struct {
-	Scope     extension.Scope `json:"scope"`
-	Kind      string          `json:"kind"`
-	Namespace string          `json:"namespace"`
-	Name      string          `json:"name"`
-	Version   string          `json:"version"`
-}
-
 // Result is the outcome of a run.
 type Result struct {
 	Values  map[string]any

@@ -111,6 +111,8 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (res recipe.Result
 	if err != nil {
 		return recipe.Result{}, err
 	}
+	secrets := &secretLog{seen: map[string]deploy.Secret{}}
+	request.SawSecret = secrets.note
 	deployed, err := d.engine(run).Deploy(ctx, request)
 	if err != nil {
 		return recipe.Result{}, deploymentError(deployed, err, def)
@@ -123,6 +125,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (res recipe.Result
 		return recipe.Result{}, locateOutput(request.Parsed, err)
 	}
 	res.Outputs, res.Keep, res.Warnings = deployed.Journal, deployed.Kept, deployed.Warnings
+	res.Sources = secrets.sourcesOf(res, request.HashKey)
 	return res, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -269,9 +270,10 @@ func (r *reading) stateOf(ctx context.Context, o *object) (_ map[string]any, err
 func (r *reading) noteSource(o *object, path string, state map[string]any) {
 	source := recipe.Source{
 		Scope: r.run.Scope, Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName(),
-		Version: core.StringAt(state, "metadata", "resourceVersion"),
+		Version: core.StringAt(state, "metadata", "resourceVersion"), UID: core.StringAt(state, "metadata", "uid"),
 	}
-	if o.is("Secret", "ConfigMap") && !strings.HasPrefix(path, "metadata.") && !o.renders(path) && !slices.Contains(r.sources, source) {
+	noted := slices.ContainsFunc(r.sources, func(s recipe.Source) bool { return reflect.DeepEqual(s, source) })
+	if o.is("Secret", "ConfigMap") && !strings.HasPrefix(path, "metadata.") && !o.renders(path) && !noted {
 		r.sources = append(r.sources, source)
 	}
 }
