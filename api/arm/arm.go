@@ -35,6 +35,8 @@ type Put struct {
 	Undelete bool `json:"undelete,omitempty"`
 	// Prune lists the ids in status.replacedOutputs that no workload uses anymore, so that they can be deleted.
 	Prune []string `json:"prune,omitempty"`
+	// SecretParameters lists paths in properties.recipe.parameters that are secrets, whatever the recipe declares.
+	SecretParameters []string `json:"secretParameters,omitempty"`
 	// Existing takes the place of a recipe's result. It requires manual provisioning.
 	Existing *Existing `json:"existing,omitempty"`
 }

@@ -37,6 +37,9 @@ type RecipeSpec struct {
 	// Parameters is a JSON object. Fields that the type's schema declares become properties of the resource.
 	// All others become parameters of the recipe.
 	Parameters *runtime.RawExtension `json:"parameters,omitempty"`
+	// ParametersFrom gives secret parameters their values. They take precedence over Parameters, and later entries over
+	// earlier ones. The dots in a name select a field.
+	ParametersFrom []ValuesSource `json:"parametersFrom,omitempty"`
 	// AllowedNamespaces lists the other namespaces that may connect to this Recipe. "*" allows all.
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
 	// DeletionPolicy is Delete, Forget, or Retain, which preserves the resource when the Recipe is deleted or requests

@@ -86,6 +86,27 @@ spec:
                   type: object
                   nullable: true
                   x-kubernetes-preserve-unknown-fields: true
+                parametersFrom:
+                  description: Secrets with the values of secret parameters. They take precedence over parameters.
+                  type: array
+                  nullable: true
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required: [secretName]
+                    properties:
+                      secretName:
+                        description: A Secret in the Recipe's namespace. It is never changed.
+                        type: string
+                        maxLength: 253
+                        pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$'
+                      keys:
+                        description: Maps the names of parameters to keys of the Secret. By default, all keys are used.
+                        type: object
+                        nullable: true
+                        maxProperties: 256
+                        additionalProperties: {type: string, maxLength: 253}
                 allowedNamespaces:
                   description: Other namespaces that may connect to this Recipe. "*" allows all.
                   type: array
@@ -130,6 +151,8 @@ spec:
               x-kubernetes-validations:
                 - rule: '!has(self.valuesFrom) || !has(self.secretName) || self.secretName != self.valuesFrom.secretName'
                   message: spec.secretName must differ from spec.valuesFrom.secretName, because its keys are deleted with the Recipe
+                - rule: '!has(self.parametersFrom) || !has(self.secretName) || self.parametersFrom.all(p, p.secretName != self.secretName)'
+                  message: spec.secretName must differ from the Secrets of spec.parametersFrom, because its keys are deleted with the Recipe
             status:
               description: The observed state of the Recipe. The controller rebuilds it if it is lost.
               type: object

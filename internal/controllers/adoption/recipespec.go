@@ -124,6 +124,7 @@ func digestOf(spec specFields, namespace string) (d specDigest) {
 			d.Recipe, _ = value.(string)
 		case "parameters":
 			isTarget = slices.Contains(databaseParameters, name)
+		case "parametersfrom":
 		case "values":
 			isTarget = isAddress(name)
 		case "valuesfrom":

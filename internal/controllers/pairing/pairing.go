@@ -234,6 +234,7 @@ func (d Desired) request() arm.Put {
 	body := d.Body
 	if d.WithSecrets != nil {
 		body.Properties, body.Existing = d.WithSecrets.Properties, d.WithSecrets.Existing
+		body.SecretParameters = d.WithSecrets.SecretParameters
 	}
 	return body
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/text/document"
 )
 
-// sourceInterval is how often a Secret in spec.valuesFrom is checked. It is short because a rotation waits for it.
+// sourceInterval is how often a Secret in spec.valuesFrom or spec.parametersFrom is checked. A rotation waits for it.
 const sourceInterval = 500 * time.Millisecond
 
 // addExistingValues makes the desired resource represent something that already exists, if the spec has values.
@@ -47,7 +47,9 @@ func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {
 	if spec.ValuesFrom == nil {
 		return nil
 	}
-	secrets, version, err := p.readSource(ctx)
+	tracked := map[string]string{}
+	defer p.r.sources.TrackAll(kube.ObjectKeyFromObject(p.recipe), tracked)
+	secrets, version, err := p.readSource(ctx, "spec.valuesFrom", *spec.ValuesFrom, tracked)
 	if err != nil {
 		return err
 	}
@@ -83,26 +85,27 @@ func addServers(properties map[string]any, recipe *radapp.Recipe) {
 	}
 }
 
-// readSource returns the values that spec.valuesFrom selects and a version that changes with them. The Recipe is
-// requeued when the Secret is created, changed or deleted.
-func (p *pass) readSource(ctx context.Context) (values map[string]any, version string, err error) {
-	from := p.recipe.Spec.ValuesFrom
+// readSource returns the values that a field of the spec selects and a version that changes with them. It adds the Secret to tracked,
+// also if it is missing.
+func (p *pass) readSource(
+	ctx context.Context, field string, from radapp.ValuesSource, tracked map[string]string,
+) (values map[string]any, version string, err error) {
 	if from.SecretName == secretName(p.recipe) {
 		return nil, "", &stalledError{radapp.ReasonInvalidSpec, fmt.Sprintf(
-			"this Recipe wrote Secret %s, so it cannot read its values from it; name a copy of it in spec.valuesFrom", from.SecretName)}
+			"this Recipe wrote Secret %s, so it cannot read its values from it; name a copy of it in %s", from.SecretName, field)}
 	}
 	var s corev1.Secret
 	if err = p.r.live.Get(ctx, kube.ObjectKey{Namespace: p.recipe.Namespace, Name: from.SecretName}, &s); kube.IgnoreNotFound(err) != nil {
 		return nil, "", fmt.Errorf("cannot read Secret %s: %w", from.SecretName, err)
 	}
-	p.r.sources.Track(kube.ObjectKeyFromObject(p.recipe), from.SecretName, s.ResourceVersion)
+	tracked[from.SecretName] = s.ResourceVersion
 	problem := "does not exist"
 	if err == nil {
 		values, problem = selectValues(&s, from.Keys)
 	}
 	if problem != "" {
 		return nil, "", &waitingError{reason: radapp.ReasonValuesUnavailable, failed: true,
-			message: fmt.Sprintf("Secret %s %s; provide the values in it, or correct spec.valuesFrom", from.SecretName, problem)}
+			message: fmt.Sprintf("Secret %s %s; provide the values in it, or correct %s", from.SecretName, problem, field)}
 	}
 	return values, fmt.Sprintln(s.UID, s.ResourceVersion, from.Keys), nil
 }

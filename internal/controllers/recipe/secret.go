@@ -260,7 +260,7 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	if p.successor != nil && p.successor.Spec.SecretName == name {
 		return p.secretError(name, p.handOverSecret(ctx, s))
 	}
-	if from := p.recipe.Spec.ValuesFrom; from != nil && from.SecretName == name {
+	if readsSecret(p.recipe.Spec, name) {
 		candidate.Keep = deletion.Source
 	}
 	if leavesSecret(p.recipe) && !p.recipe.DeletionTimestamp.IsZero() {

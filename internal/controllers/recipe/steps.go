@@ -236,7 +236,10 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
 	p.desired.MustExist = p.isTakingOver()
-	return p.addExistingValues(ctx, t)
+	if err := p.addExistingValues(ctx, t); err != nil {
+		return err
+	}
+	return p.addSecretParameters(ctx, t)
 }
 
 // keepRecipeParameters returns t without the composed properties that the existing resource passes to its recipe as

@@ -18,6 +18,7 @@ import (
 // Azure Resource Manager's envelope and are ignored.
 var envelopeFields = []string{
 	"properties", "tags", "location", "id", "name", "type", "systemData", "owner", "implicitParents", "replaces", "existing", "prune",
+	"secretParameters",
 	"undelete",
 	"apiVersion", "etag", "extendedLocation", "identity", "kind", "managedBy", "plan", "sku", "zones",
 }

@@ -58,6 +58,9 @@ const (
 	maxTemplateReads = 4
 )
 
+// maxSecretParameters limits the paths that a write marks as secrets, each of which is compared with every parameter.
+const maxSecretParameters = 256
+
 // ParameterPath is the path that a sealed parameter is bound to. It has the
 // form of a schema's path, so that a key rotation finds it.
 func ParameterPath(set recipe.ParameterSet, name string) string {
@@ -82,6 +85,10 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 	if len(sets) == 0 {
 		return nil
 	}
+	if len(s.SecretParameters) > maxSecretParameters {
+		return core.Errorf(core.CodeInvalidContent, "at most %d parameters can come from Secrets", maxSecretParameters).
+			WithTarget("secretParameters")
+	}
 	storedProps, err := jsonvalue.Decode(stored.Properties)
 	if err != nil {
 		return err
@@ -100,12 +107,13 @@ func (p *Provider) sealParameters(ctx context.Context, s Subject, stored core.Re
 		return err
 	}
 	for i, set := range sets {
+		known := classified[i].known.With(secrecy.Marks{Secret: s.SecretParameters}.Tree(set.Values))
 		for name, v := range set.Values {
 			if _, sealedBySchema := v.(json.RawMessage); v == nil || sealedBySchema {
 				continue
 			}
 			path := ParameterPath(set, name)
-			t := classified[i].known.Parts[name].With(retained[path].secrecy)
+			t := known.Parts[name].With(retained[path].secrecy)
 			if !classified[i].complete && !retained[path].unchanged || seal.IsSealed(v) { // What only looks sealed must not be opened later.
 				t.Level = max(t.Level, secrecy.Hidden)
 			}

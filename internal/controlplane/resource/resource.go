@@ -37,6 +37,8 @@ type Subject struct {
 	Type *manifest.TypeVersion
 	// Properties are in plaintext and must never be logged or quoted.
 	Properties map[string]any
+	// SecretParameters is as in [arm.Put].
+	SecretParameters []string
 	// Owner is the Kubernetes object that owns the resource, or zero if there is none.
 	Owner core.Owner
 	// ImplicitParents requests that a missing group and application be created.

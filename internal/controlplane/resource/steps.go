@@ -108,6 +108,7 @@ func (w *write) validate(context.Context) (err error) {
 
 func (w *write) place(ctx context.Context) error {
 	w.subject = Subject{ID: w.ID, Type: w.tv, Properties: w.body.Properties, ImplicitParents: w.body.ImplicitParents, SystemData: w.By}
+	w.subject.SecretParameters = w.body.SecretParameters
 	return w.p.Place(ctx, &w.subject, w.body.Owner)
 }
 

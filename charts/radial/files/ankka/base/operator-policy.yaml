@@ -50,7 +50,7 @@ spec:
     - expression: >-
         request.resource.resource != 'recipes' || [object, oldObject].all(r, r == null ||
         r.spec.type == 'Radius.Storage/objectStorage' && r.spec.?secretName.orValue('') == r.metadata.name + '-cluster-storage' &&
-        !has(r.spec.values) && !has(r.spec.valuesFrom)) &&
+        !has(r.spec.values) && !has(r.spec.valuesFrom) && !has(r.spec.parametersFrom)) &&
         object.spec.?allowedNamespaces == (oldObject == null ? optional.none() : oldObject.spec.?allowedNamespaces)
       message: the operator may write only the Recipe for the bucket of a service
       reason: Forbidden
