@@ -75,6 +75,8 @@ const (
 	PlanOfDeletion = "Deletion"
 	// PlanOfRefresh is for a run of a recipe that the server starts by itself.
 	PlanOfRefresh = "Refresh"
+	// PlanOfRotation is for a new password. The refreshes that deliver it inherit its approval.
+	PlanOfRotation = "Rotation"
 )
 
 // The values of [Plan].State. Only a plan that is Ready or Approved can be applied.

@@ -8,7 +8,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/inspect"
 	"github.com/radial-project/radial/internal/controlplane/membership"
 	"github.com/radial-project/radial/internal/controlplane/offer"
+	"github.com/radial-project/radial/internal/controlplane/password"
 	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/controlplane/resourceapi"
 	"github.com/radial-project/radial/internal/controlplane/resourcetype"
@@ -56,6 +58,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 		s.explanationAPI(resources).Routes,
 		inspect.API{Service: objects, Types: o.Types}.Routes,
 		s.driftAPI().Routes,
+		password.API{Store: o.Store, Provider: s.provider, Refreshes: refresh.New(s.resources), Admit: s.plans.AdmitRotation}.Routes,
 		s.recovery.Routes,
 		s.pause.Routes,
 		offer.API{Store: o.Store, Types: o.Types, Recipes: o.Recipes, Provider: s.provider}.Routes,

@@ -27,6 +27,9 @@ type Proposal struct {
 	Source  Source
 	// Writers names those whose changes have caused a refresh. Like an author, they cannot approve its plan.
 	Writers []string
+
+	// rotation is the approved rotation whose password a refresh delivers, if any.
+	rotation *record
 }
 
 // Admission allows a request to be accepted. The zero value is for a request that no plan and no approval concerns.
@@ -206,8 +209,10 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 		return Admission{}, err
 	}
 	a, reason := Admission{binds: noPlan}, "its author has sent a request that needs no approval"
-	// An operation without a plan deletes nothing, and the steps of a rollout find their plan by its name.
-	if r.State == arm.PlanWaiting || r.Destructive || r.content.deletesAnything() || r.content.protects() || p.Kind == arm.PlanOfRollout {
+	// An operation without a plan deletes nothing, and the refreshes of a rollout or a rotation look for its plan.
+	isLookedFor := p.Kind == arm.PlanOfRollout || p.Kind == arm.PlanOfRotation
+	if r.State == arm.PlanWaiting || r.Destructive || r.content.deletesAnything() || r.content.protects() || isLookedFor {
+		r.inheritApproval(p.rotation)
 		if err := s.create(ctx, r, p.Source.request()); err != nil {
 			return Admission{}, err
 		}

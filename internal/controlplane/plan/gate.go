@@ -108,6 +108,12 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 		status, _ := resource.ReadStatus(next) // The refresh has just written it.
 		p.Kind, p.Parts["its inputs"] = arm.PlanOfRefresh, status.Inputs
 		var err error
+		if p.rotation, err = s.rotationBehind(ctx, c); err != nil {
+			return Admission{}, err
+		}
+		if p.rotation != nil {
+			p.Preview = s.previewDelivery(next)
+		}
 		if p.Writers, err = s.writersOf(ctx, c); err != nil {
 			return Admission{}, err
 		}

@@ -20,7 +20,7 @@ import (
 func (s *Service) admitRefresh(ctx context.Context, c admission.Pending, concerned []policy) (a Admission, covered bool, _ error) {
 	id := c.Stored.ID
 	plans, err := s.find(ctx, indexApplied, id)
-	plans = slices.DeleteFunc(plans, func(r *record) bool { return r.State != arm.PlanApplied })
+	plans = slices.DeleteFunc(plans, func(r *record) bool { return r.State != arm.PlanApplied || r.Kind == arm.PlanOfRotation })
 	if err != nil || len(plans) == 0 {
 		return a, false, err
 	}

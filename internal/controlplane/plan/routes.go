@@ -193,6 +193,9 @@ func (s API) apply(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
+	if p.Kind == arm.PlanOfRotation {
+		return core.Errorf(core.CodePlanRefused, "plan %s is for a rotation: run radial resource rotate-password %s", p.Name, p.Target)
+	}
 	if p.row.Sealed[secretRequest] == nil {
 		return core.Errorf(core.CodePlanRefused, "the request of plan %s is not stored, as when it has a kubeConfig: "+
 			"send it again, for a template with --plan %[1]s", p.Name)

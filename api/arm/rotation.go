@@ -1,0 +1,47 @@
+package arm
+
+// RotationPath is the path of the control plane's part in the rotation of a password. The caller changes the password in the cluster,
+// with its own credentials, so no request has one. Each route takes the resource in the query parameter id.
+//
+//	GET  RotationPath          a [Rotation]
+//	POST RotationPath/start    asks for the approval of the rotation and of the refreshes that follow from it
+//	POST RotationPath/deliver  refreshes the resource, and returns a [RotationDelivery]
+const RotationPath = "/planes/radius/local/providers/System.Resources/rotation"
+
+// Rotation says where the password of a resource may be, and which resources receive it.
+type Rotation struct {
+	// Resource describes the resource itself.
+	Resource RotationClient   `json:"resource"`
+	Secrets  []RotationSecret `json:"secrets,omitempty"`
+	Clients  []RotationClient `json:"clients,omitempty"`
+}
+
+// RotationSecret is a Secret that the last run of a recipe has written or read.
+type RotationSecret struct {
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	UID       string `json:"uid,omitempty"`
+	// Followed means that the recipe returns what others write to the Secret. Keys, if set, limits that to some keys.
+	Followed bool     `json:"followed,omitempty"`
+	Keys     []string `json:"keys,omitempty"`
+}
+
+// RotationClient is a resource that must get a new password.
+type RotationClient struct {
+	// ID is empty if the caller may not read the resource.
+	ID    string `json:"id,omitempty"`
+	Owner *Owner `json:"owner,omitempty"`
+	// Namespaces lists where its objects are, each as CLUSTER/NAMESPACE.
+	Namespaces []string `json:"namespaces,omitempty"`
+	// Pending means that it has an operation, or that a refresh is due.
+	Pending bool `json:"pending,omitempty"`
+	// Obstacle says why it would not get the password.
+	Obstacle string `json:"obstacle,omitempty"`
+}
+
+// RotationDelivery names the operation to wait for.
+type RotationDelivery struct {
+	Operation string `json:"operation"`
+	// Earlier means that the operation was already running, so the request must be repeated after it.
+	Earlier bool `json:"earlier,omitempty"`
+}

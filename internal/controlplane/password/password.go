@@ -1,0 +1,160 @@
+// Package password serves the control plane's part in the rotation of a password: it lists the clients of a resource, obtains the
+// approvals, and has the recipe read the new password. The caller changes that in the cluster.
+package password
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/refresh"
+	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// API serves [arm.RotationPath].
+type API struct {
+	Store     store.Store
+	Provider  *resource.Provider
+	Refreshes *refresh.Service
+	// Admit fails while a rotation waits for approval.
+	Admit func(ctx context.Context, target core.Resource, clients []core.Resource) error
+}
+
+// Routes adds the routes of rotations.
+func (s API) Routes(add auth.AddRoute) {
+	operates := auth.AtQuery("id", auth.Operate)
+	add(armhttp.SystemPattern+"/rotation", auth.Methods{"GET": operates.To(s.show).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/rotation/start", auth.Methods{"POST": operates.To(s.start).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/rotation/deliver", auth.Methods{"POST": operates.To(s.deliver).As(quota.Lists)})
+}
+
+// subject returns the resource in the query parameter id, which must have a recipe.
+func (s API) subject(r *armhttp.Request) (member, error) {
+	text := r.Query("id")
+	id, err := core.ParseID(text)
+	if err != nil || core.CheckIDLength(text) != nil || !id.IsResource() {
+		return member{}, core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource", text).WithTarget("id")
+	}
+
+	id = s.Provider.CanonicalID(id)
+	if !auth.May(r.Context(), auth.Operate)(id) { // The route also runs for a resource that did not exist when the request was admitted.
+		return member{}, core.Errorf(core.CodeNotFound, "%s does not exist", id)
+	}
+	m, err := s.load(r.Context(), id)
+	if err == nil && m.opened == nil {
+		err = core.Errorf(core.CodeConflict, "Radial cannot rotate the password of %s, which no recipe provisions: "+
+			"change it on the server, and then in the resource or the Secret of its valuesFrom", id.Name())
+	}
+	return m, err
+}
+
+func (s API) show(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx := r.Context()
+	target, err := s.subject(r)
+	if err != nil {
+		return err
+	}
+	clients, err := s.clientsOf(ctx, target.ID)
+	if err != nil {
+		return err
+	}
+
+	out := arm.Rotation{Secrets: target.secrets()}
+	if out.Resource, err = s.describe(ctx, target); err != nil {
+		return err
+	}
+	visible := auth.Viewer(ctx)
+	for _, m := range clients {
+		client := arm.RotationClient{Obstacle: "you may not read it"}
+		if visible(m.ID) {
+			if client, err = s.describe(ctx, m); err != nil {
+				return err
+			}
+		}
+		out.Clients = append(out.Clients, client)
+	}
+
+	w.Header().Set("Cache-Control", "no-store")
+	return armhttp.WriteJSON(w, http.StatusOK, out)
+}
+
+func (s API) start(w http.ResponseWriter, r *armhttp.Request) error {
+	target, err := s.subject(r)
+	if err != nil {
+		return err
+	}
+	clients, err := s.clientsOf(r.Context(), target.ID)
+	if err != nil {
+		return err
+	}
+
+	var refreshed []core.Resource
+	for _, m := range clients {
+		if m.opened != nil && m.State == core.StateSucceeded {
+			refreshed = append(refreshed, m.Resource)
+		}
+	}
+	if err := s.Admit(r.Context(), target.Resource, refreshed); err != nil {
+		return err
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+func (s API) deliver(w http.ResponseWriter, r *armhttp.Request) error {
+	target, err := s.subject(r)
+	if err != nil {
+		return err
+	}
+
+	var out arm.RotationDelivery
+	err = store.Retry(r.Context(), "", target.ID, func() error {
+		out, err = s.refresh(r.Context(), target.ID)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, out)
+}
+
+// refresh runs the recipe of a resource, unless that has an operation.
+func (s API) refresh(ctx context.Context, id core.ID) (out arm.RotationDelivery, _ error) {
+	before, err := s.lastOperation(ctx, id)
+	if err != nil {
+		return out, err
+	}
+	stored, live, err := s.Store.Get(ctx, id)
+	if err != nil {
+		return out, err
+	}
+	if live != nil {
+		return arm.RotationDelivery{Operation: live.ID, Earlier: true}, nil
+	}
+
+	status, err := resource.ReadStatus(stored)
+	if err != nil {
+		return out, err
+	}
+	if err := s.Refreshes.RenewResults(ctx, stored, status.Sources); err != nil {
+		return out, err
+	}
+	out.Operation, err = s.lastOperation(ctx, id)
+	if err == nil && out.Operation == before {
+		err = core.Errorf(core.CodeConflict, "the recipe of %s cannot run now (see radial why resource%s)", id.Name(), id)
+	}
+	return out, err
+}
+
+func (s API) lastOperation(ctx context.Context, id core.ID) (string, error) {
+	history, err := s.Store.Operations(ctx, store.OperationQuery{Resource: id, Limit: 1})
+	if err != nil || len(history.Operations) == 0 {
+		return "", err
+	}
+	return history.Operations[0].ID, nil
+}
