@@ -439,12 +439,17 @@ spec:
       expression: >-
         '^' + (object.metadata.name.size() > 200 ? object.metadata.name.substring(0, 200) : object.metadata.name)
         .replace('.', '[.]') + '-connections-[0-9a-f]{32}$'
+    # The key of a cloud provider's bucket is injected from the provider's Secret, whose entries have other names.
+    - name: providerPattern
+      expression: "'-recipe-[0-9a-f]{8}-cloud-storage$'"
     - name: entries
       expression: >-
         ['containers', 'initContainers'].filter(l, l in variables.pod && variables.pod[l] != null).map(l,
           variables.pod[l].transformList(i, c, has(c.image) && has(c.env), c.env.transformList(j, e,
-            e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name && !has(e.value) && size(e.valueFrom) == 1 &&
-            e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern),
+            (e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name || e.name.startsWith('CONNECTION_')) &&
+            e.?valueFrom.?secretKeyRef.?name.orValue('').matches(
+              e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name ? variables.secretPattern : variables.providerPattern) &&
+            !has(e.value) && size(e.valueFrom) == 1,
             '/spec/template/spec/' + l + '/' + string(i) + '/env/' + string(j))).flatten()).flatten()
   mutations:
     - patchType: JSONPatch
@@ -586,6 +591,9 @@ spec:
       expression: >-
         '^' + (object.metadata.name.size() > 200 ? object.metadata.name.substring(0, 200) : object.metadata.name)
         .replace('.', '[.]') + '-connections-[0-9a-f]{32}$'
+    # The key of a cloud provider's bucket is injected from the provider's Secret, whose entries have other names.
+    - name: providerPattern
+      expression: "'-recipe-[0-9a-f]{8}-cloud-storage$'"
     - name: lists
       expression: "has(variables.pod.initContainers) ? ['containers', 'initContainers'] : ['containers']"
     # The containers that had an image. Any other container without an image is not a stub, and Kubernetes rejects it.
@@ -605,11 +613,12 @@ spec:
     - name: overridden
       expression: >-
         variables.lists.map(l, variables.pod[l].transformList(i, c, has(c.env), c.env.transformList(j, e,
-          e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name &&
+          (e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name || e.name.startsWith('CONNECTION_')) &&
+          e.?valueFrom.?secretKeyRef.?name.orValue('').matches(
+            e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name ? variables.secretPattern : variables.providerPattern) &&
           (has(e.value) || size(e.valueFrom) > 1 ||
             variables.applied.exists(f, dyn(f)[?('f:' + l)][?('k:{"name":"' + c.name + '"}')]
-              [?'f:env'][?('k:{"name":"' + e.name + '"}')][?'f:value'].hasValue())) &&
-          e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern),
+              [?'f:env'][?('k:{"name":"' + e.name + '"}')][?'f:value'].hasValue())),
           variables.path + l + '/' + string(i) + '/env/' + string(j) + '/valueFrom' +
             (size(e.valueFrom) > 1 ? '/secretKeyRef' : '')
         )).flatten()).flatten()
@@ -618,8 +627,9 @@ spec:
       expression: >-
         variables.lists.map(l, variables.pod[l].transformList(i, c,
           !has(c.image) && c.name in variables.had && has(c.env) &&
-          c.env.all(e, e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name &&
-            e.?valueFrom.?secretKeyRef.?name.orValue('').matches(variables.secretPattern)) &&
+          c.env.all(e, (e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name || e.name.startsWith('CONNECTION_')) &&
+            e.?valueFrom.?secretKeyRef.?name.orValue('').matches(
+              e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name ? variables.secretPattern : variables.providerPattern)) &&
           !has(c.command) && !has(c.args) && !has(c.ports) && !has(c.envFrom) && !has(c.volumeMounts),
           variables.path + l + '/' + string(i))).flatten()
   mutations:

@@ -156,7 +156,8 @@ func checkCredential(subject v1alpha1.Subject, a v1alpha1.CredentialAsk) error {
 var workloadOwner = schema.GroupKind{Kind: "workload"}
 
 // checkOwner checks that the request is controlled by its subject and returns the controller's kind. The
-// controller must be a service, project, Recipe or adopted Deployment with the subject's name.
+// controller must be a service, project, Recipe or adopted Deployment with the subject's name, or the Recipe for
+// which that name is reserved.
 func checkOwner(r *v1alpha1.CloudResource) (schema.GroupKind, error) {
 	subject := r.Spec.Subject
 	o := metav1.GetControllerOf(r)
@@ -170,12 +171,17 @@ func checkOwner(r *v1alpha1.CloudResource) (schema.GroupKind, error) {
 	gk := gv.WithKind(o.Kind).GroupKind()
 	service := schema.GroupKind{Group: v1alpha1.Group, Kind: v1alpha1.AnkkaServiceKind}
 	project := schema.GroupKind{Group: v1alpha1.Group, Kind: v1alpha1.AnkkaProjectKind}
+	recipe := schema.GroupKind{Group: "radapp.io", Kind: "Recipe"}
 	switch {
+	case v1alpha1.IsRecipeSubjectName(subject.Service):
+		if gk == recipe && subject.Service == v1alpha1.RecipeSubjectName(o.Name) {
+			return workloadOwner, nil
+		}
 	case subject.Service == "" && gk == project && o.Name == subject.Project, subject.Service != "" && gk == service &&
 		o.Name == subject.Service:
 		return gk, nil
 	case subject.Service != "" && o.Name == subject.Service &&
-		(gk == schema.GroupKind{Group: "radapp.io", Kind: "Recipe"} || gk == schema.GroupKind{Group: "apps", Kind: "Deployment"}):
+		(gk == recipe || gk == schema.GroupKind{Group: "apps", Kind: "Deployment"}):
 		return workloadOwner, nil
 	}
 	return schema.GroupKind{}, invalid("the request is not controlled by its subject, %s", subject)

@@ -14,7 +14,9 @@ type optionalRecipe struct {
 }
 
 // optional holds the recipes of [Optional] by their folders.
-var optional = map[string]optionalRecipe{}
+var optional = map[string]optionalRecipe{
+	"cloudbucket": {resourceType: "Radius.Storage/objectStorage"},
+}
 
 // Optional returns the recipes that the server has, but that no environment gets until its Owner registers one as builtin:DIR. Each
 // needs something that Radial does not install, and has no module. The order is stable.

@@ -20,6 +20,7 @@ import (
 	extensions "github.com/radial-project/radial/internal/engine/extension/registry"
 	"github.com/radial-project/radial/internal/platform/config"
 	"github.com/radial-project/radial/internal/platform/serving"
+	"github.com/radial-project/radial/internal/services/cloud"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/address"
 )
@@ -69,8 +70,8 @@ type options struct {
 	extensions         extensions.Flags
 	pprof              bool
 
-	// cloudProvider is not a flag: it is the name of the provider in the installation's settings, or empty.
-	cloudProvider string
+	// cloud is not a flag: it has the installation's settings, and is zero without a provider.
+	cloud cloud.Settings
 }
 
 func newCommand() *cobra.Command {

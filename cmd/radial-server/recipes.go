@@ -45,13 +45,14 @@ func newRecipeEngine(
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
 		BuiltIn: container.Drivers(observe.Driver(recipe.KindBuiltIn,
 			container.NewRenderer(container.RendererOptions{
-				Resolver: resolver, Cluster: c.cluster, Issuer: clouds.Issuer, Provider: c.cloudProvider,
+				Resolver: resolver, Cluster: c.cluster, Issuer: clouds.Issuer, Provider: c.cloud.Provider,
 			}), m)),
-		Grants:    grant.NewDriver(grant.Granter{Resolver: resolver, Cluster: c.cluster, Issuer: clouds.Issuer}),
-		Canonical: types.Canonical,
-		Resolver:  resolver,
-		Cluster:   c.cluster,
-		Clouds:    clouds,
+		Grants:       grant.NewDriver(grant.Granter{Resolver: resolver, Cluster: c.cluster, Issuer: clouds.Issuer}),
+		Canonical:    types.Canonical,
+		Resolver:     resolver,
+		Cluster:      c.cluster,
+		Clouds:       clouds,
+		Installation: c.cloud,
 		Load: func(ctx context.Context, id core.ID) (core.Resource, error) {
 			r, _, err := resources.Get(ctx, id)
 			return r, err

@@ -76,7 +76,7 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 		return err
 	}
 	if p.installation != nil && p.installation.Settings.HasProvider() {
-		p.c.cloudProvider = p.installation.Settings.Provider
+		p.c.cloud = p.installation.Settings
 	}
 	ctrllog.SetLogger(logr.FromSlogHandler(librarylog.Handler(log)))
 	for _, step := range []func(context.Context) error{p.listen, p.retainVolumes, p.openStore, p.openGateway, p.openServer, p.serve} {

@@ -161,7 +161,7 @@ func (p *pass) askServer(ctx context.Context, v *recipeView) (delivery, error) {
 		defer cancel()
 	}
 
-	d, err := p.r.readConnection(limited, id, v)
+	d, err := p.r.readConnection(limited, id, v, p.key.Namespace)
 	if err != nil && limited.Err() != nil {
 		err = core.Errorf(core.CodeUnavailable, "the Radial server does not answer")
 	}
@@ -171,8 +171,8 @@ func (p *pass) askServer(ctx context.Context, v *recipeView) (delivery, error) {
 	return d, err
 }
 
-// readConnection reads the data of a connection, and the grants that its recipe states, from the control plane.
-func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeView) (delivery, error) {
+// readConnection reads the data of a connection for a namespace, and the grants that its recipe states, from the control plane.
+func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeView, namespace string) (delivery, error) {
 	d := delivery{Recipe: v.key.String(), RecipeUID: v.recipe.UID, Spec: digestOfRecipe(v.recipe), ReadAt: r.now()}
 	res, etag, err := r.API.Get(ctx, id, v.version)
 	if err != nil {
@@ -188,10 +188,17 @@ func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeVi
 	}
 
 	d.values, err = pairing.Values(ctx, r.API, res, id, v.version)
+	if err == nil {
+		err = r.resolveCloudAccess(ctx, v.recipe, namespace, &d)
+	}
+	if err != nil {
+		return delivery{}, err
+	}
+
 	d.Properties = slices.Sorted(maps.Keys(d.values))
 	d.Grants = identity.StatusOf(res).Grants
 	d.abandoned = radial.AbandonedBy(res)
-	return d, err
+	return d, nil
 }
 
 // reportConnections reports the connections whose data is missing or unconfirmed.
@@ -256,6 +263,7 @@ func (p *pass) planInjection(ctx context.Context) error {
 	p.variables = variables
 	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, scope, variables))
 	p.injection.Label = azure
+	p.injection.References = providerReferences(p.recipes)
 	p.report.addInjectionProblems(p.injection)
 	return nil
 }

@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -49,6 +50,8 @@ type injection struct {
 	Hash   string
 	// Variables maps each container that receives variables to their sorted names.
 	Variables map[string][]string
+	// References has the sources of the variables that come from another Secret.
+	References map[string]corev1.SecretKeySelector
 	// Overridden are variables that the user set, as "container: NAME".
 	Overridden []string
 	// Skipped has a message for each variable that would prevent a process from starting.
@@ -59,6 +62,11 @@ type injection struct {
 	NoTarget bool
 	// Label means that the pods need the label of Azure Workload Identity.
 	Label bool
+}
+
+// source returns the key of a Secret that a variable must refer to.
+func (inj injection) source(variable string) corev1.SecretKeySelector {
+	return cmp.Or(inj.References[variable], keyOfSecret(inj.Secret, variable))
 }
 
 // planVariables decides which of the given variables each container receives.
@@ -110,7 +118,7 @@ func (inj injection) appliedTo(workload string, template *corev1.PodTemplateSpec
 			if !isInjected(workload, e) {
 				continue
 			}
-			if secretRef(e).Name != inj.Secret {
+			if secretRef(e).Name != inj.source(e.Name).Name {
 				return false
 			}
 			have = append(have, e.Name)

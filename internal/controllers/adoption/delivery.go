@@ -35,6 +35,8 @@ type delivery struct {
 	ReadAt     time.Time   `json:"readAt"`
 	Properties []string    `json:"properties,omitempty"`
 	Grants     []arm.Grant `json:"grants,omitempty"`
+	// ProviderSecret is the cloud provider's Secret with the key among the values, if there is one.
+	ProviderSecret string `json:"providerSecret,omitempty"`
 
 	// values is nil if there is no usable data, and revoked means that the server has denied access to it.
 	values  map[string]any

@@ -101,7 +101,7 @@ func (p *pass) writeVariables(ctx context.Context) error {
 	env := containerEnv{}
 	for container, names := range inj.Variables {
 		for _, name := range names {
-			env.add(container, name, inj.Secret)
+			env.add(container, name, inj.source(name))
 		}
 	}
 	if err := p.writeSpec(func() error { return p.apply(ctx, inj.Hash, env, inj.Label) }); err != nil {

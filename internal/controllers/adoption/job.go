@@ -25,8 +25,7 @@ import (
 // when it is created. Admission therefore adds an envFrom entry for a Secret with a predictable name, and the
 // controller writes that Secret before it releases the Job.
 const (
-	// jobSecretSuffix follows the Job's name or, because admission runs before a name is generated, its generateName.
-	jobSecretSuffix = "-job.connections.radapp.io"
+	jobSecretSuffix = connection.JobSecretSuffix
 	// jobSecretLabel marks the Secrets that the controller has created for Jobs. It overwrites no others.
 	//
 	//radial:label on Secrets; by the controller

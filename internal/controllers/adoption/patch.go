@@ -145,7 +145,7 @@ func removeLeftovers(w *Snapshot, inj injection) []op {
 		return nil // Its template is immutable.
 	}
 	ops := removeEnv(w, func(container string, e corev1.EnvVar) bool {
-		return isInjected(w.Name, e) && (secretRef(e).Name != inj.Secret || !slices.Contains(inj.Variables[container], e.Name))
+		return isInjected(w.Name, e) && (secretRef(e).Name != inj.source(e.Name).Name || !slices.Contains(inj.Variables[container], e.Name))
 	})
 	if w.dataHash != "" && inj.Hash == "" {
 		ops = append(ops, op{Op: "remove", Path: w.kind.template.pointer("metadata", "annotations", connection.HashAnnotation)})

@@ -209,7 +209,7 @@ func TestRecoveryFromEmptyControlPlaneKeepsDatabaseAndPassword(t *testing.T) {
 	// A workload may read the failed resource before the Recipe's status reports the failure.
 	reader := &Reconciler{API: s.api}
 	view := &recipeView{recipe: s.recipe("db"), version: containerVersion}
-	if data, err := reader.readConnection(t.Context(), s.redisID("db"), view); err == nil {
+	if data, err := reader.readConnection(t.Context(), s.redisID("db"), view, ""); err == nil {
 		t.Errorf("a resource that was never provisioned has the connection data %v", data)
 	}
 	s.registerRedis()

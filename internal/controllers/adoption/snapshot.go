@@ -76,7 +76,7 @@ func newSnapshot(o client.Object, paused bool) *Snapshot {
 		w.containers[i].template = kind.template
 		for _, e := range c.Env {
 			if isInjected(w.Name, e) {
-				w.injected.add(c.Name, e.Name, secretRef(e).Name)
+				w.injected.add(c.Name, e.Name, keyOfSecret(secretRef(e).Name, secretRef(e).Key))
 			} else if isInjectable(e.Name) {
 				w.userVariables[c.Name] = append(w.userVariables[c.Name], e.Name)
 			}
@@ -129,9 +129,12 @@ func containersOf(template *corev1.PodTemplateSpec) (all []podContainer) {
 // containerEnv maps container names to their injected variables.
 type containerEnv map[string][]corev1.EnvVar
 
-func (e containerEnv) add(container, variable, secret string) {
-	ref := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: variable}
-	e[container] = append(e[container], corev1.EnvVar{Name: variable, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: ref}})
+func (e containerEnv) add(container, variable string, source corev1.SecretKeySelector) {
+	e[container] = append(e[container], corev1.EnvVar{Name: variable, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &source}})
+}
+
+func keyOfSecret(secret, key string) corev1.SecretKeySelector {
+	return corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: key}
 }
 
 // isInjectable reports whether the controller may inject a variable with the name.
@@ -143,7 +146,7 @@ func isInjectable(name string) bool {
 // field ownership, which changes when other tools copy the template.
 func isInjected(workload string, e corev1.EnvVar) bool {
 	ref := secretRef(e)
-	return ref.Key == e.Name && connection.IsSecretName(workload, ref.Name)
+	return (ref.Key == e.Name && connection.IsSecretName(workload, ref.Name)) || isProviderReference(e)
 }
 
 // isCopied reports whether a variable was injected into another workload and copied with its pod template,

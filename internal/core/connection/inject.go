@@ -15,6 +15,10 @@ import (
 //radial:annotation on pod templates; by the controller, or the server for a container
 const HashAnnotation = "radapp.io/connections-hash"
 
+// JobSecretSuffix ends the name of the Secret with a Job's connection data. It follows the Job's name or, because admission runs before
+// a name is generated, its generateName.
+const JobSecretSuffix = "-job.connections.radapp.io"
+
 // maxWorkloadName limits the workload part of a Secret name, so that the hash still fits.
 const maxWorkloadName = 200
 

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/services/cloud"
 )
 
 // Options configures an Engine.
@@ -41,6 +42,8 @@ type Options struct {
 	Canonical func(resourceType string) (string, bool)
 	// Cluster is used for environments that specify none. The default is the local cluster.
 	Cluster string
+	// Installation describes the cloud provider, which runs in that cluster.
+	Installation cloud.Settings
 }
 
 // Engine runs recipes. It is stateless and safe for concurrent use.
@@ -238,6 +241,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	}
 	def.Settings = x.Authority.Settings()
 	c, layers := buildContext(env, def, scope, r), e.layers(env, def, r)
+	c.CloudProvider = e.cloudProviderContext(r.Resource, scope)
 	c.registerPublic(ctx)
 	run := Run{
 		Execution:  x,

@@ -65,6 +65,8 @@ type Context struct {
 	Runtime     ContextRuntime  `json:"runtime"`
 	Azure       *ContextAzure   `json:"azure,omitempty"`
 	AWS         *ContextAWS     `json:"aws,omitempty"`
+
+	CloudProvider *ContextCloudProvider `json:"cloudProvider,omitempty"`
 }
 
 // ContextRef names an application or an environment.

@@ -41,7 +41,7 @@ func Parse(text []byte) (arm.ServiceDescriptor, error) {
 		"service": func(path string, v any) { d.Service = r.service(path, v) },
 	}, "name", "service")
 	if d.Name != "" {
-		r.check("name", v1alpha1.ValidateName("service", d.Name))
+		r.check("name", v1alpha1.ValidateServiceName(d.Name))
 	}
 	return d, r.err("descriptor")
 }

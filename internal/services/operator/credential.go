@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/services/rotation"
 )
 
@@ -52,7 +55,12 @@ func (r *credentialReconciler) Reconcile(ctx context.Context, req reconcile.Requ
 			return result, fmt.Errorf("list the pods that may use credential %s: %w", req.Name, err)
 		}
 	}
-	oldest, pod := oldestInPods(request, pods.Items)
+	holdsKey, err := r.secretsWithKey(ctx, request)
+	if err != nil {
+		return result, err
+	}
+
+	oldest, pod := oldestInPods(request, pods.Items, holdsKey)
 	if pod != "" {
 		r.events.Eventf(request, nil, corev1.EventTypeWarning, "CredentialInUse", "Rotate",
 			"pod %s may still use credential generation %d; replace the pod so that the credential can be revoked", pod, oldest)
@@ -66,6 +74,23 @@ func (r *credentialReconciler) Reconcile(ctx context.Context, req reconcile.Requ
 	return result, nil
 }
 
+// secretsWithKey returns a test for the names of the Secrets that may hold a request's key. The controller copies the key of a Recipe
+// into its spec.secretName, and into the Secrets of connected Jobs, whose pods do not say what they are connected to.
+func (r *credentialReconciler) secretsWithKey(ctx context.Context, request *v1alpha1.CloudResource) (func(string) bool, error) {
+	secret, owner := request.Spec.Parameters[v1alpha1.ParamSecretName], metav1.GetControllerOf(request)
+	if owner == nil || !v1alpha1.IsRecipeStorageSecret(secret) {
+		return func(name string) bool { return name == secret }, nil
+	}
+
+	var recipe radapp.Recipe
+	if err := r.live.Get(ctx, client.ObjectKey{Namespace: request.Namespace, Name: owner.Name}, &recipe); client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("read the Recipe of credential %s: %w", request.Name, err)
+	}
+	return func(name string) bool {
+		return name == secret || name == recipe.Spec.SecretName || strings.HasSuffix(name, connection.JobSecretSuffix)
+	}, nil
+}
+
 // isRetiring reports whether e is a retiring credential of a known generation.
 func isRetiring(e v1alpha1.CredentialEntry) bool {
 	return e.State == v1alpha1.CredentialRetiring && e.Generation > 0
@@ -73,8 +98,7 @@ func isRetiring(e v1alpha1.CredentialEntry) bool {
 
 // oldestInPods returns the oldest replaced generation that a pod may use, and
 // the pod's name. Without such a pod the generation is above all replaced ones.
-func oldestInPods(request *v1alpha1.CloudResource, pods []corev1.Pod) (oldest int64, pod string) {
-	secret := request.Spec.Parameters[v1alpha1.ParamSecretName]
+func oldestInPods(request *v1alpha1.CloudResource, pods []corev1.Pod, holdsKey func(secret string) bool) (oldest int64, pod string) {
 	next := request.Status.CredentialGeneration
 	for _, e := range request.Status.Credentials {
 		if !isRetiring(e) {
@@ -82,7 +106,7 @@ func oldestInPods(request *v1alpha1.CloudResource, pods []corev1.Pod) (oldest in
 		}
 		next = max(next, e.Generation+1)
 		for i := range pods {
-			if p := &pods[i]; (pod == "" || e.Generation < oldest) && predates(p, e) && readsSecret(&p.Spec, secret) {
+			if p := &pods[i]; (pod == "" || e.Generation < oldest) && predates(p, e) && readsSecret(&p.Spec, holdsKey) {
 				oldest, pod = e.Generation, p.Name
 			}
 		}
@@ -104,23 +128,23 @@ func predates(p *corev1.Pod, e v1alpha1.CredentialEntry) bool {
 	return age > timestampError || age >= 0 && declared <= e.Generation
 }
 
-// readsSecret reports whether a pod takes variables or files from the Secret.
-func readsSecret(spec *corev1.PodSpec, name string) bool {
+// readsSecret reports whether a pod takes variables or files from a matching Secret.
+func readsSecret(spec *corev1.PodSpec, matches func(name string) bool) bool {
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
 		for _, e := range c.Env {
-			if from := e.ValueFrom; from != nil && from.SecretKeyRef != nil && from.SecretKeyRef.Name == name {
+			if from := e.ValueFrom; from != nil && from.SecretKeyRef != nil && matches(from.SecretKeyRef.Name) {
 				return true
 			}
 		}
 		for _, e := range c.EnvFrom {
-			if e.SecretRef != nil && e.SecretRef.Name == name {
+			if e.SecretRef != nil && matches(e.SecretRef.Name) {
 				return true
 			}
 		}
 	}
-	projects := func(s corev1.VolumeProjection) bool { return s.Secret != nil && s.Secret.Name == name }
+	projects := func(s corev1.VolumeProjection) bool { return s.Secret != nil && matches(s.Secret.Name) }
 	return slices.ContainsFunc(spec.Volumes, func(v corev1.Volume) bool {
-		return v.Secret != nil && v.Secret.SecretName == name ||
-			v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, projects)
+		return (v.Secret != nil && matches(v.Secret.SecretName)) ||
+			(v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, projects))
 	})
 }

@@ -16,7 +16,7 @@ func TestWhichPodsKeepAReplacedCredential(t *testing.T) {
 	const declares = mounts + `, metadata: {annotations: {` + v1alpha1.AnnotationCredentialGeneration + `: "3"}}`
 	now := metav1.Now()
 	request := &v1alpha1.CloudResource{}
-	request.Spec.Parameters = map[string]string{v1alpha1.ParamSecretName: "key"}
+	holdsKey := func(secret string) bool { return secret == "key" }
 	// At the cloud's key limit even the reported generation can be retiring.
 	request.Status.CredentialGeneration = 2
 	request.Status.Credentials = []v1alpha1.CredentialEntry{
@@ -44,7 +44,7 @@ func TestWhichPodsKeepAReplacedCredential(t *testing.T) {
 			t.Fatal(err)
 		}
 		pod.Name, pod.CreationTimestamp = "p", metav1.NewTime(now.Add(-c.age))
-		if got, by := oldestInPods(request, []corev1.Pod{pod}); got != c.want || (by == "") != (c.want == 3) {
+		if got, by := oldestInPods(request, []corev1.Pod{pod}, holdsKey); got != c.want || (by == "") != (c.want == 3) {
 			t.Errorf("%s: generation %d is used by %q, want %d", name, got, by, c.want)
 		}
 	}

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -182,7 +183,7 @@ func wrappingKeyRequest(project, identity string, s cloud.Settings) (requestSpec
 // AnkkaService can also be created directly.
 func validateService(s *v1alpha1.AnkkaService) error {
 	spec := &s.Spec
-	if err := subjectOf(spec).Validate(); err != nil {
+	if err := cmp.Or(subjectOf(spec).Validate(), v1alpha1.ValidateServiceName(s.Name)); err != nil {
 		return err
 	}
 	if s.Namespace != v1alpha1.Namespace(spec.ProjectID) || s.Name != spec.ServiceName {

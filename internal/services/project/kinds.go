@@ -263,7 +263,7 @@ func (r rules) checkService(ctx context.Context, w resource.Subject) error {
 		return core.Errorf(core.CodeInvalidContent, "service %s must be in its project's resource group, ankka-<project>", w.ID).
 			WithTarget(w.ID.String())
 	}
-	if err := v1alpha1.ValidateName("service", name); err != nil {
+	if err := v1alpha1.ValidateServiceName(name); err != nil {
 		return core.Errorf(core.CodeInvalidContent, "%w", err).WithTarget("name")
 	}
 	if _, err := descriptor.FromProperties(w.Properties, nonDescriptorProperties...); err != nil {
