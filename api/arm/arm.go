@@ -75,6 +75,9 @@ const HeaderOwnerManager = "Radial-Owner-Manager"
 // "<cluster>/<namespace>". The server limits the request to the permissions of that namespace.
 const HeaderOwnerNamespace = "Radial-Owner-Namespace"
 
+// HeaderEnvironment has the id of the environment that the user has chosen. The server refuses to change anything in another one.
+const HeaderEnvironment = "Radial-Environment"
+
 // List is a page of resources.
 type List struct {
 	Value    []Resource `json:"value"`

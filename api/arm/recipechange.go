@@ -43,6 +43,8 @@ type ResourceForecast struct {
 	DataLoss bool `json:"dataLoss,omitempty"`
 	// Reason explains why the resource fails, is skipped, or cannot be predicted.
 	Reason string `json:"reason,omitempty"`
+	// Conflict reports that the run fails at a field that another client has changed. Reason names the field.
+	Conflict bool `json:"conflict,omitempty"`
 	// Digest identifies the template that was previewed.
 	Digest  string           `json:"digest,omitempty"`
 	Objects []ObjectForecast `json:"objects,omitempty"`

@@ -80,6 +80,9 @@ type Client struct {
 	// reached and gaveUp say how the last call has ended. They keep a command from waiting for a server that it has never reached, or
 	// from waiting anew in each call.
 	reached, gaveUp atomic.Bool
+
+	// environment is nil until [Client.LimitTo] is called.
+	environment atomic.Pointer[string]
 }
 
 // New returns a client for the server at baseURL, with or without the prefix /apis/api.ucp.dev/v1alpha3. To
@@ -152,6 +155,9 @@ func WithNamespace(ctx context.Context, n core.Namespace) context.Context {
 	return context.WithValue(ctx, namespaceKey{}, n)
 }
 
+// LimitTo makes the server refuse every later request that would change something outside the environment with an id.
+func (c *Client) LimitTo(environment string) { c.environment.Store(&environment) }
+
 // send adds the client's headers to a request, sends it and converts transport errors.
 func (c *Client) send(r *http.Request) (*http.Response, error) {
 	if p := PrefetchedFrom(r.Context()); p != nil {
@@ -160,6 +166,9 @@ func (c *Client) send(r *http.Request) (*http.Response, error) {
 	r.Header.Set("User-Agent", c.agent)
 	if n, ok := r.Context().Value(namespaceKey{}).(core.Namespace); ok && n.Name != "" {
 		r.Header.Set(arm.HeaderOwnerNamespace, n.String())
+	}
+	if environment := c.environment.Load(); environment != nil {
+		r.Header.Set(arm.HeaderEnvironment, *environment)
 	}
 	resp, err := c.http.Do(r)
 	if err != nil {

@@ -116,6 +116,19 @@ func (c *Client) SetTag(ctx context.Context, id core.ID, apiVersion, name, value
 	return c.resumeToken(a.Response)
 }
 
+// Reconcile writes a resource as it is stored, which runs its recipe again. It returns the token of the operation, if there is one.
+func (c *Client) Reconcile(ctx context.Context, id core.ID, apiVersion string, p Precondition) (string, error) {
+	query := writeQuery(apiVersion, []Precondition{p})
+	if !p.Move {
+		query.Set("move", "false") // An empty patch would otherwise follow a changed namespace.
+	}
+	a, err := c.call(ctx, http.MethodPatch, id.String(), query, nil, json.RawMessage("{}"))
+	if err != nil {
+		return "", err
+	}
+	return c.resumeToken(a.Response)
+}
+
 // Delete deletes a resource. If ownerUID is set and does not match the stored owner, it returns NameConflict.
 func (c *Client) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID string) (*WriteResult, error) {
 	return c.Remove(ctx, id, apiVersion, RemoveOptions{OwnerUID: ownerUID})

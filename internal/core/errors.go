@@ -3,6 +3,7 @@ package core
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Code is the kind of an error, as the ARM API reports it. [Code.Status] returns the matching HTTP status.
@@ -39,6 +40,8 @@ const (
 	CodeUndeletionRefused Code = "UndeletionRefused"
 	// CodeMoveRefused means that a write would move a resource or a stack without asking for it.
 	CodeMoveRefused Code = "MoveRefused"
+	// CodeOutsideEnvironment means that a request would change something outside the environment that it was sent for.
+	CodeOutsideEnvironment Code = "OutsideEnvironment"
 	// CodePaused refuses a change because the store is older than the cluster, or is another one. See [PauseOf].
 	CodePaused Code = "Paused"
 
@@ -79,7 +82,7 @@ var statuses = map[Code]int{
 	CodeUnauthorized: 401, CodeForbidden: 403, CodeNotFound: 404, CodeMethodNotAllowed: 405,
 	CodeConflict: 409, CodeNameConflict: 409, CodePrecondition: 412, CodeTooLarge: 413, CodeMediaType: 415,
 	CodeUnavailable: 503, CodeCanceled: 409, CodeQuotaExceeded: 409, CodeTooManyRequests: 429, CodeDeletionRefused: 409,
-	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400,
+	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400, CodeOutsideEnvironment: 409,
 	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400, CodeMoveRefused: 409, CodePaused: 409,
 	CodeApprovalRequired: 409, CodePlanRejected: 409, CodePlanStale: 409, CodePlanRefused: 409, CodeUndeletionRefused: 409,
 }
@@ -179,4 +182,10 @@ func PauseOf(err error) *Error {
 		return &e.Details[0]
 	}
 	return nil
+}
+
+// HasInfo reports whether the error or one of its details has additional information of a type.
+func (e *Error) HasInfo(infoType string) bool {
+	return slices.ContainsFunc(e.Info, func(info ErrorInfo) bool { return info.Type == infoType }) ||
+		slices.ContainsFunc(e.Details, func(detail Error) bool { return detail.HasInfo(infoType) })
 }

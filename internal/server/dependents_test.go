@@ -303,7 +303,7 @@ func TestCascadeRefusesBeforeItDeletesWhatCouldNotFinish(t *testing.T) {
 
 	a.succeed(a.want(a.send("PUT", provisioned("db"), `{"properties":{"environment":"`+envID+`"},
 		"owner":{"cluster":"local","namespace":"shop","kind":"Recipe","name":"db","uid":"1"}}`), 201))
-	wantRefusal(envID, "still ask for their resources: Recipe shop/db")
+	wantRefusal(envID, "managed by Recipe shop/db")
 }
 
 func TestCascadeFailsWhenDependentsKeepReappearing(t *testing.T) {

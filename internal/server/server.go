@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/controlplane/cascade"
 	"github.com/radial-project/radial/internal/controlplane/confine"
@@ -256,6 +257,9 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *res
 func (s *Server) createServices() (err error) {
 	o := s.o
 	s.provider = s.newProvider(s.store, func(ctx context.Context, c admission.Pending) (admission.Clearance, error) {
+		if err := boundary.From(ctx).CheckPending(ctx, s.store, c); err != nil {
+			return nil, err
+		}
 		return s.plans.Gate(ctx, c)
 	})
 	s.resources = provision.NewController(s.provider, o.Recipes, o.Log)

@@ -152,9 +152,9 @@ func checkOwners(_ context.Context, set *cascadeSet) error {
 	if more := len(owners) - resource.MaxListedDependents; more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return core.Errorf(core.CodeConflict, "cannot delete %s, because these still ask for their resources: %s. "+
-		"To delete those resources with their data, first delete each of these owners; the cascade then deletes the rest. "+
-		"If an owner no longer exists, delete its resource or its stack by name",
+	return core.Errorf(core.CodeConflict, "cannot delete %s, because it has resources that are managed by %s. "+
+		"Delete each of these first, which deletes its resources with their data, and then try again. "+
+		"If one no longer exists, use `radial resource delete` or `radial stack delete` for what it has left",
 		set.target, list).WithTarget(set.target.String())
 }
 

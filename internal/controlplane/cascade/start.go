@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -26,8 +27,9 @@ type attempt struct {
 // steps are the steps of a cascade. Package admission describes them and fixes their order. The operation checks owners and deletion
 // policies before each of its rounds, and each dependent then passes the steps of its own deletion.
 var steps = admission.Steps[*attempt]{
-	admission.Name:     (*attempt).useStoredName,
-	admission.Approval: (*attempt).askForPlan,
+	admission.Name:      (*attempt).useStoredName,
+	admission.Placement: (*attempt).checkBoundary,
+	admission.Approval:  (*attempt).askForPlan,
 }
 
 // Start accepts a cascading deletion and returns 202 with the headers to poll it, or 204 for a missing scope or resource.
@@ -67,6 +69,24 @@ func (a *attempt) useStoredName(context.Context) error {
 		a.target.ID = a.Stored.ID.String()
 	}
 	return nil
+}
+
+func (a *attempt) checkBoundary(ctx context.Context) error {
+	b := boundary.From(ctx)
+	if b.IsZero() {
+		return nil
+	}
+
+	set, err := a.s.survey(ctx, a.target, nil)
+	if err != nil {
+		return err
+	}
+	for _, h := range set.stacks {
+		if err := b.CheckStored(ctx, a.s.Store, h.Resources...); err != nil {
+			return err
+		}
+	}
+	return b.Check(ctx, a.s.Store, set.rows...)
 }
 
 func (a *attempt) askForPlan(context.Context) error {

@@ -57,7 +57,7 @@ func (s *Service) runDeployment(ctx context.Context, job *worker.Job) (worker.Ou
 	req.Previous, req.Record = job.Outputs, inventory.Record
 	req.Begin = s.nestedStartCheck(actor)
 	req.Progress = s.progress(ctx, job, r, f)
-	result, err := s.engine(ctx, actor).Deploy(ctx, req)
+	result, err := s.engine(ctx, actor).Deploy(f.bounded(ctx, r.ID), req)
 	if ctx.Err() != nil && !worker.Canceled(ctx) || core.IsCode(err, core.CodeFenced) {
 		return worker.Outcome{}, cmp.Or(err, context.Cause(ctx))
 	}

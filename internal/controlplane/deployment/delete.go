@@ -55,6 +55,7 @@ type stackDeletion struct {
 var stackDeletionSteps = admission.Steps[*stackDeletion]{
 	admission.Owner:     (*stackDeletion).checkOwner,
 	admission.Idle:      (*stackDeletion).checkIdle,
+	admission.Placement: (*stackDeletion).checkBoundary,
 	admission.Retention: (*stackDeletion).readActions,
 	admission.Approval:  (*stackDeletion).askForPlan,
 	admission.Inputs:    (*stackDeletion).cacheCredentials,

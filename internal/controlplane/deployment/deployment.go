@@ -29,6 +29,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/preview"
@@ -140,6 +141,8 @@ type spec struct {
 	Azure azureSpec `json:"azure,omitzero"`
 	// Environments are those that the template belongs to. It is nil in the rows of released versions.
 	Environments *environments `json:"environments,omitempty"`
+	// Boundary limits the environments in which the run changes resources.
+	Boundary boundary.Boundary `json:"boundary,omitzero"`
 	// Caller is the identity that sent the request. It is nil in developer mode.
 	Caller *auth.Identity `json:"caller,omitempty"`
 	// Move indicates that the request asked to move resources.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/application"
-	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -43,12 +42,14 @@ type environments struct {
 	Named []core.ID `json:"named,omitempty"`
 	// OfResources is predicted when a request is accepted. The run of a stack replaces it with what the stack then manages.
 	OfResources []core.ID `json:"ofResources,omitempty"`
+	// Declared lists the environments that are resources of the template, even existing ones. That alone does not make it belong to them.
+	Declared []core.ID `json:"declared,omitempty"`
 }
 
 func (e *environments) all() []core.ID { return distinct(slices.Concat(e.Named, e.OfResources)...) }
 
 // place decides which environments a request belongs to, after its writes have been predicted.
-func (s *Service) place(ctx context.Context, a *request) error {
+func (s *Service) place(ctx context.Context, a *request, predicted environments) error {
 	named, err := s.resolveEnvironment(ctx, a.spec.scope(a.id), a.environmentValue)
 	if err != nil {
 		return err
@@ -56,7 +57,7 @@ func (s *Service) place(ctx context.Context, a *request) error {
 	if named.IsZero() && looksLikeID(a.environmentValue) {
 		return unresolved("is not the id of an environment")
 	}
-	if !named.IsZero() && !slices.ContainsFunc(a.writes, func(w resource.PlannedWrite) bool { return w.ID.Equal(named) }) {
+	if !named.IsZero() && !isWritten(a.writes, named) {
 		if _, _, err := s.o.Store.Get(ctx, named); core.IsCode(err, core.CodeNotFound) {
 			return unresolved("names an environment that does not exist")
 		} else if err != nil {
@@ -69,7 +70,9 @@ func (s *Service) place(ctx context.Context, a *request) error {
 		environment := environmentID(core.StringAt(w.Body, "properties", "environment"))
 		written = append(written, core.Resource{Application: app, Environment: environment})
 	}
-	a.spec.Environments = &environments{Named: distinct(append([]core.ID{a.spec.Azure.Environment, named}, a.moduleEnvironments...)...)}
+	a.spec.Environments = &environments{
+		Named: distinct(append([]core.ID{a.spec.Azure.Environment, named}, predicted.Named...)...), Declared: distinct(predicted.Declared...),
+	}
 	a.spec.Environments.OfResources, err = s.o.Plans.EnvironmentsOf(ctx, written...)
 	return err
 }

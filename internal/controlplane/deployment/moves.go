@@ -39,11 +39,18 @@ func (a *request) actor(ctx context.Context) Actor {
 func (s *Service) locate(ctx context.Context, a *request, stored core.Resource) error {
 	ctx, _ = redact.With(ctx)
 	ctx = redactInputs(ctx, a.template, a.in)
-	a.writes, a.moduleEnvironments = s.predictWrites(ctx, a, a.actor(ctx).Scope)
+	var predicted environments
+	a.writes, predicted = s.predictWrites(ctx, a, a.actor(ctx).Scope)
 	if err := s.checkMoves(ctx, a, stored); err != nil {
 		return err
 	}
-	return s.place(ctx, a)
+	if err := s.place(ctx, a, predicted); err != nil {
+		return err
+	}
+	if err := s.checkBoundary(ctx, a, stored); err != nil {
+		return redactError(ctx, core.AsError(err))
+	}
+	return nil
 }
 
 // checkMoves rejects a request that is known to move resources without asking for it, and otherwise records its moves.
@@ -76,10 +83,11 @@ func mayWriteResources(expansion *template.Expansion) bool {
 }
 
 // predictWrites returns the writes of control plane resources that are known before the deployment, and the environments that
-// modules name. The Radius import creates its resources in group. An error only ends the lists, because the deployment reports it.
-func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) (writes []resource.PlannedWrite, named []core.ID) {
+// it declares or its modules name. The Radius import creates its resources in group.
+// An error only ends the lists, because the deployment reports it.
+func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) (writes []resource.PlannedWrite, found environments) {
 	if !a.writesResources {
-		return nil, nil
+		return nil, found
 	}
 	ctx, cancel := context.WithTimeout(ctx, predictionTimeout)
 	defer cancel()
@@ -90,11 +98,11 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 	}
 	expansion, err := a.template.Expand(o)
 	if err != nil {
-		return nil, nil
+		return nil, found
 	}
 	_ = expansion.Predict(func(p template.Prediction) map[string]any {
 		if text, _ := environmentIn(p.Expansion); p.Expansion != expansion && !p.Resource.Existing {
-			named = append(named, environmentID(text))
+			found.Named = append(found.Named, environmentID(text))
 		}
 		r := p.Resource
 		w, state := resource.PlannedWrite{ID: r.ID, Body: p.Body, Unknown: p.Unknown, Patch: r.Patch}, map[string]any(nil)
@@ -107,6 +115,9 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 		if w.ID.IsZero() {
 			return nil
 		}
+		if core.IsEnvironment(w.ID.Type()) {
+			found.Declared = append(found.Declared, w.ID)
+		}
 		if !r.Existing && !p.OnlyIfNotExists {
 			writes = append(writes, w)
 			state = membershipOf(p.Body)
@@ -116,7 +127,7 @@ func (s *Service) predictWrites(ctx context.Context, a *request, group core.ID) 
 		}
 		return extension.Flat(map[string]any{"id": w.ID.String(), "name": w.ID.Name(), "type": r.Type, "properties": state})
 	})
-	return writes, named
+	return writes, found
 }
 
 // fetchOnce returns a linked file, and keeps it for the run of the request. It does not keep one that may contain a kubeConfig, which

@@ -85,9 +85,8 @@ type request struct {
 	// environment is properties.environment, and writes lists the writes of resources that are known before the deployment.
 	environment string
 	writes      []resource.PlannedWrite
-	// environmentValue is the text of the parameter "environment", and moduleEnvironments has the ids in those of the modules.
-	environmentValue   string
-	moduleEnvironments []core.ID
+	// environmentValue is the text of the parameter "environment".
+	environmentValue string
 	// observe, if set, receives the changes of a preview. admission is that of a PUT.
 	observe func(ctx context.Context, changes []change.Change, p *preview.Prediction)
 	// links is set in the preview for a plan; see [plan.Start].

@@ -107,7 +107,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 	}
 	var applied baseline.Collector
 	req.Begin, req.Applied = s.nestedStartCheck(actor), applied.Add
-	outcome, err := s.stackManager(ctx, job, actor, f, root).Update(ctx, session, stack.Update{
+	outcome, err := s.stackManager(ctx, job, actor, f, root).Update(f.bounded(ctx, job.Resource.ID), session, stack.Update{
 		Request: req, Unmanage: f.Unmanage, Deny: f.Deny, Description: f.Description, Phase: s.phaseLogger(ctx, job),
 	})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/task"
 )
@@ -29,6 +30,10 @@ type Requester struct {
 // CheckAll checks or repairs a subject with its members, and returns one report. A subject is an owner, an application, an environment
 // or a group. It waits for the repairs that it has asked for, at most for a minute after the last check.
 func (s *Service) CheckAll(ctx context.Context, q Request, by Requester) (report arm.DriftReport, err error) {
+	if err := s.checkBoundary(ctx, q.ID, by); err != nil {
+		return report, err
+	}
+
 	report.ID = q.ID.String()
 	if q.ID.IsResource() && !core.IsApplication(q.ID.Type()) && !core.IsEnvironment(q.ID.Type()) {
 		// The subject comes first, because the objects of its members may need its own.
@@ -136,4 +141,25 @@ func merge(all arm.DriftReport, members []arm.DriftReport) arm.DriftReport {
 		all.Summary = summarize(all)
 	}
 	return all
+}
+
+// checkBoundary refuses a subject that reaches beyond the environment of the request. Even a check may lead to a repair.
+func (s *Service) checkBoundary(ctx context.Context, subject core.ID, by Requester) error {
+	b := boundary.From(ctx)
+	if b.IsZero() {
+		return nil
+	}
+
+	members, err := s.membersOf(ctx, subject, func(indexed) bool { return true })
+	if err != nil {
+		return err
+	}
+	ids := []core.ID{subject}
+	for _, e := range members {
+		if id, err := core.ParseID(e.id); err == nil && by.MayWrite(id) {
+			ids = append(ids, id)
+		}
+	}
+	b.Journal = subject
+	return b.CheckStored(ctx, s.o.Store, ids...)
 }

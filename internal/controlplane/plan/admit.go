@@ -208,6 +208,11 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 	if err != nil {
 		return Admission{}, err
 	}
+	userWaits := r.State == arm.PlanWaiting && p.Owner.IsZero() && p.Source.HTTP != nil // The others have only the plan to say why.
+	if err := r.content.conflict(); err != nil && userWaits {
+		return Admission{}, err
+	}
+
 	a, reason := Admission{binds: noPlan}, "its author has sent a request that needs no approval"
 	// An operation without a plan deletes nothing, and the refreshes of a rollout or a rotation look for its plan.
 	isLookedFor := p.Kind == arm.PlanOfRollout || p.Kind == arm.PlanOfRotation

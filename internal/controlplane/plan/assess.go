@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 )
@@ -51,9 +52,28 @@ func (r row) destructionOf(f arm.ResourceForecast) string {
 		return r.describeWithdrawal(f.Withdrawn)
 	}
 	if isIncomplete(f) && r.Before != nil && !r.Stateless {
-		return "may delete or replace objects of " + nameOf(r.ID)
+		return r.describeUnknown(f)
 	}
 	return ""
+}
+
+func (r row) describeUnknown(f arm.ResourceForecast) string {
+	if f.Conflict {
+		return fmt.Sprintf("conflicts with another client's change to the objects of %s, so it cannot be previewed, and fails without "+
+			"--force-conflicts or the annotation %s=true", nameOf(r.ID), radapp.AnnotationForceConflicts)
+	}
+	return "may delete or replace objects of " + nameOf(r.ID)
+}
+
+// conflict returns the error for a request that writes a resource whose run would fail at a field of another client, or nil.
+func (c *content) conflict() error {
+	for _, e := range c.Changes {
+		if f := c.Forecasts[e.Resource.Key()]; f.Conflict {
+			return core.Errorf(core.CodeConflict, "nothing was changed, because %s would fail even with an approval: %s",
+				nameOf(e.Resource), f.Reason).WithTarget(e.Resource.String())
+		}
+	}
+	return nil
 }
 
 // describeAbandonment names the first of some moves to empty volumes, or returns "".

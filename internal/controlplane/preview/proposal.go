@@ -36,6 +36,8 @@ type RefreshPreview struct {
 	Skipped string
 	// Unchanged means that the recipe would not run, because its inputs stay the same.
 	Unchanged bool
+	// Conflict means that the run would fail at a field that another client has changed.
+	Conflict bool
 	// Digest and Changes are those of the recipe's preview.
 	Digest  string
 	Changes []change.Change

@@ -177,7 +177,7 @@ func forecast(ctx context.Context, preview RefreshPreview) arm.ResourceForecast 
 		return out
 	}
 	out := arm.ResourceForecast{Effect: arm.EffectNone, Digest: preview.Digest, Outputs: redactAll(preview.Outputs)}
-	out.Withdrawn = redactAll(preview.Withdrawn)
+	out.Withdrawn, out.Conflict = redactAll(preview.Withdrawn), preview.Conflict
 	out.Abandons = preview.Abandons // They name only ids, which are public.
 	has := map[change.Action]bool{}
 	var spent []arm.ObjectForecast // They come last, so that the first deletion in the list is one that loses something.

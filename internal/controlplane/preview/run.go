@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
@@ -150,6 +151,7 @@ func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 		if provision.SkipReason(&v.job, r.Plaintext, err) != "" {
 			return v.clearResults(ctx)
 		}
+		v.out.Conflict = doubt == "" && core.AsError(err).HasInfo(extension.InfoFieldConflict)
 		return errors.New(cmp.Or(doubt, "its recipe cannot be previewed: "+err.Error()))
 	}
 	if c.Provider().DriverOf(r.ID).ConnectionData {

@@ -191,6 +191,6 @@ func (c *Controller) CheckAzureScope(ctx context.Context, id core.ID, status res
 	}
 	return core.Errorf(core.CodeMoveRefused, "the recipe has created resources in Azure for %s, and its environment now names %s, so a run "+
 		"can delete them and their data. To keep them, restore the environment's providers.azure. To move them, use --move "+
-		"(in the API, ?move=true), or send the resource a PATCH with the body {}", last.Azure, cmp.Or(next.Azure, "no scope there")).
+		"(in the API, ?move=true), or run `radial resource reconcile --move` for the resource", last.Azure, cmp.Or(next.Azure, "no scope there")).
 		WithTarget(id.String())
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/quota"
@@ -217,6 +218,9 @@ func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_
 	}
 	if caller := auth.From(ctx); caller != nil {
 		caller.AuditDecision(verb, id.String(), err == nil, r.Segments[len(r.Segments)-1]+" of the recovery entry "+name)
+	}
+	if err == nil && from != nil {
+		err = boundary.From(ctx).Check(ctx, s.o.Store, core.Resource{ID: id, Environment: from.Environment.ID})
 	}
 	return from, st, err
 }

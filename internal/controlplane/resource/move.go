@@ -164,7 +164,7 @@ func (req Request) refuseMove(id core.ID, m move) error {
 	switch {
 	case m.changesLocation():
 		advice = "To keep them, restore the namespace of its environment or application. To move them, use " + flag +
-			", or send the resource a PATCH with the body {}"
+			", or run `radial resource reconcile " + id.Name() + " --move`"
 	case req.leader != nil:
 		advice = "Correct the recipe that contains it, or write the recipe's resource with " + flag
 	case m.from.environment.Equal(m.to.environment):

@@ -224,6 +224,8 @@ type Request struct {
 	Move bool
 	// Drift is what a write adds to the resource's policy for drift.
 	Drift driftpolicy.Write
+	// Stay marks an empty PATCH that does not ask for the outputs to move.
+	Stay bool
 	// Retry marks an empty PATCH that repeats a failed write, and so asks for no more than that write did.
 	Retry bool
 	// Undeletion is the data that a write brings back.

@@ -28,7 +28,8 @@ func (p *Provider) Put(ctx context.Context, req Request, body arm.Put) (Response
 // properties. A sensitive property that the patch leaves out keeps its value.
 // An empty patch runs the recipe again.
 func (p *Provider) Patch(ctx context.Context, req Request, patch map[string]any) (Response, error) {
-	req.Rerun, req.relocates, req.tagsOnly = len(patch) == 0, len(patch) == 0 && !req.Retry, changesOnlyTags(patch)
+	req.Rerun, req.tagsOnly = len(patch) == 0, changesOnlyTags(patch)
+	req.relocates = req.Rerun && !req.Retry && !req.Stay
 	return p.write(ctx, req, core.VerbPatch, func(stored core.Resource, tv *manifest.TypeVersion) (arm.Put, error) {
 		var body arm.Put
 		if stored.ID.IsZero() {

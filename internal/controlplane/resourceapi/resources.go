@@ -101,6 +101,7 @@ func (s *API) patch(w http.ResponseWriter, r *armhttp.Request) error {
 	if err := armhttp.CheckIdentity(w, r, identity, s.Types); err != nil {
 		return err
 	}
+	req.Stay = strings.EqualFold(r.Query("move"), "false")
 	a, err := s.Provider.Patch(forChange(r, change), req, change)
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/preview"
 	"github.com/radial-project/radial/internal/controlplane/quota"
@@ -50,12 +51,26 @@ func (s API) Routes(add auth.AddRoute) {
 	}
 	post("checkRecipes", auth.Govern, quota.Submissions, s.check)
 	post("whatIfRecipe", auth.Govern, quota.Submissions, s.preview)
-	post("planRollout", auth.Govern, quota.Submissions, s.savePlan)
-	post("startRollout", auth.Govern, quota.Class{}, s.start)
+	post("planRollout", auth.Govern, quota.Submissions, s.bounded(s.savePlan))
+	post("startRollout", auth.Govern, quota.Class{}, s.bounded(s.start))
 	post("getRollout", auth.Read, quota.LongPolls, s.get)
-	post("pauseRollout", auth.Govern, quota.Class{}, s.edit((*Service).PauseRollout))
-	post("resumeRollout", auth.Govern, quota.Class{}, s.edit((*Service).ResumeRollout))
-	post("undoRollout", auth.Govern, quota.Class{}, s.undo)
+	post("pauseRollout", auth.Govern, quota.Class{}, s.bounded(s.edit((*Service).PauseRollout)))
+	post("resumeRollout", auth.Govern, quota.Class{}, s.bounded(s.edit((*Service).ResumeRollout)))
+	post("undoRollout", auth.Govern, quota.Class{}, s.bounded(s.undo))
+}
+
+// bounded refuses an action on a recipe set that reaches beyond the environment of its request.
+func (s API) bounded(action armhttp.Handler) armhttp.Handler {
+	return func(w http.ResponseWriter, r *armhttp.Request) error {
+		id, err := r.ParentID()
+		if err != nil {
+			return err
+		}
+		if err := boundary.From(r.Context()).CheckStored(r.Context(), s.Rollouts.Store, id); err != nil {
+			return err
+		}
+		return action(w, r)
+	}
 }
 
 // read decodes the body of an action, and returns the environment or recipe pack that it is for.

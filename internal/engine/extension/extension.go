@@ -344,12 +344,13 @@ type Secrets map[string]any
 
 // AdviceForOwned says what to do about a resource that is declared although it has another owner. No step of it loses data.
 func AdviceForOwned(owner string) string {
-	const advice = "use another name, or declare it as existing to read it"
+	const advice = "use another name, or mark it `existing` in the template if you only want to read it"
 	switch id, err := core.ParseID(owner); {
 	case err != nil:
 		return advice
 	case strings.EqualFold(id.Type(), "Microsoft.Resources/deploymentStacks"):
-		return advice + "; a stack leaves it in place with --action-on-unmanage detach, and a DeploymentTemplate with deletionPolicy: Retain"
+		return advice + ". To take it over, first remove it from the other stack's template, and apply that with " +
+			"--action-on-unmanage detach (for a DeploymentTemplate, deletionPolicy: Retain) so that it is not deleted"
 	case strings.HasSuffix(strings.ToLower(id.Type()), "/containers"):
 		return advice + "; an application gets a namespace of its own with the extension kubernetesNamespace"
 	}

@@ -189,6 +189,11 @@ func NamesSecrets(resourceType string) bool {
 	return IsSettings(resourceType) || strings.EqualFold(resourceType, typeSecretStore)
 }
 
+// IsSecret reports whether resources of a type hold secrets that others can refer to.
+func IsSecret(resourceType string) bool {
+	return strings.EqualFold(resourceType, typeSecret) || strings.EqualFold(resourceType, typeSecretStore)
+}
+
 // IsSettings reports whether resources of a type hold the settings of a driver.
 func IsSettings(resourceType string) bool {
 	return strings.EqualFold(resourceType, typeBicepSettings) || strings.EqualFold(resourceType, TypeTerraformSettings)
