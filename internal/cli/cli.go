@@ -95,6 +95,7 @@ Commands select a control plane in this order:
 	flags.StringVar(&f.Dir, "dir", "", "state directory for developer mode (default: $RADIAL_DIR or ~/.radial)")
 	flags.DurationVar(&o.timeout, "timeout", 0,
 		"maximum time to wait, such as 5m (0 means no limit, the default except for radial wait)")
+	flags.BoolVar(&f.AllEnvironments, "all-environments", false, "allow changes outside the environment of -e or radial env switch")
 	f.CompleteFlag(root, "output", cmdutil.CompleteFormats)
 	f.CompleteFlag(root, "context", cmdutil.CompleteContexts)
 	_ = root.MarkPersistentFlagDirname("dir") // It fails only for a flag that does not exist.
@@ -162,7 +163,7 @@ func enforceUsage(c *cobra.Command) {
 			return c.Help()
 		}
 		hint := ""
-		if similar := c.SuggestionsFor(words[0]); len(similar) > 0 {
+		if similar := suggest(c, words); len(similar) > 0 {
 			hint = "; did you mean " + strings.Join(similar, " or ") + "?"
 		}
 		return exit.Usagef("%s: unknown command %q%s (see %s --help)", c.CommandPath(), words[0], hint, c.CommandPath())

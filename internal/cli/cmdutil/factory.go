@@ -36,6 +36,8 @@ type Factory struct {
 	Server, Context, Dir string
 	// Locked is the value of [Factory.LockedFlag].
 	Locked bool
+	// AllEnvironments is the value of the global flag --all-environments.
+	AllEnvironments bool
 	// NoWait makes a request that needs approval fail, instead of waiting for it.
 	NoWait bool
 	// AsBicep is set if the program stands in for the Bicep CLI, and so has its output and exit codes.
@@ -93,6 +95,7 @@ func (f *Factory) Connect() (*ControlPlane, error) {
 		OnOutage: func() { notify("The server is unavailable. Waiting for it to come back.") },
 	})
 	f.Connection = &ControlPlane{API: api, Term: f.Term, Names: resolve.New(api, f.Getenv, notify)}
+	f.Connection.Names.AllEnvironments = f.AllEnvironments
 	return f.Connection, nil
 }
 

@@ -38,3 +38,11 @@ func CompleteFormats(_ context.Context, r CompletionRequest) ([]string, error) {
 	}
 	return formats, nil
 }
+
+// EnvironmentColumn returns the function that names the environment of an id in a table. It reads nothing for another format.
+func (cp *ControlPlane) EnvironmentColumn(ctx context.Context) func(id string) string {
+	if cp.Term.PrintsData() {
+		return func(string) string { return "" }
+	}
+	return cp.Names.EnvironmentsByID(ctx)
+}

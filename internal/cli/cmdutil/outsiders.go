@@ -36,6 +36,8 @@ func (cp *ControlPlane) WarnOfUsers(ctx context.Context, r *arm.Resource, what s
 func (cp *ControlPlane) warnOfConnections(
 	ctx context.Context, what string, members []arm.Resource, describe func(user, used string) string,
 ) error {
+	cp.WarnOfSecretUsers(ctx, members)
+
 	g, err := cp.API.Graph(ctx, resolve.Plane, setup.CoreVersion, false)
 	if err != nil && ctx.Err() == nil {
 		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell whether other resources use %s: %v", what, err)))

@@ -9,8 +9,11 @@ import (
 )
 
 var changeSigns = map[string]string{
-	"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "!", "Unsupported": "?", "Detach": ">",
+	"Create": "+", "Delete": "-", "Modify": "~", "NoChange": "=", "Ignore": "*", "Deploy": "~", "Unsupported": "?", "Detach": ">",
 }
+
+// MayModify is the text for the change type Deploy: the resource is written again, and it or its objects may change.
+const MayModify = "May modify"
 
 // WriteChanges writes the changes of a deployment's preview or of a plan, and counts them by their kinds.
 func WriteChanges(b *strings.Builder, changes []arm.WhatIfChange, group string) (counts map[string]int, effects Effects) {
@@ -19,6 +22,8 @@ func WriteChanges(b *strings.Builder, changes []arm.WhatIfChange, group string) 
 		kind := c.ChangeType
 		if kind == "Unsupported" && c.ResourceID == "" {
 			kind = "Unknown"
+		} else if kind == "Deploy" {
+			kind = MayModify
 		}
 		counts[kind]++
 		name := "a resource that you may not read"

@@ -21,6 +21,8 @@ type Filter struct {
 	Group, Environment, Application, Namespace string
 	// ReadOnly means that the command changes nothing, so that a name may be found outside the current environment.
 	ReadOnly bool
+	// NoFallback makes such a name missing instead. It is for commands whose result another program relies on.
+	NoFallback bool
 }
 
 // needsProperties reports whether the id of a resource does not tell whether it passes the filter.
@@ -131,19 +133,29 @@ func LocateStack(s arm.Stack) Resource {
 		r.Environments = []string{parameters["environment"]}
 	}
 	r.applications = nonEmpty(parameters["application"])
+	for _, managed := range ManagedBy(s) {
+		if core.IsApplication(managed.Type) {
+			r.applications = append(r.applications, managed.ID)
+		}
+	}
+	return r
+}
+
+// ManagedBy returns the ids and types of the resources that a stack manages through the extension radius.
+func ManagedBy(s arm.Stack) (all []arm.Resource) {
 	for _, managed := range s.Properties.Resources {
 		declared, err := extensionid.Parse(managed.ID)
-		if err != nil || !core.IsApplication(declared.Get(extensionid.KeyType)) {
+		if err != nil || declared.Get("properties.name") == "" {
 			continue
 		}
-		group := id.Group()
+		group := ui.GroupFromID(s.ID)
 		if managed.Extension != nil {
 			group = cmp.Or(ui.GroupFromID(managed.Extension.ConfigID), group)
 		}
-		application := core.GroupID(group).Resource(declared.Get(extensionid.KeyType), declared.Get("properties.name"))
-		r.applications = append(r.applications, application.String())
+		id := core.GroupID(group).Resource(declared.Get(extensionid.KeyType), declared.Get("properties.name"))
+		all = append(all, arm.Resource{ID: id.String(), Type: id.Type()})
 	}
-	return r
+	return all
 }
 
 func isEnvironmentID(text string) bool {

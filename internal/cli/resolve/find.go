@@ -37,13 +37,13 @@ type ambiguous struct {
 
 func (e ambiguous) Unwrap() error { return e.error }
 
-// Lookup is [Resolver.Find] for the arguments of a command.
+// Lookup is [Resolver.FindSubject] for the arguments of a command.
 func (res *Resolver) Lookup(ctx context.Context, f Filter, args []string, kinds ...Kind) (Resource, error) {
 	ref, err := Parse(args...)
 	if err != nil {
 		return Resource{}, err
 	}
-	return res.Find(ctx, f, ref, kinds...)
+	return res.FindSubject(ctx, f, ref, kinds...)
 }
 
 // FindKind finds an application, an environment or a recipe pack in a group, or in any.
@@ -103,6 +103,9 @@ func (res *Resolver) Find(ctx context.Context, f Filter, ref Ref, kinds ...Kind)
 		} else if err != nil {
 			return Resource{}, err
 		}
+		if f.NoFallback {
+			s.excludeOthers(current)
+		}
 		if slices.ContainsFunc(s.found, Filter{Environment: current}.Allows) {
 			best = s
 			break
@@ -112,6 +115,9 @@ func (res *Resolver) Find(ctx context.Context, f Filter, ref Ref, kinds ...Kind)
 		}
 	}
 	if best == nil {
+		if f.NoFallback {
+			f.Environment = cmp.Or(f.Environment, current)
+		}
 		return Resource{}, res.missing(ctx, f, searches)
 	}
 	return res.choose(f, best, current)

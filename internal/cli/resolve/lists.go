@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -22,7 +23,8 @@ func (res *Resolver) ForList(ctx context.Context, f Filter) (Filter, error) {
 	if err != nil || current == "" || f.Application == "" {
 		return f, err
 	}
-	if _, err = res.Lookup(ctx, Filter{Environment: current}, []string{f.Application}, Application); !core.IsCode(err, core.CodeNotFound) {
+	_, err = res.Lookup(ctx, Filter{Environment: current, ReadOnly: true}, []string{f.Application}, Application)
+	if !core.IsCode(err, core.CodeNotFound) {
 		res.Announce(current)
 		f.Environment = current
 	}
@@ -151,6 +153,9 @@ func (res *Resolver) Scope(ctx context.Context, f Filter) (core.ID, error) {
 		return core.GroupID(f.Group), nil
 	}
 	env, err := res.EnvironmentFor(ctx, f.Group, f.Environment)
+	if err == nil && !f.ReadOnly {
+		res.Choose(env.ID)
+	}
 	if err != nil || f.allowsGroup(env.ParsedID) {
 		return env.ParsedID, err
 	}
@@ -166,4 +171,55 @@ func (res *Resolver) Scope(ctx context.Context, f Filter) (core.ID, error) {
 		}
 	}
 	return core.GroupID(f.Group), nil
+}
+
+// NoEnvironment stands in a list for an environment that a row lacks, or that is not known.
+const NoEnvironment = "-"
+
+// EnvironmentsOf returns the names of the environments of resources, by their ids. They are for display, so errors only leave gaps.
+func (res *Resolver) EnvironmentsOf(ctx context.Context, all ...arm.Resource) map[string]string {
+	names := map[string]string{}
+	located, _ := res.locate(ctx, all...)
+	for _, r := range located {
+		names[r.ID] = cmp.Or(r.EnvironmentName(), NoEnvironment)
+		if core.IsEnvironment(r.Type) {
+			names[r.ID] = r.Name
+		}
+	}
+	return names
+}
+
+// EnvironmentsByID returns a function that names the environment of the resource with an id, by the rule of [Resolver.Concerns].
+func (res *Resolver) EnvironmentsByID(ctx context.Context) func(id string) string {
+	environments, _ := res.ListKind(ctx, Environment, AnyGroup) // As in EnvironmentsOf.
+	missing := map[string]bool{}
+	return func(id string) string {
+		if res.located[id] == "" && !missing[id] {
+			r, err := res.get(ctx, id)
+			missing[id] = err != nil
+			res.located[id] = res.EnvironmentsOf(ctx, r)[r.ID]
+		}
+		if name := res.located[id]; name != "" {
+			return name
+		}
+
+		group := ui.GroupFromID(id)
+		owners := keep(environments, func(env arm.Resource) bool { return group != "" && strings.EqualFold(homeGroup(env), group) })
+		if len(owners) != 1 {
+			return NoEnvironment
+		}
+		return owners[0].Name
+	}
+}
+
+// TypesInUse returns the types of the resources in a group, or in all groups if group is empty.
+func (res *Resolver) TypesInUse(ctx context.Context, group string) ([]string, error) {
+	all, err := res.API.Members(ctx, GroupScope(group), core.ID{}, core.ID{})
+	used := map[string]bool{}
+	for _, r := range all {
+		if ui.GroupFromID(r.ID) != "" {
+			used[r.Type] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(used)), err
 }

@@ -19,7 +19,10 @@ import (
 
 // Resolver finds the types, resources and operations that users name, and suggests similar names for missing ones.
 type Resolver struct {
-	API    *client.Client
+	API *client.Client
+	// AllEnvironments is the value of --all-environments, with which [Resolver.Choose] has no effect.
+	AllEnvironments bool
+
 	getenv func(string) string
 	notify func(message string)
 	known  []Type // cached by Types
@@ -27,12 +30,14 @@ type Resolver struct {
 	announced string
 	// environment is the last result of EnvironmentFor.
 	environment Resource
+	// located caches the results of EnvironmentsByID for the resources that it has read.
+	located map[string]string
 }
 
 // New returns a resolver that finds the current environment through getenv, and calls notify when it has used that environment to resolve a
 // name.
 func New(api *client.Client, getenv func(string) string, notify func(message string)) *Resolver {
-	return &Resolver{API: api, getenv: getenv, notify: notify}
+	return &Resolver{API: api, getenv: getenv, notify: notify, located: map[string]string{}}
 }
 
 // AnyGroup, as the name of a resource group, makes a search cover the whole plane.

@@ -3,6 +3,7 @@ package templatefile
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -15,87 +16,156 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
+// membership decides the environment and the application of a template. Each comes from the parameters, or else from its flag, or
+// else from an earlier run. Both may be in a different group than the deployment.
+type membership struct {
+	ParameterOptions
+	f        *cmdutil.Factory
+	declared map[string]template.Parameter
+	inputs   *Inputs
+}
+
 // setMembershipParameters sets the environment and application parameters that have no value yet.
 func setMembershipParameters(
 	ctx context.Context, f *cmdutil.Factory, declared map[string]template.Parameter, o ParameterOptions, g *Inputs,
 ) error {
-	for _, flag := range []struct {
-		kind  resolve.Kind
-		value string
-	}{{resolve.Environment, o.environment}, {resolve.Application, o.application}} {
-		noun := flag.kind.Noun
-		p, ok := declared[noun]
-		given, isSet := g.get(noun)
-		text, _ := given.(string)
-		switch forAzure := flag.kind == resolve.Environment && g.mentionsAzure && !o.Local; {
-		case forAzure && flag.value != "" && (!ok || isSet && !strings.HasPrefix(text, "/planes/")):
-			var err error
-			if g.environment, err = o.membership(ctx, f, flag.kind, p, flag.value, ""); err != nil {
-				return err
-			}
-		case !ok && flag.value != "":
-			return exit.Usagef("--%s is set, but the template has no parameter of that name", noun)
-		case isSet && flag.value != "" && !strings.EqualFold(shortName(text), shortName(flag.value)):
-			fmt.Fprintf(f.Term.Err, "Warning: --%s is ignored, because -p or a parameters file sets that parameter.\n", noun)
-		case ok && !isSet:
-			value, err := o.membership(ctx, f, flag.kind, p, flag.value, g.Environment())
-			if err != nil {
-				return err
-			}
-			if value != "" {
-				g.set(p.Name, value)
-			}
-		}
+	m := membership{ParameterOptions: o, f: f, declared: declared, inputs: g}
+	if err := m.setEnvironment(ctx); err != nil {
+		return err
 	}
-	return nil
+	return m.setApplication(ctx)
 }
 
-// membership returns the value for the parameter of an environment or an application, or "" if there is none. It comes
-// from the flag, or else from an earlier run. A required environment then defaults to the current one (radial env
-// switch), and to the one named default. Both may be in a different group than the deployment.
-func (o ParameterOptions) membership(
-	ctx context.Context, f *cmdutil.Factory, kind resolve.Kind, p template.Parameter, name, environment string,
-) (string, error) {
-	implied := name == ""
-	if implied && o.Kept != nil {
-		kept, err := o.Kept(environment)
-		if err != nil {
-			return "", err
-		}
-		if value := kept[kind.Noun]; value != "" {
-			fmt.Fprintf(f.Term.Err, "Keeping %s %s.\n", kind.Noun, ui.Printable(shortName(value)))
-			return value, nil
-		}
+func (m membership) setEnvironment(ctx context.Context) (err error) {
+	p, isDeclared := m.declared["environment"]
+	_, takesApplication := m.declared["application"]
+	given, isSet := m.inputs.get("environment")
+	value, _ := given.(string)
+	isLabel := isSet && !strings.HasPrefix(strings.ToLower(value), "/planes/")
+	forAzure := m.inputs.mentionsAzure && (!isDeclared || isLabel)
+	forApplication := takesApplication && !isDeclared
+
+	switch {
+	case m.environment == "" && (isSet || !isDeclared):
+		return nil
+	case m.environment == "":
+		value, err = m.impliedEnvironment(ctx, p)
+	case !m.Local && (forAzure || forApplication):
+		m.inputs.environment, err = m.choose(ctx, m.environment)
+		return err
+	case !isDeclared:
+		return exit.Usagef("--environment is set, but the template has no parameter of that name")
+	case isSet:
+		return m.checkGiven(p, value)
+	default:
+		value, err = m.choose(ctx, m.environment)
 	}
-	if o.Unresolved || implied && (kind != resolve.Environment || !p.Required || o.Local) {
+
+	if value != "" {
+		m.inputs.set(p.Name, value)
+	}
+	return err
+}
+
+// checkGiven refuses a value of the parameter that contradicts --environment.
+func (m membership) checkGiven(p template.Parameter, value string) error {
+	if !resolve.SameEnvironment(value, m.environment) {
+		other := "another value"
+		if !p.Secure && value != "" {
+			other = fmt.Sprintf("%.300q", value)
+		}
+		return exit.Usagef("--environment is %[1]s, but -p or a parameters file sets that parameter to %[2]s: "+
+			"use the parameters for %[1]s, or omit --environment", m.environment, other)
+	}
+	if m.Unresolved {
+		return nil
+	}
+
+	cp, err := m.f.Connect()
+	if err == nil {
+		cp.Names.Choose(value)
+	}
+	return err
+}
+
+// choose returns the id of the environment with a name, and keeps the command's effects inside it.
+func (m membership) choose(ctx context.Context, name string) (string, error) {
+	if m.Unresolved {
 		return name, nil
 	}
-	cp, err := f.Connect()
+
+	cp, err := m.f.Connect()
 	if err != nil {
 		return "", err
 	}
-	if implied {
-		if name, err = cp.Names.CurrentEnvironmentFor(ctx, o.Group); err != nil {
-			return "", err
-		}
-		name = cmp.Or(name, setup.DefaultName)
-	}
-	var r resolve.Resource
-	if kind == resolve.Environment {
-		r, err = cp.Names.EnvironmentFor(ctx, o.Group, name)
-	} else {
-		r, err = cp.Names.ApplicationFor(ctx, resolve.Filter{Group: o.Group, Environment: environment}, name)
-	}
-	if implied && core.IsCode(err, core.CodeNotFound) {
-		return "", nil // The caller reports all missing parameters at once.
-	}
+	r, err := cp.Names.EnvironmentFor(ctx, m.Group, name)
 	if err != nil {
 		return "", err
 	}
-	if implied {
-		cp.Names.Announce(r.ID)
-	}
+	cp.Names.Choose(r.ID)
 	return r.ParsedID.String(), nil
+}
+
+// kept returns the value of a parameter in the earlier run, or "".
+func (m membership) kept(name string) (string, error) {
+	if m.Kept == nil {
+		return "", nil
+	}
+
+	kept, err := m.Kept(m.inputs.Environment())
+	if err == nil && kept[name] != "" {
+		fmt.Fprintf(m.f.Term.Err, "Keeping %s %s.\n", name, ui.Printable(shortName(kept[name])))
+	}
+	return kept[name], err
+}
+
+// impliedEnvironment returns the value of the parameter without --environment, or "" to leave it to the template. After that of the
+// earlier run come the current environment, the parameter's default, and the environment named default.
+func (m membership) impliedEnvironment(ctx context.Context, p template.Parameter) (string, error) {
+	kept, err := m.kept("environment")
+	if err != nil || m.Unresolved || m.Local {
+		return kept, err
+	}
+	fallback := defaultOf(p)
+	isID := strings.Contains(strings.ToLower(fallback), ".core/environments")
+	if isLabel := !p.Required && !isID && !m.inputs.placesResources; isLabel { // An id in its place would rename resources.
+		return kept, nil
+	}
+
+	cp, err := m.f.Connect()
+	if err != nil {
+		return "", err
+	}
+	name, err := cp.Names.CurrentEnvironmentFor(ctx, m.Group)
+	if m.Group == resolve.AnyGroup {
+		cp.Names.Choose(name)
+	}
+	switch {
+	case err != nil, kept != "":
+		return kept, err
+	case p.Required:
+		name = cmp.Or(name, setup.DefaultName)
+	case name == "" && fallback != "" && !strings.ContainsAny(fallback, "/["):
+		name = fallback
+	case name == "", strings.EqualFold(name, fallback):
+		return "", nil
+	}
+
+	r, err := cp.Names.EnvironmentFor(ctx, m.Group, name)
+	if p.Required && core.IsCode(err, core.CodeNotFound) {
+		return "", nil // The caller reports all missing parameters at once.
+	} else if err != nil {
+		return "", err
+	}
+	cp.Names.Announce(r.ID)
+	return r.ParsedID.String(), nil
+}
+
+// defaultOf returns the default of a parameter if it is a text or an expression.
+func defaultOf(p template.Parameter) string {
+	var definition struct{ DefaultValue string }
+	_ = json.Unmarshal(p.Definition, &definition) // Any other default names no environment.
+	return definition.DefaultValue
 }
 
 // shortName returns the last segment of an id, and a name unchanged.

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/bicep/syntax"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
@@ -53,7 +54,7 @@ func (o *ParameterOptions) AddFlags(c *cobra.Command) {
 // AddMembershipFlags adds --environment and --application.
 func (o *ParameterOptions) AddMembershipFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.EnvironmentFlag(c, &o.environment, "environment to pass as the template's \"environment\" parameter, and to use for Azure")
-	f.ApplicationFlag(c, &o.application, "application to pass as the template's \"application\" parameter")
+	f.ApplicationFlag(c, &o.application, "application to pass as the template's \"application\" parameter; it is created if it is missing")
 }
 
 // Inputs are the parameter values and extension configurations of a deployment.
@@ -62,10 +63,14 @@ type Inputs struct {
 	Extensions map[string]map[string]any
 
 	files []*parametersFile
-	// environment is the id of the environment that --environment names for resources of Azure, if no parameter takes it.
+	// environment is the id of the environment that the user has chosen, if no parameter takes it.
 	environment string
+	// newApplication is the application that --application names, if it does not exist yet.
+	newApplication *resolve.Resource
 	// mentionsAzure reports that --environment is set for a template that names a resource type of Azure, or whose inputs name a key vault.
 	mentionsAzure bool
+	// placesResources is the result of [placesResources] for the template.
+	placesResources bool
 }
 
 // checkNotEmptied rejects a compilation that has read a Bicep file without declarations.
@@ -123,6 +128,7 @@ func Read(ctx context.Context, f *cmdutil.Factory, file string, o ParameterOptio
 	if err != nil {
 		return nil, g, fmt.Errorf("%s: %w", file, err)
 	}
+	g.placesResources = placesResources(text)
 	g.mentionsAzure = o.environment != "" && template.MentionsAzure(text)
 	g, err = deployParameters(ctx, f, t, o, g)
 	return text, g, err

@@ -50,11 +50,11 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 				return err
 			}
 			health, hints := readHealth(ctx, cp)
-			t := ui.NewTable("APPLICATION", "ENVIRONMENT", "GROUP", "STATE", "HEALTH").WithWide("TYPE", "ID", "REASON")
+			t := ui.NewTable("APPLICATION", "ENVIRONMENT", "STATE", "HEALTH").WithWide("GROUP", "TYPE", "ID", "REASON")
 			for _, r := range all {
 				h := health[strings.ToLower(r.ID)]
-				t.Add(r.Name, ui.NameFromID(core.StringAt(r.Properties, "environment")), ui.GroupFromID(r.ID), ui.State(r),
-					cmp.Or(h.Health, arm.HealthUnknown), r.Type, r.ID, ui.OneLine(h.Reason))
+				t.Add(r.Name, ui.NameFromID(core.StringAt(r.Properties, "environment")), ui.State(r),
+					cmp.Or(h.Health, arm.HealthUnknown), ui.GroupFromID(r.ID), r.Type, r.ID, ui.OneLine(h.Reason))
 			}
 			if t.Empty = "There are no applications yet."; environment != "" {
 				t.Empty = fmt.Sprintf("There are no applications in environment %q.", environment)

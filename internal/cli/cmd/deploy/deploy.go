@@ -144,6 +144,9 @@ func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOpt
 	case o.preview:
 		return previewDeployment(ctx, cp, id, body, o)
 	}
+	if err := p.CreateApplication(ctx, f); err != nil {
+		return err
+	}
 	started, err := cp.API.Deploy(ctx, id, body, o.write)
 	if core.IsCode(err, core.CodeNotFound) {
 		return fmt.Errorf("%w (run radial group create %s)", err, id.Group())
@@ -253,6 +256,6 @@ func previewDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID
 func changesText(changes []arm.WhatIfChange, group string) string {
 	var b strings.Builder
 	counts, effects := preview.WriteChanges(&b, changes, group)
-	kinds := []string{"Create", "Modify", "Delete", "Deploy", "NoChange", "Ignore", "Unsupported", "Unknown"}
+	kinds := []string{"Create", "Modify", "Delete", preview.MayModify, "NoChange", "Ignore", "Unsupported", "Unknown"}
 	return preview.WithChangeCounts(b.String(), counts, kinds, "The template creates no resources.") + effects.Total()
 }

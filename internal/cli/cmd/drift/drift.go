@@ -193,7 +193,7 @@ func (o *options) scope(ctx context.Context, cp *cmdutil.ControlPlane, args []st
 	if ref.Object == resolve.RecipeKind { // A Recipe's resource has its name.
 		ref, kinds = resolve.Ref{Name: ref.Name}, kinds[:1]
 	}
-	r, err := cp.Names.Find(ctx, o.Filter, ref, kinds...)
+	r, err := cp.Names.FindSubject(ctx, o.Filter, ref, kinds...)
 	if len(r.Environments) > 0 {
 		o.in = " in environment " + r.EnvironmentName()
 	}

@@ -100,6 +100,9 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 		return exit.Usagef("environment %q has type %s: set logins and keys in its bicepSettings or terraformSettings", r.Name,
 			r.ParsedID.Type())
 	}
+	if err := recipeset.ConfirmDetaching(ctx, cp, r, o.removePacks, o.yes); err != nil {
+		return err
+	}
 	known, err := o.readKnown(ctx, cp, r)
 	if err != nil {
 		return err

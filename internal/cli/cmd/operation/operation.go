@@ -52,13 +52,13 @@ finished operations for seven days.`,
 			if err != nil {
 				return err
 			}
-			v := operationsView(all...)
+			v := operationsView(c.Context(), cp, all...)
 			if q.Limit > 0 && len(all) == q.Limit {
 				v.Table.Footer = fmt.Sprintf("Showing the latest %d. Use --limit 0 to list all.", q.Limit)
 			}
 			v.Watch.LookUp = func(ctx context.Context, name string) (ui.View, error) { // --live and --limit drop operations that exist.
 				op, err := cp.API.Operation(ctx, name)
-				return operationsView(op), err
+				return operationsView(ctx, cp, op), err
 			}
 			return f.Term.Show(v)
 		},
@@ -70,16 +70,18 @@ finished operations for seven days.`,
 	return c
 }
 
-func operationsView(all ...arm.Operation) ui.View {
-	t := ui.NewTable("OPERATION", "VERB", "RESOURCE", "GROUP", "STATUS", "STARTED", "TOOK").WithWide("ATTEMPTS", "PARENT", "ERROR")
+func operationsView(ctx context.Context, cp *cmdutil.ControlPlane, all ...arm.Operation) ui.View {
+	environmentOf := cp.EnvironmentColumn(ctx)
+	t := ui.NewTable("OPERATION", "VERB", "RESOURCE", "ENVIRONMENT", "STATUS", "STARTED", "TOOK").
+		WithWide("GROUP", "ATTEMPTS", "PARENT", "ERROR")
 	t.Empty = "No operations found."
 	for _, op := range all {
 		cause := ""
 		if op.Error != nil {
 			cause = ui.OneLine(op.Error.Message)
 		}
-		t.Add(op.Name, op.Verb, ui.NameAndType(op.ResourceID), ui.GroupFromID(op.ResourceID), operationStatus(op),
-			ui.FormatTime(op.StartTime), durationText(op), strconv.Itoa(op.Attempts), op.Parent, cause)
+		t.Add(op.Name, op.Verb, ui.NameAndType(op.ResourceID), environmentOf(op.ResourceID), operationStatus(op),
+			ui.FormatTime(op.StartTime), durationText(op), ui.GroupFromID(op.ResourceID), strconv.Itoa(op.Attempts), op.Parent, cause)
 	}
 	return ui.View{Data: ui.OrEmpty(all), Table: t}
 }

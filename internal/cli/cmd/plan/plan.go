@@ -60,12 +60,17 @@ func list(f *cmdutil.Factory) *cobra.Command {
 				return !all && p.State != arm.PlanReady && p.State != arm.PlanWaiting && p.State != arm.PlanApproved
 			})
 			slices.SortFunc(plans, func(a, b arm.Plan) int { return b.CreatedAt.Compare(a.CreatedAt) })
-			t := ui.NewTable("PLAN", "KIND", "TARGET", "GROUP", "STATE", "CHANGES", "AUTHOR").WithWide("CREATED", "REASON")
+			t := ui.NewTable("PLAN", "KIND", "TARGET", "ENVIRONMENT", "STATE", "CHANGES", "AUTHOR").WithWide("GROUP", "CREATED", "REASON")
 			t.Empty = "No plans found."
 			names := []string{}
+			environmentOf := cp.EnvironmentColumn(ctx)
 			for _, p := range plans {
-				t.Add(p.Name, p.Kind, ui.NameAndType(p.Target), ui.GroupFromID(p.Target), p.State, p.Summary, p.Author,
-					ui.FormatTime(p.CreatedAt), ui.OneLine(p.Reason))
+				environment := resolve.Resource{Environments: p.Environments}.EnvironmentName()
+				if environment == "" {
+					environment = environmentOf(p.Target)
+				}
+				t.Add(p.Name, p.Kind, ui.NameAndType(p.Target), environment, p.State, p.Summary, p.Author,
+					ui.GroupFromID(p.Target), ui.FormatTime(p.CreatedAt), ui.OneLine(p.Reason))
 				names = append(names, p.Name)
 			}
 			return f.Term.Show(ui.View{Data: ui.OrEmpty(plans), Table: t, Names: names})

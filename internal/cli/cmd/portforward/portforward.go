@@ -64,6 +64,7 @@ local ports. :REMOTE chooses a free local port. The command uses your own rights
 		},
 	}
 	o.AddFlags(f, c, "")
+	o.NoFallback = true
 	return c
 }
 

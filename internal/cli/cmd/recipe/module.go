@@ -16,8 +16,7 @@ import (
 
 // locateRecipe checks the template that a command line names, and sets its kind and the path from which a server reads it.
 func locateRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template, toPublish bool) (err error) {
-	// With a kind, a path such as acme/redis/kubernetes is the address in a registry even if such a folder exists.
-	if kind := localKind(t.Path); kind != "" && (t.Kind == "" || toPublish || kind == helm.Kind && strings.EqualFold(t.Kind, kind)) {
+	if kind := localKind(t.Path); kind != "" && (toPublish || namesFolder(*t)) {
 		t.Kind = cmp.Or(t.Kind, kind)
 		if !recipesource.IsLocalPath(t.Path) {
 			t.Path = "./" + t.Path
@@ -31,6 +30,16 @@ func locateRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template, to
 		t.Path, err = recipesource.RegisteredPath(t.Kind, t.Path)
 	}
 	return err
+}
+
+// namesFolder reports whether the path of a template means a local chart or module. With the kind terraform, a path such as
+// acme/redis/kubernetes is the address in a registry even if such a folder exists.
+func namesFolder(t setup.Template) bool {
+	kind := localKind(t.Path)
+	if t.Path == "" || kind == "" {
+		return false
+	}
+	return t.Kind == "" || (kind == helm.Kind && strings.EqualFold(t.Kind, kind))
 }
 
 // localKind returns the kind of the chart or module at a local path, or "" if there is neither.

@@ -105,6 +105,11 @@ func (s *recipeSelector) candidates(ctx context.Context, res *resolve.Resolver) 
 	if err != nil {
 		return nil, err
 	}
+	current, _ := res.ImpliedEnvironment(resolve.Filter{Group: s.group}) // The lookup has read it.
+	if len(s.environments) > 0 || current != "" {
+		res.Choose(env.ID)
+	}
+
 	effective, err := recipeset.InEffect(ctx, res, env.Resource)
 	if err != nil || len(effective.Unread) > 0 {
 		return nil, cmp.Or(err, cmp.Or(effective.Unread...))
@@ -220,6 +225,9 @@ func (o *changeOptions) read(
 	}
 	t := &o.template
 	t.Parameters = map[string]any{}
+	if namesFolder(*t) && !recipesource.IsLocalPath(t.Path) {
+		t.Path = "./" + t.Path
+	}
 	if err := recipesource.ResolveBicep(ctx, cli, t); err != nil {
 		return f, err
 	}
@@ -261,7 +269,7 @@ func (o *changeOptions) savePlan(ctx context.Context, cli *cmdutil.Factory, name
 	stop := cli.Term.StartSpinner("previewing the resources")
 	plan, err := cli.Connection.API.PlanRollout(ctx, f.recipe.in.ParsedID, f.recipe.in.APIVersion, start)
 	if stop(); err != nil {
-		return err
+		return withPackAdvice(err, f.recipe.in)
 	}
 	return preview.ShowPlan(cli.Term, plan, exitCode)
 }

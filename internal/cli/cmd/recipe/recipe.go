@@ -313,11 +313,12 @@ func templateFlags(f *cmdutil.Factory, c *cobra.Command, t *setup.Template) {
 
 func recipeUnregister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	var typeName string
+	var yes bool
 	c := &cobra.Command{
 		Use: "unregister NAME --resource-type TYPE", Short: "Remove a recipe from an environment", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeRecipes),
 		Long: `Remove a recipe from an environment. Anything that it has provisioned remains until the resource
-that owns it is deleted.`,
+that owns it is deleted. The command names such resources, and asks in a terminal.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			env, all, err := o.recipes(ctx, cp)
 			if err != nil {
@@ -331,6 +332,10 @@ that owns it is deleted.`,
 				return exit.Usagef("environment %[1]q gets this recipe from recipe pack %[2]q: change the pack, "+
 					"or run radial env update %[1]s --remove-recipe-pack %[2]s", env.Name, pack)
 			}
+			what := fmt.Sprintf("recipe %q for %s", r.Name, r.ResourceType)
+			if err := f.Term.ConfirmRemoval(yes, recipeset.InUse(ctx, cp, what, env.ParsedID, r)); err != nil {
+				return err
+			}
 			err = setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {
 				return setup.Unregister(env, r.ResourceType, r.Name)
 			})
@@ -341,6 +346,7 @@ that owns it is deleted.`,
 		}),
 	}
 	typeFlag(f, c, &typeName)
+	cmdutil.ConfirmFlag(c, &yes)
 	return c
 }
 

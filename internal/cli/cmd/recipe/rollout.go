@@ -26,6 +26,7 @@ func recipeRollout(f *cmdutil.Factory, environment *recipeOptions) *cobra.Comman
 first shows the preview of radial recipe what-if, and does not start if a resource would fail, be
 replaced, or cannot be predicted.
 
+A recipe pack that other environments use too must be named with --pack.
 The server carries out the rollout, also if this command is interrupted.`,
 		Example: "  radial recipe rollout redis --template-path registry.example.com/recipes/redis:2.0",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
@@ -101,7 +102,7 @@ func runRolloutAction(
 		}
 	}
 	if err != nil {
-		return err
+		return withPackAdvice(err, in)
 	}
 	text := ui.Fields("Rollout", r.State, "From", r.From, "To", r.To, "Progress", rolloutProgress(r))
 	for _, failure := range r.Failures {
@@ -111,6 +112,16 @@ func runRolloutAction(
 		return err
 	}
 	return rolloutError(r, in)
+}
+
+// withPackAdvice words the refusal to change a shared pack for one environment. It returns other errors unchanged.
+func withPackAdvice(err error, pack resolve.Resource) error {
+	if !core.IsCode(err, core.CodeOutsideEnvironment) {
+		return err
+	}
+	return core.Errorf(core.CodeOutsideEnvironment, "nothing was changed, because other environments use recipe pack %[1]s too. "+
+		"To change the recipe in all of them, add --pack %[1]s. For this environment alone, use radial recipe register, "+
+		"or give it a pack of its own", pack.Name)
 }
 
 func rolloutProgress(r arm.Rollout) string {

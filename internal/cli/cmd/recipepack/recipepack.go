@@ -84,6 +84,7 @@ func packCreate(f *cmdutil.Factory, group *string) *cobra.Command {
 	var file string
 	var common setup.Template
 	var recipes []string
+	var yes bool
 	c := &cobra.Command{
 		Use: "create NAME", Aliases: []string{"apply"}, Short: "Create or replace a recipe pack",
 		Args:        cobra.ExactArgs(1),
@@ -120,17 +121,7 @@ in the environment replaces that of the pack.`,
 			if err != nil {
 				return err
 			}
-			checked, err := recipeset.Check(ctx, cp, id, t.Version(), all)
-			if err != nil {
-				return err
-			}
-			affected := recipeset.Affected(ctx, cp.Names, checked)
-			r, err := cp.Write(ctx, id, t.Version(), *body, "writing the recipe pack")
-			if err != nil {
-				return err
-			}
-			return f.Term.ShowResult(r, "Recipe pack %q saved with %s. To use it, run: radial env update ENVIRONMENT --recipe-pack %s%s",
-				args[0], ui.Pluralize(len(all), "recipe"), args[0], affected)
+			return savePack(ctx, cp, id, t.Version(), body, yes)
 		},
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the properties, or - for standard input")
@@ -140,7 +131,28 @@ in the environment replaces that of the pack.`,
 	c.Flags().BoolVar(&common.PlainHTTP, "plain-http", false, "connect to the registries in --recipe without TLS")
 	cmdutil.ConnectionSecretsFlag(c, &common.ConnectionSecrets)
 	f.LockedFlag(c)
+	cmdutil.ConfirmFlag(c, &yes)
 	return c
+}
+
+// savePack checks and writes a pack.
+func savePack(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, version string, body *arm.Resource, yes bool) error {
+	all := setup.Object(body.Properties, "recipes")
+	checked, err := recipeset.Check(ctx, cp, id, version, all)
+	if err != nil {
+		return err
+	}
+	if err := recipeset.ConfirmReplacing(ctx, cp, id, all, yes); err != nil {
+		return err
+	}
+
+	affected := recipeset.Affected(ctx, cp.Names, checked)
+	r, err := cp.Write(ctx, id, version, *body, "writing the recipe pack")
+	if err != nil {
+		return err
+	}
+	return cp.Term.ShowResult(r, "Recipe pack %q saved with %s. To use it, run: radial env update ENVIRONMENT --recipe-pack %s%s",
+		id.Name(), ui.Pluralize(len(all), "recipe"), id.Name(), affected)
 }
 
 // replacedCharts returns the current templates of a pack by their lower-case types, if kind is that of charts.
@@ -217,6 +229,7 @@ that owns it is deleted.`,
 				return err
 			}
 			what := fmt.Sprintf("recipe pack %q", r.Name)
+			f.Term.WarnOfUsers(recipeset.InUse(ctx, cp, what, r.ParsedID, recipeset.PackRecipes(r)...))
 			if err := f.Term.Confirm(yes, "Delete "+what+"?"); err != nil {
 				return err
 			}

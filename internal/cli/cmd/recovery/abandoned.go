@@ -29,11 +29,11 @@ A move stays in the list until it is undone or acknowledged.`,
 				return !in.Allows(locate(arm.DeletedResource{ResourceID: a.ResourceID, Environment: a.Environment}))
 			})
 
-			t := ui.NewTable("MOVE", "RESOURCE", "GROUP", "SINCE", "WHAT HAPPENED")
+			t := ui.NewTable("MOVE", "RESOURCE", "ENVIRONMENT", "SINCE", "WHAT HAPPENED")
 			t.Empty = "No data is abandoned."
 			names := []string{}
 			for _, a := range all {
-				t.Add(a.Name, ui.NameAndType(a.ResourceID), ui.GroupFromID(a.ResourceID), ui.FormatTime(a.Time), summaryOf(a))
+				t.Add(a.Name, ui.NameAndType(a.ResourceID), environmentName(a.Environment), ui.FormatTime(a.Time), summaryOf(a))
 				names = append(names, a.Name)
 			}
 			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {

@@ -2,6 +2,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -34,7 +35,7 @@ type filter struct{ resolve.Filter }
 
 func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.GroupFlag(c, &s.Group, "resource group (default: all groups)")
-	f.EnvironmentFlag(c, &s.Environment, "environment (default: for the name of a resource the current one, and otherwise all)")
+	f.EnvironmentFlag(c, &s.Environment, "environment (default: all for a list or an entry, and otherwise the current one)")
 }
 
 // locate returns where the resource of an entry was.
@@ -64,8 +65,18 @@ func (s filter) mayAllow(e arm.DeletedResource) bool {
 	return s.Allows(locate(e))
 }
 
-// certainEntries is like [filter.entries], but leaves out those that may be of another environment.
+// certainEntries is like [filter.entries], but keeps to the current environment, and leaves out what may be of another.
 func (s filter) certainEntries(ctx context.Context, cp *cmdutil.ControlPlane) (certain []arm.DeletedResource, _ error) {
+	current, err := cp.Names.ImpliedEnvironment(s.Filter)
+	if err != nil {
+		return nil, err
+	}
+	if current != "" && !cp.Names.AllEnvironments {
+		s.Environment = current
+		cp.Names.Choose(current)
+		cp.Term.PrintLine("Using environment " + ui.NameFromID(current) + ". For the entries of the others too, add --all-environments.")
+	}
+
 	all, err := s.entries(ctx, cp)
 	for _, e := range all {
 		if s.Allows(locate(e)) {
@@ -137,6 +148,8 @@ func resourceOf(e arm.DeletedResource) string {
 	return ui.Describe(e.ResourceID, "") + " of environment " + ui.NameFromID(e.Environment)
 }
 
+func environmentName(id string) string { return cmp.Or(ui.NameFromID(id), resolve.NoEnvironment) }
+
 func list(f *cmdutil.Factory) *cobra.Command {
 	var in filter
 	c := &cobra.Command{
@@ -147,7 +160,7 @@ func list(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := ui.NewTable("ENTRY", "RESOURCE", "GROUP", "SIZE", "DELETED", "KEPT UNTIL", "CREATED").WithWide("ENVIRONMENT", "CLAIMS", "RECIPE")
+			t := ui.NewTable("ENTRY", "RESOURCE", "ENVIRONMENT", "SIZE", "DELETED", "KEPT UNTIL", "CREATED").WithWide("GROUP", "CLAIMS", "RECIPE")
 			t.Empty = "Nothing can be recovered."
 			names := []string{}
 			for _, e := range all {
@@ -159,8 +172,8 @@ func list(f *cmdutil.Factory) *cobra.Command {
 				for _, v := range e.Volumes {
 					claims = append(claims, v.Namespace+"/"+v.Claim)
 				}
-				t.Add(e.Name, ui.NameAndType(e.ResourceID), ui.GroupFromID(e.ResourceID), ui.FormatBytes(e.Bytes), ui.FormatTime(e.DeleteTime),
-					until, ui.FormatTime(e.CreateTime), ui.NameFromID(e.Environment), strings.Join(claims, ","), e.Recipe)
+				t.Add(e.Name, ui.NameAndType(e.ResourceID), environmentName(e.Environment), ui.FormatBytes(e.Bytes), ui.FormatTime(e.DeleteTime),
+					until, ui.FormatTime(e.CreateTime), ui.GroupFromID(e.ResourceID), strings.Join(claims, ","), e.Recipe)
 				names = append(names, e.Name)
 			}
 			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
@@ -281,7 +294,7 @@ only leaves the list. Purge all entries before you delete a cluster, or their di
 		}),
 	}
 	in.addFlags(f, c)
-	c.Flags().BoolVar(&all, "all", false, "purge every entry that the other flags select")
+	c.Flags().BoolVar(&all, "all", false, "purge every entry that -e or -g selects, or else those of the current environment")
 	cmdutil.ConfirmFlag(c, &yes)
 	return c
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -28,6 +27,7 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{Use: "resource", Aliases: []string{"resources"}, Short: "Manage resources of any type"}
 	c.AddCommand(resourceList(f), resourceShow(f), resourceCreate(f), resourceDelete(f), resourceForget(f), resourceResetState(f))
+	c.AddCommand(resourceReconcile(f))
 	return c
 }
 
@@ -47,14 +47,14 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 					f.Term.PrintLine(ui.Printable("Warning: " + err.Error()))
 				}
 			}
+			environments := cp.Names.EnvironmentsOf(ctx, all...)
 			if retained {
-				return showRetained(f, all)
+				return showRetained(f, all, environments)
 			}
-			t := ui.NewTable("RESOURCE", "TYPE", "GROUP", "STATE").WithWide("APPLICATION", "ENVIRONMENT", "OWNER")
+			t := ui.NewTable("RESOURCE", "TYPE", "ENVIRONMENT", "STATE").WithWide("APPLICATION", "GROUP", "OWNER")
 			for _, r := range all {
-				t.Add(r.Name, r.Type, ui.GroupFromID(r.ID), ui.State(r),
-					ui.NameFromID(core.StringAt(r.Properties, "application")),
-					ui.NameFromID(core.StringAt(r.Properties, "environment")), ui.OwnerText(r.Owner))
+				t.Add(r.Name, r.Type, environments[r.ID], ui.State(r),
+					ui.NameFromID(core.StringAt(r.Properties, "application")), ui.GroupFromID(r.ID), ui.OwnerText(r.Owner))
 			}
 			return ui.ShowList(f.Term, all, t, "No resources found.")
 		}),
@@ -66,9 +66,9 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 }
 
 // showRetained prints the resources that outlived their owner, or have objects that their recipe no longer creates.
-func showRetained(f *cmdutil.Factory, all []arm.Resource) error {
+func showRetained(f *cmdutil.Factory, all []arm.Resource, environments map[string]string) error {
 	retained := []arm.Resource{}
-	t := ui.NewTable("RESOURCE", "TYPE", "GROUP", "OWNER", "RETAINED")
+	t := ui.NewTable("RESOURCE", "TYPE", "ENVIRONMENT", "OWNER", "RETAINED").WithWide("GROUP")
 	for _, r := range all {
 		status, _ := r.Properties["status"].(map[string]any)
 		outputs, _ := status["retainedOutputs"].([]any)
@@ -83,7 +83,7 @@ func showRetained(f *cmdutil.Factory, all []arm.Resource) error {
 			owner = fmt.Sprintf("%s %s/%s", o.Kind, o.Namespace, o.Name)
 		}
 		retained = append(retained, r)
-		t.Add(r.Name, r.Type, ui.GroupFromID(r.ID), owner, what)
+		t.Add(r.Name, r.Type, environments[r.ID], owner, what, ui.GroupFromID(r.ID))
 	}
 	return ui.ShowList(f.Term, retained, t, "No retained resources found.")
 }
@@ -92,7 +92,7 @@ func showRetained(f *cmdutil.Factory, all []arm.Resource) error {
 func listResources(ctx context.Context, res *resolve.Resolver, filter resolve.Filter, types []string) ([]arm.Resource, error) {
 	if len(types) == 0 {
 		var err error
-		if types, err = typesInUse(ctx, res, filter.Group); err != nil {
+		if types, err = res.TypesInUse(ctx, filter.Group); err != nil {
 			return nil, err
 		}
 	}
@@ -112,18 +112,6 @@ func listResources(ctx context.Context, res *resolve.Resolver, filter resolve.Fi
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 	})
 	return res.Select(ctx, filter, all)
-}
-
-// typesInUse returns the types of the resources in a group, or in all groups if group is empty.
-func typesInUse(ctx context.Context, res *resolve.Resolver, group string) ([]string, error) {
-	all, err := res.API.Members(ctx, resolve.GroupScope(group), core.ID{}, core.ID{})
-	used := map[string]bool{}
-	for _, r := range all {
-		if ui.GroupFromID(r.ID) != "" {
-			used[r.Type] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(used)), err
 }
 
 func resourceShow(f *cmdutil.Factory) *cobra.Command {
@@ -238,7 +226,11 @@ func place(ctx context.Context, res *resolve.Resolver, body *arm.Resource, in re
 		if err != nil {
 			return "", err
 		}
+		if own := core.StringAt(body.Properties, "environment"); own != "" && !resolve.SameEnvironment(own, r.ID) {
+			return "", exit.Usagef("--environment is %s, but the properties have the environment %.300q: omit one of them", r.Name, own)
+		}
 		body.Properties["environment"] = r.ParsedID.String()
+		res.Choose(r.ID)
 	}
 	environment := core.StringAt(body.Properties, "environment")
 	if in.Application != "" {
@@ -312,14 +304,7 @@ Kubernetes are no longer managed. A state that can be read is never reset.`,
 			if err != nil {
 				return err
 			}
-			if err := cp.Wait(ctx, fmt.Sprintf("provisioning %s (%s)", found.Name, found.Type), operation); err != nil {
-				return err
-			}
-			r, _, err := cp.API.Get(ctx, found.ParsedID, found.APIVersion)
-			if err != nil {
-				return err
-			}
-			return f.Term.ShowResource(r)
+			return showProvisioned(ctx, cp, found, operation)
 		}),
 	}
 	f.FilterFlags(c, &filter)

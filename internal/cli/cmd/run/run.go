@@ -68,6 +68,7 @@ the signals of the command, which ends with the program's exit code.`,
 		},
 	}
 	o.AddFlags(f, c, "")
+	o.NoFallback = true
 	c.Flags().StringVarP(&container, "container", "c", "", "`name` of the container (default: the first with connection variables)")
 	c.Flags().BoolVar(&takePorts, "take-ports", false, "also reach a container that has one of the workload's own ports; "+
 		"the program must then listen on 127.0.0.1 or on another port")

@@ -58,7 +58,7 @@ func (o *stackOptions) acceptSpellings(c *cobra.Command) {
 func openExisting(ctx context.Context, f *cmdutil.Factory, name string, o stackOptions) (stackBackend, error) {
 	backend, err := openStacks(f, o)
 	if remote, ok := backend.(remoteStacks); ok && err == nil {
-		found, err := remote.cp.Names.Find(ctx, o.Filter, resolve.Ref{Name: name}, resolve.Stack)
+		found, err := remote.cp.Names.FindSubject(ctx, o.Filter, resolve.Ref{Name: name}, resolve.Stack)
 		remote.group = found.ParsedID.Group()
 		return remote, err
 	}

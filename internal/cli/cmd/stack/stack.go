@@ -218,11 +218,11 @@ func openStacks(f *cmdutil.Factory, o stackOptions) (stackBackend, error) {
 // printUnmanageAction prints what will happen to resources that are no longer in the template.
 func printUnmanageAction(term *ui.Terminal, a stack.Action) {
 	if a == stack.Detach {
-		fmt.Fprintln(term.Err, "Action on unmanage: detach. Resources no longer in the template are detached, not deleted.")
+		fmt.Fprintln(term.Err, "Resources that are no longer in the template are left in place.")
 		return
 	}
 	fmt.Fprintln(term.Err,
-		"Action on unmanage: delete. Resources no longer in the template are deleted (use --action-on-unmanage detach to keep them).")
+		"Resources that are no longer in the template are deleted (to keep them, use --action-on-unmanage detach).")
 }
 
 // prepareStack reads the input of an apply or a preview, opens the backend, and prints the action on unmanage.
@@ -259,6 +259,9 @@ func stackApply(f *cmdutil.Factory) *cobra.Command {
 			ctx := c.Context()
 			in, backend, err := prepareStack(ctx, f, args[0], o)
 			if err != nil {
+				return err
+			}
+			if err := in.inputs.CreateApplication(ctx, f); err != nil {
 				return err
 			}
 			w, err := backend.apply(ctx, args[0], in)
@@ -339,12 +342,13 @@ func stackList(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t := ui.NewTable("STACK", "GROUP", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED", "ENVIRONMENT").
-				WithWide("DURATION", "DESCRIPTION", "ERROR")
+			t := ui.NewTable("STACK", "ENVIRONMENT", "STATE", "RESOURCES", "ON UNMANAGE", "DENIED").
+				WithWide("GROUP", "DURATION", "DESCRIPTION", "ERROR")
 			for _, w := range all {
 				p := w.Properties
-				t.Add(w.Name, ui.GroupFromID(w.ID), p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources),
-					string(p.Deny.Mode), resolve.LocateStack(w).EnvironmentName(),
+				environment := cmp.Or(resolve.LocateStack(w).EnvironmentName(), resolve.NoEnvironment)
+				t.Add(w.Name, environment, p.ProvisioningState, fmt.Sprint(len(p.Resources)), string(p.Unmanage.Resources),
+					string(p.Deny.Mode), ui.GroupFromID(w.ID),
 					ui.FormatISODuration(p.Duration), ui.OneLine(p.Description), ui.OneLine(stackFailure(w)))
 			}
 			return ui.ShowList(f.Term, all, t, "There are no stacks. Create one with radial stack apply.")
@@ -422,6 +426,7 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 	var entries []string
 	remote, isRemote := backend.(remoteStacks) // A local stack has no recovery window.
 	if isRemote && action != stack.Detach {
+		remote.cp.WarnOfSecretUsers(ctx, resolve.ManagedBy(w))
 		if entries, err = remote.cp.ShowOutlook(ctx, backend.id(name), o.purge); err != nil {
 			return err
 		}
@@ -430,9 +435,9 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 		return err
 	}
 	if action == stack.Detach {
-		fmt.Fprintln(f.Term.Err, "Action on unmanage: detach. The stack's resources are retained.")
+		fmt.Fprintln(f.Term.Err, "The stack's resources are retained.")
 	} else {
-		fmt.Fprintln(f.Term.Err, "Action on unmanage: delete. The stack's resources are deleted.")
+		fmt.Fprintln(f.Term.Err, "The stack's resources are deleted.")
 	}
 	steps := &ui.StepPrinter{Term: f.Term, Name: name}
 	found, err := backend.remove(ctx, name, stackInput{unmanage: action, credentials: credentials}, steps)

@@ -18,7 +18,7 @@ const defaultWaitTimeout = 15 * time.Minute
 
 // NewCommand returns radial wait.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	o := await.Options{Filter: resolve.Filter{ReadOnly: true}}
+	o := await.Options{Filter: resolve.Filter{ReadOnly: true, NoFallback: true}}
 	c := &cobra.Command{
 		Use: "wait NAME | KIND/NAME | TYPE/NAME | ID ...", Args: cobra.MinimumNArgs(1),
 		Short:             "Wait for applications, workloads, Recipes, resources or operations",
