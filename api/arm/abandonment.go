@@ -7,6 +7,10 @@ import "time"
 // POST AbandonedPath/NAME/acknowledge ends one. Its query parameter id names the resource, which the caller must be allowed to write.
 const AbandonedPath = "/planes/radius/local/providers/System.Resources/abandonedData"
 
+// CopiedPath takes a POST which says that the resource in the query parameter id has received the data of the one in from. A move from
+// that resource to this one then abandons nothing.
+const CopiedPath = AbandonedPath + "/copied"
+
 // HeaderPredecessor names, in the PUT that creates a resource, the one that its owner has used until now.
 const HeaderPredecessor = "Radial-Predecessor"
 

@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // Abandoned returns the moves to empty volumes that have been neither undone nor acknowledged.
@@ -21,6 +22,15 @@ func (c *Client) Acknowledge(ctx context.Context, a arm.Abandonment) error {
 	query := versionQuery(apiVersionUCP)
 	query.Set("id", a.ResourceID)
 	_, err := c.call(ctx, http.MethodPost, arm.AbandonedPath+"/"+url.PathEscape(a.Name)+"/acknowledge", query, nil, json.RawMessage("{}"))
+	return err
+}
+
+// RecordCopy tells the server that a resource has received the data of another.
+func (c *Client) RecordCopy(ctx context.Context, from, to core.ID) error {
+	query := versionQuery(apiVersionUCP)
+	query.Set("id", to.String())
+	query.Set("from", from.String())
+	_, err := c.call(ctx, http.MethodPost, arm.CopiedPath, query, nil, json.RawMessage("{}"))
 	return err
 }
 

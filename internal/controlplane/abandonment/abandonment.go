@@ -28,7 +28,9 @@ type State struct {
 	Origin *Origin `json:"origin,omitempty"`
 	// Predecessor is the resource with data that the owner had before this one.
 	Predecessor core.ID `json:"predecessor,omitzero"`
-	Moves       []Move  `json:"moves,omitempty"`
+	// CopiedFrom is the resource whose data was last copied into the present stores.
+	CopiedFrom core.ID `json:"copiedFrom,omitzero"`
+	Moves      []Move  `json:"moves,omitempty"`
 }
 
 // Origin is another resource with its environment. The zero value is a server that Radial has not provisioned.

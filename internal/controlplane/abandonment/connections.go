@@ -86,7 +86,7 @@ func (s *State) Reconnect(c Switch, from, to Target, now time.Time) {
 	// A release may have deleted the earlier resource already. It is then taken to have been like its replacement.
 	hadData := from.HoldsData() || (from.Created.IsZero() && sameType(c.Before.To, c.After.To))
 	targetReportsIt := to.Predecessor.Equal(c.Before.To) && len(to.Stores) > 0
-	if hadData && to.isEmptySince(from.Created) && !targetReportsIt {
+	if hadData && to.isEmptySince(from.Created) && !targetReportsIt && !to.CopiedFrom.Equal(c.Before.To) {
 		s.add(Move{Time: now, Connection: c.After.Name, From: c.Before.To, Summary: fmt.Sprintf(
 			"moves its connection %.63s from the data of %s to the new, empty volumes of %s",
 			c.After.Name, describe(c.Before.To), describe(c.After.To))})

@@ -61,6 +61,10 @@ func (s *State) Observe(current []Store, now time.Time) {
 		return allBack || restored
 	})
 
+	if len(gone) > 0 {
+		s.CopiedFrom = core.ID{}
+	}
+
 	switch left := s.extendMoves(gone, empty); {
 	case len(empty) == 0:
 		s.Reused = s.Reused || gotData

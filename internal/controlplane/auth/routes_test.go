@@ -88,6 +88,7 @@ func routeCases(operation string) []routeCase {
 	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge")
 	add("GET", withAnyRole, system+"/abandonedData") // Its handler filters the resources.
 	add("POST", shopWriters, system+"/abandonedData/a/acknowledge?id="+shop+extenders+"db")
+	add("POST", shopWriters, system+"/abandonedData/copied?id="+shop+extenders+"db")
 	add("GET", shopReaders, system+"/recovery/outlook?id="+shop+extenders+"db")
 	add("PUT PATCH", planeOwners, provider+"/manifest")
 	add("GET", planeOwners, system+"/keysets", system+"/auditRecords")

@@ -110,12 +110,22 @@ func (s *Service) serveAbandoned(w http.ResponseWriter, r *armhttp.Request) erro
 	return armhttp.WriteJSON(w, http.StatusOK, arm.AbandonmentList{Value: found})
 }
 
-func (s *Service) serveAcknowledge(w http.ResponseWriter, r *armhttp.Request) error {
-	id, err := core.ParseID(r.Query("id"))
+// queryResource returns the id of a resource in a query parameter.
+func (s *Service) queryResource(r *armhttp.Request, name string) (core.ID, error) {
+	id, err := core.ParseID(r.Query(name))
 	if err != nil || !id.IsResource() {
-		return core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource", r.Query("id")).WithTarget("id")
+		return id, core.Errorf(core.CodeBadRequest, "invalid value %.200q for %s: must be the id of a resource", r.Query(name), name).
+			WithTarget(name)
 	}
-	if err := s.Acknowledge(r.Context(), s.o.Provider.CanonicalID(id), r.Vars["name"]); err != nil {
+	return s.o.Provider.CanonicalID(id), nil
+}
+
+func (s *Service) serveAcknowledge(w http.ResponseWriter, r *armhttp.Request) error {
+	id, err := s.queryResource(r, "id")
+	if err != nil {
+		return err
+	}
+	if err := s.Acknowledge(r.Context(), id, r.Vars["name"]); err != nil {
 		return err
 	}
 	w.WriteHeader(http.StatusNoContent)
@@ -124,20 +134,11 @@ func (s *Service) serveAcknowledge(w http.ResponseWriter, r *armhttp.Request) er
 
 // Acknowledge ends the report of one move of a resource. It deletes nothing, and ends no recovery window.
 func (s *Service) Acknowledge(ctx context.Context, id core.ID, name string) error {
-	return store.Retry(ctx, "", id, func() error {
-		stored, live, err := s.o.Store.Get(ctx, id)
-		if err != nil {
-			return err
-		}
-
-		data := abandonment.Of(stored)
+	return s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
 		if !data.Acknowledge(id, name) {
 			return core.Errorf(core.CodeNotFound, "%s has no move named %.40q: see `radial recovery abandoned`", id, name)
 		}
-		if live != nil {
-			return core.Errorf(core.CodeConflict, "an operation on %s is running: try again when it has ended", id)
-		}
-		return s.o.Provider.SaveData(ctx, stored, data)
+		return nil
 	})
 }
 

@@ -35,6 +35,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	add(system+"deletedresources/{name}/undelete", auth.Methods{"POST": auth.AnyRole.To(s.serveUndelete).As(quota.Lists)})
 	add(system+"deletedresources/{name}/expunge", auth.Methods{"POST": auth.AnyRole.To(s.serveExpunge).As(quota.Lists)})
 	add(system+"abandoneddata", auth.Methods{"GET": auth.AnyRole.To(s.serveAbandoned).As(quota.Lists)})
+	add(system+"abandoneddata/copied", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveCopied)})
 	add(system+"abandoneddata/{name}/acknowledge", auth.Methods{"POST": auth.AtQuery("id", auth.Write).To(s.serveAcknowledge)})
 	add(system+"recovery", auth.Methods{"GET": auth.AnyRole.To(s.serveSettings).As(quota.Lists)})
 	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveOutlook).As(quota.Lists)})

@@ -83,7 +83,7 @@ func (w *write) noteOrigin(ctx context.Context, before core.Resource, data *aban
 		}
 		data.Predecessor = before.ID
 		data.Origin = &abandonment.Origin{Resource: before.ID, Environment: before.Environment}
-	case w.p.isExternal(before):
+	case w.p.IsExternal(before):
 		data.Origin = &abandonment.Origin{}
 	}
 	return nil
@@ -115,8 +115,8 @@ func (w *write) noteConnections(ctx context.Context, before core.Resource, data 
 	return nil
 }
 
-// isExternal reports whether a resource represents a server that Radial has not provisioned.
-func (p *Provider) isExternal(r core.Resource) bool {
+// IsExternal reports whether a resource represents a server that Radial has not provisioned.
+func (p *Provider) IsExternal(r core.Resource) bool {
 	props, _ := jsonvalue.Decode(r.Properties) // Unreadable properties name no server.
 	return IsManual(props) && !p.DriverOf(r.ID).Stateless
 }
@@ -130,7 +130,7 @@ func (p *Provider) targetAt(ctx context.Context, id core.ID) (abandonment.Target
 }
 
 func (p *Provider) targetOf(ctx context.Context, r core.Resource) (t abandonment.Target, err error) {
-	t = abandonment.Target{State: abandonment.Of(r), Created: r.SystemData.CreatedAt, External: p.isExternal(r)}
+	t = abandonment.Target{State: abandonment.Of(r), Created: r.SystemData.CreatedAt, External: p.IsExternal(r)}
 	if !t.External {
 		t.HasVolumes, err = p.hasVolumes(ctx, r, 0)
 	}
