@@ -271,6 +271,10 @@ if [ -n "$${BACKUP_BUCKET:-}" ]; then
   export RCLONE_CONFIG=/dev/null RCLONE_S3_PROVIDER=Other RCLONE_S3_NO_CHECK_BUCKET=true RCLONE_S3_ENDPOINT="$${BACKUP_BUCKET%"/$path"}"
   export RCLONE_S3_ACCESS_KEY_ID="$${BUCKET_ACCOUNT:-radial}" RCLONE_S3_SECRET_ACCESS_KEY="$BUCKET_KEY"
   export HOME=/tmp RCLONE_S3_REGION="$${BUCKET_REGION:-us-east-1}" RCLONE_LOW_LEVEL_RETRIES=3 RCLONE_CONTIMEOUT=20s
+  # With KMS, an ETag is no MD5. The bucket still checks the Content-MD5 of each upload, and a restore the manifest's digest.
+  export RCLONE_IGNORE_CHECKSUM=true RCLONE_S3_USE_MULTIPART_ETAG=false
+  # Google Cloud Storage rewrites the header Accept-Encoding before it checks the signature, and refuses the parameter x-id.
+  export RCLONE_S3_SIGN_ACCEPT_ENCODING=false RCLONE_S3_USE_ACCEPT_ENCODING_GZIP=false RCLONE_S3_USE_X_ID=false
 fi
 
 # dump runs the script $2 with the shell $1 in a new, hidden folder, and describes the result.
