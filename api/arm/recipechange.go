@@ -45,6 +45,8 @@ type ResourceForecast struct {
 	Reason string `json:"reason,omitempty"`
 	// Conflict reports that the run fails at a field that another client has changed. Reason names the field.
 	Conflict bool `json:"conflict,omitempty"`
+	// Refused reports that the recipe, or the target of one of its objects, refuses the change for that reason.
+	Refused bool `json:"refused,omitempty"`
 	// Digest identifies the template that was previewed.
 	Digest  string           `json:"digest,omitempty"`
 	Objects []ObjectForecast `json:"objects,omitempty"`

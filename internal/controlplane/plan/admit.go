@@ -30,6 +30,9 @@ type Proposal struct {
 
 	// rotation is the approved rotation whose password a refresh delivers, if any.
 	rotation *record
+	// FailsIfRefused is set for a change that only runs the recipe of an existing resource. If its preview is refused, nobody is
+	// asked to approve it. The dry runs for a new resource prove less, because its objects may need each other.
+	FailsIfRefused bool
 }
 
 // Admission allows a request to be accepted. The zero value is for a request that no plan and no approval concerns.
@@ -212,6 +215,12 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 	if err := r.content.conflict(); err != nil && userWaits {
 		return Admission{}, err
 	}
+	if f := r.content.Forecasts[p.Target.Key()]; f.Refused && p.FailsIfRefused && r.State == arm.PlanWaiting {
+		if p.Kind != arm.PlanOfRefresh { // A refresh has no caller to tell, so its operation starts, and fails in checkRun.
+			err = refusalOf(f)
+		}
+		return Admission{binds: noPlan}, cmp.Or(s.supersede(ctx, open, "its author has sent a request that is refused"), err)
+	}
 
 	a, reason := Admission{binds: noPlan}, "its author has sent a request that needs no approval"
 	// An operation without a plan deletes nothing, and the refreshes of a rollout or a rotation look for its plan.
@@ -225,6 +234,11 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 		reason = "its author has sent another request, with plan " + r.Name
 	}
 	return a, cmp.Or(s.supersede(ctx, open, reason), err)
+}
+
+// refusalOf returns the error for a change whose forecast is refused.
+func refusalOf(f arm.ResourceForecast) error {
+	return core.Errorf(core.CodeBadRequest, "the change would fail, so it gets no plan, and nothing has changed: %s", f.Reason)
 }
 
 // openPlans returns the open plans of an author for a target. Approved ones come first, and then the oldest.

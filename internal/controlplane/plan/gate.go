@@ -95,6 +95,8 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 			return s.PreviewPending(ctx, s.o.WhatIf.Start(), c)
 		},
 	}
+	p.FailsIfRefused = !c.Stored.ID.IsZero() && c.Undeletion.Record.IsZero()
+
 	switch {
 	case c.Forgets:
 		p.Kind, p.Parts["that it is only forgotten"] = arm.PlanOfDeletion, true

@@ -289,6 +289,10 @@ func (s *Service) checkRun(ctx context.Context, r *run, job *worker.Job, concern
 	if err != nil {
 		return err
 	}
+	if now.Refused && r.plan == nil && isRefresh(op.Kind) {
+		return refusalOf(now)
+	}
+
 	destruction := r.row.destructionOf(now) // The row has no earlier state, so only certain deletions count. Each is checked again.
 	err = r.checkApproved(concerned, changesObjects(now) && !resumed, destruction, "changes objects of "+nameOf(r.row.ID))
 	if err != nil || r.plan == nil {

@@ -156,6 +156,7 @@ func (s *Service) previewRefresh(
 // forecastOf converts the outcome of an operation, and redacts it with the secrets of ctx.
 func forecastOf(ctx context.Context, o Outcome) arm.ResourceForecast {
 	f := forecast(ctx, o.RefreshPreview)
+	f.Refused = o.Refused
 	if f.ID = o.Row.Resource.ID.String(); o.Row.Deleted {
 		f.Effect = arm.EffectDelete
 	}

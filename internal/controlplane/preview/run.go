@@ -27,6 +27,8 @@ import (
 type Outcome struct {
 	// Row is the resource as the operation leaves it.
 	Row Row
+	// Refused is as in the forecast.
+	Refused bool
 	RefreshPreview
 }
 
@@ -152,12 +154,19 @@ func (v *draftRun) predict(ctx context.Context, depth int) (err error) {
 			return v.clearResults(ctx)
 		}
 		v.out.Conflict = doubt == "" && core.AsError(err).HasInfo(extension.InfoFieldConflict)
+		v.out.Refused = doubt == "" && isRefusal(*core.AsError(err))
 		return errors.New(cmp.Or(doubt, "its recipe cannot be previewed: "+err.Error()))
 	}
 	if c.Provider().DriverOf(r.ID).ConnectionData {
 		v.qualifyConnectionSecret(ctx, doubt)
 	}
 	return nil
+}
+
+// isRefusal reports whether a preview has failed because of what was requested, so that the run would fail too.
+func isRefusal(e core.Error) bool {
+	refusals := []core.Code{core.CodeInvalidTemplate, core.CodeRecipeInvalid, core.CodeForbidden}
+	return slices.Contains(refusals, e.Code) || slices.ContainsFunc(e.Details, isRefusal)
 }
 
 // qualifyConnectionSecret corrects the changes of a driver that gets connection data. Its objects are known, except for the Secret
