@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/cloudnativepg"
 )
 
 // Consequence is an object that Kubernetes deletes because of an update.
@@ -32,6 +33,8 @@ func Consequences(id core.ID, before, after map[string]any, unknown []string) []
 	switch strings.ToLower(id.Type()) {
 	case "apps/statefulset":
 		return u.claimsScaledAway(id)
+	case "postgresql.cnpg.io/cluster":
+		return u.instancesScaledAway(id)
 	case "core/persistentvolume":
 		const policy = "/spec/persistentVolumeReclaimPolicy"
 		if text(before, "/status/phase") == "Released" && text(before, policy) != "Delete" && u.mayBecome(policy, "Delete") {
@@ -95,12 +98,33 @@ func (u update) claimsScaledAway(set core.ID) (all []Consequence) {
 		}
 		for _, template := range templates {
 			name := fmt.Sprintf("%s-%s-%d", core.StringAt(template, "metadata", "name"), set.Name(), ordinal)
-			claim := core.KubernetesID(set.Plane.Name, "", "", "PersistentVolumeClaim", name)
-			claim.Scopes = set.Scopes
+			claim := claimBeside(set, name)
 			all = append(all, Consequence{claim, "StatefulSet " + set.Name() + " is scaled down with whenScaled: Delete", potential})
 		}
 	}
 	return all
+}
+
+// instancesScaledAway returns the claims of the replicas that a Cluster of CloudNativePG no longer has after the update.
+func (u update) instancesScaledAway(cluster core.ID) (all []Consequence) {
+	const instances = "/spec/instances"
+	kept := number(u.after, instances, 1)
+	if kept >= number(u.before, instances, 1) {
+		return nil
+	}
+
+	potential := u.isUnknown(instances) || text(u.after, instances) == ""
+	for _, name := range cloudnativepg.Cluster(u.before).ClaimsBeyond(int(kept)) {
+		all = append(all, Consequence{claimBeside(cluster, name), "Cluster " + cluster.Name() + " gets fewer instances", potential})
+	}
+	return all
+}
+
+// claimBeside returns the ID of a claim in the namespace of another object.
+func claimBeside(other core.ID, name string) core.ID {
+	claim := core.KubernetesID(other.Plane.Name, "", "", "PersistentVolumeClaim", name)
+	claim.Scopes = other.Scopes
+	return claim
 }
 
 // text returns the scalar at a pointer, or "" if there is none.

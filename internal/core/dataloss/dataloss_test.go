@@ -35,7 +35,7 @@ func TestContentFollowsFromTheKindAndTheState(t *testing.T) {
 		"a Secret with values":          {"Secret", `{"data":{"a":"Yg=="}}`, Declared},
 		"a Secret that others fill":     {"Secret", `{}`, Opaque},
 		"a Secret that keeps values":    {"Secret", `{"metadata":{"annotations":{"radapp.io/keep":"a"}},"data":{"a":"Yg=="}}`, Opaque},
-		"a custom resource":             {"Cluster.postgresql.cnpg.io", condition("Complete", "True"), Opaque},
+		"a custom resource":             {"Cluster.example.com", condition("Complete", "True"), Opaque},
 		"a Job that has succeeded":      {"Job.batch", condition("Complete", "True"), Spent},
 		"a Job that has failed":         {"Job.batch", condition("Failed", "True"), Spent},
 		"a Job that is suspended":       {"Job.batch", condition("Suspended", "True"), Opaque},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/cloudnativepg"
 )
 
 // These are the values of [radapp.AnnotationReadyCondition] that Radial writes or knows. Any other is the type of a condition.
@@ -27,19 +28,34 @@ const (
 const Unanswered = "waiting for its operator to report it as ready (the annotation " + radapp.AnnotationReadyCondition +
 	" names the condition, and " + None + " skips this)"
 
-// Required returns what an object's annotation requires of its status, or "" if it has no annotation.
+// Required returns what an object's annotation requires of its status, or "" if it has no annotation. The Cluster of
+// CloudNativePG needs none, although its definition does not declare its condition.
 func Required(o *unstructured.Unstructured) string {
-	return strings.TrimSpace(core.StringAt(o.Object, "metadata", "annotations", radapp.AnnotationReadyCondition))
+	required := strings.TrimSpace(core.StringAt(o.Object, "metadata", "annotations", radapp.AnnotationReadyCondition))
+	if cluster := cloudnativepg.Of(o); required == "" && cluster != nil && !cluster.Hibernates() {
+		return Ready
+	}
+	return required
+}
+
+// AwaitsOperator reports whether an object is ready only when its operator says so.
+func AwaitsOperator(o *unstructured.Unstructured) bool {
+	required := Required(o)
+	return required != "" && !strings.EqualFold(required, None)
 }
 
 // Of returns the readiness of an object. It is that of kstatus, which takes silence for readiness, unless the object's annotation
 // requires an answer that its operator has not given.
 func Of(o *unstructured.Unstructured) (*status.Result, error) {
 	result, err := computeWithKstatus(o)
-	required := Required(o)
-	if err != nil || result.Status != status.CurrentStatus || required == "" || strings.EqualFold(required, None) {
+	if err != nil || !AwaitsOperator(o) {
 		return result, err
 	}
+	if result.Status != status.CurrentStatus {
+		return withProgress(result, cloudnativepg.Of(o)), nil
+	}
+
+	required := Required(o)
 	reported, _ := o.Object["status"].(map[string]any)
 	if strings.EqualFold(required, AnyStatus) && len(reported) > 0 {
 		return result, nil
@@ -61,6 +77,18 @@ func Of(o *unstructured.Unstructured) (*status.Result, error) {
 		}
 	}
 	return &status.Result{Status: status.InProgressStatus, Message: Unanswered}, nil
+}
+
+// withProgress adds the phase of a Cluster that is not ready, because its condition gives no reason. cluster may be nil.
+func withProgress(result *status.Result, cluster cloudnativepg.Cluster) *status.Result {
+	text, failed := cluster.Progress()
+	switch {
+	case text == "", result.Status != status.InProgressStatus:
+		return result
+	case failed:
+		return &status.Result{Status: status.FailedStatus, Message: text}
+	}
+	return &status.Result{Status: status.InProgressStatus, Message: text}
 }
 
 // computeWithKstatus turns the panic with which kstatus meets a field of an unexpected type into an error.

@@ -56,6 +56,9 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 	if r.NoWait {
 		timeout = 0
 	}
+	if err := t.checkOperatorCanGrow(ctx, a); err != nil {
+		return extension.State{}, err
+	}
 	SetOwner(a.object, r.Owner)
 	w, err := t.put(ctx, a, r)
 	if err != nil {

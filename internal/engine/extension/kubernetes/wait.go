@@ -61,7 +61,7 @@ func (t *Target) waitReady(
 	if ns := o.GetNamespace(); ns != "" {
 		hint = fmt.Sprintf("see: kubectl -n %s describe %s %s", ns, a.gvk.Kind, o.GetName())
 	}
-	err := t.watchUntil(ctx, a, o, func(seen *unstructured.Unstructured) (bool, error) {
+	ends := func(seen *unstructured.Unstructured) (bool, error) {
 		if seen == nil || seen.GetUID() != uid {
 			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q was deleted before it became ready", a.description, t.c.name)
 		}
@@ -74,7 +74,18 @@ func (t *Target) waitReady(
 		}
 		o, message, failed = seen, res.Message, res.Status == status.FailedStatus
 		return failed || res.Status == status.CurrentStatus || t.waitsForConsumer(ctx, a, seen), nil
-	})
+	}
+	err := t.watchUntil(ctx, a, o, ends)
+	for attempt := 0; err == nil && !failed; attempt++ {
+		var unapplied string
+		if unapplied, o, err = t.unapplied(ctx, a, o); unapplied == "" {
+			break
+		}
+		message = unapplied
+		if err = core.Pause(ctx, pollBackoff.Delay(attempt)); err == nil {
+			err = t.watchUntil(ctx, a, o, ends)
+		}
+	}
 	if problem := stopPods(); problem != "" {
 		message += "; " + problem
 	}

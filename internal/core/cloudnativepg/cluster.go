@@ -1,0 +1,96 @@
+// Package cloudnativepg reads the objects of the CloudNativePG operator, as its version 1.30 writes them. It is all that Radial knows
+// about that operator: which instance has the data, and whether a change has been applied.
+package cloudnativepg
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Kind is the kind of a [Cluster].
+var Kind = schema.GroupKind{Group: "postgresql.cnpg.io", Kind: "Cluster"}
+
+// The operator gives these labels to pods and claims. The main claim of an instance has the instance's name.
+const (
+	ClusterLabel  = "cnpg.io/cluster"
+	InstanceLabel = "cnpg.io/instanceName"
+	roleLabel     = "cnpg.io/pvcRole"
+)
+
+// Cluster is a PostgreSQL server with its replicas.
+type Cluster map[string]any
+
+// Of returns an object as a Cluster, or nil if it has another kind.
+func Of(o *unstructured.Unstructured) Cluster {
+	if o.GroupVersionKind().GroupKind() != Kind {
+		return nil
+	}
+	return o.Object
+}
+
+func (c Cluster) text(path ...string) string { return core.StringAt(map[string]any(c), path...) }
+
+// Selector selects the pods and the claims of the cluster.
+func (c Cluster) Selector() string { return ClusterLabel + "=" + c.text("metadata", "name") }
+
+// Hibernates reports whether the cluster is meant to have no pods.
+func (c Cluster) Hibernates() bool {
+	return c.text("metadata", "annotations", "cnpg.io/hibernation") == "on"
+}
+
+// Primary returns the instance that accepts writes, and the time of its promotion, which tells it from an earlier instance of its name.
+// Both are empty during a failover. The labels of claims cannot tell, because they change later.
+func (c Cluster) Primary() (instance, since string) {
+	current := c.text("status", "currentPrimary")
+	if current != c.text("status", "targetPrimary") {
+		return "", ""
+	}
+	return current, c.text("status", "currentPrimaryTimestamp")
+}
+
+// ApplicationSecret names the Secret that dictates the password of the database's owner.
+func (c Cluster) ApplicationSecret() string {
+	for _, method := range []string{"initdb", "recovery", "pg_basebackup"} {
+		if name := c.text("spec", "bootstrap", method, "secret", "name"); name != "" {
+			return name
+		}
+	}
+	return c.text("metadata", "name") + "-app"
+}
+
+// PasswordSecrets names the Secrets that may hold passwords. The operator generates its certificates again if they are missing.
+func (c Cluster) PasswordSecrets() []string {
+	return []string{c.ApplicationSecret(), cmp.Or(c.text("spec", "superuserSecret", "name"), c.text("metadata", "name")+"-superuser")}
+}
+
+// ClaimsBeyond returns the claims that the operator deletes to leave a number of instances: those of the replicas that are not healthy,
+// and then of those with the highest numbers.
+func (c Cluster) ClaimsBeyond(instances int) (claims []string) {
+	names, _, _ := unstructured.NestedStringSlice(c, "status", "instanceNames")
+	healthy, _, _ := unstructured.NestedStringSlice(c, "status", "instancesStatus", "healthy")
+	rank := func(name string) int {
+		switch {
+		case name == c.text("status", "currentPrimary"):
+			return 0
+		case slices.Contains(healthy, name):
+			return 1
+		}
+		return 2
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), len(a)-len(b), strings.Compare(a, b)) })
+
+	_, hasWAL, _ := unstructured.NestedFieldNoCopy(c, "spec", "walStorage")
+	for _, name := range names[min(max(instances, 1), len(names)):] {
+		claims = append(claims, name)
+		if hasWAL {
+			claims = append(claims, name+"-wal")
+		}
+	}
+	return claims
+}
