@@ -15,8 +15,11 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/cloudnativepg"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
+
+const capturesTraffic = "spec.externalIPs can capture the traffic of other namespaces"
 
 func isKind(a extension.Access, group, kind string) bool { return a.Group == group && a.Kind == kind }
 
@@ -34,10 +37,12 @@ func (p *Policy) checkObject(a extension.Access, privileged bool) error {
 		return forbidden("only root may write the operator's objects directly: use the API of projects and services")
 	case a.Group == rbacv1.GroupName && a.Object != nil && !privileged:
 		return needsPrivilege(a, "roles and bindings can give a pod permission to start privileged pods")
+	case isKind(a, cloudnativepg.Kind.Group, cloudnativepg.Kind.Kind) && a.Object != nil:
+		return p.checkDatabaseCluster(a, privileged)
 	case isKind(a, "", "Service") && !privileged:
 		value, _, _ := unstructured.NestedFieldNoCopy(a.Object, "spec", "externalIPs")
 		if addresses, _ := value.([]any); len(addresses) > 0 {
-			return needsPrivilege(a, "spec.externalIPs can capture the traffic of other namespaces")
+			return needsPrivilege(a, capturesTraffic)
 		}
 	}
 	pods, err := podTemplates(a)
