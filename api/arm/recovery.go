@@ -6,6 +6,7 @@ import "time"
 // parameter id limits it to a resource, a stack, a resource group or an environment.
 //
 // POST DeletedPath/NAME/undelete starts the operation that brings an entry back, and responds with 202 and its headers.
+// Its query parameter volume, which may be repeated, chooses among the volumes of an operator.
 // POST DeletedPath/NAME/expunge deletes its volumes for good.
 const DeletedPath = "/planes/radius/local/providers/System.Resources/deletedResources"
 
@@ -58,6 +59,8 @@ type DeletedVolume struct {
 	Bytes     int64  `json:"bytes"`
 	// Retained reports that the volume's own reclaim policy is Retain. It never expires, and a purge only takes it off the list.
 	Retained bool `json:"retained,omitempty"`
+	// Spare reports that the volume is that of a replica. An undeletion leaves it in the list, unless it names it.
+	Spare bool `json:"spare,omitempty"`
 }
 
 // Undo says whether the deletion of an object with data can be undone.

@@ -21,9 +21,12 @@ func (c *Client) Deleted(ctx context.Context, id core.ID) (list arm.DeletedList,
 	return list, err
 }
 
-// Undelete starts the operation that brings an entry of [Client.Deleted] back, and returns its name.
-func (c *Client) Undelete(ctx context.Context, name string) (operation string, _ error) {
-	a, err := c.call(ctx, http.MethodPost, arm.DeletedPath+"/"+name+"/undelete", versionQuery(apiVersionUCP), nil, json.RawMessage("{}"))
+// Undelete starts the operation that brings an entry of [Client.Deleted] back, and returns its name. volumes chooses among
+// those of an operator.
+func (c *Client) Undelete(ctx context.Context, name string, volumes ...string) (operation string, _ error) {
+	query := versionQuery(apiVersionUCP)
+	query["volume"] = volumes
+	a, err := c.call(ctx, http.MethodPost, arm.DeletedPath+"/"+name+"/undelete", query, nil, json.RawMessage("{}"))
 	if err != nil {
 		return "", err
 	}

@@ -54,18 +54,27 @@ type Pending struct {
 type Undeletion struct {
 	// Record is that of package recovery.
 	Record core.ID
+	// Volumes are those that the request has named.
+	Volumes []core.ID
 	// Changes says what happens to claims. A plan lists them beside the changes of the run.
 	Changes []change.Change
 	// Awaited reports that a restored claim names one of the volumes, so a run in progress would wait for it in vain.
 	Awaited bool
 }
 
+// Causes returns the causes of the undeletion's operation, from which a worker learns what to bring back.
+func (u Undeletion) Causes() []core.ID { return append([]core.ID{u.Record}, u.Volumes...) }
+
 // Parts returns what the undeletion adds to the identity of a request in its plan.
 func (u Undeletion) Parts() map[string]any {
 	if u.Record.IsZero() {
 		return nil
 	}
-	return map[string]any{"the data that is undeleted": u.Record}
+	parts := map[string]any{"the data that is undeleted": u.Record}
+	if len(u.Volumes) > 0 {
+		parts["the volumes that are undeleted"] = u.Volumes
+	}
+	return parts
 }
 
 // Operation returns the operation that the change starts, or nil.
