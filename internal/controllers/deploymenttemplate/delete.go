@@ -135,18 +135,20 @@ func (p *pass) deleteStack(ctx context.Context) (err error) {
 	case core.IsCode(err, core.CodeNameConflict), core.IsCode(err, core.CodeNotFound), err == nil && written.Missing:
 		return nil
 	case err != nil:
-		return p.refusedDeletion(err)
+		return p.refusedDeletion(ctx, err)
 	}
 	p.log.Info("deleting the stack because its owner was deleted", "stack", p.id.String(), "resources", p.action())
 	return p.started(pairing.DELETE, written)
 }
 
 // refusedDeletion is [pass.refused], and adds to the message about a plan how the resources can be kept.
-func (p *pass) refusedDeletion(refusal error) error {
+func (p *pass) refusedDeletion(ctx context.Context, refusal error) error {
 	err := p.refused(refusal)
 	s, ok := errors.AsType[*stop](err)
-	switch {
+	switch lost := pairing.DescribeLostNamespace(ctx, p.r.live, p.template.Namespace, refusal); {
 	case !ok || s.reason != radapp.ReasonWaitingForApproval && s.reason != radapp.ReasonPlanRejected:
+	case lost != "":
+		s.message = lost
 	case p.unlisted:
 		s.message += ". To keep the resources, restore the entry in " + configName
 	case p.action() != detach:

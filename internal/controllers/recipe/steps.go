@@ -371,7 +371,9 @@ func (p *pass) removeResource(ctx context.Context) error {
 		return &waitingError{reason: radapp.ReasonDeleting, message: "the control plane is deleting " + id.String(), after: out.RetryAfter}
 	}
 	if wait := waitForPlan(out); wait != nil {
-		if !p.remover().Retain {
+		if lost := pairing.DescribeLostNamespace(ctx, p.r.live, p.recipe.Namespace, out.Err); lost != "" {
+			wait.message = lost
+		} else if !p.remover().Retain {
 			wait.message += ". To keep the data, set spec.deletionPolicy to Retain; a new Recipe of this name then takes it over"
 		}
 		return wait
