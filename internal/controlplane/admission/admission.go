@@ -214,8 +214,8 @@ func (m *Admitter) addOperation(ctx context.Context, a *Attempt) error {
 		return err
 	}
 	op.Parent = a.Parent
-	if record := a.Undeletion.Record; !record.IsZero() {
-		op.Causes = []core.ID{record}
+	if !a.Undeletion.Record.IsZero() {
+		op.Causes = a.Undeletion.Causes()
 	}
 
 	if a.Delete != nil {

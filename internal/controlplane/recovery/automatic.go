@@ -31,7 +31,14 @@ func (r *run) undeleteAutomatically(ctx context.Context) (*record, error) {
 		return nil, err
 	}
 
-	err = r.bringBack(ctx, from, volumes)
+	chosen, err := r.clusters.selectVolumes(ctx, from, volumes, nil, r.job.Operation.ID)
+	if err != nil {
+		return nil, err
+	} else if chosen.obstacle != "" {
+		return nil, r.stall(from.name, chosen.obstacle)
+	}
+
+	err = r.bringBack(ctx, from, chosen.returning)
 	if core.IsCode(err, core.CodeConflict) {
 		err = r.stall(from.name, err.Error())
 	}
@@ -160,7 +167,15 @@ func (r *run) unusedVolumes(ctx context.Context, from *record) (unused []placedV
 		}
 	}
 
-	for _, v := range choose(volumes, r.job.Operation.ID) {
+	candidates := choose(from.volumesOfOperand("", volumes), r.job.Operation.ID)
+	for _, o := range from.Operands {
+		own := from.volumesOfOperand(o.UID, volumes)
+		inUse := slices.ContainsFunc(own, func(v placedVolume) bool { return v.Bound && !v.isHeldBy(r.job.Operation.ID) })
+		if o.hasPrimary() && !inUse {
+			candidates = append(candidates, own...)
+		}
+	}
+	for _, v := range candidates {
 		replaced, err := r.isReplaced(ctx, from, v)
 		if err != nil {
 			return nil, err

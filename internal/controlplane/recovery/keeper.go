@@ -56,6 +56,9 @@ type keeper struct {
 	named map[string]core.ID
 	// observed says of the bound claims that no record listed, by their UIDs, whether their resource has been looked at.
 	observed map[string]bool
+	// offered holds the unrecorded volumes for which each operand was last examined, and primaries the functions that end their watches.
+	offered   map[string]map[string]string
+	primaries map[string]context.CancelFunc
 }
 
 // watch holds the volumes of one cluster.
@@ -73,6 +76,7 @@ func (s *Service) Run(ctx context.Context) {
 		return
 	}
 	k := &keeper{Service: s, wake: make(chan struct{}, 1), watches: map[string]*watch{}, settings: map[string]recoverywindow.Settings{}}
+	k.primaries = map[string]context.CancelFunc{}
 	defer k.running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -280,6 +284,7 @@ func (k *keeper) pass(ctx context.Context) (next time.Time, failure error) {
 		}
 	}
 
+	failure = cmp.Or(failure, k.followOperands(ctx, records, volumes, connected))
 	again, err := k.observeClaims(ctx, records, volumes)
 	return earliest(d.next, again), cmp.Or(failure, d.failure, err, k.collectUnnamed(ctx, records, volumes))
 }

@@ -227,7 +227,8 @@ func (r *run) restoreSecret(ctx context.Context, from *record, m manifest, overw
 
 	createdFromRecord := o.GetAnnotations()[radapp.AnnotationRecovered] == from.name
 	runFollows := r.job.Operation.Kind != core.KindUndelete
-	if createdFromRecord && runFollows && !isOwnedBy(o.Unstructured, r.resource.ID) {
+	ofOperand := slices.ContainsFunc(from.Operands, func(o operand) bool { return o.place == m.place && slices.Contains(o.Secrets, m.Name) })
+	if createdFromRecord && runFollows && !ofOperand && !isOwnedBy(o.Unstructured, r.resource.ID) {
 		r.lent = append(r.lent, o)
 	}
 	return nil
@@ -277,7 +278,7 @@ func (c *cluster) claimFor(ctx context.Context, from *record, saved content, v p
 	if err != nil {
 		return nil, c.failed(err, "read volume %s", v.Name)
 	}
-	u := &unstructured.Unstructured{Object: jsonvalue.Clone(manifestOf(saved.Claims, v.claimRef()))}
+	u := &unstructured.Unstructured{Object: jsonvalue.Clone(saved.manifestOf(from.claimOf(v)))}
 	if u.Object == nil { // Its StatefulSet created it after the last run.
 		u.Object = map[string]any{"apiVersion": "v1", "kind": claimKind}
 		u.SetName(v.Claim.Name)

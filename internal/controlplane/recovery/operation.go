@@ -52,15 +52,15 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 	}
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
 		hasInputs := job.Resource.Secrets[store.InputsSecret] != nil // Only the runs of recipes and stacks have inputs.
-		if job.Operation.Kind == core.KindDelete {
-			warnOfOperators(job)
-		}
 		if !hasInputs && undeleted(job) == "" && !slices.ContainsFunc(job.Outputs, hasVolumes) {
 			return next.Run(ctx, job)
 		}
 		r := s.newRun(job)
 		if err := r.before(ctx); err != nil {
 			return worker.Outcome{}, err
+		}
+		if job.Operation.Kind == core.KindDelete {
+			r.warnOfOperators()
 		}
 		known := slices.Clone(r.known)
 		out, err := next.Run(ctx, job)
@@ -80,10 +80,13 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 }
 
 // warnOfOperators logs the objects of a deleted resource whose data the window does not cover.
-func warnOfOperators(job *worker.Job) {
-	for _, o := range job.Outputs {
-		if o.Managed && mayHaveOperator(o.ID) {
-			job.Log(fmt.Sprintf("the deletion of %s %s cannot be undone: %s", o.ID.Type(), o.ID.Name(), byOperator))
+func (r *run) warnOfOperators() {
+	for _, o := range r.outputs {
+		if !o.Managed || !mayHaveOperator(o.ID) {
+			continue
+		}
+		if undo := r.undoOfOperand(o.ID); undo.Seconds == 0 {
+			r.job.Log(fmt.Sprintf("the deletion of %s %s cannot be undone: %s", o.ID.Type(), o.ID.Name(), undo.Reason))
 		}
 	}
 }
@@ -187,6 +190,10 @@ func (r *run) lendPasswords(ctx context.Context) error {
 // hasLeftClaims reports whether a claim of a record exists although the inventory no longer has it or its StatefulSet.
 func (r *run) hasLeftClaims(ctx context.Context, earlier *record) (bool, error) {
 	for _, c := range earlier.Claims {
+		o := earlier.operandWith(c.Operand)
+		if o != nil && slices.ContainsFunc(r.outputs, func(output core.Output) bool { return output.ID.Equal(o.id()) }) {
+			continue
+		}
 		if s := earlier.setOf(c.ref); r.outputOf(claimResource, c.ref) != nil || s != nil && r.outputOf(setResource, s.ref) != nil {
 			continue
 		}
@@ -266,6 +273,7 @@ func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ w
 		r.job.Log("a deletion cannot be undone, because " + notPermitted(slices.Sorted(maps.Keys(r.survey.unpermitted))...))
 	}
 	r.settleReturned(ctx)
+	r.warn("hand the undeleted Secrets over to their operator", r.adoptSecrets(ctx))
 	r.warnOfOtherVersions()
 	r.warn("hand over the ConfigMaps that name versions", r.settleVersions(ctx))
 	if len(before) > 0 && (current == nil || current.name != before[0].name || r.automatic != nil) {
@@ -314,6 +322,7 @@ func (r *run) reportLosses(ctx context.Context, current *record) (replaced []lif
 			continue
 		}
 		lost := recoverable(r.awaitRelease(ctx, volumes, settings, releaseWait))
+		lost = slices.DeleteFunc(lost, func(v placedVolume) bool { return earlier.isSpare(v) || earlier.isUntried(v) }) // No promise holds.
 		if len(lost) == 0 {
 			continue
 		}
@@ -331,6 +340,9 @@ func (r *run) reportLosses(ctx context.Context, current *record) (replaced []lif
 // replaces reports whether the record has new claims in the place of those that an earlier one has lost.
 func (r *record) replaces(earlier *record, lost []placedVolume) bool {
 	return slices.ContainsFunc(lost, func(v placedVolume) bool {
+		if was := earlier.operandOf(v); was.UID != "" {
+			return slices.ContainsFunc(r.Operands, func(o operand) bool { return o.UID != was.UID && o.id().Equal(was.id()) })
+		}
 		s := r.setOf(v.claimRef()) // Its claims may not exist yet.
 		return s != nil && !earlier.covers(claim{Set: s.UID}) ||
 			slices.ContainsFunc(r.Claims, func(c claim) bool { return c.ref == v.claimRef() })

@@ -32,7 +32,9 @@ const (
 	outsideKubernetes = "it is outside Kubernetes"
 	notCovered        = "only dynamically provisioned volumes are kept"
 	otherCluster      = "it is in a cluster that Radial reaches only during a run"
-	byOperator        = "Radial keeps no volume or other data that an operator may hold for it"
+	notInspected      = "Radial cannot tell whether its volumes are protected"
+	byOperator        = "Radial finds no volume of it, and keeps no other data that an operator may hold for it"
+	untriedOperator   = "Radial keeps the volumes for the recovery window, but does not know whether their operator takes them back"
 )
 
 // mayHaveOperator reports whether an object is a custom resource that may stand for data. Owner references cannot tell, because
@@ -82,11 +84,38 @@ func (p *protection) undoOf(claims []liveClaim) *arm.Undo {
 			return &arm.Undo{Reason: "volume " + c.Volume + " is not protected at present"}
 		}
 	}
+	for _, o := range p.survey.operands {
+		if !o.hasPrimary() && slices.ContainsFunc(claims, func(c liveClaim) bool { return c.Operand == o.UID }) {
+			return &arm.Undo{Reason: untriedOperator}
+		}
+	}
 	return &arm.Undo{Seconds: int64(p.settings.Window / time.Second)}
+}
+
+// undoOfOperand says whether the deletion of a custom resource can be undone.
+func (p *protection) undoOfOperand(id core.ID) *arm.Undo {
+	if p.survey == nil {
+		return &arm.Undo{Reason: notInspected}
+	}
+	return cmp.Or(p.undoOf(p.survey.goingWith(id)), &arm.Undo{Reason: byOperator})
+}
+
+// describeVolumes adds the claims that go with an operand to the detail of its deletion.
+func describeVolumes(c *change.Change, claims []liveClaim) {
+	var names []string
+	for _, claim := range claims {
+		names = append(names, claim.Name+" (volume "+cmp.Or(claim.volumeName(), "pending")+")")
+	}
+	if len(names) > 0 {
+		c.Detail = strings.TrimPrefix(c.Detail+"; its data is in the claims "+core.Truncate(strings.Join(names, ", "), 1000), "; ")
+	}
 }
 
 // goingWith returns the claims that are deleted with an object.
 func (v *survey) goingWith(id core.ID) (all []liveClaim) {
+	if i := slices.IndexFunc(v.operands, func(o liveOperand) bool { return o.id().Equal(id) }); i >= 0 {
+		return slices.DeleteFunc(slices.Clone(v.claims), func(c liveClaim) bool { return c.Operand != v.operands[i].UID })
+	}
 	at, kind := refOf(id), kinds[strings.ToLower(id.Type())]
 	for _, c := range v.claims {
 		inSet := slices.ContainsFunc(v.sets, func(s set) bool { return s.ref == at && s.UID == c.Set })
@@ -128,7 +157,10 @@ func (s *Service) Explain(ctx context.Context, owner core.ID, changes []change.C
 	for _, c := range ofClaims {
 		switch {
 		case err != nil:
-			c.Undo = &arm.Undo{Reason: "Radial cannot tell whether its volumes are protected"}
+			c.Undo = &arm.Undo{Reason: notInspected}
+		case p != nil && isOperand(c.ID):
+			c.Undo = p.undoOfOperand(c.ID)
+			describeVolumes(c, p.survey.goingWith(c.ID))
 		case p != nil && len(p.survey.goingWith(c.ID)) > 0:
 			c.Undo = p.undoOf(p.survey.goingWith(c.ID))
 		case p != nil && slices.ContainsFunc(p.outputs, func(o core.Output) bool { return o.ID.Equal(c.ID) && !isReachable(o) }):
@@ -229,6 +261,17 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 	if err != nil {
 		return err
 	}
+	o.addClaims(p)
+	return nil
+}
+
+// addClaims adds the claims of an inspected resource. Those of an operand take its place.
+func (o *outlook) addClaims(p *protection) {
+	for _, operand := range p.survey.operands {
+		if p.undoOf(operand.claims) != nil {
+			o.Objects = slices.DeleteFunc(o.Objects, func(x arm.ObjectOutlook) bool { return strings.EqualFold(x.ID, operand.id().String()) })
+		}
+	}
 	for _, c := range p.survey.claims {
 		object := arm.ObjectOutlook{ID: claimID(c.ref).String()}
 		if c.volume.Protected() && !c.volume.Expires() {
@@ -243,7 +286,6 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 			o.Entries = append(o.Entries, c.volume.Marks.Record)
 		}
 	}
-	return nil
 }
 
 // serveSettings serves [arm.RecoveryPath].

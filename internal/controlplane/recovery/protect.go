@@ -71,7 +71,7 @@ func (p *protection) inspect(ctx context.Context) (err error) {
 // renew records the state after a successful run, and makes its volumes name that record. It returns nil if there are no claims.
 func (p *protection) renew(ctx context.Context) (r *record, err error) {
 	err = store.Retry(ctx, "recovery record of", p.resource.ID, func() (err error) {
-		if err := p.inspect(ctx); err != nil || len(p.survey.claims)+len(p.survey.sets) == 0 {
+		if err := p.inspect(ctx); err != nil || p.survey.isEmpty() {
 			return err
 		}
 		r, err = p.write(ctx)
@@ -88,7 +88,7 @@ func (p *protection) renew(ctx context.Context) (r *record, err error) {
 	return r, err
 }
 
-// ensure protects the volumes that are not protected yet. It changes the content of no record, because outside a successful run the
+// ensure protects the volumes that are not protected yet. It removes nothing from a record, because outside a successful run the
 // objects may lack a password that their data still needs.
 func (p *protection) ensure(ctx context.Context) error {
 	return store.Retry(ctx, "recovery record of", p.resource.ID, func() error {
@@ -99,6 +99,9 @@ func (p *protection) ensure(ctx context.Context) error {
 			if _, err := p.write(ctx); err != nil {
 				return err
 			}
+		}
+		if err := p.ensureOperands(ctx); err != nil {
+			return err
 		}
 		for i := range p.survey.claims {
 			if err := p.ensureClaim(ctx, &p.survey.claims[i]); err != nil {
@@ -166,6 +169,9 @@ func (p *protection) write(ctx context.Context) (*record, error) {
 		return nil, err
 	}
 	c, err := p.collectContent(ctx)
+	if err == nil {
+		err = p.carryOperands(ctx, r, &c)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -204,6 +210,9 @@ func (p *protection) summarize(ctx context.Context) (*record, error) {
 	}
 	for _, s := range r.Sets {
 		places = append(places, s.place)
+	}
+	for _, o := range p.survey.operands {
+		r.Operands, places = append(r.Operands, o.operand), append(places, o.place)
 	}
 	for _, at := range places {
 		if slices.ContainsFunc(r.Sites, func(s site) bool { return s.place == at }) {
@@ -290,14 +299,13 @@ func (p *protection) collectContent(ctx context.Context) (c content, _ error) {
 	}
 
 	for _, claim := range p.survey.current() {
-		c.Claims = append(c.Claims, manifestFrom(claim.ref, claim.live))
+		c.Claims = append(c.Claims, claim.manifest())
 	}
 	c.Secrets = p.collectSecrets()
 	return c, nil
 }
 
-// collectSecrets returns the Secrets of the inventory. If they do not all fit, the smallest do, as passwords are. One that is missing
-// is taken from the last record of the same data.
+// collectSecrets returns the Secrets of the inventory. One that is missing is taken from the last record of the same data.
 func (p *protection) collectSecrets() (all []manifest) {
 	for _, secret := range p.survey.secrets {
 		all = append(all, manifestFrom(secret.ref, secret.Unstructured))
@@ -309,6 +317,11 @@ func (p *protection) collectSecrets() (all []manifest) {
 			break
 		}
 	}
+	return limitSecrets(all)
+}
+
+// limitSecrets sorts Secrets by size. If they do not all fit into a record, the smallest do, as passwords are.
+func limitSecrets(all []manifest) []manifest {
 	size := func(m manifest) (n int) {
 		data, _ := m.Object["data"].(map[string]any)
 		for _, value := range data {
@@ -329,6 +342,10 @@ type placedVolume struct {
 }
 
 func (v placedVolume) claimRef() ref { return ref{place{v.cluster, v.Claim.Namespace}, v.Claim.Name} }
+
+func (v placedVolume) isHeldBy(operation string) bool {
+	return operation != "" && v.Marks.Hold == operation
+}
 
 // volumesOf returns the protected volumes that name a record.
 func (cs *clusters) volumesOf(ctx context.Context, name string, in []string) (all []placedVolume, _ error) {
@@ -361,11 +378,10 @@ func (cs *clusters) survives(ctx context.Context, c claim) (bool, error) {
 		return false, err
 	}
 	owners := u.GetOwnerReferences()
-	if len(owners) != 1 || owners[0].Kind != "StatefulSet" {
+	if len(owners) != 1 || owners[0].APIVersion == "v1" {
 		return true, nil
 	}
-	set, err := in.find(ctx, setResource, ref{c.place, owners[0].Name}) // Without it, the garbage collector is about to delete the claim.
-	return set != nil && set.GetUID() == owners[0].UID, err
+	return in.isAlive(ctx, operandNamed(c.place, owners[0])) // Without it, the garbage collector is about to delete the claim.
 }
 
 // collect deletes the records of an id that no data needs any more. current is the one that its resource uses, or nil.

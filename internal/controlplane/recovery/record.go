@@ -75,6 +75,10 @@ type claim struct {
 	Set    string `json:"set,omitempty"`
 	// Secrets names those that the workloads which mount the claim refer to.
 	Secrets []string `json:"secrets,omitempty"`
+	// Operand is the UID of its [operand], if it has one. Instance is the UID of the main claim among those of one server, because a
+	// replacement may get the same names.
+	Operand  string `json:"operand,omitempty"`
+	Instance string `json:"instance,omitempty"`
 }
 
 // set is a StatefulSet with claim templates.
@@ -115,10 +119,11 @@ type summary struct {
 	Location string `json:"location,omitempty"`
 	Recipe   string `json:"recipe,omitempty"`
 	// Window applies if the environment is deleted.
-	Window time.Duration `json:"window,omitempty"`
-	Sites  []site        `json:"sites"`
-	Sets   []set         `json:"sets,omitempty"`
-	Claims []claim       `json:"claims,omitempty"`
+	Window   time.Duration `json:"window,omitempty"`
+	Sites    []site        `json:"sites"`
+	Sets     []set         `json:"sets,omitempty"`
+	Claims   []claim       `json:"claims,omitempty"`
+	Operands []operand     `json:"operands,omitempty"`
 	// Written orders the records of a resource.
 	Written time.Time `json:"written"`
 	// OwnerSite is the namespace of the owner, if that is not among Sites.
@@ -151,12 +156,14 @@ type request struct {
 
 type manifest struct {
 	ref
+	// UID is set for the claim of an operand.
+	UID    string         `json:"uid,omitempty"`
 	Object map[string]any `json:"object"`
 }
 
-func manifestOf(all []manifest, r ref) map[string]any {
-	if i := slices.IndexFunc(all, func(m manifest) bool { return m.ref == r }); i >= 0 {
-		return all[i].Object
+func (saved content) manifestOf(c claim) map[string]any {
+	if i := slices.IndexFunc(saved.Claims, func(m manifest) bool { return m.ref == c.ref && (m.UID == "" || m.UID == c.UID) }); i >= 0 {
+		return saved.Claims[i].Object
 	}
 	return nil
 }
@@ -172,6 +179,24 @@ type record struct {
 func (r *record) claimWith(uid string) *claim {
 	if i := slices.IndexFunc(r.Claims, func(c claim) bool { return c.UID == uid }); i >= 0 {
 		return &r.Claims[i]
+	}
+	return nil
+}
+
+// claimOf returns the recorded claim of a volume, or one with only its name.
+func (r *record) claimOf(v placedVolume) claim {
+	for _, c := range r.Claims {
+		if c.ref == v.claimRef() && (c.UID == v.ClaimUID || c.Volume == v.Name) {
+			return c
+		}
+	}
+	return claim{ref: v.claimRef()}
+}
+
+// operandWith returns the recorded operand that has a UID, or nil.
+func (r *record) operandWith(uid string) *operand {
+	if i := slices.IndexFunc(r.Operands, func(o operand) bool { return o.UID == uid }); i >= 0 {
+		return &r.Operands[i]
 	}
 	return nil
 }
@@ -204,7 +229,7 @@ func (r *record) awaitsClaims() bool {
 // covers reports whether a live claim holds data for which the record has the passwords.
 func (r *record) covers(c claim) bool {
 	return slices.ContainsFunc(r.Claims, func(own claim) bool { return own.UID == c.UID || c.Volume != "" && own.Volume == c.Volume }) ||
-		slices.ContainsFunc(r.Sets, func(s set) bool { return s.UID == c.Set })
+		slices.ContainsFunc(r.Sets, func(s set) bool { return s.UID == c.Set }) || r.operandWith(c.Operand) != nil
 }
 
 // secretsOf returns the Secrets that go with a claim of the record.

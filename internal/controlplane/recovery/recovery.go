@@ -8,11 +8,13 @@
 //
 //   - A record is stored before a volume names it, and deleted after the last one has stopped doing so.
 //   - A run that has lost or replaced a claim gets another record, so it never overwrites the passwords of the lost data.
+//     The claims of an operator stay in the record of their [operand], which follows them between runs.
 //   - Only a released volume that still refers to the recorded claim is purged, and none whose own policy is Retain.
 //   - No volume is purged while another volume of its cluster needs the same storage.
 //   - A volume never loses the UID in its claimRef, so no claim can take it unless an undeletion has created that claim.
 //   - An undeletion is an operation of its resource. It deletes a claim only if that has no volume, or a protected one.
 //   - Without a request, data returns only to the namespace that it was in, by its UID, and displaces no other data.
+//   - Of a CloudNativePG cluster only one instance returns: the primary at its deletion, or the one that a user names.
 //   - Every step can be repeated, and every replica may take it. Writes to volumes and records have preconditions.
 package recovery
 

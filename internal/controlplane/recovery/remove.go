@@ -1,9 +1,12 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -17,10 +20,11 @@ import (
 	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
-// removal is a claim or a Secret that an undeletion deletes.
+// removal is a claim, a Secret or an operand that an undeletion deletes.
 type removal struct {
 	ref
-	kind, uid string
+	// apiVersion is empty for the core group.
+	apiVersion, kind, uid string
 	// version, if set, is the only one in which the object may be deleted.
 	version string
 }
@@ -32,10 +36,11 @@ func (m removal) output() (core.Output, error) {
 		return core.Output{}, err
 	}
 
-	id := core.KubernetesID(m.Cluster, m.Namespace, "", m.kind, m.Name)
+	gvk := schema.FromAPIVersionAndKind(cmp.Or(m.apiVersion, "v1"), m.kind)
+	id := core.KubernetesID(m.Cluster, m.Namespace, gvk.Group, m.kind, m.Name)
 	handle, err := json.Marshal(applier.Handle{
 		Scope: extension.Scope{Extension: scope.Kubernetes, Cluster: m.Cluster},
-		Ref:   extension.Ref{ID: id, Type: "core/" + m.kind, APIVersion: "v1", Identifiers: identifiers, UID: m.uid},
+		Ref:   extension.Ref{ID: id, Type: id.Type(), APIVersion: gvk.Version, Identifiers: identifiers, UID: m.uid},
 	})
 	return core.Output{ID: id, State: core.OutputCreated, Managed: true, Handle: handle}, err
 }

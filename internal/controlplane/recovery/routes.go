@@ -169,6 +169,7 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		e.Bytes += v.Bytes
 		e.Volumes = append(e.Volumes, arm.DeletedVolume{
 			Name: v.Name, Cluster: v.cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes, Retained: !v.Expires(),
+			Spare: r != nil && r.isSpare(v),
 		})
 	}
 	if r == nil {
@@ -182,6 +183,8 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		if !r.Owner.IsZero() {
 			e.Owner = (*arm.Owner)(&r.Owner)
 		}
+		chosen, _ := cs.selectVolumes(ctx, r, volumes, nil, "") // An undeletion reports a cluster that does not answer.
+		e.CannotUndelete = chosen.obstacle
 		if !may(ctx, auth.Write, r.Resource.ID) {
 			e.CannotUndelete = "it needs the role Contributor in resource group " + r.Group.ID.Name()
 		}
@@ -292,7 +295,7 @@ func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error
 	if err != nil {
 		return err
 	}
-	stored, u, err := s.previewUndeletion(ctx, from)
+	stored, u, err := s.previewUndeletion(ctx, from, r.URL.Query()["volume"])
 	if err != nil {
 		return err
 	}
@@ -317,7 +320,9 @@ func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error
 }
 
 // previewUndeletion makes the checks of the operation beforehand. It returns the resource that has the record's id now, or zero.
-func (s *Service) previewUndeletion(ctx context.Context, from *record) (stored core.Resource, u admission.Undeletion, err error) {
+func (s *Service) previewUndeletion(
+	ctx context.Context, from *record, named []string,
+) (stored core.Resource, u admission.Undeletion, err error) {
 	id := from.Resource.ID
 	if stored, err = s.get(ctx, id); err != nil {
 		return stored, u, err
@@ -333,7 +338,7 @@ func (s *Service) previewUndeletion(ctx context.Context, from *record) (stored c
 	if err := p.inspect(ctx); err != nil {
 		return stored, u, err
 	}
-	returning, err := p.clusters.chooseVolumes(ctx, from, "")
+	returning, err := p.clusters.chooseVolumes(ctx, from, named, "")
 	if err != nil {
 		return stored, u, err
 	}
@@ -342,7 +347,13 @@ func (s *Service) previewUndeletion(ctx context.Context, from *record) (stored c
 		return stored, u, err
 	}
 	awaited, err := p.clusters.awaitedVolumes(ctx, from)
-	return stored, admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes(), Awaited: len(awaited) > 0}, err
+	u = admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes(), Awaited: len(awaited) > 0}
+	for _, v := range returning {
+		if slices.Contains(named, v.Name) {
+			u.Volumes = append(u.Volumes, core.KubernetesID(v.cluster, "", "", "PersistentVolume", v.Name))
+		}
+	}
+	return stored, u, err
 }
 
 // allow returns nil if the caller may write a resource with these properties.
@@ -422,7 +433,8 @@ func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.
 	if err := admitter.NameAfterRequest(ctx, op, r.SystemData()); err != nil {
 		return "", err
 	}
-	op.Causes, write.Operation, write.Resource.State = []core.ID{u.Record}, op, core.StateAccepted
+	op.Causes = u.Causes()
+	write.Operation, write.Resource.State = op, core.StateAccepted
 	admitted.Bind(op)
 	_, err = admitter.Commit(ctx, admission.Pending{Kind: op.Kind, Stored: stored, Write: &write}, admitted)
 	if core.IsCode(err, store.CodeChanged) {

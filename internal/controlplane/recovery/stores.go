@@ -44,7 +44,7 @@ func storesOf(sets []set, claims []claim, stale resource.Stale) (stores []abando
 	}
 
 	for _, c := range claims {
-		if c.Set == "" && !isStale(stale, c.ref) {
+		if c.Set == "" && c.Operand == "" && !isStale(stale, c.ref) {
 			stores = append(stores, abandonment.Store{Name: c.String(), Members: c.members()})
 		}
 	}
@@ -106,7 +106,7 @@ func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*re
 
 	before, status := statusOf(r.job.Resource), statusOf(*out.Resource)
 	var current []abandonment.Store
-	switch mayHaveVolumes := slices.ContainsFunc(r.outputs, hasVolumes); {
+	switch mayHaveVolumes := slices.ContainsFunc(r.outputs, declaresVolumes); {
 	case status.Existing, mayHaveVolumes && r.survey == nil:
 		return out, nil
 	case mayHaveVolumes:

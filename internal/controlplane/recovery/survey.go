@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/core"
@@ -34,8 +35,11 @@ var kinds = map[string]schema.GroupVersionResource{
 // maxOrdinals limits the claims that are looked up by name for one StatefulSet, whose replicas may be any number.
 const maxOrdinals = 200
 
-// hasVolumes reports whether an output is a claim or a StatefulSet of its resource.
-func hasVolumes(o core.Output) bool { return o.Managed && abandonment.MayHaveVolumes(o.ID) }
+// declaresVolumes reports whether an output is a claim or a StatefulSet of its resource.
+func declaresVolumes(o core.Output) bool { return o.Managed && abandonment.MayHaveVolumes(o.ID) }
+
+// hasVolumes also counts an operand.
+func hasVolumes(o core.Output) bool { return declaresVolumes(o) || (o.Managed && isOperand(o.ID)) }
 
 // refOf returns the name of the object that a [core.KubernetesID] stands for.
 func refOf(id core.ID) (r ref) {
@@ -74,7 +78,7 @@ type liveClaim struct {
 	live *unstructured.Unstructured
 	// volume is zero if the claim is not bound, or its volume may not be read.
 	volume reclaim.Volume
-	// leaving marks a claim that its StatefulSet is scaling away. left marks one that outlives the deletion of its resource.
+	// leaving marks a claim that its StatefulSet or its operator is removing. left marks one that outlives its resource.
 	leaving, left bool
 }
 
@@ -84,6 +88,7 @@ type survey struct {
 	clusters  *clusters
 	claims    []liveClaim
 	sets      []set
+	operands  []liveOperand
 	workloads []object
 	secrets   []object
 	// versions holds the ConfigMaps that name the images of StatefulSets, by their StatefulSet.
@@ -92,12 +97,24 @@ type survey struct {
 	missing []ref
 	// unpermitted holds the clusters whose volumes the server may not read.
 	unpermitted map[string]bool
+	// lists and owners hold what was read to find the objects of operands.
+	lists  map[listing][]unstructured.Unstructured
+	owners map[types.UID][]metav1.OwnerReference
 }
 
-// survey reads the objects of an inventory. It reads nothing for one without claims and StatefulSets, and leaves out the clusters
+func (cs *clusters) newSurvey(owner core.ID) *survey {
+	return &survey{
+		owner: owner, clusters: cs, unpermitted: map[string]bool{},
+		lists: map[listing][]unstructured.Unstructured{}, owners: map[types.UID][]metav1.OwnerReference{},
+	}
+}
+
+func (v *survey) isEmpty() bool { return len(v.claims)+len(v.sets)+len(v.operands) == 0 }
+
+// survey reads the objects of an inventory. It reads nothing for one that cannot have volumes, and leaves out the clusters
 // that only the credentials of a run reach.
 func (cs *clusters) survey(ctx context.Context, owner core.ID, outputs []core.Output) (*survey, error) {
-	v := &survey{owner: owner, clusters: cs, unpermitted: map[string]bool{}}
+	v := cs.newSurvey(owner)
 	outputs = slices.DeleteFunc(slices.Clone(outputs), func(o core.Output) bool { return !o.Managed || !isReachable(o) })
 	for _, withVolumes := range []bool{true, false} {
 		for _, o := range outputs {
@@ -108,13 +125,16 @@ func (cs *clusters) survey(ctx context.Context, owner core.ID, outputs []core.Ou
 				return nil, err
 			}
 		}
-		if len(v.claims)+len(v.sets) == 0 {
+		if v.isEmpty() {
 			return v, nil
 		}
 	}
 	slices.SortFunc(v.claims, func(a, b liveClaim) int { return strings.Compare(a.UID, b.UID) })
 	for i := range v.claims {
 		c := &v.claims[i]
+		if c.Operand != "" {
+			continue
+		}
 		c.Secrets = v.secretsOf(func(w object) bool { return w.mounts(*c) })
 		if err := v.readVolume(ctx, c); err != nil {
 			return nil, err
@@ -150,6 +170,9 @@ func isOwnedBy(u *unstructured.Unstructured, owner core.ID) bool {
 }
 
 func (v *survey) read(ctx context.Context, o core.Output) error {
+	if isOperand(o.ID) {
+		return v.readOperand(ctx, o)
+	}
 	kind, matters := kinds[strings.ToLower(o.ID.Type())]
 	if !matters {
 		return nil
@@ -182,18 +205,24 @@ func (v *survey) read(ctx context.Context, o core.Output) error {
 
 func (v *survey) add(c liveClaim) {
 	c.UID, c.left = string(c.live.GetUID()), c.left || deletion.KeptBy(c.live.GetAnnotations()) != ""
+	// A claim of the inventory counts as such, even if an operand owns it too.
+	v.claims = slices.DeleteFunc(v.claims, func(other liveClaim) bool { return other.UID == c.UID && other.Operand != "" })
 	if !slices.ContainsFunc(v.claims, func(other liveClaim) bool { return other.UID == c.UID }) {
 		v.claims = append(v.claims, c)
 	}
 }
 
+func claimTemplatesOf(workload *unstructured.Unstructured) (names []string) {
+	templates, _, _ := unstructured.NestedSlice(workload.Object, "spec", "volumeClaimTemplates")
+	for _, template := range templates {
+		names = append(names, core.StringAt(template, "metadata", "name"))
+	}
+	return names
+}
+
 // readSet adds a workload that has claim templates, with its claims.
 func (v *survey) readSet(ctx context.Context, c *cluster, w object) error {
-	s := set{ref: w.ref, UID: string(w.GetUID())}
-	templates, _, _ := unstructured.NestedSlice(w.Object, "spec", "volumeClaimTemplates")
-	for _, template := range templates {
-		s.Templates = append(s.Templates, core.StringAt(template, "metadata", "name"))
-	}
+	s := set{ref: w.ref, UID: string(w.GetUID()), Templates: claimTemplatesOf(w.Unstructured)}
 	if len(s.Templates) == 0 {
 		return nil
 	}
@@ -273,11 +302,16 @@ func (v *survey) current() []liveClaim {
 	return slices.DeleteFunc(slices.Clone(v.claims), func(c liveClaim) bool { return c.leaving })
 }
 
-// recordName derives a name from the identities of the claims and the StatefulSets, so that it changes when one is lost.
+// recordName derives a name from the identities of the claims, the StatefulSets and the operands, so that it changes when one is lost.
 func (v *survey) recordName() string {
 	var parts []string
 	for _, c := range v.current() {
-		parts = append(parts, c.UID)
+		if c.Operand == "" {
+			parts = append(parts, c.UID)
+		}
+	}
+	for _, o := range v.operands {
+		parts = append(parts, o.UID)
 	}
 	for _, w := range v.workloads {
 		if slices.ContainsFunc(v.sets, func(s set) bool { return s.UID == string(w.GetUID()) }) { // Its claims may not exist yet.
@@ -286,6 +320,14 @@ func (v *survey) recordName() string {
 	}
 	slices.Sort(parts)
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(fmt.Sprint(v.owner.Key(), parts))))
+}
+
+func (c liveClaim) manifest() manifest {
+	m := manifestFrom(c.ref, c.live)
+	if c.Operand != "" {
+		m.UID = c.UID
+	}
+	return m
 }
 
 // manifestFrom returns what is needed to create a claim or a Secret again.
@@ -304,5 +346,5 @@ func manifestFrom(at ref, u *unstructured.Unstructured) manifest {
 	m.SetName(at.Name)
 	m.SetLabels(u.GetLabels())
 	m.SetAnnotations(annotations)
-	return manifest{at, m.Object}
+	return manifest{ref: at, Object: m.Object}
 }

@@ -28,15 +28,16 @@ type exchange struct {
 	displaced []liveClaim
 	// staying has the other claims that hold data of the same record. Their passwords are newer than the record's.
 	staying []liveClaim
+	// successors are the operands that make way.
+	successors []liveOperand
 }
 
 // choose returns one volume for each claim: the one that the operation holds already, or else the last that was lost.
 func choose(volumes []placedVolume, operation string) (chosen []placedVolume) {
-	held := func(v placedVolume) bool { return operation != "" && v.Marks.Hold == operation }
-	volumes = slices.DeleteFunc(slices.Clone(volumes), func(v placedVolume) bool { return !v.Released && !held(v) })
+	volumes = slices.DeleteFunc(slices.Clone(volumes), func(v placedVolume) bool { return !v.Released && !v.isHeldBy(operation) })
 	rank := func(v placedVolume) int64 {
 		switch {
-		case held(v):
+		case v.isHeldBy(operation):
 			return 1 << 62
 		case v.Marks.Lost.IsZero():
 			return 1 << 61
@@ -94,6 +95,10 @@ func (e exchange) changes() (all []change.Change) {
 		id := claimID(at)
 		all = append(all, change.Change{ID: id, Affected: change.Affected{ID: id.String()}, Action: action, Detail: detail})
 	}
+	for _, o := range e.successors {
+		const detail = "it is created again after the recovered claims"
+		all = append(all, change.Change{ID: o.id(), Affected: change.Affected{ID: o.id().String()}, Action: change.Delete, Detail: detail})
+	}
 	for _, c := range e.displaced {
 		add(c.ref, change.Delete, "its volume makes way for recovered data, and enters the recovery window")
 	}
@@ -110,16 +115,21 @@ func refused(format string, args ...any) error {
 }
 
 // chooseVolumes returns the volumes that the undeletion of a record brings back. operation is empty before the operation exists.
-func (cs *clusters) chooseVolumes(ctx context.Context, from *record, operation string) ([]placedVolume, error) {
+func (cs *clusters) chooseVolumes(ctx context.Context, from *record, named []string, operation string) ([]placedVolume, error) {
 	volumes, err := cs.volumesOf(ctx, from.name, from.clusterNames())
 	if err != nil {
 		return nil, err
 	}
-	returning := choose(volumes, operation)
-	if len(returning) == 0 {
+	chosen, err := cs.selectVolumes(ctx, from, volumes, named, operation)
+	switch {
+	case err != nil:
+		return nil, err
+	case chosen.obstacle != "":
+		return nil, refused("%s", chosen.obstacle)
+	case len(chosen.returning) == 0:
 		return nil, core.Errorf(core.CodeNotFound, "entry %s has no volumes that can be recovered: see `radial recovery list`", from.name)
 	}
-	return returning, nil
+	return chosen.returning, nil
 }
 
 // prepareExchange plans an undeletion for an inspected resource, and refuses one that could lose data or would not end. operation is
@@ -133,6 +143,7 @@ func (p *protection) prepareExchange(ctx context.Context, from *record, returnin
 		return e, err
 	}
 	e = planExchange(from, returning, live)
+	e.addSuccessors(from, p.survey.operands)
 	for _, c := range e.displaced {
 		unbound := c.volumeName() == ""
 		volumeIsKept := c.volume.Protected() && p.settings.Window > 0
@@ -149,7 +160,7 @@ func (p *protection) prepareExchange(ctx context.Context, from *record, returnin
 			return e, err
 		}
 	}
-	return e, nil
+	return e, p.checkOperands(ctx, from, e)
 }
 
 // withUnlisted returns the claims of the inventory, and those outside it that have the name of a returning one. It refuses such a
@@ -188,16 +199,20 @@ func (p *protection) checkStoppable(ctx context.Context, c liveClaim) error {
 		return in.failed(err, "list the pods that use claim %s", c.ref)
 	}
 	for _, pod := range pods.Items {
-		volumes, _, _ := unstructured.NestedSlice(pod.Object, "spec", "volumes")
-		uses := slices.ContainsFunc(volumes, func(v any) bool { return core.StringAt(v, "persistentVolumeClaim", "claimName") == c.Name })
-		stops := pod.GetDeletionTimestamp() != nil || slices.ContainsFunc(p.survey.workloads, func(w object) bool {
+		ofOperand := c.Operand != "" && len(pod.GetOwnerReferences()) > 0
+		stops := pod.GetDeletionTimestamp() != nil || ofOperand || slices.ContainsFunc(p.survey.workloads, func(w object) bool {
 			return w.mounts(c) && strings.HasPrefix(pod.GetName(), w.Name+"-")
 		})
-		if uses && !stops {
+		if podMounts(pod, c.Name) && !stops {
 			return refused("pod %s uses claim %s, which must make way: stop or delete that pod first", pod.GetName(), c.ref)
 		}
 	}
 	return nil
+}
+
+func podMounts(pod unstructured.Unstructured, claim string) bool {
+	volumes, _, _ := unstructured.NestedSlice(pod.Object, "spec", "volumes")
+	return slices.ContainsFunc(volumes, func(v any) bool { return core.StringAt(v, "persistentVolumeClaim", "claimName") == claim })
 }
 
 // undelete brings back the entry that a user has named.
@@ -208,7 +223,13 @@ func (r *run) undelete(ctx context.Context, name string) error {
 	} else if from == nil || !from.Resource.ID.Equal(r.resource.ID) {
 		return core.Errorf(core.CodeNotFound, "entry %s has been purged: see `radial recovery list`", name)
 	}
-	returning, err := r.clusters.chooseVolumes(ctx, from, r.job.Operation.ID)
+	var named []string
+	for _, cause := range r.job.Operation.Causes {
+		if !IsRecord(cause) {
+			named = append(named, cause.Name())
+		}
+	}
+	returning, err := r.clusters.chooseVolumes(ctx, from, named, r.job.Operation.ID)
 	if err != nil {
 		if r.inspect(ctx) == nil {
 			r.warn("start the pods that an earlier attempt has stopped", r.resumeWorkloads(ctx))
@@ -261,6 +282,9 @@ func (r *run) exchange(ctx context.Context, from *record, c content, e exchange)
 
 	r.versioned = e.versionedSets(from)
 	if len(pending) > 0 { // Otherwise an earlier attempt has done this, and the run may have begun.
+		if err := r.removeSuccessors(ctx, from, e); err != nil {
+			return err
+		}
 		if err := r.displace(ctx, e.displaced); err != nil {
 			return err
 		}

@@ -156,6 +156,7 @@ export interface DeletedVolume {
   claim: string;
   bytes: number;
   retained?: boolean;
+  spare?: boolean;
 }
 
 export interface DeletionOutlook {
@@ -496,6 +497,7 @@ export interface ResourceForecast {
   effect: string;
   dataLoss?: boolean;
   reason?: string;
+  refused?: boolean;
   digest?: string;
   objects?: ObjectForecast[];
   outputs?: string[];

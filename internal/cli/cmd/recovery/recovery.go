@@ -213,12 +213,16 @@ func summarize(entries []arm.DeletedResource) []string {
 func undelete(f *cmdutil.Factory) *cobra.Command {
 	var in filter
 	var yes bool
+	var volumes []string
 	c := &cobra.Command{
 		Use: "undelete ENTRY | RESOURCE", Aliases: []string{"restore"}, Short: "Bring back a resource or a stack with its data",
 		Long: `Bring back the volumes and the passwords of an entry, and provision its resource again.
 
 If a resource of that name exists, its pods are stopped and its volumes enter the recovery window
-in turn. A resource that a Recipe or a stack declares keeps its present properties.`,
+in turn. A resource that a Recipe or a stack declares keeps its present properties.
+
+Of a CloudNativePG cluster, only the primary's volumes return. If Radial cannot tell which
+volumes an operator needs, it lists them for you to choose with --volume.`,
 		Example: "  radial recovery undelete db", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
@@ -229,20 +233,32 @@ in turn. A resource that a Recipe or a stack declares keeps its present properti
 			if err != nil {
 				return err
 			}
-			if err := bringBack(ctx, cp, e); err != nil {
+			if err := bringBack(ctx, cp, e, volumes); err != nil {
 				return err
 			}
-			return f.Term.ShowNamed(e.ResourceID, e, "Brought back %s.", describe(e))
+			return f.Term.ShowNamed(e.ResourceID, e, "Brought back %s.", describeReturned(e, volumes))
 		}),
 	}
+	c.Flags().StringSliceVar(&volumes, "volume", nil, "the `name` of an operator's volume to bring back; may be repeated")
 	in.addFlags(f, c)
 	cmdutil.ConfirmFlag(c, &yes)
 	return c
 }
 
+// describeReturned describes what an undeletion has brought back.
+func describeReturned(e arm.DeletedResource, named []string) string {
+	switch {
+	case len(named) > 0:
+		return resourceOf(e) + " with volume " + strings.Join(named, ", ")
+	case slices.ContainsFunc(e.Volumes, func(v arm.DeletedVolume) bool { return v.Spare }):
+		return resourceOf(e) + " from its primary. The volumes of its replicas stay in entry " + e.Name
+	}
+	return describe(e)
+}
+
 // bringBack runs an undeletion, and prints what its log says about claims.
-func bringBack(ctx context.Context, cp *cmdutil.ControlPlane, e arm.DeletedResource) error {
-	name, err := cp.API.Undelete(ctx, e.Name)
+func bringBack(ctx context.Context, cp *cmdutil.ControlPlane, e arm.DeletedResource, volumes []string) error {
+	name, err := cp.API.Undelete(ctx, e.Name, volumes...)
 	if err != nil {
 		return err
 	}
