@@ -14,10 +14,13 @@ type Rotation struct {
 	Resource RotationClient   `json:"resource"`
 	Secrets  []RotationSecret `json:"secrets,omitempty"`
 	Clients  []RotationClient `json:"clients,omitempty"`
+	// Objects lists the UIDs of the resource's own Kubernetes objects, whose pods are no clients.
+	Objects []string `json:"objects,omitempty"`
 }
 
 // RotationSecret is a Secret that the last run of a recipe has written or read.
 type RotationSecret struct {
+	Cluster   string `json:"cluster"`
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	UID       string `json:"uid,omitempty"`

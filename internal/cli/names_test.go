@@ -119,6 +119,7 @@ var Uses = []Use{
 	{Line: "resource list redisCaches -o name", Subject: AList},
 	{Line: "resource forget NAME --yes", Subject: AResource},
 	{Line: "resource reset-state NAME --token a", Subject: AResource},
+	{Line: "resource rotate-password NAME --yes", Subject: AResource},
 	{Line: "resource show NAME -o name", Subject: AResource, ReadOnly: true},
 	{Line: "run NAME -- true", Subject: AResource, ReadOnly: true},
 	{Line: "show NAME", Subject: AResource, ReadOnly: true},

@@ -59,13 +59,18 @@ func outcome(job *batchv1.Job) *batchv1.JobCondition {
 	return nil
 }
 
-// run creates a Job, waits until it is complete, and returns the log of its last container. It deletes the Job once its
-// outcome is known. What describes the work, as in "backing up db".
+// run creates a Job and follows it.
 func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string) (log string, err error) {
 	job, err = c.typed.BatchV1().Jobs(job.Namespace).Create(ctx, job, metav1.CreateOptions{})
 	if err != nil {
 		return "", fmt.Errorf("cannot start %s: %w", what, err)
 	}
+	return c.Follow(ctx, job, what)
+}
+
+// Follow waits until a Job is complete, and returns the log of its last container. It deletes the Job once its outcome is known.
+// What describes the work, as in "backing up db".
+func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (log string, err error) {
 	continues := fmt.Sprintf("the Job may still be %s; see %s", what, logsCommand(job))
 	c.term.Progress = continues
 	stop := c.term.StartSpinner(what)
@@ -99,6 +104,9 @@ func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string) (log s
 
 // await returns the outcome of a Job, or nil if it was deleted before it had one.
 func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.JobCondition, err error) {
+	if result = outcome(job); result != nil {
+		return result, nil
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer ui.Background(ctx, func(ctx context.Context) { cancel(c.watchStart(ctx, job)) })()

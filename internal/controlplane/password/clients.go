@@ -101,20 +101,30 @@ func (s API) describe(ctx context.Context, m member) (c arm.RotationClient, err 
 	return c, err
 }
 
-// secrets returns the Secrets from which the recipe has read results, and then the others that it has written.
-func (m member) secrets() (all []arm.RotationSecret) {
+// inventory returns the objects of a resource. The Secrets from which its recipe has read results precede the others.
+func (m member) inventory(ownCluster string) (out arm.Rotation) {
 	for _, s := range m.opened.Decoded.Sources {
 		if s.Kind == "Secret" {
-			all = append(all, arm.RotationSecret{Namespace: s.Namespace, Name: s.Name, UID: s.UID, Followed: true, Keys: s.Keys})
+			out.Secrets = append(out.Secrets, arm.RotationSecret{
+				Cluster: core.ClusterFor(s.Scope.Cluster, "", ownCluster), Namespace: s.Namespace, Name: s.Name, UID: s.UID,
+				Followed: true, Keys: s.Keys,
+			})
 		}
 	}
 
 	for _, o := range m.objects {
 		handle, err := applier.ReadHandle(o)
-		listed := slices.ContainsFunc(all, func(s arm.RotationSecret) bool { return s.UID == handle.Ref.UID })
-		if err == nil && !listed && strings.EqualFold(o.ID.Type(), "core/Secret") {
-			all = append(all, arm.RotationSecret{Namespace: o.ID.Scopes[0].Name, Name: o.ID.Name(), UID: handle.Ref.UID})
+		if err != nil || handle.Ref.UID == "" {
+			continue
+		}
+		out.Objects = append(out.Objects, handle.Ref.UID)
+
+		listed := slices.ContainsFunc(out.Secrets, func(s arm.RotationSecret) bool { return s.UID == handle.Ref.UID })
+		if !listed && strings.EqualFold(o.ID.Type(), "core/Secret") {
+			out.Secrets = append(out.Secrets, arm.RotationSecret{
+				Cluster: o.ID.Plane.Name, Namespace: o.ID.Scopes[0].Name, Name: o.ID.Name(), UID: handle.Ref.UID,
+			})
 		}
 	}
-	return all
+	return out
 }

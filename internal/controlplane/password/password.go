@@ -64,7 +64,7 @@ func (s API) show(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 
-	out := arm.Rotation{Secrets: target.secrets()}
+	out := target.inventory(s.Provider.Cluster)
 	if out.Resource, err = s.describe(ctx, target); err != nil {
 		return err
 	}
