@@ -109,6 +109,7 @@ var (
 	assignedFields = []string{
 		"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "status", "clusterIPs", "volumeName",
 		"pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller", kubernetes.OwnerKey, "radapp.io/keep",
+		"radapp.io/rotation", "radapp.io/password-hash",
 		"volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner",
 	}
 	// explicitDefaults are values that the Terraform provider writes although they are Kubernetes' defaults.

@@ -35,6 +35,8 @@ var (
 	backupTemplate []byte
 	//go:embed backup.tf
 	backupModule string
+	//go:embed rotation.yaml
+	rotationTemplate []byte
 	//go:embed servers
 	servers embed.FS
 )
@@ -69,11 +71,16 @@ func generate(dir string) error {
 		}
 		scripts[name] = string(script)
 	}
+	rotate, err := os.ReadFile(filepath.Join(dir, "rotate.sh"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	scripts["rotate"] = string(rotate)
 	if err := addPeers(dir, scripts); err != nil {
 		return err
 	}
 	template := map[string]any{"metadata": map[string]any{"comments": notice}, "variables": map[string]any{"scripts": scripts}}
-	for _, source := range [][]byte{sharedTemplate, volumeTemplate, backupTemplate, specific} {
+	for _, source := range [][]byte{sharedTemplate, volumeTemplate, backupTemplate, rotationTemplate, specific} {
 		var part map[string]any
 		if err := yaml.Unmarshal(source, &part); err != nil {
 			return err
@@ -111,12 +118,14 @@ func addPeers(dir string, scripts map[string]any) error {
 		os.WriteFile(filepath.Join(dir, "volume.tf"), []byte(header+volumeModule), 0o644))
 }
 
-// merge copies src into dst. Objects are merged, and other values are replaced.
+// merge copies src into dst. Objects are merged, functions are added, and other values are replaced.
 func merge(dst, src map[string]any) {
 	for key, value := range src {
 		from, isObject := value.(map[string]any)
 		if into, ok := dst[key].(map[string]any); ok && isObject {
 			merge(into, from)
+		} else if functions, ok := dst[key].([]any); ok && key == "functions" {
+			dst[key] = append(functions, value.([]any)...)
 		} else {
 			dst[key] = value
 		}

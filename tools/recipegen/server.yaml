@@ -175,12 +175,13 @@ resources:
         template:
           metadata:
             labels: "[variables('labels')]"
-            # radapp.io/password-version holds a keyed hash of a supplied password, so that a new one restarts the servers,
+            # radapp.io/password-version holds a keyed hash of a supplied or edited password, so that a new one restarts the servers,
             # which then apply it. The secret key prevents guessing from the hash.
             #radial:annotation on pod templates of the bundled servers; by the recipe
             annotations: >-
-              [if(empty(variables('suppliedPassword')), createObject(), createObject('radapp.io/password-version',
-              concat('v-', take(replace(guid(reference('secret').data.internalKey, variables('suppliedPassword')), '-', ''), 13))))]
+              [if(not(empty(variables('suppliedPassword'))),
+              createObject('radapp.io/password-version', password.hash(reference('secret').data)), if(variables('hasPeers'),
+              password.version(reference('secret').data, tryGet(reference('earlierRecord'), 'metadata', 'annotations')), createObject()))]
           spec:
             automountServiceAccountToken: false
             enableServiceLinks: false

@@ -6,6 +6,7 @@ variables:
   port: 3306
   memory: {S: 512Mi}
   fixedPrimary: true
+  twoPasswords: "[or(equals(variables('version'), 0), greaterOrEquals(variables('version'), 80014))]" # since 8.0.14
   suppliedPassword: "[coalesce(tryGet(variables('properties'), 'password'), '')]"
   settings:
     DATABASE: "[coalesce(tryGet(variables('properties'), 'database'), 'mysql_db')]"

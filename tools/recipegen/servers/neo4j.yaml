@@ -5,6 +5,7 @@ variables:
   product: neo4j
   port: 7687
   user: 7474
+  manualRotation: "Neo4j reads its Secret only at the first start: run ALTER CURRENT USER SET PASSWORD, and then change the Secret"
   memory: {S: 1Gi}
   database: "[toLower(coalesce(tryGet(variables('properties'), 'database'), 'neo4j'))]"
   suppliedSecrets:

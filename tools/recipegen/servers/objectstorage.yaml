@@ -5,6 +5,9 @@ variables:
   product: objectstorage
   port: 7070
   shell: sh
+  manualRotation: >-
+    [format('the gateway reads its key only when it starts: change the key password of Secret {0}, and restart StatefulSet {0}',
+    variables('name'))]
   memory: {S: 64Mi}
   clientImage: "[parameters('backupImage')]"
   bucket: "[coalesce(tryGet(variables('properties'), 'containerName'), 'data')]"

@@ -6,6 +6,9 @@ variables:
   port: 6379
   memory: {S: 64Mi, M: 512Mi, L: 1Gi}
   fixedPrimary: true
+  twoPasswords: true
+  # The readiness probe of a replica logs in with the password with which its pod has started.
+  rotationRestarts: "[format('app.kubernetes.io/instance={0},apps.kubernetes.io/pod-index!=0', variables('name'))]"
   settings: {}
   firstMajor: 5
   lastMinor: {"5": 0, "6": 2, "7": 4}
