@@ -68,6 +68,8 @@ type Service struct {
 	// State is the provisioning state of the latest write. It is Succeeded once the cluster has accepted the write.
 	State string `json:"state"`
 	Error string `json:"error,omitempty"`
+	// Warnings names the fields of Spec that have no effect.
+	Warnings []string `json:"warnings,omitempty"`
 	// Status is what the operator reports: the status of an AnkkaService (package api/ankka/v1alpha1).
 	Status any `json:"status,omitempty"`
 }

@@ -65,15 +65,15 @@ func TestServicesClustersAndWorkloadsAreWatchedAndCompleted(t *testing.T) {
 	s.run("services apply -f web.yaml -p store")
 	list.out.await(`RESTARTS.*\nweb `)
 
-	// A member without a role can watch one service, and learns why the list cannot be watched.
+	// A member without a role can watch one service, and the list.
 	s.run("organizations members add acme serviceAccount:" + namespace + "/member")
-	refused := s.start("services list -p store -w --context member")
-	refused.exits(1)
-	refused.err.await("needs the role Reader in group ankka-store")
+	ofMember := s.start("services list -p store -w --context member")
+	ofMember.out.await(`^web +\S+ +\S+ +1 `)
 	get := s.start(`services get web -p store --context member -w -o jsonpath={.paused}{"\n"}`)
 	get.out.await("^false")
 	s.run("services pause web -p store")
 	get.out.await("^true")
+	ofMember.out.await(`^web +\S+ +\S+ +2 `)
 
 	job := &batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "report"}}
 	job.Spec.Schedule = "@yearly"

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"net/url"
 
@@ -62,4 +63,12 @@ func (c *Client) Objects(ctx context.Context, id core.ID) (list arm.ObjectList, 
 func (c *Client) Explain(ctx context.Context, id core.ID) (e arm.Explanation, err error) {
 	err = c.CallJSON(ctx, http.MethodGet, arm.ExplanationPath, url.Values{"id": {id.String()}}, nil, &e)
 	return e, err
+}
+
+// PodLog returns the end of the log of a pod from [Client.Objects]. The query selects the container and the lines.
+func (c *Client) PodLog(ctx context.Context, pod arm.ClusterObject, query url.Values) (log arm.PodLog, err error) {
+	all := url.Values{"resource": {pod.Resource}, "object": {pod.ID}}
+	maps.Copy(all, query)
+	err = c.CallJSON(ctx, http.MethodGet, arm.PodLogPath, all, nil, &log)
+	return log, err
 }

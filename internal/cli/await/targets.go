@@ -29,8 +29,8 @@ func parseTargets(ctx context.Context, f *cmdutil.Factory, args []string) (targe
 		if err != nil {
 			return nil, err
 		}
-		if ref.Kind == resolve.Service || ref.Object.Kind == "Pod" {
-			return nil, exit.Usagef("%q is not one of %s/NAME, recipe/NAME, app/NAME, TYPE/NAME, operation/ID or an id",
+		if ref.Object.Kind == "Pod" {
+			return nil, exit.Usagef("%q is not one of %s/NAME, recipe/NAME, app/NAME, service/NAME, TYPE/NAME, operation/ID or an id",
 				arg, strings.Join(workload.Singulars(), "/NAME, "))
 		}
 		targets = append(targets, target{Ref: ref, text: arg})
@@ -85,6 +85,8 @@ func (t target) wait(ctx context.Context, f *cmdutil.Factory, o *Options) (waitR
 		return waitRecipe(ctx, f, &o.Cluster, t.Name, o.Settle)
 	case t.Kind == resolve.Object:
 		return waitWorkload(ctx, f, o, workload.ParseKind(t.Type), t.Name)
+	case t.Kind == resolve.Service:
+		return waitService(ctx, f, o, t.Name)
 	case t.Kind == resolve.Operation:
 		return waitOperation(ctx, f, t)
 	}

@@ -33,6 +33,7 @@ type Options struct {
 	Cluster cmdutil.KubernetesFlags
 	Filter  resolve.Filter
 	Settle  time.Duration
+	Project string
 }
 
 // Run waits for each target in turn, and prints their final states.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -94,14 +95,34 @@ func CompleteOrganizations(ctx context.Context, r CompletionRequest) ([]string, 
 	return FromProjectAPI[arm.Organization](ctx, r, "/organizations")
 }
 
+var errNoProject = exit.Usagef("a project is required: set --project or RADIAL_PROJECT")
+
+// Project returns the project that the value of --project or the environment selects, or "".
+func (f *Factory) Project(flag string) string { return cmp.Or(flag, f.Getenv("RADIAL_PROJECT")) }
+
+// ServiceProjectFlag adds --project to a command whose argument may be a service. The shorthand may be empty.
+func (f *Factory) ServiceProjectFlag(c *cobra.Command, project *string, shorthand string) {
+	c.Flags().StringVarP(project, "project", shorthand, "", "`project` of a service (default: $RADIAL_PROJECT)")
+	f.CompleteFlag(c, "project", CompleteProjects)
+}
+
+// ServiceID checks the names of a project and its service, and returns the id of the service.
+func ServiceID(project, name string) (core.ID, error) {
+	if project == "" {
+		return core.ID{}, errNoProject
+	}
+	id := core.GroupID(v1alpha1.Namespace(project)).Resource("Radial.Services/services", name)
+	return id, cmp.Or(ValidateName("project", project), ValidateName("service", name))
+}
+
 // ProjectFlag adds --project. Before the command runs, it validates the project name and the first argument, if
 // any. noun describes that argument in errors.
 func ProjectFlag(f *Factory, c *cobra.Command, project *string, noun string) {
 	c.Flags().StringVarP(project, "project", "p", "", "`project` to use (default: $RADIAL_PROJECT)")
 	f.CompleteFlag(c, "project", CompleteProjects)
 	c.PreRunE = func(_ *cobra.Command, args []string) error {
-		if *project = cmp.Or(*project, f.Getenv("RADIAL_PROJECT")); *project == "" {
-			return exit.Usagef("a project is required: set --project or RADIAL_PROJECT")
+		if *project = f.Project(*project); *project == "" {
+			return errNoProject
 		}
 		if err := ValidateName("project", *project); err != nil || len(args) == 0 {
 			return err

@@ -47,7 +47,7 @@ With a .bicep, .bicepparam or .json file, show the graph that deploying it to th
 			return exit.Usagef("--exit-code requires --diff")
 		}
 		for _, flag := range append(onlyForFile, "diff", "parameters", "parameters-file") {
-			if c.Flags().Changed(flag) && !isFile(args) {
+			if c.Flags().Changed(flag) && !isFile(args) && (flag != "parameters" || ProjectShorthand(c) == "") {
 				return exit.Usagef("--%s needs a .bicep, .bicepparam or .json file instead of the name %q", flag, strings.Join(args, " "))
 			}
 		}
@@ -59,6 +59,15 @@ With a .bicep, .bicepparam or .json file, show the graph that deploying it to th
 		}
 		return runNamed(c, args)
 	}
+}
+
+// ProjectShorthand returns the project that -p selects in a command with --project, or "". A parameter is never a plain name.
+func ProjectShorthand(c *cobra.Command) string {
+	values, _ := c.Flags().GetStringArray("parameters")
+	if c.Flag("project") == nil || len(values) != 1 || strings.ContainsAny(values[0], "=@") {
+		return ""
+	}
+	return values[0]
 }
 
 // isTemplateFile reports whether an argument names a file and not an application.

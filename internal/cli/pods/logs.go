@@ -106,11 +106,15 @@ func (r *logReader) reportNoLog(hasPods bool) error {
 		r.Notify("Waiting: no container of " + r.Name + " has started yet")
 		return nil
 	case !hasPods:
-		return core.Errorf(core.CodeNotFound, "%s has no pods (radial why explains a problem, and --follow waits for them)", r.Name)
+		return errNoPods(r.Name)
 	case r.Previous:
 		return core.Errorf(core.CodeNotFound, "no container of %s has restarted, so there is no previous log", r.Name)
 	}
 	return core.Errorf(core.CodeNotFound, "no container of %s has started (radial why explains a problem, and --follow waits)", r.Name)
+}
+
+func errNoPods(subject string) error {
+	return core.Errorf(core.CodeNotFound, "%s has no pods (radial why explains a problem, and --follow waits for them)", subject)
 }
 
 // statusesOf returns a status for each container of a pod, even if the node has reported none.

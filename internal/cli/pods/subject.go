@@ -45,8 +45,12 @@ func Open(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, args ...
 	if err != nil {
 		return nil, err
 	}
+	return open(ctx, f, &o.Cluster, id, args)
+}
+
+func open(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, id core.ID, args []string) (_ *Subject, err error) {
 	s := &Subject{Resource: id}
-	if s.Cluster, err = Connect(f, &o.Cluster); err != nil {
+	if s.Cluster, err = Connect(f, k); err != nil {
 		return nil, err
 	}
 	if subject.InKubeconfig(id) {

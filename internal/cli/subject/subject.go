@@ -13,12 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 // Usage lists the forms of an argument, for the usage line of a command.
@@ -38,8 +36,8 @@ type Selector struct {
 	Cluster cmdutil.KubernetesFlags
 	// PreferMember gives a name to a workload or a resource even if an application has it too.
 	PreferMember bool
-
-	project string
+	// Project is the value of --project.
+	Project string
 }
 
 // AddFlags adds the flags and completes the first argument. projectShorthand is the letter of --project, if it has one.
@@ -49,8 +47,7 @@ func (o *Selector) AddFlags(f *cmdutil.Factory, c *cobra.Command, projectShortha
 	o.Cluster.Add(f, c)
 	o.Cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
 	f.FilterFlags(c, &o.Filter)
-	c.Flags().StringVarP(&o.project, "project", projectShorthand, "", "`project` of a service (default: $RADIAL_PROJECT)")
-	f.CompleteFlag(c, "project", cmdutil.CompleteProjects)
+	f.ServiceProjectFlag(c, &o.Project, projectShorthand)
 }
 
 // Find returns the id of what the arguments name. An object in the selected cluster has an id without a cluster name. In developer
@@ -63,7 +60,7 @@ func (o *Selector) Find(ctx context.Context, f *cmdutil.Factory, args ...string)
 	o.Cluster.PreferDevelopmentCluster(f)
 	o.Namespace = o.Cluster.Namespace
 	ref, err := resolve.Parse(args...)
-	switch project := cmp.Or(o.project, f.Getenv("RADIAL_PROJECT")); {
+	switch project := f.Project(o.Project); {
 	case err != nil:
 		return core.ID{}, err
 	case ref.Kind == resolve.Object:
@@ -71,10 +68,11 @@ func (o *Selector) Find(ctx context.Context, f *cmdutil.Factory, args ...string)
 	case ref.Kind == resolve.Service && project == "":
 		return o.object(f, schema.GroupKind{Kind: "Service"}, ref.Name)
 	case ref.Kind == resolve.Service:
-		if err := cmp.Or(cmdutil.ValidateName("project", project), cmdutil.ValidateName("service", ref.Name)); err != nil {
+		id, err := cmdutil.ServiceID(project, ref.Name)
+		if err != nil {
 			return core.ID{}, err
 		}
-		ref = resolve.RefTo(core.GroupID(v1alpha1.Namespace(project)).Resource(diagnose.TypeService, ref.Name))
+		ref = resolve.RefTo(id)
 	case strings.EqualFold(ref.ID.Plane.Type, "kubernetes"):
 		if o.Namespace != "" && (len(ref.ID.Scopes) == 0 || ref.ID.Scopes[0].Name != o.Namespace) {
 			return core.ID{}, exit.Usagef("%s is not in namespace %.80q: omit --namespace", ref.ID, o.Namespace)

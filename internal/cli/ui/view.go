@@ -258,8 +258,6 @@ type WatchHints struct {
 	LookUp func(ctx context.Context, name string) (View, error)
 	// Follow calls changed after each change until it fails. It serves users whom the change stream leaves out.
 	Follow func(ctx context.Context, changed func()) error
-	// Project, if set, owns what the view shows. Its members can read it, but need a role to see it in the change stream.
-	Project string
 	// Graph is set if the view is a graph, which has a stream of its own.
 	Graph *GraphOptions
 }

@@ -12,11 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -78,9 +76,6 @@ var watchBackoff = core.Backoff{Initial: 200 * time.Millisecond, Max: 10 * time.
 // watch returns nil when it is interrupted, and when the timeout expires while the output is current.
 func (w *watcher) watch(ctx context.Context) error {
 	first, err := w.read() // A missing object or an unreachable server is reported at once.
-	if err == nil && first.Watch.Project != "" {
-		err = w.checkRole(ctx, v1alpha1.Namespace(first.Watch.Project))
-	}
 	if first.Watch.Graph != nil {
 		w.graph = &watchedGraph{GraphOptions: *first.Watch.Graph}
 	}
@@ -107,15 +102,6 @@ func (w *watcher) watch(ctx context.Context) error {
 		return context.Cause(watching)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return w.outage
-	}
-	return nil
-}
-
-// checkRole fails if the change stream would leave out a resource group, so that the watch would stay silent.
-func (w *watcher) checkRole(ctx context.Context, group string) error {
-	if _, _, err := w.cp.API.Get(ctx, core.GroupID(group), setup.GroupVersion); core.IsCode(err, core.CodeForbidden) {
-		return fmt.Errorf("--watch needs the role Reader in group %s: ask an administrator for it, "+
-			"or watch one service with radial services get NAME --watch", group)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func parseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 		return Assignment{}, core.Errorf(core.CodeInvalidContent, "properties."+target+" "+format, args...).WithTarget("properties." + target)
 	}
 	a := Assignment{ID: id, Principal: p.Principal, Role: p.Role, Scope: id.Scope(), Cluster: p.Cluster}
-	if _, ok := roleVerbs[p.Role]; !ok {
+	if _, ok := roleVerbs[p.Role]; !ok || p.Role == organizationMember {
 		return invalid("role", "is %q: it must be Reader, Approver, Operator, Contributor, Owner or Controller", p.Role)
 	}
 	switch p.Principal.Kind {
@@ -112,7 +112,7 @@ func NewAssignments(s store.Lister, b *changefeed.Broker, onInvalid func(core.ID
 	}
 
 	a := &Assignments{store: s, onInvalid: onInvalid, static: static}
-	a.grants = changefeed.NewCache(b, changefeed.Source[*Grants]{Concerns: changesAssignment, Load: a.load})
+	a.grants = changefeed.NewCache(b, changefeed.Source[*Grants]{Concerns: ChangesRoles, Load: a.load})
 	return a
 }
 
@@ -133,9 +133,16 @@ func (a *Assignments) load(ctx context.Context) (*Grants, error) {
 		}
 		all = append(all, assignment)
 	}
-	return newGrants(all), nil
+
+	ofMembers, err := organizationAssignments(ctx, a.store)
+	if err != nil {
+		return nil, core.Errorf(core.CodeUnavailable, "cannot read the organizations to authorize the request: %w", err)
+	}
+	return newGrants(append(all, ofMembers...)), nil
 }
 
-func changesAssignment(c store.Change) bool {
-	return strings.EqualFold(c.ID.Type(), TypeRoleAssignment)
+// ChangesRoles reports whether a change may give a role or take one away.
+func ChangesRoles(c store.Change) bool {
+	t := c.ID.Type()
+	return strings.EqualFold(t, TypeRoleAssignment) || strings.EqualFold(t, typeOrganization) || strings.EqualFold(t, typeProject)
 }

@@ -17,7 +17,10 @@ type countingLister struct {
 	err   error
 }
 
-func (s *countingLister) List(context.Context, store.Query) (store.Page, error) {
+func (s *countingLister) List(_ context.Context, q store.Query) (store.Page, error) {
+	if q.Type != TypeRoleAssignment {
+		return store.Page{}, nil
+	}
 	s.reads++
 	return store.Page{Resources: s.list}, s.err
 }

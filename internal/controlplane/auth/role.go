@@ -52,6 +52,8 @@ const (
 	// Controller is for the controller of one cluster. It reads, writes and deletes on behalf of that cluster's
 	// objects, within the permissions of their namespaces.
 	Controller Role = "Controller"
+	// organizationMember is what the members of an organization are at its services. It cannot be assigned.
+	organizationMember Role = "Member"
 )
 
 var roleVerbs = map[Role][]Verb{
@@ -61,6 +63,8 @@ var roleVerbs = map[Role][]Verb{
 	Owner:       {Discover, Read, Operate, Secrets, Inspect, Write, Delete, Govern, Approve},
 	Approver:    {Discover, Read, Approve},
 	Controller:  {Discover, Read, Operate, Secrets, Write, Delete},
+
+	organizationMember: {Discover, Read, Inspect},
 }
 
 // Allows reports whether the role includes the verb.

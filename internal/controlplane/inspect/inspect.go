@@ -4,7 +4,7 @@
 //
 //   - it has the permission [auth.Inspect] at a resource,
 //   - the object verifiably belongs to that resource, or is a pod of one that does, and
-//   - the object's namespace is granted to the resource's group or environment.
+//   - the object's namespace is granted to the resource's group or environment, or is that of a service's project.
 //
 // The audit log records each such request. Secrets are never read, and the YAML has no value that may be one.
 package inspect
@@ -44,9 +44,9 @@ var (
 	errSecret = core.Errorf(core.CodeForbidden, "Radial never shows a Secret: read it with your own rights in the cluster")
 )
 
-// guardFor returns the guard for the objects of a resource. It refuses everything if the caller lacks the permission.
-func (s *Service) guardFor(ctx context.Context, resource core.ID) extension.Guard {
-	caller := auth.From(ctx)
+// guardFor returns the guard for an object of a resource. It refuses everything if the caller lacks the permission.
+func (s *Service) guardFor(ctx context.Context, b topology.OwnedObject) extension.Guard {
+	caller, resource := auth.From(ctx), b.Resource
 	if caller == nil {
 		return extension.Unrestricted
 	}
@@ -56,6 +56,8 @@ func (s *Service) guardFor(ctx context.Context, resource core.ID) extension.Guar
 		return extension.Refuse(err)
 	case !d.Allowed:
 		return extension.Refuse(core.Errorf(core.CodeForbidden, "%s", d.Reason))
+	case b.Operated:
+		return extension.Unrestricted
 	case s.Confine == nil:
 		return nil
 	}
@@ -116,7 +118,7 @@ func (s *Service) read(ctx context.Context, b topology.OwnedObject) (*kubernetes
 	}
 	cluster, err := s.Connect(ctx, b.Object.Plane.Name)
 	if err == nil {
-		err = cluster.CheckRead(ctx, s.guardFor(ctx, b.Resource), b.Kind, b.Namespace, b.Object.Name())
+		err = cluster.CheckRead(ctx, s.guardFor(ctx, b), b.Kind, b.Namespace, b.Object.Name())
 	}
 	if err != nil {
 		return nil, nil, err

@@ -52,7 +52,7 @@ func (s *Service) List(ctx context.Context, id core.ID) (arm.ObjectList, error) 
 			clusters[name] = sync.OnceValues(func() (*kubernetes.Target, error) { return s.Connect(ctx, name) })
 		}
 		if guards[key] == nil {
-			guards[key] = s.guardFor(ctx, b.Resource)
+			guards[key] = s.guardFor(ctx, b)
 		}
 		connect, guard := clusters[name], guards[key]
 		reads.Go(func() error {

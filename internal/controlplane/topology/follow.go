@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
@@ -42,7 +41,7 @@ func (m *model) followStore(ctx context.Context, feed *changefeed.Subscription) 
 		if err != nil {
 			return
 		}
-		if batch.Reset || slices.ContainsFunc(batch.Changes, changesRoles) {
+		if batch.Reset || slices.ContainsFunc(batch.Changes, auth.ChangesRoles) {
 			m.update(func() { m.rolesChanged = true })
 		}
 		for attempt := 0; ; attempt++ {
@@ -64,10 +63,6 @@ func (m *model) followStore(ctx context.Context, feed *changefeed.Subscription) 
 		}
 		m.update(func() { m.progress.position = feed.Position() })
 	}
-}
-
-func changesRoles(c store.Change) bool {
-	return strings.EqualFold(c.ID.Type(), auth.TypeRoleAssignment)
 }
 
 // readAll replaces all records.

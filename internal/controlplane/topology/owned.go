@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -22,6 +24,8 @@ type OwnedObject struct {
 	// Kind and Namespace locate the object. The kind may be in any case.
 	Kind      schema.GroupKind
 	Namespace string
+	// Operated means that the operator runs the object for a service.
+	Operated bool
 	// ownerUID is set for an owner, and relation for any other object.
 	ownerUID string
 	relation relation
@@ -34,6 +38,10 @@ func (b OwnedObject) IsSecret() bool {
 
 // Is reports whether a live object with this name is that object, and not a namesake of somebody else.
 func (b OwnedObject) Is(live *unstructured.Unstructured) bool {
+	if b.Operated {
+		c := metav1.GetControllerOfNoCopy(live)
+		return c != nil && c.APIVersion == v1alpha1.GroupVersion.String() && c.Kind == v1alpha1.AnkkaServiceKind && c.Name == b.Resource.Name()
+	}
 	if b.ownerUID != "" {
 		return string(live.GetUID()) == b.ownerUID
 	}
@@ -108,5 +116,21 @@ func (r *record) ownedObjects() (all []OwnedObject) {
 			add(id, OwnedObject{relation: l.relation})
 		}
 	}
+	for _, id := range r.operatedObjects() {
+		add(id, OwnedObject{Operated: true})
+	}
 	return all
+}
+
+// operatedObjects returns the objects that the operator may have made for a service. They are beside its only output, the AnkkaService.
+func (r *record) operatedObjects() []core.ID {
+	if !strings.EqualFold(r.id.Type(), typeService) || len(r.outputs) == 0 {
+		return nil
+	}
+	output, _ := core.ParseID(r.outputs[0]) // It was formatted from an id.
+	cluster, namespace := output.Plane.Name, strings.ToLower(r.id.Group())
+	return []core.ID{
+		core.KubernetesID(cluster, namespace, "apps", "Deployment", r.id.Name()),
+		core.KubernetesID(cluster, namespace, "", "Service", r.id.Name()),
+	}
 }

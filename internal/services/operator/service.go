@@ -324,7 +324,7 @@ func (r *serviceReconciler) deleteObject(ctx context.Context, p *reconcileState,
 
 // updateStatus patches the status if it has changed.
 func (r *serviceReconciler) updateStatus(ctx context.Context, p *reconcileState) error {
-	run := withCredential(observeInstances(p.deployment, p.service.Spec.Paused), p.summary.StorageCredential, p.inUse)
+	run := withCredential(r.examineInstances(ctx, p), p.summary.StorageCredential, p.inUse)
 	next := serviceStatusOf(p.service, p.summary, run, r.now())
 	if equality.Semantic.DeepEqual(p.service.Status, next) {
 		return nil

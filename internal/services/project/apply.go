@@ -131,6 +131,7 @@ func (s *Service) putProject(ctx context.Context, job *worker.Job) (worker.Outco
 		return worker.Outcome{}, err
 	}
 	st.ComputedValues[valueNamespace] = namespace
+	forgetDeletion(st)
 	r, err := withStatus(job.Resource, st)
 	return worker.Outcome{Resource: &r}, err
 }
@@ -221,6 +222,7 @@ func (s *Service) putService(ctx context.Context, job *worker.Job) (worker.Outco
 		return worker.Outcome{}, err
 	}
 	st.ComputedValues[valueGeneration], st.ComputedValues[valueHash] = generation, sum
+	forgetDeletion(st)
 	r, err := withStatus(job.Resource, st)
 	return worker.Outcome{Resource: &r}, err
 }

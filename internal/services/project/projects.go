@@ -119,10 +119,37 @@ func (s *Service) createProject(w http.ResponseWriter, r *armhttp.Request) error
 	}
 	p := project{Organization: in.Organization, DisplayName: in.DisplayName, Backups: in.Backups, Keyring: in.Keyring}
 	op, err := s.create(r, id, p, "project ID %q is taken: choose another")
+	if core.IsCode(err, core.CodeConflict) {
+		op, err = s.recreateProject(r, id, p, err)
+	}
 	if err != nil {
 		return err
 	}
 	return s.respondWithProject(w, r, id, op, http.StatusCreated)
+}
+
+// recreateProject applies a stored project of the same organization again if the cluster has lost it or has refused it. The project
+// keeps the settings that the request does not have. For any other project, the result is the error taken.
+func (s *Service) recreateProject(r *armhttp.Request, id core.ID, requested project, taken error) (string, error) {
+	op, err := s.edit(r, id, func(stored core.Resource) (map[string]any, error) {
+		props, propertiesErr := properties(stored)
+		st, statusErr := readStatus(stored)
+		changes, err := document.ToObject(requested)
+		if err := errors.Join(propertiesErr, statusErr, err); err != nil {
+			return nil, err
+		}
+
+		isApplied := stored.State == core.StateSucceeded && !isDeleted(st)
+		if isApplied || props["organization"] != requested.Organization {
+			return nil, taken
+		}
+		maps.Copy(props, changes)
+		return props, nil
+	})
+	if core.IsCode(err, core.CodeNotFound) { // The id is retired.
+		return "", taken
+	}
+	return op, err
 }
 
 // respondWithProject waits for the operation and writes the project. The status is 202 if the operation is

@@ -33,6 +33,7 @@ func (s *Service) serviceToWire(ctx context.Context, project string, r core.Reso
 	if out.Spec, err = descriptor.FromProperties(props, nonDescriptorProperties...); err != nil {
 		return out, err
 	}
+	out.Warnings = descriptor.Warnings(out.Spec)
 	st, err := readStatus(r)
 	if err != nil {
 		return out, err

@@ -54,9 +54,23 @@ func sanitize(v any) any {
 }
 
 // deletedStatus returns the observed status for an object that was deleted directly in the cluster.
-func deletedStatus() map[string]any {
-	return map[string]any{
-		"lifecycle": string(v1alpha1.LifecycleNotDeployed), "detail": "it was deleted directly in the cluster; apply it again",
+func deletedStatus(isProject bool) map[string]any {
+	remedy := "apply it again, or run radial services restart"
+	if isProject {
+		remedy = "run radial projects create again, with the same id and organization"
+	}
+	return map[string]any{"lifecycle": string(v1alpha1.LifecycleNotDeployed), "detail": "it was deleted directly in the cluster; " + remedy}
+}
+
+// isDeleted reports whether a stored status has the [deletedStatus].
+func isDeleted(st resource.Status) bool {
+	return core.StringAt(st.ComputedValues, valueObserved, "lifecycle") == string(v1alpha1.LifecycleNotDeployed)
+}
+
+// forgetDeletion removes the [deletedStatus] of an object that was applied again, so that no client takes it for the result.
+func forgetDeletion(st resource.Status) {
+	if isDeleted(st) {
+		delete(st.ComputedValues, valueObserved)
 	}
 }
 

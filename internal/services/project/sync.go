@@ -155,7 +155,7 @@ func readReport(ctx context.Context, c client.Reader, k objectKey) (*operatorRep
 	if !ok || k.isProject && k.name != project {
 		return nil, nil
 	}
-	report := &operatorReport{id: projectID(project), subject: v1alpha1.Subject{Project: project}, status: deletedStatus()}
+	report := &operatorReport{id: projectID(project), subject: v1alpha1.Subject{Project: project}, status: deletedStatus(k.isProject)}
 	var o client.Object = &v1alpha1.AnkkaProject{}
 	if !k.isProject {
 		o, report.id, report.subject.Service = &v1alpha1.AnkkaService{}, ServiceID(project, k.name), k.name

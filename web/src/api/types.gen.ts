@@ -566,6 +566,7 @@ export interface Service {
   restarts: number;
   state: string;
   error?: string;
+  warnings?: string[];
   status?: unknown;
 }
 

@@ -3,6 +3,8 @@ package logs
 
 import (
 	"io"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/pods"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/text/logline"
@@ -18,11 +21,36 @@ import (
 // format says what precedes the text of a line.
 type format struct{ prefix, timestamps bool }
 
+// occurrences is a boolean flag that counts how often it is set. In "service/NAME -p PROJECT --previous", the first is no --previous.
+type occurrences int
+
+func (n *occurrences) String() string { return strconv.FormatBool(*n > 0) }
+
+// Type implements pflag.Value.
+func (n *occurrences) Type() string { return "bool" }
+
+// Set implements pflag.Value.
+func (n *occurrences) Set(text string) error {
+	set, err := strconv.ParseBool(text)
+	if set {
+		*n++
+	} else {
+		*n = 0
+	}
+	return err
+}
+
+func isService(arg string) bool {
+	ref, err := resolve.Parse(arg)
+	return err == nil && ref.Kind == resolve.Service
+}
+
 // NewCommand returns radial logs.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var selector subject.Selector
 	var o pods.LogOptions
 	var lines format
+	var previous occurrences
 	c := &cobra.Command{
 		Use: "logs " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Print or follow the logs of an application, a workload or a resource",
@@ -33,12 +61,21 @@ With --follow, go on with new lines, new pods and restarted containers until int
 
 The command uses your own rights in the cluster of --kubeconfig and --kube-context, and refuses
 another cluster than the one that the subject runs in. It removes colors from the lines and escapes
-other control characters. -o json prints one object for each line, with its exact text.`,
+other control characters. -o json prints one object for each line, with its exact text.
+
+The members of a service's organization need no kubeconfig: the server then reads the last 5,000 lines
+of each container. With service/NAME, -p PROJECT selects the project, as in other commands.`,
 		Example: `  radial logs app/shop -e production
   radial logs app/shop -e production --follow
   radial logs deployment/web -n shop --previous
   radial logs recipe/db -n shop --since 10m --tail 50`,
 		RunE: func(c *cobra.Command, args []string) error {
+			if i := slices.IndexFunc(args, isService); i >= 0 && len(args) == 2 && previous > 0 && selector.Project == "" {
+				selector.Project, args = args[1-i], args[i:i+1]
+				previous--
+			}
+			o.Previous = previous > 0
+
 			switch {
 			case o.Follow && o.Previous:
 				return exit.Usagef("--follow and --previous cannot be used together")
@@ -47,21 +84,12 @@ other control characters. -o json prints one object for each line, with its exac
 			case o.Tail < -1:
 				return exit.Usagef("--tail %d is negative: use -1 for all lines", o.Tail)
 			}
-			s, err := pods.Open(c.Context(), f, &selector, args...)
-			if err != nil {
-				return err
-			}
-			f.Term.Progress = "the logs may be incomplete"
-			err = s.Logs(c.Context(), o, func(e pods.LogEntry) error { return lines.print(f.Term, e) })
-			if o.Follow && c.Context().Err() != nil {
-				return nil
-			}
-			return err
+			return pods.ReadLogs(c.Context(), f, &selector, args, o, func(e pods.LogEntry) error { return lines.print(f.Term, e) })
 		},
 	}
 	selector.AddFlags(f, c, "")
 	c.Flags().BoolVarP(&o.Follow, "follow", "f", false, "print new lines until interrupted or until --timeout")
-	c.Flags().BoolVarP(&o.Previous, "previous", "p", false, "print the logs from before the last restart of each container")
+	c.Flags().VarPF(&previous, "previous", "p", "print the logs from before the last restart of each container").NoOptDefVal = "true"
 	c.Flags().StringVarP(&o.Container, "container", "c", "", "`name` of the only containers to read (default: all)")
 	c.Flags().DurationVar(&o.Since, "since", 0, "print only the lines of this last period, such as 10m")
 	c.Flags().Int64Var(&o.Tail, "tail", -1, "number of earlier lines of each container, or -1 for all")

@@ -63,7 +63,7 @@ local ports. :REMOTE chooses a free local port. The command uses your own rights
 			return run(c.Context(), f, &o, args[0], ports)
 		},
 	}
-	o.AddFlags(f, c, "")
+	o.AddFlags(f, c, "p")
 	o.NoFallback = true
 	return c
 }

@@ -59,7 +59,8 @@ func projectsCreate(f *cmdutil.Factory) *cobra.Command {
 		Long: `Create a project in an organization, with the namespace ankka-<id> in the cluster. The project uses
 the installation's cloud account and location.
 
-The id cannot be reused, because a project's cloud resources remain after it is deleted.`,
+The id cannot be reused, because a project's cloud resources remain after it is deleted. If only
+its namespace was deleted, the same command creates that again.`,
 		Example: `  radial projects create shop -O acme --name "The shop"`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if in.Organization == "" {
@@ -74,6 +75,10 @@ The id cannot be reused, because a project's cloud resources remain after it is 
 			}
 			if p.State != string(core.StateSucceeded) {
 				return f.Term.ShowResult(p, "Project %q saved, but not yet applied to the cluster.", p.ID)
+			}
+			if len(p.Secrets) > 0 {
+				f.Term.PrintLine("Warning: a deleted namespace takes the values of secrets along. Unless the cloud account has them, " +
+					"set these again: " + strings.Join(ui.NamesOf(p.Secrets), ", "))
 			}
 			return f.Term.ShowResult(p, "Project %q created in namespace %s.", p.ID, p.Namespace)
 		},
@@ -136,8 +141,7 @@ func projectsGet(f *cmdutil.Factory) *cobra.Command {
 				}
 			}
 			return f.Term.Show(ui.View{Data: p, Text: ui.Fields("Project", p.ID, "Name", p.DisplayName, "Organization", p.Organization,
-				"Namespace", p.Namespace, "Status", p.status(), "Detail", detail, "Secrets", strings.Join(names, ", "), "Backups", backups),
-				Watch: ui.WatchHints{Project: p.ID}})
+				"Namespace", p.Namespace, "Status", p.status(), "Detail", detail, "Secrets", strings.Join(names, ", "), "Backups", backups)})
 		},
 	}
 	watch.AddFlag(f, c, watch.AnyType)

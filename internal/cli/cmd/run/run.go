@@ -67,7 +67,7 @@ the signals of the command, which ends with the program's exit code.`,
 			return execute(c.Context(), f.Term, args[dash:], environment)
 		},
 	}
-	o.AddFlags(f, c, "")
+	o.AddFlags(f, c, "p")
 	o.NoFallback = true
 	c.Flags().StringVarP(&container, "container", "c", "", "`name` of the container (default: the first with connection variables)")
 	c.Flags().BoolVar(&takePorts, "take-ports", false, "also reach a container that has one of the workload's own ports; "+

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/await"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
@@ -21,54 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/services/descriptor"
-	"github.com/radial-project/radial/internal/text/document"
 )
-
-// serviceView is a service with its status decoded.
-type serviceView struct {
-	arm.Service
-	Status *v1alpha1.AnkkaServiceStatus `json:"status,omitempty"`
-}
-
-// Argument implements [ui.Named].
-func (v serviceView) Argument() string { return v.Name }
-
-// status returns the overall status of the service.
-func (v serviceView) status() string {
-	switch {
-	case v.State == string(core.StateFailed), v.State == string(core.StateCanceled), v.State == string(core.StateDeleting):
-		return v.State
-	case v.Status == nil || v.Status.Lifecycle == "":
-		return "UpdateInProgress"
-	case v.Status.Generation < v.Generation && v.Status.Lifecycle != "NotDeployed":
-		return "UpdateInProgress"
-	}
-	return string(v.Status.Lifecycle)
-}
-
-func (v serviceView) detail() string {
-	switch {
-	case v.Error != "":
-		return v.Error
-	case v.Status == nil || v.Status.Lifecycle == "":
-		return "waiting for the operator"
-	}
-	return v.Status.Detail
-}
-
-func (v serviceView) instances() string {
-	if v.Status == nil {
-		return "0/0"
-	}
-	return fmt.Sprintf("%d/%d", v.Status.ReadyInstances, v.Status.DesiredInstances)
-}
-
-func (v serviceView) storage() string {
-	if v.Status == nil {
-		return ""
-	}
-	return ui.StorageText(v.Status.ObjectStorage, "object storage")
-}
 
 // NewCommand returns radial services.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
@@ -105,12 +58,15 @@ A descriptor cannot set environment variables that the platform reserves, such a
 			if err != nil {
 				return err
 			}
-			applied := []serviceView{}
+			applied := []ui.Service{}
 			var text strings.Builder
 			for _, d := range all {
-				var v serviceView
+				var v ui.Service
 				if err := f.CallProjectAPI(c.Context(), http.MethodPut, cmdutil.ServicePath(project, d.Name), nil, d, &v); err != nil {
 					return err
+				}
+				for _, warning := range v.Warnings {
+					f.Term.PrintLine(fmt.Sprintf("Warning: service %q: %s.", v.Name, warning))
 				}
 				message := fmt.Sprintf("Service %q of project %q applied (generation %d).\n", v.Name, project, v.Generation)
 				if v.State != string(core.StateSucceeded) {
@@ -120,7 +76,7 @@ A descriptor cannot set environment variables that the platform reserves, such a
 					if v, err = waitService(c.Context(), f, project, d.Name); err != nil {
 						return err
 					}
-					message = fmt.Sprintf("Service %q of project %q is %s.\n", v.Name, project, strings.ToLower(v.status()))
+					message = fmt.Sprintf("Service %q of project %q is %s.\n", v.Name, project, strings.ToLower(v.Lifecycle()))
 				}
 				text.WriteString(message)
 				applied = append(applied, v)
@@ -161,39 +117,16 @@ func readDescriptors(file string, in io.Reader) ([]arm.ServiceDescriptor, error)
 	return all, nil
 }
 
-// waitService waits until a service has reached its desired state or has failed.
-func waitService(ctx context.Context, f *cmdutil.Factory, project, name string) (v serviceView, err error) {
-	cp, err := f.Connect()
-	if err != nil {
-		return v, err
-	}
+// waitService waits until a service has reached its desired state or has failed. It outlasts a crash, and reports its cause.
+func waitService(ctx context.Context, f *cmdutil.Factory, project, name string) (ui.Service, error) {
 	defer f.Term.StartSpinner("waiting for service " + name)()
-	err = cp.API.FollowService(ctx, project, name, func(raw json.RawMessage) (bool, error) {
-		v = serviceView{}
-		if err := document.Unmarshal(raw, &v); err != nil {
-			return false, core.Errorf(core.CodeInternal, "cannot decode the service: unexpected JSON structure")
+	return await.Service(ctx, f, project, name, func(v ui.Service) {
+		if v.IsDegraded() {
+			f.Term.ReportWaiting(v.Summary())
+		} else {
+			f.Term.Progress = v.Summary()
 		}
-		f.Term.Progress = fmt.Sprintf("service %q is %s", name, v.status())
-		if d := v.detail(); d != "" {
-			f.Term.Progress += ": " + d
-		}
-		if v.State != string(core.StateSucceeded) && !core.State(v.State).Terminal() {
-			return false, nil
-		}
-		switch v.status() {
-		case "Ready":
-			return !v.Paused, nil
-		case "Paused":
-			return v.Paused, nil
-		case "Failed", "Canceled", "NotDeployed":
-			return true, fmt.Errorf("service %q is %s: %s", name, v.status(), v.detail())
-		}
-		return false, nil
 	})
-	if err == nil {
-		f.Term.Progress = ""
-	}
-	return v, err
 }
 
 func servicesGet(f *cmdutil.Factory) *cobra.Command {
@@ -205,7 +138,7 @@ func servicesGet(f *cmdutil.Factory) *cobra.Command {
 		Long: `Show a service and its status. If it is waiting for a cloud resource, the status includes the cloud
 provider's message.`,
 		RunE: func(c *cobra.Command, args []string) error {
-			var v serviceView
+			var v ui.Service
 			var err error
 			if wait {
 				v, err = waitService(c.Context(), f, project, args[0])
@@ -215,8 +148,9 @@ provider's message.`,
 			if err != nil {
 				return err
 			}
-			text := ui.Fields("Service", v.Name, "Project", v.Project, "Image", v.Spec.Image, "Status", v.status(), "Detail", v.detail(),
-				"Instances", v.instances(), "Object storage", v.storage(), "Generation", strconv.FormatInt(v.Generation, 10))
+			text := ui.Fields("Service", v.Name, "Project", v.Project, "Image", v.Spec.Image, "Status", v.Lifecycle(), "Detail", v.Detail(),
+				"Instances", v.Instances(), "Object storage", v.Storage(), "Generation", strconv.FormatInt(v.Generation, 10),
+				"Warnings", strings.Join(v.Warnings, "; "))
 			return f.Term.Show(ui.View{Data: v, Text: text, Watch: serviceHints(f, project, args[0])})
 		},
 	}
@@ -232,17 +166,17 @@ func servicesList(f *cmdutil.Factory) *cobra.Command {
 		Use: "list", Aliases: []string{"ls"}, Short: "List the services of a project", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			var list arm.Page[serviceView]
+			var list arm.Page[ui.Service]
 			if err := f.CallProjectAPI(c.Context(), http.MethodGet, "/services/"+project, nil, nil, &list); err != nil {
 				return err
 			}
 			t := ui.NewTable("SERVICE", "STATUS", "READY", "GENERATION", "IMAGE", "DETAIL").WithWide("RESTARTS", "OBJECT STORAGE")
 			for _, v := range list.Value {
-				t.Add(v.Name, v.status(), v.instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.detail(),
-					strconv.FormatInt(v.Restarts, 10), v.storage())
+				t.Add(v.Name, v.Lifecycle(), v.Instances(), strconv.FormatInt(v.Generation, 10), v.Spec.Image, v.Detail(),
+					strconv.FormatInt(v.Restarts, 10), v.Storage())
 			}
 			t.Empty = "The project has no services. Create one with radial services apply."
-			return f.Term.Show(ui.View{Data: ui.OrEmpty(list.Value), Table: t, Watch: ui.WatchHints{Project: project}})
+			return f.Term.Show(ui.View{Data: ui.OrEmpty(list.Value), Table: t})
 		},
 	}
 	cmdutil.ProjectFlag(f, c, &project, "service")
@@ -276,7 +210,7 @@ credential are retained, and a new service with the same name reuses them.`,
 				}
 				stop := f.Term.StartSpinner("deleting service " + args[0])
 				err = cp.API.FollowService(c.Context(), project, args[0], func(raw json.RawMessage) (bool, error) {
-					var v serviceView
+					var v ui.Service
 					_ = json.Unmarshal(raw, &v)
 					if v.State == string(core.StateFailed) || v.State == string(core.StateCanceled) {
 						return true, fmt.Errorf("service %q could not be deleted: %s", args[0], v.Error)
@@ -304,7 +238,7 @@ func servicesChange(f *cmdutil.Factory, verb, short, outcome string) *cobra.Comm
 		Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteServices),
 		RunE: func(c *cobra.Command, args []string) error {
-			var v serviceView
+			var v ui.Service
 			if err := f.CallProjectAPI(c.Context(), http.MethodPost, cmdutil.ServicePath(project, args[0])+"/"+verb, nil, nil, &v); err != nil {
 				return err
 			}
@@ -313,7 +247,7 @@ func servicesChange(f *cmdutil.Factory, verb, short, outcome string) *cobra.Comm
 				if err != nil {
 					return err
 				}
-				return f.Term.ShowResult(v, "Service %q of project %q is %s.", v.Name, project, strings.ToLower(v.status()))
+				return f.Term.ShowResult(v, "Service %q of project %q is %s.", v.Name, project, strings.ToLower(v.Lifecycle()))
 			}
 			return f.Term.ShowResult(v, "Service %q of project %q is %s.", v.Name, project, outcome)
 		},
@@ -323,7 +257,7 @@ func servicesChange(f *cmdutil.Factory, verb, short, outcome string) *cobra.Comm
 	return c
 }
 
-// serviceHints lets members of an organization watch a service. The change stream shows only what roles allow.
+// serviceHints follows a service by its own route, because an older server refuses its members the change stream.
 func serviceHints(f *cmdutil.Factory, project, name string) ui.WatchHints {
 	return ui.WatchHints{Follow: func(ctx context.Context, changed func()) error {
 		return f.Connection.API.FollowService(ctx, project, name, func(json.RawMessage) (bool, error) {

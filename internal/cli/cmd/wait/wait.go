@@ -22,7 +22,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "wait NAME | KIND/NAME | TYPE/NAME | ID ...", Args: cobra.MinimumNArgs(1),
 		Short:             "Wait for applications, workloads, Recipes, resources or operations",
-		ValidArgsFunction: f.CompleteEachArg(subject.CompleteTargets(&o.Cluster, "operation")),
+		ValidArgsFunction: f.CompleteEachArg(subject.CompleteTargets(&o.Cluster, "operation", "service")),
 		Long: `Wait for each target in the order given. If a target fails, the command exits immediately with the
 reason. It watches the cluster and the control plane instead of polling them.
 
@@ -36,6 +36,7 @@ reason. It watches the cluster and the control plane instead of polling them.
   job/NAME         the Job has its connection data and has completed
   cronjob/NAME     the next Job of the CronJob gets current connection data
   recipe/NAME      the Recipe is Ready at its current generation
+  service/NAME     the service of the project in --project is ready, or paused as requested
   TYPE/NAME, ID    the resource is provisioned
   operation/ID     the operation has finished
 
@@ -53,12 +54,14 @@ waiting is printed to standard error. The default --timeout is 15 minutes.`,
 			return c.Root().PersistentPreRunE(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
+			o.Project = f.Project(o.Project)
 			return await.Run(c.Context(), f, &o, args)
 		},
 	}
 	o.Cluster.Add(f, c)
 	o.Cluster.AddNamespace(f, c, cmdutil.NamespaceUsage)
 	f.FilterFlags(c, &o.Filter)
+	f.ServiceProjectFlag(c, &o.Project, "p")
 	c.Flags().DurationVar(&o.Settle, "settle", await.DefaultSettle,
 		"how long an application must stay ready, or a failure must last, to count")
 	return c

@@ -27,7 +27,7 @@
 
   $effect(() => whileVisible(follow));
 
-  /** Follows the service with long polls, because its members need no role and so may not open the change stream. */
+  /** Follows the service with long polls. */
   async function follow(signal: AbortSignal) {
     for (let headers = {}; !signal.aborted;) {
       try {
@@ -61,6 +61,7 @@
     <dt>Names of variables</dt>
     <dd>{clip(service.service.env?.map((variable) => variable.name).join(', '), 2000) || 'None'}</dd>
   </dl>
+  {#each service.warnings ?? [] as warning, i (i)}<p class="notice">{warning}.</p>{/each}
   <p><a href={href({ node: resourceIdOf(service) })}>Show it in the graph</a></p>
 
   {#if bucket}
