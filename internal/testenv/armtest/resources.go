@@ -225,6 +225,7 @@ func (s *Server) put(q request) reply {
 	}
 	by := author{q.caller.clientID, "Application"}
 	r := s.store(q.path, body, by)
+	s.moveSiteConfig(r, q.method, by)
 	if q.method == http.MethodPut {
 		s.writeChildren(r, q.query.Get("api-version"), by)
 	}
@@ -320,6 +321,7 @@ func (s *Server) delete(q request) reply {
 	if refusal := s.checkUnused(r); refusal.refuses() {
 		return refusal
 	}
+	s.removeEmptyPlan(q, r)
 	s.resources[r.key()] = r
 	return s.begin(q, r, t.Delete, cmp.Or(t.Deleted, http.StatusOK), false)
 }

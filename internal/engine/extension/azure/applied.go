@@ -205,6 +205,8 @@ func (t *Target) Compare(ctx context.Context, r extension.Resource) (differences
 	switch {
 	case err != nil || isUnreadable(live):
 		return nil, err
+	case w.unshown != nil:
+		return nil, w.unshown
 	case live == nil:
 		return nil, core.Errorf(core.CodeNotFound, "%s does not exist in Azure", w.address).WithTarget(w.id)
 	}

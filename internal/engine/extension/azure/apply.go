@@ -26,6 +26,8 @@ type write struct {
 	state extension.State
 	// hidden is what [write.readHidden] has last found out.
 	hidden string
+	// unshown is the refusal to read a child that shows declared values.
+	unshown error
 	// keptTags holds the tags of its scope that a resource of the type Microsoft.Resources/tags must keep.
 	keptTags map[string]any
 }
@@ -288,7 +290,7 @@ func (w *write) complete(ctx context.Context, answer, before map[string]any, unm
 	result, visible := written, true
 	// The next run compares with a GET, which may differ from the response to a PUT, also in the time of creation.
 	if result["id"] == nil || !isFinal(result) || before != nil || unmarked || !w.isShown(result) || w.hasSecret(ctx) ||
-		createdAt(result) != "" && !polled {
+		len(w.facts().shown) > 0 || (createdAt(result) != "" && !polled) {
 		if result, visible, err = w.awaitResult(ctx, written, before, polled); err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -146,6 +147,8 @@ func delay(resp *http.Response, b core.Backoff, attempt int) time.Duration {
 type request struct {
 	method, path, version, link string
 	body                        map[string]any
+	// query has the parameters other than the version.
+	query url.Values
 	// ifAbsent asks the providers that support it not to replace a resource.
 	ifAbsent bool
 	// ifMatch, if set, is the entity tag that the resource must still have.
@@ -172,8 +175,9 @@ func (a answer) isAsync() bool {
 
 // send returns a [*refusal] for a response that is not a success.
 func (c *client) send(ctx context.Context, q request) (answer, error) {
-	u := *c.endpoint
-	u.Path, u.RawQuery = strings.TrimSuffix(u.Path, "/")+q.path, url.Values{"api-version": {q.version}}.Encode()
+	u, query := *c.endpoint, url.Values{"api-version": {q.version}}
+	maps.Copy(query, q.query)
+	u.Path, u.RawQuery = strings.TrimSuffix(u.Path, "/")+q.path, query.Encode()
 	r, err := runtime.NewRequest(ctx, q.method, cmp.Or(q.link, u.String()))
 	if err != nil {
 		return answer{}, errOtherHost

@@ -142,7 +142,7 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 
 // remove sends a deletion and waits for it.
 func (t *Target) remove(ctx context.Context, a address) error {
-	first, err := t.send(ctx, request{method: http.MethodDelete, path: a.id, version: a.version})
+	first, err := t.send(ctx, request{method: http.MethodDelete, path: a.id, version: a.version, query: a.facts().deleteQuery})
 	if refusalOf(err).status == http.StatusConflict {
 		if live, _ := t.read(ctx, a); isBusy(live) {
 			return errBusy

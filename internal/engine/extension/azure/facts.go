@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -56,6 +57,12 @@ type inlineList struct {
 	key []string
 }
 
+// shownByChild is an object among the properties that is written with a resource, but that only the GET of a child shows whole.
+type shownByChild struct {
+	// child is a path relative to the resource's ID.
+	property, child string
+}
+
 // fact is a row of the table.
 type fact struct {
 	// kind is a resource type without the prefix "Microsoft.".
@@ -66,15 +73,20 @@ type fact struct {
 	// inline lists the properties that hold children.
 	inline []inlineList
 	hidden []hiddenValues
+	shown  []shownByChild
+	// deleteQuery has the parameters without which a DELETE deletes more than the resource.
+	deleteQuery url.Values
 	// source says how the fact is known.
 	source string
 }
 
 // facts is what the table says about one resource. It is the zero value for an unknown type.
 type facts struct {
-	traits trait
-	inline []inlineList
-	hidden []hiddenValues
+	traits      trait
+	inline      []inlineList
+	hidden      []hiddenValues
+	shown       []shownByChild
+	deleteQuery url.Values
 }
 
 // has reports whether the resource has one of the traits.
@@ -99,6 +111,10 @@ func (a address) facts() (f facts) {
 	for _, row := range factsByKind()[a.kind()] {
 		if len(row.names) == 0 || slices.ContainsFunc(row.names, func(n string) bool { return strings.EqualFold(n, name) }) {
 			f.traits, f.inline, f.hidden = f.traits|row.is, append(f.inline, row.inline...), append(f.hidden, row.hidden...)
+			f.shown = append(f.shown, row.shown...)
+			if row.deleteQuery != nil {
+				f.deleteQuery = row.deleteQuery
+			}
 		}
 	}
 	return f

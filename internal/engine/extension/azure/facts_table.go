@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 )
@@ -13,6 +14,8 @@ const (
 	fromOperator = "Azure/azure-service-operator, v2/api/network/customizations and issue 1944"
 	// fromDefaults is Pulumi's list of the resources that exist before their first PUT.
 	fromDefaults = "pulumi/pulumi-azure-native, defaultResourcesState.go"
+	// fromCustomResource is followed by a file of Pulumi's exceptions. docs/development/comparisons.md accounts for all of them.
+	fromCustomResource = "pulumi/pulumi-azure-native, "
 	// fromSpecsInferred is for a type whose specification prescribes its names. That they exist from the start is inferred.
 	fromSpecsInferred = "inferred from " + fromSpecs
 	// fromNetworkTypes is for a writable list whose items have the properties of a child type. The specification does not say that a
@@ -26,7 +29,7 @@ const (
 
 // factTable returns what is known to differ between types. A type may have several rows.
 func factTable() []fact {
-	return slices.Concat(methodFacts(), defaultFacts(), builtInFacts(), singletonFacts(), tagFacts(), hiddenFacts(), inlineFacts())
+	return slices.Concat(methodFacts(), defaultFacts(), builtInFacts(), singletonFacts(), tagFacts(), hiddenFacts(), inlineFacts(), siteFacts())
 }
 
 // rows returns one row for each type. An entry is a list of parents, a colon, and a list of the children that each of them has.
@@ -74,6 +77,7 @@ func methodFacts() []fact {
 		rows(noDelete, fromSpecFile+"2020-10-01/RoleAssignmentScheduleRequest.json", "Authorization/roleAssignmentScheduleRequests"),
 		rows(noDelete, fromSpecFile+"Storage.Management/EncryptionScope.tsp", "Storage/storageAccounts/encryptionScopes"),
 		rows(noDelete, "Azure/aaz, the operations of 2022-08-01", "RecoveryServices/vaults/replicationAlertSettings"),
+		rows(noDelete|noTags, fromCustomResource+"custom_securityinsights_sourcecontrol.go", "SecurityInsights/sourcecontrols"),
 		rows(grantsAccess|noTags, "Azure/azure-cli, test_role_assignment_at_scope.yaml; terraform-provider-azurerm, issues 8584 and 9379",
 			"Authorization/roleAssignments"),
 	)
@@ -95,6 +99,7 @@ func defaultFacts() []fact {
 			"Insights/components: currentBillingFeatures proactiveDetectionConfigs",
 			"AppPlatform/Spring: configServers monitoringSettings buildServices/agentPools",
 			sites+": config basicPublishingCredentialsPolicies"),
+		rows(alwaysExists|noTags, fromCustomResource+"custom_pim.go", "Authorization/roleManagementPolicies"),
 		rows(alwaysExists|resettable|noTags, fromDefaults, sites+": networkConfig sourcecontrols"),
 		rows(alwaysExists|noTags, fromSpecsInferred,
 			"Security: pricings settings autoProvisioningSettings", "Insights/components/pricingPlans",
@@ -151,7 +156,7 @@ func singletonFacts() []fact {
 			"ContainerService/deploymentSafeguards", "SecurityInsights/onboardingStates", "App/containerApps/authConfigs",
 			cosmos+"/notebookWorkspaces"),
 		[]fact{{kind: "ServiceBus/namespaces/topics/subscriptions/rules", names: []string{"$Default"}, is: singleton,
-			source: "pulumi/pulumi-azure-native, custom_servicebus_defaultrule.go"}},
+			source: fromCustomResource + "custom_servicebus_defaultrule.go"}},
 	)
 }
 
@@ -211,6 +216,17 @@ func hiddenFacts() []fact {
 	return all
 }
 
+// siteFacts returns the rows about web apps. Azure deletes a plan with its last site, unless it is told not to.
+func siteFacts() (all []fact) {
+	for _, site := range strings.Fields(sites) {
+		all = append(all, fact{
+			kind: site, source: fromCustomResource + "custom_webapp.go",
+			shown: []shownByChild{{property: "siteConfig", child: "config/web"}}, deleteQuery: url.Values{"deleteEmptyServerFarm": {"false"}},
+		})
+	}
+	return all
+}
+
 // lists returns inline lists that are named like the type of their children.
 func lists(properties ...string) (inline []inlineList) {
 	for _, property := range properties {
@@ -239,7 +255,7 @@ func inlineFacts() []fact {
 			inline: []inlineList{{property: "virtualHubRouteTableV2s", child: "routeTables"}}},
 		{kind: "Network/expressRouteCrossConnections", inline: lists("peerings"), source: fromNetworkTypes},
 		{kind: "Network/vpnServerConfigurations", inline: lists("configurationPolicyGroups"), source: fromNetworkTypes},
-		{kind: "KeyVault/vaults", source: "pulumi/pulumi-azure-native, custom_keyvault_accesspolicy.go",
+		{kind: "KeyVault/vaults", source: fromCustomResource + "custom_keyvault_accesspolicy.go",
 			inline: []inlineList{{property: "accessPolicies", child: "accessPolicies", key: []string{"objectId", "applicationId"}}}},
 	}
 }

@@ -8,7 +8,7 @@ import (
 func TestEveryFactHasATypeAndASource(t *testing.T) {
 	for _, row := range factTable() {
 		if !strings.Contains(row.kind, "/") || strings.ContainsAny(row.kind, " :") || row.source == "" ||
-			row.is == 0 && len(row.inline)+len(row.hidden) == 0 {
+			(row.is == 0 && len(row.inline)+len(row.hidden)+len(row.shown)+len(row.deleteQuery) == 0) {
 			t.Errorf("the row %+v is incomplete", row)
 		}
 	}

@@ -2,7 +2,6 @@ package azure
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,11 +23,7 @@ func (l inlineList) items(resource map[string]any) ([]any, bool) {
 
 // with returns a copy of a resource with other items in the list.
 func (l inlineList) with(resource map[string]any, items []any) map[string]any {
-	properties, changed := map[string]any{}, maps.Clone(resource)
-	maps.Copy(properties, propertiesOf(resource))
-	name, _ := field(properties, l.property)
-	properties[name], changed["properties"] = append([]any{}, items...), properties
-	return changed
+	return withProperty(resource, l.property, append([]any{}, items...))
 }
 
 // path returns the rest of a child's ID after that of its parent, in lower case. The key of an item without an ID takes the place

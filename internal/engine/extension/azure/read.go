@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -86,7 +87,55 @@ func (t *Target) readThroughParent(ctx context.Context, a address) (map[string]a
 // readBy returns the live resource as it is compared with the declaration.
 func (w *write) readBy(ctx context.Context, read func(context.Context, address) (map[string]any, error)) (map[string]any, error) {
 	live, err := read(ctx, w.address)
+	for _, s := range w.facts().shown {
+		if err == nil && live != nil && !isBusy(live) {
+			live, err = w.withShown(ctx, live, s)
+		}
+	}
 	return w.view(live), err
+}
+
+// withShown returns a live resource with the declared values that only its child shows.
+func (w *write) withShown(ctx context.Context, live map[string]any, s shownByChild) (map[string]any, error) {
+	declared := objectIn(w.declared, s.property)
+	if len(declared) == 0 {
+		return live, nil
+	}
+	child, err := w.read(ctx, address{w.id + "/" + s.child, w.version})
+	if refusalOf(err).status == http.StatusForbidden { // A role may allow only the parent.
+		w.unshown = err
+		return live, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	object := objectIn(live, s.property)
+	for key := range declared {
+		isSecret := func(h hiddenValues) bool {
+			return strings.EqualFold(path.Join(h.path...), path.Join("properties", s.property, key))
+		}
+		if _, v := field(propertiesOf(child), key); v != nil && !slices.ContainsFunc(w.facts().hidden, isSecret) {
+			spelling, _ := field(object, key)
+			object[spelling] = v
+		}
+	}
+	return withProperty(live, s.property, object), nil
+}
+
+// objectIn returns a copy of an object among the properties of a resource. The copy is never nil.
+func objectIn(resource map[string]any, property string) map[string]any {
+	_, v := field(propertiesOf(resource), property)
+	object, _ := v.(map[string]any)
+	return maps.Collect(maps.All(object))
+}
+
+// withProperty returns a copy of a resource with another value for one of its properties.
+func withProperty(resource map[string]any, property string, value any) map[string]any {
+	properties, changed := maps.Collect(maps.All(propertiesOf(resource))), maps.Clone(resource)
+	name, _ := field(properties, property)
+	properties[name], changed["properties"] = value, properties
+	return changed
 }
 
 // view returns a live resource without the parts of its parent or scope that the declaration does not concern.
@@ -138,6 +187,9 @@ func (w *write) readHidden(ctx context.Context, live map[string]any) {
 		default:
 			w.hidden += digest(w.r.HashKey, listed)
 		}
+	}
+	if w.unshown != nil {
+		w.hidden = hiddenUnknown
 	}
 	// A setting always exists, so it may have been reset together with its parent without ever appearing as missing.
 	if w.hidden == "" && (isUnreadable(live) || (w.state.Found || w.facts().has(alwaysExists)) && w.showsNothing(live)) {
