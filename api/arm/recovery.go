@@ -115,3 +115,18 @@ type RecoveryExcess struct {
 	// Largest has the largest of the entries that the caller may see, in descending order.
 	Largest []DeletedResource `json:"largest,omitempty"`
 }
+
+// PlacementsPath is the path of a [PlacementList]. A controller asks it where its namespace has had the resource of a Recipe, with the
+// query parameters type and name.
+const PlacementsPath = RecoveryPath + "/placements"
+
+// PlacementList has the placements of live and retained resources, followed by those of recoverable ones.
+type PlacementList struct {
+	Value []Placement `json:"value"`
+}
+
+// Placement has the ids of a resource's environment and application.
+type Placement struct {
+	Environment string `json:"environment"`
+	Application string `json:"application"`
+}

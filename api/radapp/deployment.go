@@ -36,20 +36,25 @@ const (
 	//
 	//radial:annotation on workloads and Recipes; by users
 	AnnotationUses = "radapp.io/uses-"
-	// AnnotationApplication holds the name or id of the workload's application. The default is the namespace's name.
+	// AnnotationApplication holds the name or id of the workload's application. The default is the one that the namespace
+	// supplies, or else the namespace's name.
 	//
 	//radial:annotation on workloads; by users
 	AnnotationApplication = "radapp.io/application"
 	// AnnotationEnvironment holds the id of the workload's environment, or its name in the group "default". The default is
-	// "default".
+	// the namespace's fixed environment, or else "default".
 	//
 	//radial:annotation on workloads; by users
 	AnnotationEnvironment = "radapp.io/environment"
 	// AnnotationFixedEnvironment holds the name or id of the only environment that the namespace's Recipes and workloads may
-	// join. A Recipe that has its resource can then change neither its environment nor its application.
+	// join, and is their default. A Recipe that has its resource can then change neither its environment nor its application.
 	//
 	//radial:annotation on namespaces; by users
 	AnnotationFixedEnvironment = "radapp.io/fixed-environment"
+	// AnnotationDefaultApplication holds the name or id of the application of the namespace's new Recipes and workloads that name none.
+	//
+	//radial:annotation on namespaces; by users
+	AnnotationDefaultApplication = "radapp.io/default-application"
 	// AnnotationContainers lists the containers and init containers that receive connection data, separated by commas. The
 	// default is all of them.
 	//
@@ -175,6 +180,8 @@ type DeploymentStatus struct {
 	Scope       string `json:"scope,omitempty"`
 	Environment string `json:"environment,omitempty"`
 	Application string `json:"application,omitempty"`
+	// Defaults are what the namespace has supplied.
+	Defaults NamespaceDefaults `json:"defaults,omitzero"`
 	// Container is the id of the paired resource.
 	Container string `json:"container,omitempty"`
 	// ServiceAccount is the account that the controller has bound to the workload's cloud identity, if there is one.

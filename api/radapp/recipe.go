@@ -91,6 +91,8 @@ type RecipeStatus struct {
 	Environment string `json:"environment,omitempty"`
 	Application string `json:"application,omitempty"`
 	Scope       string `json:"scope,omitempty"`
+	// Defaults are what the namespace has supplied.
+	Defaults NamespaceDefaults `json:"defaults,omitzero"`
 	// Resource is the id of the paired resource. It is set before the resource is created, so check the Ready
 	// condition before using it.
 	Resource string `json:"resource,omitempty"`
@@ -107,6 +109,23 @@ type RecipeStatus struct {
 	Secret *SecretStatus `json:"secret,omitempty"`
 	// Binding names the same Secret for implementations of servicebinding.io.
 	Binding *Binding `json:"binding,omitempty"`
+}
+
+// NamespaceDefaults are the environment and the application that a namespace has supplied to an object that names none. The object
+// keeps them when the namespace's annotations change, because the id of its resource derives from them.
+type NamespaceDefaults struct {
+	// Namespace has supplied them, so they do not apply to a copy of the object in another.
+	Namespace   string `json:"namespace,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	Application string `json:"application,omitempty"`
+}
+
+// In returns the defaults if a namespace has supplied them, and none otherwise.
+func (d NamespaceDefaults) In(namespace string) NamespaceDefaults {
+	if d.Namespace != namespace {
+		return NamespaceDefaults{}
+	}
+	return d
 }
 
 // Binding makes a Recipe a provisioned service as servicebinding.io defines it.

@@ -59,3 +59,10 @@ func (c *Client) RecoverySettings(ctx context.Context) (settings arm.RecoverySet
 	_, err = c.callJSON(ctx, http.MethodGet, arm.RecoveryPath, nil, nil, nil, &settings)
 	return settings, err
 }
+
+// Placements returns where the namespace of the context has a live, retained or recoverable resource of a Recipe.
+func (c *Client) Placements(ctx context.Context, resourceType, name string) ([]arm.Placement, error) {
+	var list arm.PlacementList
+	_, err := c.callJSON(ctx, http.MethodGet, arm.PlacementsPath, url.Values{"type": {resourceType}, "name": {name}}, nil, nil, &list)
+	return list.Value, err
+}

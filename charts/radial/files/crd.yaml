@@ -68,11 +68,11 @@ spec:
                   nullable: true
                   x-kubernetes-preserve-unknown-fields: true
                 application:
-                  description: Name or resource id of the application. Defaults to the name of the namespace.
+                  description: Name or resource id of the application. Defaults to the one that the namespace supplies, or to its name.
                   type: string
                   maxLength: 1024
                 environment:
-                  description: Name of an environment in the group "default", or a resource id. Defaults to "default".
+                  description: Name of an environment in the group "default", or a resource id. Defaults to that of the namespace.
                   type: string
                   maxLength: 1024
                 recipe:
@@ -219,6 +219,13 @@ spec:
                         message: {type: string}
                         count: {type: integer}
                         retryAt: {type: string, format: date-time}
+                defaults:
+                  description: The environment and the application that the namespace has supplied.
+                  type: object
+                  properties:
+                    namespace: {type: string}
+                    environment: {type: string}
+                    application: {type: string}
                 continues:
                   description: The value of spec.continues that led to continuedResource.
                   type: string

@@ -72,7 +72,7 @@ func (e *examination) checkRecipe(r *radapp.Recipe) {
 	case reason == diagnose.ReasonNotReconciled:
 		f = e.notReconciled(object, r)
 	case reason != "":
-		f = e.conditionProblem(object, *ready, r.Spec.Environment)
+		f = e.conditionProblem(object, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 		switch f.Reason {
 		case radapp.ReasonRecipeNotFound:
 			f.needs = append(f.needs, needsRecipes)
@@ -82,7 +82,7 @@ func (e *examination) checkRecipe(r *radapp.Recipe) {
 		}
 	default:
 		if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReplacing); c != nil {
-			f = e.conditionProblem(object, *c, r.Spec.Environment)
+			f = e.conditionProblem(object, *c, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 			f.Severity = Warning
 			e.add(f)
 		}

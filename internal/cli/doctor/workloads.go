@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -90,7 +91,7 @@ func (e *examination) adoptionProblem(w *workload.Workload, a workload.Assessmen
 	if a.Reason == workload.ReasonNotReconciled {
 		return e.notReconciled(diagnose.ObjectOf(w), w)
 	}
-	f := e.conditionProblem(diagnose.ObjectOf(w), *a.Condition, w.Intent.Environment)
+	f := e.conditionProblem(diagnose.ObjectOf(w), *a.Condition, cmp.Or(w.Intent.Environment, a.Status.Defaults.Environment))
 	recipeOf := func(c workload.Connection) Object {
 		key := c.Key(w.GetNamespace())
 		return Object{Kind: "Recipe", Namespace: key.Namespace, Name: key.Name}

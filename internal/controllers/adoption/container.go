@@ -25,7 +25,22 @@ const (
 func (p *pass) reference() pairing.Reference {
 	return pairing.Reference{
 		Cluster: p.r.Cluster, Namespace: p.key.Namespace, Environment: p.intent.Environment, Application: p.intent.Application,
+		Defaults: p.session.defaults,
 	}
+}
+
+// resolveDefaults records the environment and the application that the namespace supplies to a workload that names none.
+func (p *pass) resolveDefaults(ctx context.Context) error {
+	at := pairing.Position{Resource: p.session.record.Resource}
+	if at.Resource != "" && p.intent.Application != "" { // The group of an application that is named by its id says nothing about this.
+		at.Environment = parseStatus(p.current).Environment
+	}
+
+	defaults, _, err := p.namespace.Defaults(ctx, p.reference(), at)
+	if err == nil {
+		p.session.defaults = defaults
+	}
+	return p.reportFailure(ctx, "cannot find the environment", err)
 }
 
 // containerID derives the id of the container resource from the annotations. It is zero if they are invalid.
@@ -80,7 +95,7 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 	s := p.session
 	parents, err := pairing.FindParents(ctx, p.r.API, p.reference())
 	if err == nil && !strings.EqualFold(s.record.Resource, p.containerID().String()) { // A workload holds no data, so it may move.
-		err = pairing.CheckFixedEnvironment(ctx, p.r.Reader, p.key.Namespace, parents, "")
+		err = p.namespace.CheckFixedEnvironment(ctx, parents, "")
 	}
 	if err != nil {
 		return pairing.Outcome{}, err

@@ -110,6 +110,8 @@ type Reconciler struct {
 type session struct {
 	uid    types.UID
 	record pairing.Record
+	// defaults are what the namespace has supplied.
+	defaults radapp.NamespaceDefaults
 	// liveChecked is true once the live container resource has been compared with the desired state after a
 	// restart.
 	liveChecked bool
@@ -186,6 +188,7 @@ func (r *Reconciler) session(o client.Object) *session {
 	}
 	status := parseStatus(o)
 	s := &session{uid: o.GetUID(), lastStatus: o.GetAnnotations()[radapp.AnnotationStatus], reported: map[string]bool{}}
+	s.defaults = status.Defaults
 	s.record = pairing.Record{Resource: status.Container, APIVersion: containerVersion}
 	if op := status.Operation; op != nil {
 		s.record.Operation = &pairing.Operation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind, Target: status.Container}

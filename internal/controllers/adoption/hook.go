@@ -61,6 +61,7 @@ func (r *Reconciler) hookDeletions() handler.EventHandler {
 	return handler.Funcs{DeleteFunc: func(_ context.Context, e event.DeleteEvent, _ pairing.Queue) {
 		if annotations := e.Object.GetAnnotations(); r.kind == jobKind && annotations[annotationHelmHook] != "" {
 			p := &pass{r: r, key: client.ObjectKeyFromObject(e.Object), intent: workload.ParseIntent(annotations)}
+			p.session = &session{defaults: parseStatus(e.Object).Defaults}
 			r.parent.queueTombstone(tombstoneName(p.containerID(), e.Object.GetUID()))
 		}
 	}}

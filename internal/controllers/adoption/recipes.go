@@ -127,7 +127,7 @@ func allows(r *radapp.Recipe, from string) bool {
 }
 
 // resourceOf returns the id of a Recipe's resource and the id reported in its status. The first is derived from
-// the spec alone, because a user who can write the status could name any resource there. It is zero until the
+// what a spec could say, because a user who can write the status could name any resource there. It is zero until the
 // status names the same group and name, which shows that the resource has been requested.
 func (r *Reconciler) resourceOf(recipe *radapp.Recipe) (id, reported core.ID) {
 	reported, err := core.ParseID(recipe.Status.Resource)
@@ -142,6 +142,7 @@ func (r *Reconciler) resourceOf(recipe *radapp.Recipe) (id, reported core.ID) {
 
 	group, err := pairing.Reference{
 		Cluster: r.Cluster, Namespace: recipe.Namespace, Environment: recipe.Spec.Environment, Application: recipe.Spec.Application,
+		Defaults: recipe.Status.Defaults,
 	}.Scope()
 	if err != nil || !reported.Scope().Equal(group) || !strings.EqualFold(reported.Name(), recipe.Name) {
 		return core.ID{}, reported

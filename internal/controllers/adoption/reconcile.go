@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -34,10 +35,11 @@ var serverBackoff = core.Backoff{Initial: 500 * time.Millisecond, Max: time.Minu
 
 // pass holds the state of one reconcile of a workload.
 type pass struct {
-	r       *Reconciler
-	key     types.NamespacedName
-	session *session
-	intent  workload.Intent
+	r         *Reconciler
+	key       types.NamespacedName
+	namespace pairing.Namespace
+	session   *session
+	intent    workload.Intent
 	// initial is the workload before this pass changed its template. current follows every read and write.
 	initial, current *Snapshot
 	// stopReason is empty while the workload is managed.
@@ -68,6 +70,7 @@ type step struct {
 var (
 	manageSteps = []step{
 		{"bypass", (*pass).endBypass},
+		{"defaults", (*pass).resolveDefaults},
 		{"recipes", (*pass).findRecipes},
 		{"finalizer", (*pass).addFinalizer},
 		{"data", (*pass).readConnections},
@@ -90,6 +93,7 @@ var (
 		{"old grants", (*pass).retireGrants},
 	}
 	jobSteps = []step{
+		{"defaults", (*pass).resolveDefaults},
 		{"recipes", (*pass).findRecipes},
 		{"hook release", (*pass).findHook},
 		{"data", (*pass).readConnections},
@@ -111,6 +115,7 @@ var (
 		{"old grants", (*pass).retireGrants},
 	}
 	stopSteps = []step{
+		{"defaults", (*pass).resolveDefaults},
 		{"container", (*pass).removeContainer},
 		{"account", (*pass).releaseAccount},
 		{"shared secrets", (*pass).shareSecrets},
@@ -139,6 +144,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 	w := observe(o)
 	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: workload.ParseIntent(w.Annotations), initial: w, current: w}
+	p.namespace = pairing.Namespace{Reader: r.Reader, Name: req.Namespace}
 	return r.Waker.Reconcile(ctx, r.wakerKey(p.key), func() []arm.BatchRead { return p.plannedReads(ctx) }, p.reconcile)
 }
 

@@ -100,6 +100,7 @@ func (p *pass) writeStatusAndRelease(ctx context.Context, release bool) (workloa
 		w = w.withoutRevisionMark()
 	}
 	status := p.report.status(w, p.session.record, p.r.now())
+	status.Defaults = p.session.defaults
 	text, complete := status.fit(w.Annotations)
 	if !complete {
 		status.Conditions = append(status.Conditions, metav1.Condition{Type: reasonStatusTruncated, Reason: reasonStatusTruncated,

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -31,6 +32,8 @@ type Reference struct {
 	// Environment and Application are names or full resource ids. Empty selects the default.
 	Environment string
 	Application string
+	// Defaults take the place of the environment "default" and of the application with the namespace's name.
+	Defaults radapp.NamespaceDefaults
 }
 
 // Parents are the resolved environment, application and group of an object's resource.
@@ -47,7 +50,7 @@ type Parents struct {
 // Scope returns the resource group of an object's resources. It is deterministic and sends no request, so
 // deletion works even when the record is lost.
 func (r Reference) Scope() (core.ID, error) {
-	if strings.HasPrefix(r.Application, "/") {
+	if strings.HasPrefix(r.application(), "/") {
 		app, err := r.applicationID()
 		return app.Scope(), err
 	}
@@ -71,26 +74,31 @@ func (r Reference) ResourceID(resourceType, name string) core.ID {
 	return group.Resource(resourceType, name)
 }
 
-func (r Reference) environment() string { return cmp.Or(r.Environment, defaultEnvironment) }
-func (r Reference) application() string { return cmp.Or(r.Application, r.Namespace) }
+func (r Reference) environment() string {
+	return cmp.Or(r.Environment, r.Defaults.In(r.Namespace).Environment, defaultEnvironment)
+}
+
+func (r Reference) application() string {
+	return cmp.Or(r.Application, r.Defaults.In(r.Namespace).Application, r.Namespace)
+}
 
 func (r Reference) environmentID() (core.ID, error) {
-	id, err := core.ParseID(r.Environment)
+	id, err := core.ParseID(r.environment())
 	if err == nil && id.IsResource() && environmentVersion(id) != "" {
 		return id, nil
 	}
 	return core.ID{}, core.Errorf(core.CodeBadRequest,
-		"invalid environment id %q; use an environment name, or an id such as %s", r.Environment,
+		"invalid environment id %q; use an environment name, or an id such as %s", r.environment(),
 		core.GroupID(defaultGroup).Resource("Applications.Core/environments", defaultEnvironment))
 }
 
 func (r Reference) applicationID() (core.ID, error) {
-	id, err := core.ParseID(r.Application)
+	id, err := core.ParseID(r.application())
 	if err == nil && id.IsResource() && id.Group() != "" && strings.HasSuffix(strings.ToLower(id.Type()), "/applications") {
 		return id, nil
 	}
 	return core.ID{}, core.Errorf(core.CodeBadRequest,
-		"invalid application id %q; use an application name, or an id such as %s", r.Application,
+		"invalid application id %q; use an application name, or an id such as %s", r.application(),
 		core.GroupID("mygroup").Resource("Applications.Core/applications", "myapp"))
 }
 
@@ -118,13 +126,13 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 		default:
 			return Parents{}, core.Errorf(core.CodeConflict,
 				"environment %q is ambiguous: both %s and %s exist; use the full id of one of them",
-				r.Environment, p.Environment, canonical(env.ID, id))
+				r.environment(), p.Environment, canonical(env.ID, id))
 		}
 	}
 	switch {
 	case p.Environment.IsZero():
 		return Parents{}, environmentNotFound(r, candidates)
-	case strings.HasPrefix(r.Application, "/"):
+	case strings.HasPrefix(r.application(), "/"):
 		p.Application, err = r.applicationID()
 	default:
 		p.Application = group.Resource(p.Environment.Provider+"/applications", r.application())

@@ -137,7 +137,7 @@ func ownerOf(recipe *radapp.Recipe, cluster string) arm.Owner {
 func reference(recipe *radapp.Recipe, cluster string) pairing.Reference {
 	return pairing.Reference{
 		Cluster: cluster, Namespace: recipe.Namespace,
-		Environment: recipe.Spec.Environment, Application: recipe.Spec.Application,
+		Environment: recipe.Spec.Environment, Application: recipe.Spec.Application, Defaults: recipe.Status.Defaults,
 	}
 }
 

@@ -64,6 +64,7 @@ type Server interface {
 	pairing.Acknowledger
 	Type(ctx context.Context, resourceType string) (client.Type, error)
 	List(ctx context.Context, path, apiVersion string) ([]arm.Resource, error)
+	Placements(ctx context.Context, resourceType, name string) ([]arm.Placement, error)
 	Supersede(ctx context.Context, operation string) error
 	Leftovers(ctx context.Context, operation string) ([]string, error)
 }

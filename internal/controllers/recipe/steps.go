@@ -31,9 +31,10 @@ type pass struct {
 	recipe *radapp.Recipe // This is the working copy.
 	record pairing.Record
 
-	parents pairing.Parents
-	desired pairing.Desired
-	outcome pairing.Outcome
+	namespace pairing.Namespace
+	parents   pairing.Parents
+	desired   pairing.Desired
+	outcome   pairing.Outcome
 	// successor waits for the resource of a deleted Recipe. It is nil if there is none.
 	successor *radapp.Recipe
 
@@ -46,7 +47,8 @@ func newPass(r *reconciler, recipe *radapp.Recipe) *pass {
 	before := recipe.DeepCopy()
 	restoreContinuation(recipe)
 	return &pass{r: r, before: before, recipe: recipe, record: recordFromStatus(&recipe.Status),
-		log: r.Log.With("recipe", recipe.Namespace+"/"+recipe.Name)}
+		namespace: pairing.Namespace{Reader: r.live, Name: recipe.Namespace},
+		log:       r.Log.With("recipe", recipe.Namespace+"/"+recipe.Name)}
 }
 
 type step struct {
@@ -58,6 +60,7 @@ type step struct {
 var (
 	provisionSteps = []step{
 		{"finalizer", (*pass).addFinalizer},
+		{"defaults", (*pass).resolveDefaults},
 		{"predecessor", (*pass).findPredecessor},
 		{"parents", (*pass).resolveParents},
 		{"desired state", (*pass).computeDesiredState},
@@ -72,6 +75,7 @@ var (
 	}
 	deleteSteps = []step{
 		{"release", (*pass).leaveHelmRelease},
+		{"defaults", (*pass).recallDefaults},
 		{"successor", (*pass).findSuccessor},
 		{"resource", (*pass).removeResource},
 		{"secret", (*pass).removeSecrets},
@@ -211,7 +215,7 @@ func (p *pass) checkFixedEnvironment(ctx context.Context, parents pairing.Parent
 	if s.Environment == "" { // A status that has lost its parents does not show a move.
 		from = ""
 	}
-	return pairing.CheckFixedEnvironment(ctx, p.r.live, p.recipe.Namespace, parents, from)
+	return p.namespace.CheckFixedEnvironment(ctx, parents, from)
 }
 
 func (p *pass) resourceType(ctx context.Context) (client.Type, error) {

@@ -248,7 +248,7 @@ func (b builder) unregistered(id core.ID) *node {
 		return nil
 	}
 	r := o.registration
-	b.node.tenant, b.node.declared = o.tenant, &r.declared
+	b.node.tenant, b.node.unregistered = o.tenant, r
 	n := arm.TopologyNode{
 		ID: r.id.String(), Name: r.id.Name(), Type: cmp.Or(r.resourceType, r.id.Type()), Layer: arm.LayerWorkload,
 		Application: r.application, Environment: r.environment, Group: r.group, Cluster: s.cluster, Namespace: s.namespace,

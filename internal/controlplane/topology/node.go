@@ -19,8 +19,8 @@ type node struct {
 	// record is set for the node of a resource. omitted is true if only graphs show it.
 	record  *record
 	omitted bool
-	// declared is set for a workload or a Recipe without a resource. It is the application that the object names.
-	declared *declaration
+	// unregistered is set for a workload or a Recipe without a resource.
+	unregistered *registration
 	// overall is the health that the readers of the plane see.
 	overall Health
 	// full is for the readers of the plane. Any other viewer gets the first of views that it may read.

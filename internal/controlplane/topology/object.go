@@ -48,6 +48,9 @@ type registration struct {
 	connections                     []connection
 	// declared is the application that the object names, which is known before the controller has resolved it.
 	declared declaration
+	// defaults are what the namespace has supplied. Until the controller has reported on the object, stated has its own settings instead.
+	defaults radapp.NamespaceDefaults
+	stated   *statement
 }
 
 // connection leads from a workload to a Recipe.
@@ -147,7 +150,7 @@ func (o *object) summarizeRecipe(id core.ID, u *unstructured.Unstructured) {
 	fields, _ := u.Object["status"].(map[string]any)
 	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &s) // The cluster has validated the status.
 	o.registration = newRegistration(id, s.Application, s.Environment, s.Scope)
-	o.registration.declared = declare(id, u.GetNamespace(), text(u, "spec", "application"), text(u, "spec", "environment"))
+	o.registration.declare(u.GetNamespace(), text(u, "spec", "application"), text(u, "spec", "environment"), s.Defaults, s.Conditions)
 	o.registration.resourceType = v1alpha1.Clean(text(u, "spec", "type"))
 	switch c := meta.FindStatusCondition(s.Conditions, radapp.ConditionReady); {
 	case c == nil || s.ObservedGeneration != u.GetGeneration() && u.GetDeletionTimestamp() == nil:
@@ -187,7 +190,7 @@ func (o *object) summarizeWorkload(id core.ID, w *workload.Workload) {
 	}
 	if w.Intent.Adopted {
 		o.registration = newRegistration(id, a.Status.Application, a.Status.Environment, a.Status.Scope)
-		o.registration.declared = declare(id, w.GetNamespace(), w.Intent.Application, w.Intent.Environment)
+		o.registration.declare(w.GetNamespace(), w.Intent.Application, w.Intent.Environment, a.Status.Defaults, a.Status.Conditions)
 		o.registration.connections = connectionsOf(id.Plane.Name, w)
 	}
 }

@@ -14,7 +14,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // maxConfirmed limits the namespaces, and maxConfirmedObjects the objects of each kind in one, that a confirmation reads.
@@ -30,33 +32,83 @@ func declarationOf(application core.ID) declaration {
 	return declaration{strings.ToLower(application.Group()), strings.ToLower(application.Name())}
 }
 
-// declare returns the application to which the controller assigns an object with the given settings, which may be empty.
-func declare(object core.ID, namespace, application, environment string) declaration {
-	if len(application) > core.MaxIDBytes {
-		return declaration{}
-	}
+// statement has the settings of an object in a namespace, which may be empty.
+type statement struct {
+	namespace                core.Namespace
+	application, environment string
+}
+
+// with returns the application to which the controller assigns an object whose namespace supplies some defaults.
+func (s statement) with(defaults radapp.NamespaceDefaults) declaration {
+	application := cmp.Or(s.application, defaults.Application, s.namespace.Name)
 	if id, err := core.ParseID(application); err == nil && id.IsResource() {
 		return declarationOf(id)
 	}
-	name := strings.ToLower(cmp.Or(application, namespace))
-	return declaration{core.ImplicitGroup(object.Plane.Name, path.Base(cmp.Or(environment, "default")), name), name}
+
+	name, environment := strings.ToLower(application), cmp.Or(s.environment, defaults.Environment, "default")
+	return declaration{core.ImplicitGroup(s.namespace.Cluster, path.Base(environment), name), name}
+}
+
+// declare records the application of an object with the given settings and status.
+func (r *registration) declare(namespace, application, environment string, d radapp.NamespaceDefaults, reported []metav1.Condition) {
+	if max(len(application), len(environment), len(d.Application), len(d.Environment)) > core.MaxIDBytes {
+		return
+	}
+
+	s := statement{core.Namespace{Cluster: strings.ToLower(r.id.Plane.Name), Name: namespace}, application, environment}
+	r.defaults = d.In(namespace)
+	r.declared = s.with(r.defaults)
+	if len(reported) == 0 {
+		r.stated = &s
+	}
+}
+
+// supplied has the defaults that namespaces have given to the members of an application. Namespaces are not watched, so a new object is
+// expected to get the same.
+type supplied map[core.Namespace]radapp.NamespaceDefaults
+
+// expect returns the application that an object has or is about to get.
+func (s supplied) expect(r *registration) declaration {
+	if r.stated == nil || len(s) == 0 {
+		return r.declared
+	}
+	return r.stated.with(s[r.stated.namespace])
+}
+
+// suppliedTo returns the defaults of an application's members. The caller holds the lock.
+func (m *model) suppliedTo(application string, nodes []*node) supplied {
+	all, key := supplied{}, strings.ToLower(application)
+	for _, n := range nodes {
+		if key == "" || n.record == nil || n.record.owner.IsZero() || n.full.subject.memberOf.Value().application != key {
+			continue
+		}
+
+		id := workload.OwnerID(n.record.owner)
+		s, _ := watchKeyOf(id) // An invalid key has no watch.
+		if o := m.owner(s, id.Key()); o != nil && o.registration != nil && o.registration.defaults.Namespace != "" {
+			all[core.Namespace{Cluster: s.cluster, Name: s.namespace}] = o.registration.defaults
+		}
+	}
+	return all
 }
 
 // pendingIn describes the unregistered nodes that name the application of a question and do not count for its health. failures has
 // those of them that have failed.
-func pendingIn(nodes []*node, r rights, q Question) (pending, failures []string) {
+func pendingIn(nodes []*node, r rights, q Question, defaults supplied) (pending, failures []string) {
 	id, _ := core.ParseID(q.Subject.ID) // It is zero for a question by name.
 	for _, n := range nodes {
-		if n.declared == nil || n.full.subject.own.run {
+		if n.unregistered == nil || n.full.subject.own.run {
 			continue
 		}
-		s, named, text := n.full.subject, core.IsApplication(id.Type()) && *n.declared == declarationOf(id), pendingHidden
+		declared := defaults.expect(n.unregistered)
+		named := core.IsApplication(id.Type()) && declared == declarationOf(id)
+		s, text := n.full.subject, pendingHidden
 		switch {
 		case !r.plane && named:
 		case r.plane && named && s.memberOf.Value().application != id.Key(),
-			r.plane && q.Subject.ID == "" && strings.EqualFold(n.declared.name, q.Name):
+			r.plane && q.Subject.ID == "" && strings.EqualFold(declared.name, q.Name):
 			d := n.describe(r)
-			if !named && !q.selects(*n.declared, d) {
+			if !named && !q.selects(declared, d) {
 				continue
 			}
 			text = fmt.Sprintf("%s in namespace %s is %s: %s", d.Owner, d.Namespace, d.Health, d.Reason)
@@ -94,7 +146,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 		return a, nil
 	}
 	id, _ := core.ParseID(q.Subject.ID) // It was read from the store.
-	behind := slices.ContainsFunc(scopes, func(s watchKey) bool { return m.isBehind(ctx, s, declarationOf(id)) })
+	behind := slices.ContainsFunc(scopes, func(s watchKey) bool { return m.isBehind(ctx, s, declarationOf(id), a.defaults) })
 	if err := m.catchUp(ctx, nil); err != nil {
 		return a, err
 	}
@@ -106,7 +158,7 @@ func (m *model) confirmedAnswer(ctx context.Context, q Question) (answer, error)
 
 // isBehind reports whether an object of a scope names an application and differs from what its watch has. If the objects
 // cannot be read, neither can the watch read them, and the health says so.
-func (m *model) isBehind(ctx context.Context, s watchKey, application declaration) bool {
+func (m *model) isBehind(ctx context.Context, s watchKey, application declaration, defaults supplied) bool {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client, err := connect(ctx, m.o.Resolver, s)
@@ -119,7 +171,7 @@ func (m *model) isBehind(ctx context.Context, s watchKey, application declaratio
 	}
 	for i, item := range list.Items {
 		live := summarize(s, &list.Items[i])
-		if live.registration == nil || live.health.run || live.registration.declared != application {
+		if live.registration == nil || live.health.run || defaults.expect(live.registration) != application {
 			continue
 		}
 		if known := m.watched(s, s.keyOf("", item.GetName())); known == nil || known.uid != live.uid || known.health != live.health {

@@ -43,6 +43,8 @@ type answer struct {
 	cause string
 	// advanced is closed when the answer may have changed.
 	advanced <-chan struct{}
+	// defaults are those of the subject's members.
+	defaults supplied
 }
 
 // Report answers a question for the request's caller.
@@ -120,6 +122,7 @@ func (m *model) answer(ctx context.Context, q Question) (a answer, _ error) {
 	}
 	m.mu.Lock()
 	nodes, t := m.allNodes(), m.tracker
+	a.defaults = m.suppliedTo(q.Subject.ID, nodes)
 	if a.advanced = m.progress.advanced; r.plane {
 		defer m.mu.Unlock()
 	} else {
@@ -134,7 +137,7 @@ func (m *model) answer(ctx context.Context, q Question) (a answer, _ error) {
 	} else {
 		a.addSubject(nodes, t, r, q.Subject.ID)
 	}
-	a.addPending(pendingIn(nodes, r, q))
+	a.addPending(pendingIn(nodes, r, q, a.defaults))
 	return a, nil
 }
 

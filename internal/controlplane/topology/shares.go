@@ -42,7 +42,7 @@ func (o *object) size(key string) int {
 	}
 	if r := o.registration; r != nil {
 		n += objectOverhead + len(key) + len(r.application) + len(r.environment) + len(r.group) + len(r.resourceType)
-		n += len(r.declared.group) + len(r.declared.name)
+		n += len(r.declared.group) + len(r.declared.name) + len(r.defaults.Application) + len(r.defaults.Environment)
 		for _, c := range r.connections {
 			n += connectionOverhead + len(c.name) + len(c.recipe.Name())
 		}

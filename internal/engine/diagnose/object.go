@@ -108,7 +108,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	case reason == ReasonNotReconciled:
 		return notReconciled(l, r)
 	case failing && !provisioningReasons[reason]:
-		return conditionProblem(l, *ready, r.Spec.Environment)
+		return conditionProblem(l, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 	}
 	resource := q.followPaired(ctx, p, &l, r.Status.Resource)
 	switch {
@@ -117,7 +117,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	case reason == radapp.ReasonProvisioningFailed && refusedAsInvalid(r):
 		return l.fails(reason, ready.Message, "correct the Recipe; radial resource-type show "+typeOf(r)+" lists its valid parameters")
 	case failing:
-		return conditionProblem(l, *ready, r.Spec.Environment)
+		return conditionProblem(l, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 	case resource.failing():
 		return l.because("ResourceNotReady", "it was provisioned, but its resource is not ready now", resource)
 	}

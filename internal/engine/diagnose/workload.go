@@ -126,7 +126,7 @@ func adoptionProblem(l link, w *workload.Workload, a workload.Assessment, connec
 	case provisioningReasons[c.Reason] && paired.failing() && paired.Reason != ReasonNotFound:
 		return l.because(c.Reason, prefix+"its resource is not ready", paired)
 	}
-	problem := conditionProblem(l, c, w.Intent.Environment)
+	problem := conditionProblem(l, c, cmp.Or(w.Intent.Environment, a.Status.Defaults.Environment))
 	if problem.Message = prefix + problem.Message; c.Reason == radapp.ReasonRecipeNotFound {
 		problem.nextStep = CreateRecipe(w.GetNamespace())
 	}
