@@ -28,7 +28,7 @@ var withOwnFlags = map[string]string{
 	"recipe publish": "they are inherited, and cause a warning",
 	"recipe test":    "they are inherited, and refused",
 	"recipe-pack":    "packs are in groups, but not in environments",
-	"team create":    "--environment is the one to give to the team, and --namespace the one to create",
+	"team":           "a team uses its environment without being in it, and --namespace is the one to create",
 	"role":           "--group is the scope of an assignment",
 }
 

@@ -114,8 +114,8 @@ resource db 'Radius.Data/redisCaches@2025-08-01-preview' = { name: 'db', propert
 func TestTeamsMakeTheirFirstRequestsAndStayApart(t *testing.T) {
 	c := newCompany(t, "ann", "bob", "cyd")
 	before := c.state()
-	if got := c.run(createTeam("billing", "ann") + " --dry-run"); strings.Count(got, "would be created") != 8 || c.state() != before {
-		t.Errorf("the preview changed something, or does not list eight steps:\n%s", got)
+	if got := c.run(createTeam("billing", "ann") + " --dry-run"); strings.Count(got, "would be created") != 7 || c.state() != before {
+		t.Errorf("the preview changed something, or does not list seven steps:\n%s", got)
 	}
 	teams := []struct{ name, person, flags, namespace, environment string }{
 		{"billing", "ann", "", "billing", "production"}, {"shop", "bob", "", "shop", "production"},

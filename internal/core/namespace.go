@@ -46,6 +46,21 @@ func (n Namespace) Contains(other Namespace) bool {
 	return SameCluster(n.Cluster, other.Cluster) && (n.Name == "" || n.Name == other.Name)
 }
 
+// AllowedBy reports whether one of the entries of an environment's allowedNamespaces matches n. "*" matches the namespaces of all
+// clusters. Any other entry is for one cluster, and is a prefix if it ends with "*".
+func (n Namespace) AllowedBy(entries []string) bool {
+	return slices.ContainsFunc(entries, func(entry string) bool {
+		listed, err := ParseNamespace(entry)
+		if err != nil || !SameCluster(listed.Cluster, n.Cluster) {
+			return entry == "*"
+		}
+		if prefix, ok := strings.CutSuffix(listed.Name, "*"); ok {
+			return strings.HasPrefix(n.Name, prefix)
+		}
+		return listed.Name == n.Name
+	})
+}
+
 // SameCluster reports whether two names refer to the same cluster. An empty name means [LocalCluster].
 func SameCluster(a, b string) bool {
 	if a == "" {

@@ -1,4 +1,4 @@
-// Package access lists and writes role assignments.
+// Package access lists and writes role assignments and teams, and finds the namespaces that roles open.
 package access
 
 import (
@@ -32,6 +32,8 @@ type Assignment struct {
 	Scope     string `json:"scope"`
 	Cluster   string `json:"cluster,omitempty"`
 	ID        string `json:"id"`
+	// Team is set for a role that a team gives its members. ID is then that of the team.
+	Team string `json:"team,omitempty"`
 }
 
 // Argument implements [ui.Named].
@@ -49,25 +51,37 @@ func AssignmentOf(r arm.Resource) Assignment {
 	return a
 }
 
-// ListAssignments returns the role assignments that apply within a group, or all for "", and their type.
-func ListAssignments(ctx context.Context, res *resolve.Resolver, group string) ([]Assignment, resolve.Type, error) {
+// ListAssignments returns the role assignments that apply within a group, or all for "", with those that teams give their members.
+func ListAssignments(ctx context.Context, res *resolve.Resolver, group string) ([]Assignment, error) {
 	t, err := res.FindType(ctx, assignmentType)
 	if err != nil {
-		return nil, t, err
+		return nil, err
 	}
 	// An assignment at the plane can have a resource group as its scope.
 	scope := resolve.GroupScope(group)
 	list, err := res.API.List(ctx, core.ID{Plane: scope.Plane}.Resource(assignmentType, "").String(), t.Version())
+	if err != nil {
+		return nil, err
+	}
+	teams, err := ListTeams(ctx, res)
+
 	var all []Assignment
 	for _, r := range list {
-		if a := AssignmentOf(r); strings.HasPrefix(strings.ToLower(a.Scope)+"/", scope.Key()+"/") {
-			all = append(all, a)
+		all = append(all, AssignmentOf(r))
+	}
+	for _, one := range teams {
+		name := one.ID.Name()
+		for _, g := range GrantsOf(one) {
+			all = append(all, Assignment{
+				Name: "team/" + name, Principal: g.Subject(), Role: g.Role, Scope: g.Scope.String(), ID: one.ID.String(), Team: name,
+			})
 		}
 	}
+	all = slices.DeleteFunc(all, func(a Assignment) bool { return !strings.HasPrefix(strings.ToLower(a.Scope)+"/", scope.Key()+"/") })
 	slices.SortFunc(all, func(a, b Assignment) int {
 		return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Role, b.Role), cmp.Compare(a.ID, b.ID))
 	})
-	return all, t, err
+	return all, err
 }
 
 // ParsePrincipal splits KIND:NAME, and returns the kind as the API spells it.
@@ -85,6 +99,52 @@ func ParsePrincipal(word string) (kind, name string, err error) {
 type Grant struct {
 	Kind, Principal, Role, Cluster string
 	Scope                          core.ID
+}
+
+// Subject returns the principal as KIND:NAME.
+func (g Grant) Subject() string { return g.Kind + ":" + g.Principal }
+
+// Equal reports whether two grants give one principal the same role at the same scope.
+func (g Grant) Equal(other Grant) bool {
+	return g.Subject() == other.Subject() && g.Role == other.Role && g.Scope.Equal(other.Scope)
+}
+
+// Grants returns what assignments grant.
+func Grants(assignments ...Assignment) (all []Grant) {
+	for _, a := range assignments {
+		kind, principal, _ := strings.Cut(a.Principal, ":")
+		if scope, err := core.ParseID(a.Scope); err == nil { // The server ignores an assignment with an invalid scope.
+			all = append(all, Grant{Kind: kind, Principal: principal, Role: a.Role, Cluster: a.Cluster, Scope: scope})
+		}
+	}
+	return all
+}
+
+// ID returns the id of the assignment that [Grant.Assign] writes without a name.
+func (g Grant) ID() core.ID {
+	id, _ := g.resource("")
+	return id
+}
+
+// Revoke deletes an assignment, or removes its principal from the team that gives it.
+func (a Assignment) Revoke(ctx context.Context, cp *cmdutil.ControlPlane) error {
+	id, err := core.ParseID(a.ID)
+	if err != nil {
+		return err
+	}
+	if a.Team != "" {
+		return removeMember(ctx, cp, id, a.Principal)
+	}
+
+	t, err := cp.Names.FindType(ctx, assignmentType)
+	if err != nil {
+		return err
+	}
+	response, err := cp.API.Delete(ctx, id, t.Version(), "")
+	if err != nil {
+		return err
+	}
+	return cp.Wait(ctx, "revoking the role", response.Token)
 }
 
 // Assign writes the role assignment of a grant, whose name may be empty.

@@ -154,20 +154,7 @@ var implicitAPIVersions = map[string]string{
 }
 
 // allowedEntry matches a valid entry of allowedNamespaces.
-var allowedEntry = lazyregexp.New(`^(\*|([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?([a-z0-9]([-a-z0-9]*[a-z0-9])?|\*))$`)
-
-// namespaceAllowed reports whether the entries of allowedNamespaces match a namespace. "*" matches every
-// namespace, "name" matches one in the local cluster, and "cluster/name" and "cluster/*" match namespaces in
-// the named cluster.
-func namespaceAllowed(entries []string, namespace core.Namespace) bool {
-	return slices.ContainsFunc(entries, func(entry string) bool {
-		listed, err := core.ParseNamespace(entry)
-		if listed.Name == "*" {
-			listed.Name = ""
-		}
-		return entry == "*" || err == nil && listed.Contains(namespace)
-	})
-}
+var allowedEntry = lazyregexp.New(`^(\*|([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?([a-z0-9]([-a-z0-9]*[a-z0-9])?|([a-z0-9][-a-z0-9]*)?\*))$`)
 
 // MayUse returns an error unless the environment allows namespace n. If n names only a cluster, any allowed
 // namespace in that cluster is sufficient.
@@ -203,7 +190,7 @@ func checkNamespace(environment core.Resource, namespace core.Namespace, reason 
 	if !wildcards {
 		entries = slices.DeleteFunc(slices.Clone(entries), func(e string) bool { return strings.HasSuffix(e, "*") })
 	}
-	if namespaceAllowed(entries, namespace) {
+	if namespace.AllowedBy(entries) {
 		return nil
 	}
 	return core.Errorf(core.CodeForbidden, "namespace %s may not use environment %s: its allowedNamespaces %s. "+

@@ -27,10 +27,27 @@ func TestNamespaceAllowedMatchesNamesAndWildcards(t *testing.T) {
 		{"cluster names are case-insensitive", []string{"East/a"}, "east", "a", true},
 		{"one of several", []string{"b", "east/*", "a"}, "local", "a", true},
 		{"prefix does not match", []string{"a"}, "local", "ab", false},
+		{"prefix", []string{"pr-*"}, "local", "pr-12", true},
+		{"another prefix", []string{"pr-*"}, "local", "production", false},
+		{"prefix of another cluster", []string{"pr-*", "west/pr-*"}, "east", "pr-12", false},
+		{"prefix of a member", []string{"east/pr-*"}, "east", "pr-12", true},
 	} {
-		if got := namespaceAllowed(c.entries, core.Namespace{Cluster: c.cluster, Name: c.namespace}); got != c.want {
-			t.Errorf("%s: namespaceAllowed(%v, %q, %q) = %v, want %v", c.reason, c.entries, c.cluster, c.namespace, got, c.want)
+		if got := (core.Namespace{Cluster: c.cluster, Name: c.namespace}).AllowedBy(c.entries); got != c.want {
+			t.Errorf("%s: %v allow %s/%s: %v, want %v", c.reason, c.entries, c.cluster, c.namespace, got, c.want)
 		}
+	}
+}
+
+func TestPrefixGivesWhatAWildcardGives(t *testing.T) {
+	environment := core.Resource{Properties: []byte(`{"allowedNamespaces":["east/pr-*"]}`)}
+	if err := MayUse(environment, core.Namespace{Cluster: "east", Name: "pr-1"}); err != nil {
+		t.Errorf("the objects of east/pr-1 are refused: %v", err)
+	}
+	if listed, _ := ListedNamespaces(environment); len(listed) > 0 || MayRun(environment, "east", "pr-1") == nil {
+		t.Errorf("a caller of the API may use east/pr-1; the listed namespaces are %v", listed)
+	}
+	if !HasWildcard(environment, "east") || HasWildcard(environment, "west") {
+		t.Error("the prefix does not count for its own cluster alone")
 	}
 }
 
@@ -38,6 +55,7 @@ func TestCheckEnvironmentRejectsMalformedNamespaces(t *testing.T) {
 	for entry, ok := range map[string]bool{
 		"*": true, "shop": true, "east/shop": true, "east/*": true, "east.eu/shop": true,
 		"": false, "*/shop": false, "Shop": false, "shop/": false, "/shop": false, "a/b/c": false, "sh*p": false,
+		"pr-*": true, "east/pr-*": true, "*/pr-*": false, "-*": false, "pr-**": false, "*-pr": false,
 	} {
 		err := checkEnvironment(context.Background(), resource.Subject{Properties: map[string]any{"allowedNamespaces": []any{entry}}})
 		if (err == nil) != ok || !ok && !core.IsCode(err, core.CodeInvalidContent) {

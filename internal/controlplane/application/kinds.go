@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -50,6 +51,21 @@ func ListedNamespaces(environment core.Resource) ([]string, error) {
 	return names, err
 }
 
+// AllowedNamespaces returns the entries of an environment's allowedNamespaces.
+func AllowedNamespaces(environment core.Resource) ([]string, error) {
+	props, err := decodeEnvironment(environment)
+	return props.AllowedNamespaces, err
+}
+
+// HasWildcard reports whether an environment allows namespaces of a cluster without naming them.
+func HasWildcard(environment core.Resource, cluster string) bool {
+	entries, _ := AllowedNamespaces(environment) // An unreadable environment allows none.
+	return slices.Contains(entries, "*") || slices.ContainsFunc(entries, func(entry string) bool {
+		listed, err := core.ParseNamespace(entry)
+		return err == nil && strings.HasSuffix(entry, "*") && core.SameCluster(listed.Cluster, cluster)
+	})
+}
+
 // IsRecipePack reports whether resourceType is the recipe pack type.
 func IsRecipePack(resourceType string) bool { return strings.EqualFold(resourceType, typePack) }
 
@@ -61,12 +77,14 @@ func RegistersRecipes(resourceType string) bool {
 // typePack is the type of recipe packs, which environments refer to.
 const typePack = "Radius.Core/recipePacks"
 
-// Kinds returns the behavior of applications, environments and recipe packs, keyed by lowercase type name. None
-// of them can be deleted while in use. It also has the warnings of the built-in types that do less than they seem to.
+// Kinds returns the behavior of teams, applications, environments and recipe packs, keyed by lowercase type name. Only
+// teams can be deleted while in use. It also has the warnings of the built-in types that do less than they seem to.
 func (r *Rules) Kinds() map[string]resource.Kind {
+	environment := resource.Kind{Check: checkEnvironment, Review: r.reviewEnvironment, RefusesDeleteInUse: true, Edges: environmentEdges}
 	return map[string]resource.Kind{
-		strings.ToLower(TypeEnvironment):     {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: environmentEdges},
-		strings.ToLower(TypeEnvironmentNext): {Check: checkEnvironment, RefusesDeleteInUse: true, Edges: environmentEdges},
+		strings.ToLower(arm.TeamType):        {Review: r.reviewTeam},
+		strings.ToLower(TypeEnvironment):     environment,
+		strings.ToLower(TypeEnvironmentNext): environment,
 		strings.ToLower(TypeApplication):     {RefusesDeleteInUse: true},
 		strings.ToLower(TypeApplicationNext): {Check: r.checkApplication, RefusesDeleteInUse: true},
 		strings.ToLower(typePack):            {RefusesDeleteInUse: true},
@@ -136,7 +154,8 @@ func checkEnvironment(_ context.Context, s resource.Subject) error {
 		if entry, ok := e.(string); !ok || !allowedEntry().MatchString(entry) {
 			target := fmt.Sprintf("%s[%d]", target, i)
 			return core.Errorf(core.CodeInvalidContent,
-				`%s is %v: it must be "*", "<namespace>", "<cluster>/<namespace>" or "<cluster>/*"`, target, e).WithTarget(target)
+				`%s is %v: it must be "*", "<namespace>", "<cluster>/<namespace>" or "<cluster>/*", or a prefix such as "pr-*"`, target, e).
+				WithTarget(target)
 		}
 	}
 	return nil

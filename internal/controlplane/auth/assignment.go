@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 )
@@ -138,11 +139,23 @@ func (a *Assignments) load(ctx context.Context) (*Grants, error) {
 	if err != nil {
 		return nil, core.Errorf(core.CodeUnavailable, "cannot read the organizations to authorize the request: %w", err)
 	}
-	return newGrants(append(all, ofMembers...)), nil
+	all = append(all, ofMembers...)
+
+	teams, err := a.loadTeams(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range teams {
+		all = append(all, assignmentsOf(t)...)
+	}
+	grants := newGrants(all)
+	grants.teams = teams
+	return grants, nil
 }
 
-// ChangesRoles reports whether a change may give a role or take one away.
+// ChangesRoles reports whether a change may give or take a role.
 func ChangesRoles(c store.Change) bool {
 	t := c.ID.Type()
-	return strings.EqualFold(t, TypeRoleAssignment) || strings.EqualFold(t, typeOrganization) || strings.EqualFold(t, typeProject)
+	return strings.EqualFold(t, TypeRoleAssignment) || team.IsType(t) || strings.EqualFold(t, typeOrganization) ||
+		strings.EqualFold(t, typeProject)
 }

@@ -142,7 +142,7 @@ func grantAdvice(n core.Namespace, a Access) string {
 
 // isGroupOfNamespace reports whether a resource group was created for a namespace. The group must have the name
 // that the controller derives from cluster, environment and application, and the namespace must have a claim to
-// the application. A group without an application goes to the first namespace that requests it.
+// the application. A group without an application goes to the namespace of its team, or else to the first that requests it.
 func (h *Authorizer) isGroupOfNamespace(
 	ctx context.Context, n core.Namespace, group, environment, app core.ID, claims claim,
 ) (bool, error) {
@@ -153,6 +153,17 @@ func (h *Authorizer) isGroupOfNamespace(
 	if n.Name == "" {
 		return true, nil
 	}
+
+	grants, err := h.opts.Assignments.Grants(ctx)
+	if err != nil {
+		return false, err
+	}
+	ofTeams := grants.teamNamespaces(group)
+	ofOwnTeam := slices.ContainsFunc(ofTeams, n.Contains)
+	if len(ofTeams) > 0 && !ofOwnTeam {
+		return false, nil
+	}
+
 	r, _, err := h.opts.Store.Get(ctx, app)
 	if !core.IsCode(err, core.CodeNotFound) {
 		return err == nil && claims(r, n), err
@@ -161,7 +172,7 @@ func (h *Authorizer) isGroupOfNamespace(
 	switch {
 	case core.IsCode(err, core.CodeNotFound):
 		return true, nil
-	case err != nil || !stored.Implicit && !strings.EqualFold(app.Name(), n.Name):
+	case err != nil, !stored.Implicit && !ofOwnTeam && !strings.EqualFold(app.Name(), n.Name):
 		return false, err
 	}
 	// An application of the other type can have the same name, and so the same group.

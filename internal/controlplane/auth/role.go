@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 )
 
 // Verb is a kind of access to an id.
@@ -154,6 +155,9 @@ type Assignment struct {
 	Scope core.ID
 	// Cluster is the cluster that a Controller acts for.
 	Cluster string
+
+	// team is the team from which the assignment is derived, if any.
+	team *team.Team
 }
 
 // covers reports whether scope is id or one of its ancestors.
@@ -200,6 +204,7 @@ type Grants struct {
 	namespaces []namespaceGrant
 	// ofPlanes holds only the assignments that are not stored in a group, and therefore outlive groups.
 	ofPlanes *Grants
+	teams    []team.Team
 }
 
 type namespaceGrant struct {
@@ -256,7 +261,7 @@ func (g *Grants) Decide(identity Identity, a Access) Decision {
 	if restricted.Allowed {
 		return restricted
 	}
-	return deny(identity, a)
+	return g.deny(identity, a)
 }
 
 // allowsAnyGroup reports whether a member of every group of users would be allowed an access.
@@ -279,7 +284,7 @@ func appliesTo(scope, id string, v Verb) bool {
 	return coversKey(scope, id)
 }
 
-func deny(identity Identity, a Access) Decision {
+func (g *Grants) deny(identity Identity, a Access) Decision {
 	role := minimumRole(a.Verb)
 	scope := suggestedScope(a)
 	if role == "" {
@@ -288,9 +293,14 @@ func deny(identity Identity, a Access) Decision {
 				". Unknown paths and actions are also restricted to root: check the spelling",
 		}
 	}
+
+	advice := "ask an owner for the role " + string(role) + " at scope " + displayID(scope)
+	if role.Allows(Write) && g.onlyShares(identity) {
+		advice = "in a shared environment, work through the Recipes, workloads and Secrets of your namespace, or ask an owner to do it. " +
+			"A team that deploys templates needs its own environment (radial team create --own-environment)"
+	}
 	return Decision{Scope: scope,
-		Reason: identity.Principal().String() + " has no role that may " + string(a.Verb) + " at " + displayID(a.ID) +
-			": ask an owner for the role " + string(role) + " at scope " + displayID(scope)}
+		Reason: identity.Principal().String() + " has no role that may " + string(a.Verb) + " at " + displayID(a.ID) + ": " + advice}
 }
 
 // suggestedScope returns the scope at which a denied caller should request a role: the group, or the plane.

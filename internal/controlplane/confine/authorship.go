@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
@@ -26,6 +27,9 @@ func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Author
 // that would give its author secrets of others.
 func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resource.Change) (resource.Authorship, error) {
 	typ := c.Next.ID.Type()
+	if team.IsType(typ) {
+		return resource.Authorship{}, p.checkTeamAuthor(ctx, identity, c.Next)
+	}
 	if !c.RunsRecipe && !core.IsEnvironment(typ) && !core.IsApplication(typ) && !application.IsRecipePack(typ) &&
 		!recipeconfig.NamesSecrets(typ) {
 		return resource.Authorship{}, nil
@@ -52,6 +56,30 @@ func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resour
 		next.Unapproved, err = p.unapprovedNamespaces(ctx, identity, c)
 	}
 	return next, err
+}
+
+// checkTeamAuthor refuses a team with a role that its author could not assign. It sees the whole team, also after a patch.
+func (p *Policy) checkTeamAuthor(ctx context.Context, identity *auth.Identity, r core.Resource) error {
+	t, err := team.Read(r)
+	if err != nil {
+		return err
+	}
+	if identity == nil {
+		return forbidden("a recipe cannot write team %s", r.ID.Name())
+	}
+
+	for _, role := range t.Roles() {
+		allowed, err := p.May(ctx, *identity, auth.Access{Verb: auth.Govern, ID: role.Scope.Scope()})
+		if err != nil {
+			return err
+		}
+		if !allowed {
+			return core.Errorf(core.CodeForbidden, "team %s gives its members the role %s at %s, which %s may not assign: "+
+				"ask an Owner of that group to write the team", r.ID.Name(), role.Name, role.Scope, identity.Principal()).
+				WithTarget(role.Scope.String())
+		}
+	}
+	return nil
 }
 
 // unapprovedNamespaces returns the namespaces of a changed environment that were added by a caller who does not

@@ -29,7 +29,7 @@ func getPermissions(w http.ResponseWriter, r *armhttp.Request) error {
 	out := wire.Permissions{Denied: map[string]string{}}
 	if caller := auth.From(r.Context()); caller != nil {
 		out.Principal = caller.Principal().String()
-		for _, verb := range []auth.Verb{auth.Read, auth.Write, auth.Delete, auth.Govern} {
+		for _, verb := range []auth.Verb{auth.Read, auth.Operate, auth.Write, auth.Delete, auth.Govern} {
 			d, err := caller.MayRequest(r.Context(), auth.Access{Verb: verb, ID: id})
 			if err != nil {
 				return err

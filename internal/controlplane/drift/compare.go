@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
@@ -161,6 +162,15 @@ func (in *inspection) inspectChild(ctx context.Context, it item, applied baselin
 			strings.HasSuffix(d.Path, core.EscapePointer(radapp.AnnotationOwner)) ||
 			strings.HasPrefix(fmt.Sprint(d.Expected), "/") && strings.EqualFold(fmt.Sprint(d.Expected), fmt.Sprint(d.Actual))
 	})
+	if core.IsEnvironment(id.Type()) && len(differences) > 0 {
+		teams, err := application.Teams(ctx, in.o.Store, id)
+		if err != nil {
+			return nil, err
+		}
+		differences = slices.DeleteFunc(differences, func(d extension.Difference) bool { // The next deployment would keep them.
+			return d.Path == "/properties/allowedNamespaces" && application.OnlyAddsTeams(d.Expected, d.Actual, teams)
+		})
+	}
 	for i := range differences {
 		differences[i].Manager, differences[i].Time = stored.SystemData.LastModifiedBy, stored.SystemData.LastModifiedAt.UTC()
 	}

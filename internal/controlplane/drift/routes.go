@@ -33,10 +33,10 @@ type API struct {
 
 // Routes adds the routes of reports, checks and repairs.
 func (s API) Routes(add auth.AddRoute) {
-	writes := auth.AtQuery("id", auth.Write)
+	operates := auth.AtQuery("id", auth.Operate)
 	add(armhttp.SystemPattern+"/drift", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.listDrift).As(quota.LongPolls)})
-	add(armhttp.SystemPattern+"/drift/check", auth.Methods{"POST": writes.To(s.checkDrift).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/drift/repair", auth.Methods{"POST": writes.To(s.checkDrift).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/drift/check", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/drift/repair", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists)})
 }
 
 // driftShower returns the function that limits a report to what the request's caller may see. The values of fields need the
@@ -107,8 +107,8 @@ func (s API) checkDrift(w http.ResponseWriter, r *armhttp.Request) (err error) {
 	if q.ID, err = s.driftSubject(r); err != nil {
 		return err
 	}
-	by := Requester{Check: s.Check, MayWrite: auth.May(ctx, auth.Write), Show: s.driftShower(ctx)}
-	if !by.MayWrite(q.ID) { // The route also runs for a resource that did not exist when the request was admitted.
+	by := Requester{Check: s.Check, MayOperate: auth.May(ctx, auth.Operate), Show: s.driftShower(ctx)}
+	if !by.MayOperate(q.ID) { // The route also runs for a resource that did not exist when the request was admitted.
 		return core.Errorf(core.CodeNotFound, "%s does not exist", q.ID)
 	}
 	if s.NoWorkers {

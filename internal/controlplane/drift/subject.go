@@ -22,9 +22,9 @@ const (
 type Requester struct {
 	// Check is [Service.Check], in this process or in one with workers. Only it is called concurrently.
 	Check func(context.Context, Request) (arm.DriftReport, error)
-	// MayWrite reports whether the caller may have an owner checked, and Show is as in [Question].
-	MayWrite func(core.ID) bool
-	Show     func(core.ID, arm.DriftReport) (arm.DriftReport, bool)
+	// MayOperate reports whether the caller may have an owner checked, and Show is as in [Question].
+	MayOperate func(core.ID) bool
+	Show       func(core.ID, arm.DriftReport) (arm.DriftReport, bool)
 }
 
 // CheckAll checks or repairs a subject with its members, and returns one report. A subject is an owner, an application, an environment
@@ -81,7 +81,7 @@ func (s *Service) admit(subject core.ID, q Request, by Requester) (arm.DriftRepo
 	switch {
 	case !visible && s.owns(subject):
 		return q.unchecked(arm.DriftReport{}, "you may not read one of its resources", s.o.Now()), false
-	case visible && !by.MayWrite(q.ID):
+	case visible && !by.MayOperate(q.ID):
 		return q.unchecked(report, "you may not change it: radial drift shows its last report", s.o.Now()), false
 	}
 	return report, visible
@@ -156,7 +156,7 @@ func (s *Service) checkBoundary(ctx context.Context, subject core.ID, by Request
 	}
 	ids := []core.ID{subject}
 	for _, e := range members {
-		if id, err := core.ParseID(e.id); err == nil && by.MayWrite(id) {
+		if id, err := core.ParseID(e.id); err == nil && by.MayOperate(id) {
 			ids = append(ids, id)
 		}
 	}

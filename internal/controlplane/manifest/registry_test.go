@@ -138,7 +138,7 @@ func TestBuiltinTypesHaveExpectedCapabilities(t *testing.T) {
 		"Applications.Core/applications", "Applications.Core/environments", "Microsoft.Resources/deployments",
 		"Radial.Services/buckets", "Radial.Services/credentials", "Radial.Services/retiredNames",
 		"Radius.Core/applications", "Radius.Core/bicepSettings", "Radius.Core/environments", "Radius.Core/recipePacks",
-		"Radius.Core/terraformSettings", "System.Authorization/roleAssignments",
+		"Radius.Core/terraformSettings", "System.Authorization/roleAssignments", "System.Authorization/teams",
 	}
 	inert := append([]string{"Microsoft.Resources/deploymentStacks", "Applications.Core/secretStores",
 		"Applications.Core/volumes",

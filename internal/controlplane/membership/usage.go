@@ -53,7 +53,7 @@ func addNamespaces(ctx context.Context, out *arm.ClusterNamespaces, environment 
 			out.Named = append(out.Named, name)
 		}
 	}
-	out.Wildcard = out.Wildcard || application.MayUse(environment, core.Namespace{Cluster: cluster, Name: "*"}) == nil
+	out.Wildcard = out.Wildcard || application.HasWildcard(environment, cluster)
 }
 
 // usage returns the ids of the resources and stacks that have their owner or objects in a cluster, and the

@@ -2,6 +2,8 @@ package recovery
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -12,12 +14,11 @@ import (
 
 // standing holds the facts that decide what a caller may do with the data of a record.
 type standing struct {
-	// operator is true for an Owner of the plane, and for an Owner of the record's environment unless that environment has been deleted or
+	// governs is true for an Owner of the plane, and for an Owner of the record's environment unless that environment has been deleted or
 	// created again since.
-	operator bool
-	// anew names the group or the namespace that has been deleted or created again since the record was written, or says that the record
-	// itself is missing. It is empty otherwise.
-	anew string
+	governs bool
+	// verbs are those that another caller has at the data.
+	verbs []auth.Verb
 }
 
 // may reports whether the request's caller is allowed a verb at an id, other than through the role Controller. Without authentication,
@@ -31,38 +32,64 @@ func may(ctx context.Context, verb auth.Verb, id core.ID) bool {
 	return err == nil && d.Allowed && d.Clusters == nil
 }
 
-// allows reports whether the caller may apply a verb to the data of a record. A role at its id counts only while the group and the
-// namespaces are those that the data was in, because another tenant can get their names.
-func (s standing) allows(ctx context.Context, verb auth.Verb, r *record) bool {
-	return s.operator || s.anew == "" && may(ctx, verb, r.Resource.ID)
-}
+// allows reports whether the caller may apply a verb to the data of a record. A role at its id counts only while the team, the group and
+// the namespaces are those that the data was in, because another tenant can get their names.
+func (s standing) allows(verb auth.Verb) bool { return s.governs || slices.Contains(s.verbs, verb) }
 
 // standingOf returns the caller's standing toward a record. r is nil for volumes whose record has been lost.
-func (s *Service) standingOf(ctx context.Context, cs *clusters, r *record) (st standing, _ error) {
-	if st.operator = may(ctx, auth.Govern, localPlane); r == nil {
-		st.anew = "its record"
+func (s *Service) standingOf(ctx context.Context, cs *clusters, r *record) (st standing, err error) {
+	st.governs = may(ctx, auth.Govern, localPlane)
+	if r == nil {
 		return st, nil
 	}
-	if !st.operator && !r.Environment.ID.IsZero() && may(ctx, auth.Govern, r.Environment.ID) {
-		_, same, err := s.present(ctx, r.Environment)
-		if st.operator = same; err != nil {
+	if !st.governs && !r.Environment.ID.IsZero() && may(ctx, auth.Govern, r.Environment.ID) {
+		if _, st.governs, err = s.present(ctx, r.Environment); err != nil {
 			return st, err
 		}
 	}
-	if _, same, err := s.present(ctx, r.Group); !same {
-		st.anew = "resource group " + r.Group.ID.Name()
-		return st, err
-	}
-	if !st.operator && !may(ctx, auth.Read, r.Resource.ID) { // The rest would cost requests, and change nothing.
+	if st.governs || !may(ctx, auth.Read, r.Resource.ID) { // The rest would cost requests, and change nothing.
 		return st, nil
 	}
+
 	for _, at := range r.Sites {
 		if same, _, err := cs.isSame(ctx, at); !same {
-			st.anew = "namespace " + at.Namespace
 			return st, err
 		}
 	}
+	for _, verb := range []auth.Verb{auth.Read, auth.Operate} {
+		if reaches, err := s.roleReaches(ctx, cs, verb, r); !reaches {
+			return st, err
+		}
+		st.verbs = append(st.verbs, verb)
+	}
 	return st, nil
+}
+
+// roleReaches reports whether the caller has a verb at the id of a record, through a role that reaches back to its data.
+func (s *Service) roleReaches(ctx context.Context, cs *clusters, verb auth.Verb, r *record) (bool, error) {
+	t, err := auth.From(ctx).TeamFor(ctx, auth.Access{Verb: verb, ID: r.Resource.ID})
+	if err != nil || !may(ctx, verb, r.Resource.ID) {
+		return false, err
+	}
+	if t != nil && t.Since.After(r.Written) {
+		volumes, err := cs.volumesOf(ctx, r.name, r.clusterNames())
+		if err != nil || lostBefore(volumes, t.Since) {
+			return false, err
+		}
+	}
+
+	// The group of a team's Recipes comes and goes with them, unless it holds the team.
+	home := r.Group
+	if t != nil && !t.ID.Scope().Equal(home.ID) && t.Uses(r.Environment.ID, r.Owner.ClusterNamespace()) {
+		home = r.Environment
+	}
+	_, same, err := s.present(ctx, home)
+	return same, err
+}
+
+// lostBefore reports whether one of some volumes had lost its claim before a time.
+func lostBefore(volumes []placedVolume, t time.Time) bool {
+	return slices.ContainsFunc(recoverable(volumes), func(v placedVolume) bool { return v.Marks.Lost.Before(t) })
 }
 
 // isSame reports whether a namespace is still the recorded one, and whether one of its name exists.
@@ -77,8 +104,8 @@ func (cs *clusters) isSame(ctx context.Context, at site) (same, exists bool, _ e
 
 // visible reports whether the caller may see an entry. A controller sees that of a resource which it has requested again.
 func (s *Service) visible(ctx context.Context, cs *clusters, st standing, r *record) (bool, error) {
-	if r == nil || st.allows(ctx, auth.Read, r) {
-		return st.operator || r != nil, nil
+	if r == nil || st.allows(auth.Read) {
+		return st.governs || r != nil, nil
 	}
 	caller := auth.From(ctx)
 	if caller.For.IsZero() || !auth.Viewer(ctx)(r.Resource.ID) {

@@ -10,8 +10,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/scope"
 )
 
@@ -89,7 +91,21 @@ func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolum
 	case !last.Environment.ID.Equal(r.environment.ID):
 		return nil, nil, r.stall(last.name, "it was in another environment")
 	}
+	if err := r.checkSameTeam(ctx, root.Owner, last, volumes); err != nil {
+		return nil, nil, err
+	}
 	return last, volumes, r.checkSameSites(ctx, last)
+}
+
+// checkSameTeam stalls the run if the team of an owner's namespace was created after the data had been deleted.
+func (r *run) checkSameTeam(ctx context.Context, owner core.Owner, from *record, volumes []placedVolume) error {
+	teams, err := application.Teams(ctx, r.o.Store, r.environment.ID)
+	teams = slices.DeleteFunc(teams, func(t team.Team) bool { return !t.Namespace.Contains(owner.ClusterNamespace()) })
+	hadData := func(t team.Team) bool { return !t.Since.After(from.Written) || !lostBefore(volumes, t.Since) }
+	if len(teams) == 0 || slices.ContainsFunc(teams, hadData) {
+		return err
+	}
+	return r.stall(from.name, "it was deleted before team "+teams[0].ID.Name()+" was created, so an Owner of the environment must decide")
 }
 
 // rootResource returns the resource whose recipe has requested that of the run, at any depth, or else that of the run.

@@ -36,8 +36,9 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	add(system+"deletedresources/{name}/expunge", auth.Methods{"POST": auth.AnyRole.To(s.serveExpunge).As(quota.Lists)})
 	add(system+"abandoneddata", auth.Methods{"GET": auth.AnyRole.To(s.serveAbandoned).As(quota.Lists)})
 	add(system+"abandoneddata/copied", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveCopied)})
-	add(system+"abandoneddata/{name}/acknowledge", auth.Methods{"POST": auth.AtQuery("id", auth.Write).To(s.serveAcknowledge)})
+	add(system+"abandoneddata/{name}/acknowledge", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveAcknowledge)})
 	add(system+"recovery", auth.Methods{"GET": auth.AnyRole.To(s.serveSettings).As(quota.Lists)})
+	add(system+"recovery/placements", auth.Methods{"GET": auth.AnyRole.To(s.servePlacements).As(quota.Lists)})
 	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveOutlook).As(quota.Lists)})
 }
 
@@ -185,8 +186,8 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		}
 		chosen, _ := cs.selectVolumes(ctx, r, volumes, nil, "") // An undeletion reports a cluster that does not answer.
 		e.CannotUndelete = chosen.obstacle
-		if !may(ctx, auth.Write, r.Resource.ID) {
-			e.CannotUndelete = "it needs the role Contributor in resource group " + r.Group.ID.Name()
+		if !st.allows(auth.Operate) || !may(ctx, auth.Operate, r.Resource.ID) {
+			e.CannotUndelete = "it needs the role Operator in resource group " + r.Group.ID.Name()
 		}
 	}
 	list.Value, list.Bytes = append(list.Value, e), list.Bytes+e.Bytes
@@ -199,7 +200,7 @@ const noRecord = "the control plane has no record of its request and its passwor
 func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_ *record, st standing, _ error) {
 	ctx, name := r.Context(), r.Vars["name"]
 	hidden := core.Errorf(core.CodeNotFound, "entry %.40q does not exist, or you may not see it: see `radial recovery list`. "+
-		"After its resource group or its namespace was deleted, only an Owner of its environment can", name)
+		"After its team, its resource group or its namespace was deleted, only an Owner of its environment can", name)
 	if len(name) != 16 || strings.Trim(name, "0123456789abcdef") != "" {
 		return nil, st, hidden
 	}
@@ -212,10 +213,10 @@ func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_
 	}
 	id := s.table.ID(name)
 	switch {
-	case from == nil && !st.operator, from != nil && !st.allows(ctx, auth.Read, from):
+	case from == nil && !st.governs, from != nil && !st.allows(auth.Read):
 		err = hidden
-	case from != nil && !st.allows(ctx, verb, from):
-		err = core.Errorf(core.CodeForbidden, "entry %s needs the role Contributor in resource group %s", name, from.Group.ID.Name())
+	case from != nil && !st.allows(verb):
+		err = core.Errorf(core.CodeForbidden, "entry %s needs the role Operator in resource group %s", name, from.Group.ID.Name())
 	}
 	if from != nil {
 		id = from.Resource.ID
@@ -233,7 +234,7 @@ func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_
 // may still be deleting their claims.
 func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx, cs, name := r.Context(), s.newClusters(), r.Vars["name"]
-	from, st, err := s.authorize(r, cs, auth.Delete)
+	from, st, err := s.authorize(r, cs, auth.Operate)
 	if err != nil {
 		return err
 	}
@@ -269,11 +270,11 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 	return nil
 }
 
-// checkApproval refuses a purge in an environment with approval to all but its operators. Whoever approved the deletion was told that
+// checkApproval refuses a purge in an environment with approval to all but its Owners. Whoever approved the deletion was told that
 // it can be undone.
 func (s *Service) checkApproval(ctx context.Context, st standing, r *record) error {
 	policies, err := s.o.Plans.Policies(ctx)
-	if err == nil && !st.operator && policies.Concern(r.Environment.ID) {
+	if err == nil && !st.governs && policies.Concern(r.Environment.ID) {
 		return core.Errorf(core.CodeForbidden, "environment %s demands approval, so only its Owners may purge data", r.Environment.ID.Name())
 	}
 	return err
@@ -282,7 +283,7 @@ func (s *Service) checkApproval(ctx context.Context, st standing, r *record) err
 // serveUndelete starts the operation that brings an entry back. It has the rights of the caller, as if she had written the resource.
 func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx, cs := r.Context(), s.newClusters()
-	from, _, err := s.authorize(r, cs, auth.Write)
+	from, _, err := s.authorize(r, cs, auth.Operate)
 	if err != nil {
 		return err
 	} else if from == nil {
@@ -304,7 +305,7 @@ func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error
 	case !deployment.IsStack(id):
 		operation, err = s.undeleteResource(r, from, c.Request, stored, u)
 	case stored.ID.IsZero() && c.StackRequest != nil:
-		if err := s.allow(ctx, id, nil); err != nil {
+		if err := s.allow(ctx, auth.Write, id); err != nil { // The stack runs with the rights of the caller.
 			return err
 		}
 		return s.o.Stacks.Resubmit(w, r, id, c.StackRequest, u)
@@ -356,12 +357,27 @@ func (s *Service) previewUndeletion(
 	return stored, u, err
 }
 
-// allow returns nil if the caller may write a resource with these properties.
-func (s *Service) allow(ctx context.Context, id core.ID, properties map[string]any) error {
+// allow returns nil if the caller has a verb at an id.
+func (s *Service) allow(ctx context.Context, verb auth.Verb, id core.ID) error {
 	if caller := auth.From(ctx); caller != nil && s.o.Auth != nil {
-		return s.o.Auth.Allow(ctx, caller.Identity, auth.Act{Verb: auth.Write, ID: id, Properties: properties})
+		return s.o.Auth.Allow(ctx, caller.Identity, auth.Act{Verb: verb, ID: id})
 	}
 	return nil
+}
+
+// allowRequest returns nil if the caller may repeat a recorded request. What it refers to may be another tenant's by now, so outside
+// its own group the caller needs the rights of a writer.
+func (s *Service) allowRequest(ctx context.Context, from *record, saved *request) error {
+	for _, link := range auth.Links(saved.Properties) {
+		if link.Verb == auth.Secrets && link.ID.Scope().Equal(from.Group.ID) && !auth.Governs(link.ID.Type()) {
+			link.Verb = auth.Operate
+		}
+		if err := s.allow(ctx, link.Verb, link.ID); err != nil {
+			return core.Errorf(core.CodeOf(err), "the recorded request refers to %s, so declare the resource again before you undelete it: %w",
+				link.ID, err)
+		}
+	}
+	return s.allow(ctx, auth.Operate, from.Resource.ID)
 }
 
 // undeleteResource writes the recorded request. A resource that a Recipe, a stack or a recipe declares keeps its own, and runs again.
@@ -377,13 +393,13 @@ func (s *Service) undeleteResource(
 	var response resource.Response
 	switch declared := !stored.Owner.IsZero() || !stack.IsZero() || stored.Tags[radapp.AnnotationOwner] != ""; {
 	case !stored.ID.IsZero() && (declared || saved == nil):
-		if q.APIVersion, err = stored.APIVersion, s.allow(ctx, q.ID, nil); err == nil {
+		if q.APIVersion, err = stored.APIVersion, s.allow(ctx, auth.Operate, q.ID); err == nil {
 			response, err = s.o.Provider.Patch(ctx, q, nil)
 		}
 	case saved == nil:
 		err = refused("the request of %s could not be recorded: request the resource again first", q.ID.Name())
 	default:
-		if q.APIVersion, err = saved.APIVersion, s.allow(ctx, q.ID, saved.Properties); err == nil {
+		if q.APIVersion, err = saved.APIVersion, s.allowRequest(ctx, from, saved); err == nil {
 			response, err = s.o.Provider.Put(ctx, q, s.bodyOf(ctx, from, saved, stored))
 		}
 	}
@@ -400,14 +416,14 @@ func (s *Service) bodyOf(ctx context.Context, from *record, saved *request, stor
 		delete(body.Tags, core.TagAllowedNamespaces) // The owner can no longer withdraw its consent.
 	}
 	application, _ := core.ParseID(core.StringAt(saved.Properties, "application")) // It is zero if there is none.
-	body.ImplicitParents = application.IsZero() || saved.Properties["environment"] != nil && may(ctx, auth.Write, application)
+	body.ImplicitParents = application.IsZero() || (saved.Properties["environment"] != nil && may(ctx, auth.Operate, application))
 	return body
 }
 
 // undeleteInStack starts the operation of [Service.UndeleteInStack].
 func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.Resource, u admission.Undeletion) (string, error) {
 	ctx, id, admitter := context.WithoutCancel(r.Context()), from.Resource.ID, s.o.Provider.Admitter
-	if err := s.allow(ctx, id, nil); err != nil {
+	if err := s.allow(ctx, auth.Operate, id); err != nil {
 		return "", err
 	}
 	policies, err := s.o.Plans.Policies(ctx)

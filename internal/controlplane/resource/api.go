@@ -326,7 +326,26 @@ func (a *API) Put(ctx context.Context, id core.ID, apiVersion string, body map[s
 		return nil, "", err
 	}
 	object, err := resourceToObject(resp.Resource)
+	if err == nil && a.provider.Kinds[lower(id.Type())].Review != nil {
+		addWarnings(object, resp.Warnings)
+	}
 	return object, resp.Operation, err
+}
+
+// addWarnings puts the warnings of a write into the status of its result, where a deployment looks for them.
+func addWarnings(object map[string]any, warnings []string) {
+	properties, _ := object["properties"].(map[string]any)
+	if len(warnings) == 0 || properties == nil {
+		return
+	}
+
+	status, _ := properties["status"].(map[string]any)
+	status = jsonvalue.OrEmpty(status)
+	if earlier := core.StringAt(status, "warning"); earlier != "" {
+		warnings = append(warnings, earlier)
+	}
+	status["warning"] = strings.Join(warnings, "; ")
+	properties["status"] = status
 }
 
 // patchOf returns the merge patch for a body and its decoded form. A tag that is null in the body is removed.

@@ -49,6 +49,17 @@ type Subject struct {
 	Cluster   string
 }
 
+// Revision is a [Subject] together with the resource that it replaces.
+type Revision struct {
+	Subject
+	// Stored is zero for a new resource.
+	Stored core.Resource
+	// Overwrites marks a PUT without an entity tag, whose author may not know what is stored.
+	Overwrites bool
+	// Visible is as in [Request].
+	Visible func(core.ID) bool
+}
+
 // Placement identifies the application and the environment that a resource belongs to.
 type Placement struct {
 	Application core.ID
@@ -68,6 +79,8 @@ type Membership interface {
 type Kind struct {
 	// Check validates a write and rejects it by returning an error.
 	Check func(ctx context.Context, s Subject) error
+	// Review follows Check in a write and in its preview. It may complete the properties from the stored resource, and warn the writer.
+	Review func(ctx context.Context, r Revision) (warnings []string, _ error)
 	// RefusesDeleteInUse prevents deletion while other resources use this one. The check is part of the
 	// transaction.
 	RefusesDeleteInUse bool

@@ -109,7 +109,14 @@ func (w *write) validate(context.Context) (err error) {
 func (w *write) place(ctx context.Context) error {
 	w.subject = Subject{ID: w.ID, Type: w.tv, Properties: w.body.Properties, ImplicitParents: w.body.ImplicitParents, SystemData: w.By}
 	w.subject.SecretParameters = w.body.SecretParameters
-	return w.p.Place(ctx, &w.subject, w.body.Owner)
+	err := w.p.Place(ctx, &w.subject, w.body.Owner)
+	if review := w.p.KindOf(w.tv).Review; err == nil && review != nil {
+		hasETag := w.Preconditions.IfMatch != "" && w.Preconditions.IfMatch != "*"
+		w.warnings, err = review(ctx, Revision{
+			Subject: w.subject, Stored: w.Stored, Overwrites: w.Verb == core.VerbPut && !hasETag, Visible: w.req.Visible,
+		})
+	}
+	return err
 }
 
 func (w *write) checkAuthor(ctx context.Context) error {
@@ -137,10 +144,11 @@ func (w *write) seal(ctx context.Context) error {
 	return RecordAskers(stored, &w.Write.Resource)
 }
 
-func (w *write) checkRules(ctx context.Context) (err error) {
-	w.warnings, err = w.p.rules.Check(ctx, Judged{
+func (w *write) checkRules(ctx context.Context) error {
+	warnings, err := w.p.rules.Check(ctx, Judged{
 		Type: w.tv, Stored: w.Stored, Next: w.Write.Resource, Environment: w.subject.Placement.StoredEnvironment,
 	})
+	w.warnings = append(w.warnings, warnings...)
 	return err
 }
 

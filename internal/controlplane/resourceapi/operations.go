@@ -282,6 +282,9 @@ func (s *API) retryOperation(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
+	if op.Verb == core.VerbDelete && !auth.May(r.Context(), auth.Delete)(op.ResourceID) {
+		return core.Errorf(core.CodeForbidden, "operation %s is a deletion, which an Operator may not repeat", op.ID).WithTarget(op.ID)
+	}
 	refuse := func(why string) error {
 		return core.Errorf(core.CodeConflict, "operation %s %s: there is nothing to retry", op.ID, why).WithTarget(op.ID)
 	}

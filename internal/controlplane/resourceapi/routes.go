@@ -48,7 +48,7 @@ func (s *API) OperationRoutes(add auth.AddRoute) {
 	add(statuses+"/{operation}/messages", auth.Methods{"GET": auth.AtOperation(auth.Read).To(s.operationMessages).As(quota.LongPolls)})
 	add(statuses+"/{operation}/cancel", auth.Methods{"POST": auth.AtOperation(auth.Write).To(s.cancelOperation)})
 	add(statuses+"/{operation}/supersede", auth.Methods{"POST": auth.AtOperation(auth.Write).To(s.supersedeOperation)})
-	add(statuses+"/{operation}/retry", auth.Methods{"POST": auth.AtOperation(auth.Write).To(s.retryOperation)})
+	add(statuses+"/{operation}/retry", auth.Methods{"POST": auth.AtOperation(auth.Operate).To(s.retryOperation)})
 	add(armhttp.PlanePattern+"/providers/{namespace}/locations/{location}/operationresults/{operation}",
 		auth.Methods{"GET": auth.AtOperation(auth.Read).To(s.operationResult).As(quota.LongPolls)})
 }

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/cascade"
@@ -310,7 +311,7 @@ func (s *Manifests) replaceManifest(
 // reservedTypes are the types that the control plane itself depends on. Manifests must not replace them.
 var reservedTypes = []string{
 	application.TypeApplication, application.TypeApplicationNext, application.TypeEnvironment, application.TypeEnvironmentNext,
-	container.Type, "Radius.Core/recipePacks", auth.TypeRoleAssignment,
+	container.Type, "Radius.Core/recipePacks", auth.TypeRoleAssignment, arm.TeamType,
 }
 
 func checkReservedTypes(m *manifest.Manifest) error {

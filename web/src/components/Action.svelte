@@ -12,7 +12,7 @@
     question: string;
     /** The id for which the user needs the verb. Without them, only `unavailable` disables the button. */
     id?: string;
-    verb?: 'write' | 'delete' | 'govern';
+    verb?: 'operate' | 'write' | 'delete' | 'govern';
     /** Emphasizes the button among others. */
     primary?: boolean;
     /** If set, the button is disabled, and this text says why. */

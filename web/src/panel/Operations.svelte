@@ -82,7 +82,7 @@
             label="Retry"
             question="Retry the operation on {nameOf(resourceId)}?"
             id={resourceId}
-            verb="write"
+            verb={verb === 'DELETE' ? 'delete' : 'operate'}
             run={() => post(operation, 'retry')}
           >
             <p>{verb === 'DELETE' ? 'The deletion runs again.' : 'It runs again with the stored properties.'}</p>

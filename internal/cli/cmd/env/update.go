@@ -59,7 +59,7 @@ func environmentUpdate(f *cmdutil.Factory, group *string) *cobra.Command {
 	flags.StringVarP(&o.namespace, "namespace", "n", "", "namespace in which recipes create objects")
 	f.CompleteFlag(c, "namespace", nil) // The namespace may be in any cluster.
 	flags.StringSliceVar(&o.allow, "allow-namespace", nil,
-		"namespaces whose objects may use the environment: NAME, CLUSTER/NAME, CLUSTER/* or *")
+		"namespaces whose objects may use the environment: [CLUSTER/]NAME, [CLUSTER/]PREFIX*, CLUSTER/* or *")
 	flags.StringSliceVar(&o.disallow, "disallow-namespace", nil, "entries to remove from the allowed namespaces, exactly as they are listed")
 	flags.StringSliceVar(&o.addPacks, "recipe-pack", nil, "recipe packs to add, by name or id")
 	f.CompleteFlag(c, "recipe-pack", cmdutil.CompletePacks)
@@ -111,8 +111,12 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 	var invalid error
 	err = setup.UpdateEnvironment(ctx, cp.API, r.ParsedID, r.APIVersion, func(env *arm.Resource) bool {
 		before, _ := json.Marshal(env.Properties) // They were decoded from JSON.
+		allowed := envsettings.AllowedNamespaces(*env)
 		if after, invalid = env, o.apply(ctx, cp.Names, env); invalid == nil {
 			invalid = known.confirm(f.Term, o.yes, before, env.Properties)
+		}
+		if invalid == nil {
+			invalid = confirmLostAccess(ctx, cp, o.yes, allowed, env)
 		}
 		settings.apply(env.Properties)
 		return invalid == nil && (len(settings) > 0 || !envsettings.SameValue(json.RawMessage(before), env.Properties))

@@ -43,7 +43,7 @@ func roleList(f *cmdutil.Factory) *cobra.Command {
 		Use: "list", Aliases: []string{"ls"}, Short: "List the role assignments", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide", "name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
-			all, _, err := access.ListAssignments(ctx, cp.Names, group)
+			all, err := access.ListAssignments(ctx, cp.Names, group)
 			if err != nil {
 				return err
 			}
@@ -105,7 +105,9 @@ that namespace.`,
 			if err != nil {
 				return err
 			}
-			r, err := access.Grant{Kind: kind, Principal: principal, Role: role, Cluster: cluster, Scope: scopeID}.Assign(ctx, cp, name)
+			grant := access.Grant{Kind: kind, Principal: principal, Role: role, Cluster: cluster, Scope: scopeID}
+			warnOfOpenedNamespaces(ctx, cp, grant)
+			r, err := grant.Assign(ctx, cp, name)
 			if err != nil {
 				return err
 			}
@@ -118,6 +120,27 @@ that namespace.`,
 	f.CompleteFlag(c, "cluster", cmdutil.CompleteClusters)
 	c.Flags().StringVar(&name, "name", "", "name of the assignment (default: derived from its contents)")
 	return c
+}
+
+// maxNamespaces limits the namespaces that a warning names.
+const maxNamespaces = 10
+
+// warnOfOpenedNamespaces warns of a role that opens the namespaces of other teams, as far as the user may read what decides that.
+func warnOfOpenedNamespaces(ctx context.Context, cp *cmdutil.ControlPlane, g access.Grant) {
+	// The write reports an outage or a missing role.
+	assignments, _ := access.ListAssignments(ctx, cp.Names, resolve.AnyGroup)
+	environments, _ := cp.Names.ListKind(ctx, resolve.Environment, resolve.AnyGroup)
+	teams, _ := access.ListTeams(ctx, cp.Names)
+
+	opened := g.Opens(access.Grants(assignments...), environments, teams)
+	if len(opened) > maxNamespaces {
+		opened = append(opened[:maxNamespaces], fmt.Sprintf("and %d more", len(opened)-maxNamespaces))
+	}
+	if len(opened) > 0 {
+		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: with this role, %s can run pods and read Secrets in the namespaces of "+
+			"an environment's other users: %s. To undelete, repair or rotate, the role Operator is enough.",
+			g.Subject(), strings.Join(opened, ", "))))
+	}
 }
 
 // canonicalRole corrects the case of a built-in role's name.
@@ -138,9 +161,10 @@ func roleRevoke(f *cmdutil.Factory) *cobra.Command {
 		Use: "revoke PRINCIPAL ROLE | NAME", Aliases: []string{"delete", "rm"}, Short: "Revoke a role assignment", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completePrincipals, cmdutil.OneOf(roleNames...)),
 		Long: `Revoke a principal's role at a scope, or revoke an assignment by name or id. The scope is the plane
-unless --group or --scope is set. The change takes effect with the next request.`,
+unless --group or --scope is set. The change takes effect with the next request. Revoking a role that
+a team gives removes the principal from that team.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			all, t, err := access.ListAssignments(ctx, cp.Names, group)
+			all, err := access.ListAssignments(ctx, cp.Names, group)
 			if err != nil {
 				return err
 			}
@@ -149,19 +173,17 @@ unless --group or --scope is set. The change takes effect with the next request.
 				return err
 			}
 			what := fmt.Sprintf("the role %s of %s at %s", found[0].Role, found[0].Principal, found[0].Scope)
+			for _, a := range found {
+				if a.Team != "" {
+					f.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: this removes %s from team %q in group %s. Its roles in Kubernetes stay: "+
+						"see the RoleBindings radial-team and radial-team-edit.", a.Principal, a.Team, ui.GroupFromID(a.ID))))
+				}
+			}
 			if err := f.Term.Confirm(yes, "Revoke "+what+"?"); err != nil {
 				return err
 			}
 			for _, a := range found {
-				id, err := core.ParseID(a.ID)
-				if err != nil {
-					return err
-				}
-				response, err := cp.API.Delete(ctx, id, t.Version(), "")
-				if err == nil {
-					err = cp.Wait(ctx, "revoking "+what, response.Token)
-				}
-				if err != nil {
+				if err := a.Revoke(ctx, cp); err != nil {
 					return err
 				}
 			}
@@ -189,6 +211,9 @@ func selectAssignments(all []access.Assignment, args []string, group, scope stri
 		if len(found) == 0 {
 			return nil, resolve.NotFound("role assignment", args[0], names, "radial role list")
 		}
+		if found[0].Team != "" {
+			return nil, exit.Usagef("%q is a team: name a member and its role, or run radial team delete %s", args[0], found[0].Team)
+		}
 		if len(found) > 1 {
 			return nil, exit.Usagef("more than one role assignment is named %q: specify --group or use its id", args[0])
 		}
@@ -215,7 +240,6 @@ func selectAssignments(all []access.Assignment, args []string, group, scope stri
 
 func completePrincipals(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
 	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]access.Assignment, error) {
-		all, _, err := access.ListAssignments(ctx, cp.Names, r.Flag("group"))
-		return all, err
+		return access.ListAssignments(ctx, cp.Names, r.Flag("group"))
 	}, func(a access.Assignment) string { return a.Principal })
 }

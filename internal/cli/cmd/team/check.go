@@ -1,7 +1,6 @@
 package team
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	teams "github.com/radial-project/radial/internal/core/team"
 )
 
 // existing holds the objects and resources that exist before the first step, as far as the caller can read them.
@@ -26,7 +26,9 @@ type existing struct {
 	storedGroup     *arm.Resource
 	groupETag       string
 	environments    []arm.Resource
+	assignments     []access.Assignment
 	assigned        []access.Grant
+	teams           []teams.Team
 }
 
 func (t *team) isTeamEnvironment(e arm.Resource) bool {
@@ -40,10 +42,37 @@ func (t *team) checkOwnership(e existing) error {
 			return err
 		}
 	}
+	for _, other := range e.teams {
+		if err := t.checkTeam(other); err != nil {
+			return err
+		}
+	}
 	if err := t.checkNamespace(e); err != nil || e.storedGroup == nil {
 		return err
 	}
+	if slices.ContainsFunc(e.teams, t.is) { // A file has declared the team.
+		return nil
+	}
 	return t.checkMark("group "+t.group.Name(), e.storedGroup.Tags)
+}
+
+func (t *team) is(stored teams.Team) bool { return stored.ID.Equal(t.resource().ID) }
+
+// checkTeam refuses the namespace or the group of another team, and a second namespace in one group.
+func (t *team) checkTeam(other teams.Team) error {
+	sameName, sameGroup := strings.EqualFold(other.ID.Name(), t.name), other.ID.Scope().Equal(t.group)
+	switch {
+	case !sameName && other.Namespace.Contains(t.namespace):
+		return fmt.Errorf("namespace %s belongs to team %q: choose another with --namespace", t.namespace, other.ID.Name())
+	case !sameName && sameGroup:
+		return fmt.Errorf("group %s belongs to team %q: choose another name or --application", t.group.Name(), other.ID.Name())
+	case sameGroup && (!other.Uses(t.environment, t.namespace) || other.Properties.OwnEnvironment != t.own):
+		return fmt.Errorf("group %s is that of namespace %s in environment %q: choose another --application", t.group.Name(), other.Namespace,
+			other.Environment.Name())
+	case sameGroup && t.application != "" && !strings.EqualFold(other.Application(), t.application):
+		return fmt.Errorf("the team has the application %q, whose resources it would lose: leave out --application", other.Application())
+	}
+	return nil
 }
 
 // checkMark refuses something that exists, unless its labels or tags name the team, or name none and the user vouches for it.
@@ -120,54 +149,23 @@ func (t *team) checkIsolation(e existing, after arm.Resource) (warnings []string
 	environments := append(slices.DeleteFunc(slices.Clone(e.environments), t.isTeamEnvironment), after)
 	grants, checked := slices.Concat(t.grants, e.assigned), map[string]bool{}
 	for i, g := range grants {
-		who, isMember := principalOf(g), i < len(t.grants)
+		who, isMember := g.Subject(), i < len(t.grants)
 		if checked[who] || g.Kind == "namespace" { // The server confines a namespace to itself.
 			continue
 		}
 		checked[who] = true
-		before := reachOf(who, e.assigned, e.environments)
-		for _, r := range reachOf(who, grants, environments) {
-			switch isNew := !slices.ContainsFunc(before, func(b reach) bool { return b.namespace == r.namespace }); {
-			case isMember && isNew && r.namespace != t.namespace:
+		before := access.ReachOf(who, e.assigned, e.environments)
+		for _, r := range access.ReachOf(who, grants, environments) {
+			switch isNew := !slices.ContainsFunc(before, func(b access.Reach) bool { return b.Namespace == r.Namespace }); {
+			case isMember && isNew && r.Namespace != t.namespace:
 				return nil, fmt.Errorf("%s would be a %s at %s who can read environment %q, and so could run pods and read Secrets in "+
 					"namespace %s: a team either shares environments, or has only its own (see radial role list)",
-					who, r.as.Role, r.as.Scope, r.environment, r.namespace)
-			case !isMember && r.namespace == t.namespace && len(r.as.Scope.Scopes) > 0:
+					who, r.As.Role, r.As.Scope, r.Environment, r.Namespace)
+			case !isMember && r.Namespace == t.namespace && len(r.As.Scope.Scopes) > 0:
 				warnings = append(warnings, fmt.Sprintf("%s is a %s who can read environment %q, and so can run pods and read Secrets in "+
-					"namespace %s. To prevent that, use --own-environment.", who, r.as.Role, r.environment, r.namespace))
+					"namespace %s. To prevent that, use --own-environment.", who, r.As.Role, r.Environment, r.Namespace))
 			}
 		}
 	}
 	return slices.Compact(warnings), nil
-}
-
-// reach is a namespace in which a principal can run containers, through an environment and with a role that may write.
-type reach struct {
-	namespace   core.Namespace
-	environment string
-	as          access.Grant
-}
-
-// reachOf returns the namespaces that a principal reaches. Whoever may write a container anywhere can run it in each namespace that
-// an environment names, if they may read that environment.
-func reachOf(principal string, grants []access.Grant, environments []arm.Resource) (all []reach) {
-	grants = slices.DeleteFunc(slices.Clone(grants), func(g access.Grant) bool {
-		return principalOf(g) != principal || g.Role == "Controller"
-	})
-	writes := slices.DeleteFunc(slices.Clone(grants), func(g access.Grant) bool { return g.Role != "Contributor" && g.Role != "Owner" })
-	if len(writes) == 0 {
-		return nil
-	}
-	widest := slices.MinFunc(writes, func(a, b access.Grant) int { return cmp.Compare(len(a.Scope.Scopes), len(b.Scope.Scopes)) })
-	for _, e := range environments {
-		if !slices.ContainsFunc(grants, func(g access.Grant) bool { return strings.HasPrefix(strings.ToLower(e.ID)+"/", g.Scope.Key()+"/") }) {
-			continue
-		}
-		for _, entry := range append([]string{envsettings.Namespace(e).String()}, envsettings.AllowedNamespaces(e)...) {
-			if n, err := core.ParseNamespace(entry); err == nil && n.Name != "*" {
-				all = append(all, reach{n, e.Name, widest})
-			}
-		}
-	}
-	return all
 }

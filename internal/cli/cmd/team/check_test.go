@@ -34,7 +34,7 @@ func billing(t *testing.T, o options) team {
 	t.Helper()
 	source := environment("production", nil)
 	o.members = []string{"user:ann"}
-	team, err := o.team("billing", resolve.Resource{Resource: &source, ParsedID: environmentID("production")})
+	team, err := o.team("billing", resolve.Resource{Resource: &source, ParsedID: environmentID("production")}, core.LocalCluster)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,6 +124,7 @@ func TestTeamGetsNoWayIntoAnotherNamespace(t *testing.T) {
 func TestNamespaceIsListedOnlyIfNoEntryCoversIt(t *testing.T) {
 	for entry, want := range map[string]bool{
 		"*": false, "east/*": false, "east/billing": false, "billing": true, "west/*": true, "east/shop": true,
+		"east/bill*": false, "bill*": true,
 	} {
 		e := environment("production", nil, entry)
 		if got := allow(&e, core.Namespace{Cluster: "east", Name: "billing"}); got != want {

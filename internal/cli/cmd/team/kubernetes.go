@@ -20,6 +20,9 @@ import (
 // roleName is the name of the Role for Radial's kinds, which Kubernetes' role edit does not cover.
 const roleName = "radial-team"
 
+// editBinding is the name of the RoleBinding for the role edit.
+const editBinding = roleName + "-edit"
+
 // orNil turns the result of a Get into nil if the object does not exist.
 func orNil[T any](object *T, err error) (*T, error) {
 	if apierrors.IsNotFound(err) {
@@ -33,10 +36,15 @@ func orNil[T any](object *T, err error) (*T, error) {
 func (p *planner) namespaceStep() step {
 	namespaces, s := p.cluster.CoreV1().Namespaces(), step{What: "namespace " + p.namespace.Name, Action: create}
 	if stored := p.storedNamespace; stored != nil {
-		s.Action, s.run = p.markAction(stored.Labels), func(ctx context.Context) error {
-			stored.Labels = p.marked(stored.Labels)
-			_, err := namespaces.Update(ctx, stored, metav1.UpdateOptions{})
+		next := stored.DeepCopy()
+		next.Labels = p.marked(next.Labels)
+		p.supplyApplication(next)
+		s.Action, s.run = change, func(ctx context.Context) error {
+			_, err := namespaces.Update(ctx, next, metav1.UpdateOptions{})
 			return err
+		}
+		if reflect.DeepEqual(stored, next) {
+			s.Action = none
 		}
 		return s
 	}
@@ -45,13 +53,35 @@ func (p *planner) namespaceStep() step {
 		groups = p.environment.Group() + "," + groups
 	}
 	s.run = func(ctx context.Context) error {
-		_, err := namespaces.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
+		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 			Name: p.namespace.Name, Labels: p.marked(nil),
 			Annotations: map[string]string{radapp.AnnotationFixedEnvironment: p.fixedEnvironment(), envsettings.GroupsAnnotation: groups},
-		}}, metav1.CreateOptions{})
+		}}
+		p.supplyApplication(namespace)
+		_, err := namespaces.Create(ctx, namespace, metav1.CreateOptions{})
 		return err
 	}
 	return s
+}
+
+// defaultApplication returns the application that a namespace supplies, or "". The namespace may be nil.
+func defaultApplication(n *corev1.Namespace) string {
+	if n == nil {
+		return ""
+	}
+	return strings.TrimSpace(n.Annotations[radapp.AnnotationDefaultApplication])
+}
+
+// supplyApplication makes a namespace supply the team's application, if it has one. That moves nothing which is there already.
+func (t *team) supplyApplication(n *corev1.Namespace) {
+	if t.application == "" {
+		return
+	}
+
+	metav1.SetMetaDataAnnotation(&n.ObjectMeta, radapp.AnnotationDefaultApplication, t.application)
+	if groups := n.Annotations[envsettings.GroupsAnnotation]; groups != "" {
+		n.Annotations[envsettings.GroupsAnnotation] = strings.Join(union(strings.Split(groups, ","), t.group.Name()), ",")
+	}
 }
 
 // fixedEnvironment returns the value of the annotation that fixes a namespace to the team's environment.
@@ -82,7 +112,7 @@ func (p *planner) rbacSteps(ctx context.Context) ([]step, error) {
 	if err != nil {
 		return nil, err
 	}
-	edit, err := p.bindingStep(ctx, roleName+"-edit", rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "edit"})
+	edit, err := p.bindingStep(ctx, editBinding, rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "edit"})
 	return []step{role, kinds, edit}, err
 }
 
@@ -124,9 +154,9 @@ func (p *planner) bindingStep(ctx context.Context, name string, to rbacv1.RoleRe
 	case stored.RoleRef != to:
 		return s, fmt.Errorf("the RoleBinding %s in namespace %s binds another role: delete it, and this command creates it again",
 			name, p.namespace)
-	case len(withSubjects(stored.Subjects, p.subjects...)) > len(stored.Subjects):
+	case len(union(stored.Subjects, p.subjects...)) > len(stored.Subjects):
 		s.Action, s.run = change, func(ctx context.Context) error {
-			stored.Subjects = withSubjects(stored.Subjects, p.subjects...)
+			stored.Subjects = union(stored.Subjects, p.subjects...)
 			_, err := bindings.Update(ctx, stored, metav1.UpdateOptions{})
 			return err
 		}
@@ -145,12 +175,12 @@ func subjectOf(kind, name string) rbacv1.Subject {
 	return rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: name}
 }
 
-// withSubjects returns a copy of a list with those of the others that it lacks.
-func withSubjects(list []rbacv1.Subject, others ...rbacv1.Subject) []rbacv1.Subject {
+// union returns a copy of a list with those of the others that it lacks.
+func union[T comparable](list []T, others ...T) []T {
 	list = slices.Clone(list)
-	for _, subject := range others {
-		if !slices.Contains(list, subject) {
-			list = append(list, subject)
+	for _, item := range others {
+		if !slices.Contains(list, item) {
+			list = append(list, item)
 		}
 	}
 	return list

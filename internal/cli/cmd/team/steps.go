@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/api/arm"
@@ -23,9 +21,10 @@ import (
 
 // The actions of a step.
 const (
-	none   = "none"
-	create = "create"
-	change = "change"
+	none    = "none"
+	create  = "create"
+	change  = "change"
+	replace = "replace"
 )
 
 // step is one write, or one that is not needed.
@@ -96,8 +95,12 @@ func (p *planner) steps(ctx context.Context, source resolve.Resource) (_ []step,
 		return nil, nil, err
 	}
 	warnings = slices.Concat(warnings, p.namespaceWarnings(), exposed)
+	roles, err := p.roleSteps(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
 	rbac, err := p.rbacSteps(ctx)
-	return slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, p.roleSteps(), rbac), warnings, err
+	return slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, roles, rbac), warnings, err
 }
 
 func (p *planner) read(ctx context.Context) (err error) {
@@ -110,17 +113,14 @@ func (p *planner) read(ctx context.Context) (err error) {
 	if p.environments, err = p.cp.Names.ListKind(ctx, resolve.Environment, resolve.AnyGroup); err != nil {
 		return err
 	}
-	assignments, _, err := access.ListAssignments(ctx, p.cp.Names, resolve.AnyGroup)
-	if err != nil {
+	if _, err := p.cp.Names.FindType(ctx, arm.TeamType); err != nil {
+		return fmt.Errorf("the server may be too old to store teams: %w", err)
+	}
+	if p.teams, err = access.ListTeams(ctx, p.cp.Names); err != nil {
 		return err
 	}
-	for _, a := range assignments {
-		kind, principal, _ := strings.Cut(a.Principal, ":")
-		if scope, err := core.ParseID(a.Scope); err == nil { // The server ignores an assignment with an invalid scope.
-			p.assigned = append(p.assigned, access.Grant{Kind: kind, Principal: principal, Role: a.Role, Scope: scope})
-		}
-	}
-	p.storedNamespace, err = orNil(p.cluster.CoreV1().Namespaces().Get(ctx, p.namespace.Name, metav1.GetOptions{}))
+	p.assignments, err = access.ListAssignments(ctx, p.cp.Names, resolve.AnyGroup)
+	p.assigned = access.Grants(p.assignments...)
 	return err
 }
 
@@ -157,10 +157,7 @@ func (p *planner) allowStep(shared resolve.Resource) (step, arm.Resource) {
 // not added, because its name would also open it to the environment's Contributors.
 func allow(environment *arm.Resource, n core.Namespace) bool {
 	entries := envsettings.AllowedNamespaces(*environment)
-	if slices.ContainsFunc(entries, func(entry string) bool {
-		listed, err := core.ParseNamespace(entry)
-		return entry == "*" || err == nil && (listed.Contains(n) || listed.Name == "*" && core.SameCluster(listed.Cluster, n.Cluster))
-	}) {
+	if n.AllowedBy(entries) {
 		return false
 	}
 	environment.Properties["allowedNamespaces"] = append(entries, n.String())
@@ -178,31 +175,15 @@ func (p *planner) copyStep(ctx context.Context, source resolve.Resource) (s step
 	if err != nil {
 		return s, after, nil, err
 	}
+	if !core.SameCluster(envsettings.Cluster(c.Resource), p.namespace.Cluster) {
+		envsettings.SetCluster(&c.Resource, p.namespace.Cluster)
+	}
 	c.Tags = p.marked(nil)
 	s.Action, s.run = create, func(ctx context.Context) error { return c.Create(ctx, p.cp) }
 	for _, text := range c.Omitted() {
 		warnings = append(warnings, "the copy does not get "+text)
 	}
 	return s, c.Resource, warnings, nil
-}
-
-func (p *planner) roleSteps() (steps []step) {
-	for _, g := range p.grants {
-		at := "environment "
-		if g.Scope.Equal(p.group) {
-			at = "group "
-		}
-		s := step{What: fmt.Sprintf("%s is %s at %s", principalOf(g), g.Role, at+g.Scope.Name()), Action: create}
-		if slices.ContainsFunc(p.assigned, func(other access.Grant) bool { return sameGrant(g, other) }) {
-			s.Action = none
-		}
-		s.run = func(ctx context.Context) error {
-			_, err := g.Assign(ctx, p.cp, "")
-			return err
-		}
-		steps = append(steps, s)
-	}
-	return steps
 }
 
 // markAction returns the action that gives existing labels or tags the team's name.

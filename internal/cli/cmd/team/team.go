@@ -1,220 +1,154 @@
-// Package team implements radial team. A team is not stored: it is a namespace, a group, access to an environment and roles.
+// Package team implements radial team.
 package team
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	rbacv1 "k8s.io/api/rbac/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/envsettings"
-	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
+	teams "github.com/radial-project/radial/internal/core/team"
 )
-
-// teamKey names the team for which radial team create has made something. That command never uses it for another team.
-//
-//radial:label on namespaces; by radial team create
-//radial:tag on resource groups and environments; by radial team create
-const teamKey = "radapp.io/team"
-
-const createHelp = `Give a team a namespace, a resource group, access to an environment, and roles in Radial and in
-Kubernetes. The team can see and change nothing of other teams.
-
-  By default         The team shares the environment, and deploys charts or manifests with Recipes
-                     into the namespace NAME. It can read its group and the environment.
-  --own-environment  The team also deploys Bicep. It gets a copy of the environment, a namespace and
-                     a group, all named NAME-ENVIRONMENT, and is a Contributor of that group.
-
-The command acts with your own rights in Radial and in the cluster of your kubeconfig. Run it again
-to add members, or to complete an interrupted run: it creates what is missing and removes nothing.
-Each further environment needs another run with a --namespace of its own.`
-
-// options are the flags of radial team create.
-type options struct {
-	environment          string
-	members, kubeMembers []string
-	own, useExisting     bool
-	dryRun               bool
-	cluster              cmdutil.KubernetesFlags
-}
 
 // NewCommand returns radial team.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	var o options
-	create := &cobra.Command{
-		Use: "create NAME", Short: "Give a team a namespace, a group, an environment and roles", Long: createHelp, Args: cobra.ExactArgs(1),
-		Example: `  radial team create billing -e production --member group:corp:billing --dry-run
-  radial team create search -e production --member group:corp:search --own-environment`,
-		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			return o.run(ctx, f, cp, args[0])
-		}),
-	}
-	flags := create.Flags()
-	f.EnvironmentFlag(create, &o.environment, `environment that the team uses or gets a copy of (default: the current one, or else "default")`)
-	flags.StringArrayVar(&o.members, "member", nil, "member as user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME (may be repeated)")
-	flags.StringArrayVar(&o.kubeMembers, "kube-member", nil,
-		"member as Kubernetes names it, if that differs (may be repeated; default: those of --member)")
-	flags.BoolVar(&o.own, "own-environment", false, "give the team a copy of the environment, in which it may deploy templates")
-	flags.BoolVar(&o.useExisting, "use-existing", false, "accept a namespace, a group or a copy that was made for this team in another way")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "show the steps and change nothing")
-	o.cluster.AddNamespace(f, create, "namespace of the team (default: NAME, or with --own-environment NAME-ENVIRONMENT)")
-	o.cluster.Add(f, create)
-	cmdutil.RequireFlags(create, "member")
-	c := &cobra.Command{Use: "team", Aliases: []string{"teams"}, Short: "Set up a team"}
-	c.AddCommand(create)
+	c := &cobra.Command{Use: "team", Aliases: []string{"teams"}, Short: "Manage teams"}
+	c.AddCommand(teamCreate(f), teamList(f), teamShow(f), teamExport(f), teamDelete(f))
 	return c
 }
 
-// team is what the command line asks for.
-type team struct {
-	name      string
-	namespace core.Namespace
-	group     core.ID
-	// environment is the one that the team uses. With own it is the copy.
-	environment      core.ID
-	own, useExisting bool
-	grants           []access.Grant
-	// subjects are the members in Kubernetes.
-	subjects []rbacv1.Subject
+// summary is a team in one namespace, as the commands print it.
+type summary struct {
+	Name  string `json:"name"`
+	ID    string `json:"id"`
+	Group string `json:"group"`
+	Role  string `json:"role"`
+	arm.TeamProperties
 }
 
-func (o *options) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, name string) error {
-	source, err := cp.Names.FindEnvironment(ctx, resolve.AnyGroup, o.environment)
-	if err != nil {
-		return err
+// Argument implements [ui.Named].
+func (s summary) Argument() string { return s.ID }
+
+func summarize(all []teams.Team) (summaries []summary) {
+	for _, t := range all {
+		summaries = append(summaries, summary{t.ID.Name(), t.ID.String(), t.ID.Group(), t.Roles()[0].Name, t.Properties})
 	}
-	t, err := o.team(name, source)
-	if err != nil {
-		return err
-	}
-	clients, err := cmdutil.EnvironmentClients(ctx, f, cp, &o.cluster, t.namespace.Cluster)
-	if err != nil {
-		return err
-	}
-	p := &planner{team: t, cp: cp}
-	if p.cluster, err = clients.Typed(); err != nil {
-		return err
-	}
-	steps, warnings, err := p.steps(ctx, source)
-	if err != nil {
-		return fmt.Errorf("cannot set up team %q, and nothing was changed: %w", name, err)
-	}
-	for _, warning := range warnings {
-		f.Term.PrintLine(ui.Printable("Warning: " + warning))
-	}
-	r := result{
-		Team: name, Environment: t.environment.String(), Group: t.group.Name(), Namespace: t.namespace.String(), Cluster: clients.Config.Host,
-		DryRun: o.dryRun, Steps: steps,
-	}
-	if !o.dryRun {
-		err = runSteps(ctx, steps)
-	}
-	return cmp.Or(f.Term.Show(r.view(t, err)), err)
+	return summaries
 }
 
-// team derives the names and the roles of a team.
-func (o *options) team(name string, source resolve.Resource) (t team, err error) {
-	t = team{name: name, environment: source.ParsedID, own: o.own, useExisting: o.useExisting}
-	t.namespace = core.Namespace{Cluster: envsettings.Namespace(*source.Resource).Cluster, Name: cmp.Or(o.cluster.Namespace, name)}
-	t.group = core.GroupID(core.ImplicitGroup(t.namespace.Cluster, source.Name, t.namespace.Name))
-	groupRole := "Reader"
-	if o.own {
-		own := strings.ToLower(name + "-" + source.Name)
-		t.environment, t.group, groupRole = source.ParsedID.Scope().Resource(source.ParsedID.Type(), own), core.GroupID(own), "Contributor"
-		t.namespace.Name = cmp.Or(o.cluster.Namespace, own)
-	}
-	for _, label := range []string{name, t.namespace.Name} {
-		if len(validation.IsDNS1123Label(label)) > 0 {
-			return t, exit.Usagef("%.80q cannot name a team or its namespace: use at most 63 lowercase letters, digits and dashes", label)
+// selection chooses among the resources that a team has for its namespaces.
+type selection struct{ environment, group string }
+
+func (s *selection) addFlags(f *cmdutil.Factory, c *cobra.Command) {
+	f.EnvironmentFlag(c, &s.environment, "filter by the environment that the team uses")
+	f.GroupFlag(c, &s.group, "filter by resource group")
+}
+
+func hasNameOrID(id core.ID, word string) bool {
+	return strings.EqualFold(id.Name(), word) || strings.EqualFold(id.String(), word)
+}
+
+func (s selection) list(ctx context.Context, cp *cmdutil.ControlPlane) ([]teams.Team, error) {
+	all, err := access.ListTeams(ctx, cp.Names)
+	return slices.DeleteFunc(all, func(t teams.Team) bool {
+		return (s.environment != "" && !hasNameOrID(t.Environment, s.environment)) || (s.group != "" && !hasNameOrID(t.ID.Scope(), s.group))
+	}), err
+}
+
+// find returns the selected resources of the team with a name or an id. There is at least one.
+func (s selection) find(ctx context.Context, cp *cmdutil.ControlPlane, name string) (found []teams.Team, _ error) {
+	all, err := s.list(ctx, cp)
+	var names []string
+	for _, t := range all {
+		names = append(names, t.ID.Name())
+		if hasNameOrID(t.ID, name) {
+			found = append(found, t)
 		}
 	}
-	for _, word := range o.members {
-		kind, principal, err := parseMember(word)
-		if err != nil {
-			return t, err
-		}
-		t.grant(access.Grant{Kind: kind, Principal: principal, Role: groupRole, Scope: t.group})
-		t.grant(access.Grant{Kind: kind, Principal: principal, Role: "Reader", Scope: t.environment})
+	if err != nil || len(found) > 0 {
+		return found, err
 	}
-	if o.own { // The team's DeploymentTemplates act with this role.
-		t.grant(access.Grant{Kind: "namespace", Principal: t.namespace.String(), Role: groupRole, Scope: t.group})
+
+	if s.environment != "" {
+		return nil, core.Errorf(core.CodeNotFound, "team %q does not exist in environment %q (see radial team list)", name, s.environment)
 	}
-	inKubernetes := o.kubeMembers
-	if len(inKubernetes) == 0 {
-		inKubernetes = o.members
-	}
-	for _, word := range inKubernetes {
-		kind, principal, err := parseMember(word)
-		if err != nil {
-			return t, err
-		}
-		t.subjects = withSubjects(t.subjects, subjectOf(kind, principal))
-	}
-	return t, nil
+	return nil, resolve.NotFound("team", name, names, "radial team list")
 }
 
-// grant adds a role, unless the team has it.
-func (t *team) grant(g access.Grant) {
-	if !slices.ContainsFunc(t.grants, func(other access.Grant) bool { return sameGrant(g, other) }) {
-		t.grants = append(t.grants, g)
-	}
+func completeTeams(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
+	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]teams.Team, error) {
+		return access.ListTeams(ctx, cp.Names)
+	}, func(t teams.Team) string { return t.ID.Name() })
 }
 
-func sameGrant(a, b access.Grant) bool {
-	return principalOf(a) == principalOf(b) && a.Role == b.Role && a.Scope.Equal(b.Scope)
+func teamList(f *cmdutil.Factory) *cobra.Command {
+	var s selection
+	c := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the teams", Args: cobra.NoArgs, Annotations: cmdutil.Formats("wide", "name"),
+		Long: "List the teams, with a row for each namespace. A team that 0.4.0 has set up appears once\nradial team create is repeated.",
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
+			all, err := s.list(ctx, cp)
+			if err != nil {
+				return err
+			}
+
+			table := ui.NewTable("TEAM", "ENVIRONMENT", "NAMESPACE", "APPLICATION", "ROLE", "MEMBERS").WithWide("GROUP")
+			for _, t := range all {
+				table.Add(t.ID.Name(), t.Environment.Name(), t.Namespace.String(), t.Application(), t.Roles()[0].Name, membersText(t), t.ID.Group())
+			}
+			return ui.ShowList(f.Term, summarize(all), table, "There are no teams. Create one with radial team create.")
+		}),
+	}
+	s.addFlags(f, c)
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
 }
 
-func principalOf(g access.Grant) string { return g.Kind + ":" + g.Principal }
+// maxMembers limits the members that one line names.
+const maxMembers = 3
 
-// parseMember returns the kind and the name of a principal that both Radial and Kubernetes know.
-func parseMember(word string) (kind, name string, err error) {
-	kind, name, err = access.ParsePrincipal(word)
-	namespace, account, _ := strings.Cut(name, "/")
-	isAccount := len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(account)) == 0
-	switch {
-	case err != nil, kind == "namespace", kind == "serviceAccount" && !isAccount, strings.TrimSpace(name) != name:
-		return "", "", exit.Usagef("%q is not a member: use user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME", word)
-	case slices.Contains([]string{"system:anonymous", "system:unauthenticated", "system:authenticated", "system:serviceaccounts"}, name):
-		return "", "", exit.Usagef("%s cannot be a member, because it includes those who are not in the team", word)
+func membersText(t teams.Team) string {
+	members := t.Properties.Members
+	if len(members) > maxMembers {
+		return fmt.Sprintf("%s and %d more", strings.Join(members[:maxMembers], ", "), len(members)-maxMembers)
 	}
-	return kind, name, nil
+	return strings.Join(members, ", ")
 }
 
-// result is the output of radial team create.
-type result struct {
-	Team        string `json:"team"`
-	Environment string `json:"environment"`
-	Group       string `json:"group"`
-	Namespace   string `json:"namespace"`
-	// Cluster is the address of the cluster's API.
-	Cluster string `json:"cluster"`
-	DryRun  bool   `json:"dryRun"`
-	Steps   []step `json:"steps"`
-}
+func teamShow(f *cmdutil.Factory) *cobra.Command {
+	var s selection
+	c := &cobra.Command{
+		Use: "show NAME", Aliases: []string{"get"}, Short: "Show a team's namespaces, members and roles", Args: cobra.ExactArgs(1),
+		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeTeams),
+		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			found, err := s.find(ctx, cp, args[0])
+			if err != nil {
+				return err
+			}
 
-func (r result) view(t team, failure error) ui.View {
-	table := ui.NewTable("STEP", "RESULT")
-	for _, s := range r.Steps {
-		table.Add(s.What, s.text(r.DryRun))
+			var paragraphs []string
+			for _, t := range found {
+				var roles []string
+				for _, role := range t.Roles() {
+					roles = append(roles, role.Name+" at "+role.Scope.Name())
+				}
+				paragraphs = append(paragraphs, ui.Fields("Team", t.ID.Name(), "Environment", t.Environment.Name(),
+					"Namespace", t.Namespace.String(), "Application", t.Application(), "Group", t.ID.Group(),
+					"Members", strings.Join(t.Properties.Members, ", "), "Roles", strings.Join(roles, ", ")))
+			}
+			return f.Term.Show(ui.View{Data: summarize(found), Text: strings.Join(paragraphs, "\n")})
+		}),
 	}
-	where := fmt.Sprintf("environment %q and namespace %s of %s", t.environment.Name(), t.namespace.Name, r.Cluster)
-	switch {
-	case failure != nil:
-		table.Footer = fmt.Sprintf("Team %q is not set up yet. The same command continues from here.", r.Team)
-	case r.DryRun:
-		table.Footer = fmt.Sprintf("Nothing was changed. Team %q would use %s.", r.Team, where)
-	default:
-		table.Footer = fmt.Sprintf("Team %q can use %s.", r.Team, where)
-	}
-	return ui.View{Data: r, Table: table}
+	s.addFlags(f, c)
+	watch.AddFlag(f, c, watch.AnyType)
+	return c
 }

@@ -24,7 +24,7 @@ types:
               type: array
               description: >-
                 The namespaces whose objects may use the environment: * for any, <namespace> on cluster local,
-                <cluster>/<namespace>, or <cluster>/*. By default, none are allowed.
+                <cluster>/<namespace>, or <cluster>/*. A name that ends with *, such as pr-*, is a prefix. By default, none are allowed.
                 Containers run only in the environment's own namespace and in those listed here without *.
               items:
                 type: string

@@ -31,3 +31,33 @@ types:
               maxLength: 63
               description: For the role Controller, the cluster whose objects it may write resources for.
           required: [principal, role]
+  teams:
+    description: Gives its members their roles, and keeps its namespace among those that may use its environment.
+    capabilities: [SynchronousProvisioning]
+    apiVersions:
+      2023-10-01-preview:
+        schema:
+          type: object
+          properties:
+            environmentId: {type: string, description: The environment that the team uses. Its members may read it.}
+            namespace:
+              type: string
+              maxLength: 127
+              pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
+              description: The team's namespace, as <namespace> or <cluster>/<namespace>.
+            application:
+              type: string
+              maxLength: 63
+              pattern: '^[A-Za-z0-9][-A-Za-z0-9._]*$'
+              description: The application of the namespace's Recipes. In a shared environment, it defaults to the namespace's name.
+            members:
+              type: array
+              items: {type: string, maxLength: 530}
+              description: The members, as user:<name>, group:<name> or serviceAccount:<namespace>/<name>.
+            ownEnvironment:
+              type: boolean
+              description: Makes the members Contributors of the team's group, which must be the environment's default group.
+            inheritsDeletedData:
+              type: boolean
+              description: Lets the members recover what was deleted before the team was created.
+          required: [environmentId, namespace, members]

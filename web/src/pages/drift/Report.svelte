@@ -63,7 +63,7 @@
     label="Repair"
     question="Repair the drift of {nameOf(report.id)}?"
     id={report.id}
-    verb="write"
+    verb="operate"
     unavailable={report.repair?.state === 'Running' ? 'A repair is running.' : undefined}
     ready={() => !(recreate = false)}
     run={repair}

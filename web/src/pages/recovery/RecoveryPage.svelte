@@ -85,7 +85,7 @@
               <Action
                 label="Purge"
                 question="Delete the data of {nameOf(chosen?.resourceId)} for good?"
-                verb="delete"
+                verb="operate"
                 ready={choose(entry)}
                 run={purge}
               >

@@ -1,0 +1,159 @@
+//go:build integration && slow
+
+package cli_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+// unplacedChart names neither an environment nor an application.
+const unplacedChart = `---
+{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, spec: {type: Radius.Data/postgreSqlDatabases}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, annotations: {radapp.io/enabled: "true", radapp.io/connection-db: db}},
+ spec: {selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: web}]}}}}
+`
+
+// prints runs a command that must succeed, and whose output or warnings must match a pattern.
+func (c company) prints(line, pattern string) {
+	c.t.Helper()
+	p := c.start(line)
+	p.exits(0)
+	if got := p.out.String() + p.err.String(); !regexp.MustCompile(pattern).MatchString(got) {
+		c.t.Errorf("%s does not print %s:\n%s", line, pattern, got)
+	}
+}
+
+// install applies unplacedChart, and returns the group of its database.
+func (c company) install(namespace string) string {
+	c.t.Helper()
+	c.mustKubectl("root", unplacedChart, "apply -f - -n "+namespace)
+	c.run("wait deployment/web --kubeconfig root -n " + namespace)
+	scope := c.mustKubectl("root", "", "get recipe db -o jsonpath={.status.scope} -n "+namespace)
+	return scope[strings.LastIndex(scope, "/")+1:]
+}
+
+// uninstall deletes unplacedChart, and returns the recovery entry of its database.
+func (c company) uninstall(namespace, group string) (entry string) {
+	c.t.Helper()
+	c.mustKubectl("root", unplacedChart, "delete -f - -n "+namespace)
+	wait.Until(c.t, "the database can be recovered", func() bool {
+		entry = strings.TrimSpace(c.run("recovery list -o name -g " + group))
+		return entry != ""
+	})
+	return entry
+}
+
+func TestTeamOperatesOnlyWhatIsItsOwn(t *testing.T) {
+	c := newCompany(t, "ann", "bob", "cyd")
+	create := createTeam("billing", "ann") + " -n money -a billing"
+	c.run(create)
+	c.run(createTeam("shop", "bob"))
+	if got := c.install("money"); got != "production-billing" {
+		t.Fatalf("the database is in group %s, want production-billing", got)
+	}
+	c.run("wait app/billing -e production --context ann")
+	c.prints("team list --context ann", `MEMBERS\nbilling +production +money +billing +Operator +\S+\n$`)
+
+	c.mustKubectl("root", "", "delete services --all -n money")
+	c.run("drift repair db -g production-billing --context ann")
+	c.run("drift check db -g production-billing --context ann")
+	if c.mustKubectl("root", "", "get services -o name -n money") == "" {
+		t.Error("the repair has not restored the Service")
+	}
+	c.refuses(1, "resource delete db -g production-billing --yes --context ann", "needs its own environment")
+	c.refuses(1, "team delete billing --yes --kubeconfig ann --context ann", "has no role")
+
+	entry := c.uninstall("money", "production-billing")
+	c.refuses(1, "recovery undelete "+entry+" --yes --context bob", entry)
+	c.run("recovery undelete " + entry + " --yes --context ann")
+	c.install("money")
+	entry = c.uninstall("money", "production-billing")
+
+	c.run("team delete billing --yes --kubeconfig root")
+	c.refuses(1, "app list --context ann", "has no role")
+	c.prints("env list", "money")
+	if got := c.mustKubectl("root", "", "get rolebindings -o name -n money"); got != "" {
+		t.Errorf("the deleted team has left %s", got)
+	}
+	c.run(strings.Replace(create, ":ann", ":cyd", 1))
+	c.refuses(1, "recovery undelete "+entry+" --yes --context cyd", entry)
+	c.prints("recovery list", entry)
+
+	c.run(createTeam("search", "ann") + " --own-environment")
+	entry = c.uninstall("search-production", c.install("search-production"))
+	c.run("recovery purge " + entry + " --yes --context ann")
+
+	entry = c.uninstall("shop", c.install("shop"))
+	c.run("env update production --approval Destructive")
+	c.refuses(1, "recovery purge "+entry+" --yes --context bob", "only its Owners")
+	c.prints("role assign user:dan Contributor -g production-shop", `Warning: .* other users: money\.`)
+}
+
+func TestTeamsAndEnvironmentsAreKeptInFiles(t *testing.T) {
+	c := newCompany(t, "ann", "bob")
+	const applyEnvironment = "stack apply environments -f production.bicep -g default"
+	c.write("production.bicep", c.run("env export production"))
+	c.run(applyEnvironment)
+	c.run(createTeam("billing", "ann"))
+	if got := c.run("drift check stack/environments -g default"); strings.Contains(got, "allowedNamespaces") {
+		t.Errorf("the team's namespace counts as drift:\n%s", got)
+	}
+	c.run("stack what-if environments -f production.bicep -g default --exit-code")
+	c.run(applyEnvironment)
+	c.install("billing")
+
+	c.write("team.bicep", strings.Replace(c.run("team export billing"), ":ann", ":bob", 1))
+	c.refuses(1, "stack apply team -f team.bicep -g default", "belongs in resource group production-billing")
+	c.run("role assign serviceAccount:bob/default Owner -g production-billing")
+	c.run("role assign serviceAccount:bob/default Contributor -g default")
+	c.refuses(1, "stack apply team -f team.bicep -g production-billing --context bob", "may not assign")
+	c.run("stack apply team -f team.bicep -g production-billing")
+	c.prints("team show billing", "Members: +group:system:serviceaccounts:bob\n")
+	c.refuses(1, "app list --context ann", "has no role")
+	c.run("role revoke group:system:serviceaccounts:bob Operator -g production-billing --yes")
+	c.prints("team show billing -o json", `"members": \[\]`)
+
+	c.prints("env update production --disallow-namespace billing", `(?s)namespaces: production;.*team billing.*Recipe billing/db`)
+	c.run("env update production --allow-namespace bill*")
+	c.refuses(1, applyEnvironment, "add billing to allowedNamespaces")
+	c.run("stack delete team -g production-billing --yes")
+	c.prints(applyEnvironment, "namespace billing may no longer use.*Recipe db")
+}
+
+func TestEarlierTeamsAndDatabasesKeepWhatTheyHave(t *testing.T) {
+	c := newCompany(t, "ann")
+	const member = "group:system:serviceaccounts:ann"
+	c.run(createTeam("billing", "ann"))
+	c.run("resource delete --yes " + c.run("team list -o name"))
+	c.run("role assign " + member + " Reader -g production-billing")
+	c.run("role assign " + member + " Reader --scope " + c.run("env show production -o jsonpath={.id}"))
+
+	entry := c.uninstall("billing", c.install("billing"))
+	c.refuses(1, "recovery undelete "+entry+" --yes --context ann", "the role Operator")
+	c.prints(createTeam("billing", "other"), "earlier role assignments of "+member+" +replaced")
+
+	c.mustKubectl("root", "", "annotate namespace billing radapp.io/default-application=invoices")
+	if got := c.install("billing"); got != "production-billing" {
+		t.Errorf("the database is in group %s, although production-billing has its data", got)
+	}
+	c.run("recovery undelete " + entry + " --yes --context ann")
+	c.run("team delete billing --yes --kubeconfig root")
+	c.refuses(1, "app list --context ann", "has no role")
+
+	c.run("env update production --allow-namespace pr-*")
+	c.mustKubectl("root", "", "create namespace pr-1")
+	c.mustKubectl("root", "", "annotate namespace pr-1 radapp.io/fixed-environment=production")
+	group := c.install("pr-1")
+	c.run("wait app/pr-1 -e production")
+	c.mustKubectl("root", "", `patch recipe db -n pr-1 --type merge -p {"spec":{"deletionPolicy":"Retain"}}`)
+	c.mustKubectl("root", unplacedChart, "delete -f - -n pr-1")
+	c.mustKubectl("root", "", "annotate namespace pr-1 radapp.io/default-application=preview")
+	if got := c.install("pr-1"); got != group {
+		t.Errorf("the database is in group %s, although %s has a retained one", got, group)
+	}
+}
