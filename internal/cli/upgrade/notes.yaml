@@ -10,6 +10,15 @@
 - commit: "02c46e28"
   name: "0.4.0"
   notes:
+    - topic: roles
+      text: >-
+        Existing teams keep their roles. Repeat each `radial team create` as it was to [store the team](reference/roles.md#teams), which
+        replaces its members' assignments and lets them undelete and repair. After a return to 0.4.0, repeat it with that version.
+    - topic: workloads
+      text: >-
+        `radapp.io/fixed-environment` is now the default of new objects, which used to be refused. Version 0.4.0 ignores
+        [such defaults](reference/kinds/recipe.md#defaults-of-the-namespace), and would refuse or replace those databases. Before you return
+        to it, write `status.defaults` into the manifests, and replace prefixes such as `pr-*` with names.
     - topic: workloads
       text: >-
         A Recipe can no longer take over the database of another namespace in developer mode, which deleted it. Version 0.4.0 ignores
