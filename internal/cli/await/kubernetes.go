@@ -23,6 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // objectWait is the wait for one Kubernetes object.
@@ -155,7 +156,8 @@ func isRefused(ready *metav1.Condition) bool {
 		return true
 	case radapp.ReasonProvisioningFailed:
 		code, _, _ := strings.Cut(ready.Message, ":")
-		return slices.Contains([]core.Code{core.CodeRecipeInvalid, core.CodeInvalidContent, core.CodeBadRequest}, core.Code(code))
+		return slices.Contains([]core.Code{core.CodeRecipeInvalid, core.CodeInvalidContent, core.CodeBadRequest}, core.Code(code)) ||
+			strings.Contains(ready.Message, extension.AdviceForForbidden)
 	}
 	return false
 }

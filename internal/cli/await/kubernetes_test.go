@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
@@ -37,6 +38,8 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 			condition("Reconciling", metav1.ConditionTrue, "")), reason: "Because: on its way"},
 		"a refused namespace": {r: failedWith(radapp.ReasonEnvironmentRefused, "Forbidden: no"), wantErr: "EnvironmentRefused: Forbidden"},
 		"a misspelt property": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeInvalid)+": no"), wantErr: ": no"},
+		"a missing permission": {r: failedWith(radapp.ReasonProvisioningFailed, "RecipeDeploymentFailed: "+extension.AdviceForForbidden),
+			wantErr: "grant that permission"},
 		"a registry that is down": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeDownload)+": later"),
 			reason: "later"},
 		"stalled": {r: recipe(condition("Ready", metav1.ConditionFalse, "x"),

@@ -128,11 +128,12 @@ func (term *Terminal) StartSpinner(what string) (stop func()) {
 
 // ReportWaiting records the reason for waiting, and prints it to standard error whenever it changes.
 func (term *Terminal) ReportWaiting(reason string) {
-	if reason == term.Progress {
-		return
-	}
+	const longest = 400 // An error or a timeout has the whole reason.
+	before, line := core.Truncate(OneLine(term.Progress), longest), core.Truncate(OneLine(reason), longest)
 	term.Progress = reason
-	term.PrintLine("Waiting: " + OneLine(reason))
+	if line != before {
+		term.PrintLine("Waiting: " + line)
+	}
 }
 
 // PendingOperation is an operation that the command is waiting for.

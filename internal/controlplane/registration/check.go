@@ -170,6 +170,9 @@ func (c Registrations) checkRecipe(ctx context.Context, stored core.Resource, r 
 		return "its template has no parameter " + strings.Join(finding.IdleMarks, ", ") + ", so marking that as a secret has no effect", nil
 	case len(finding.IdleLocks) > 0:
 		return "its template has no parameter " + strings.Join(finding.IdleLocks, ", ") + ", so locking that has no effect", nil
+	case len(finding.RoleKinds) > 0:
+		return "its chart has RBAC objects (" + core.Truncate(strings.Join(finding.RoleKinds, ", "), 100) + "), which Radial may not create " +
+			"by default: turn them off, often with -p rbac.create=false, unless you have granted that", nil
 	}
 	return "", nil
 }

@@ -124,8 +124,8 @@ func (a Authority) RenewSettings(
 	switch {
 	case withheld(err):
 		return stored, "", err
-	case err != nil:
-		return stored, "", nil // A deletion must not depend on a secret that was removed.
+	case err != nil: // A deletion must not depend on a secret that was removed.
+		return stored, "the module gets the secrets of its last apply, because the current ones cannot be read: " + err.Error(), nil
 	case !a.disowned:
 		return current, "", nil
 	case !reflect.DeepEqual(loginsOf(stored), loginsOf(current)):

@@ -39,6 +39,13 @@ type Finding struct {
 	IdleLocks []string
 	// IdleMarks names the secret paths that start with no parameter of the template.
 	IdleMarks []string
+	// RoleKinds names the kinds of RBAC that the recipe is known to create.
+	RoleKinds []string
+}
+
+// roleFinder is a [Driver] that can tell [Finding].RoleKinds without a resource.
+type roleFinder interface {
+	RoleKinds(ctx context.Context, d Definition) ([]string, error)
 }
 
 // Check fetches a recipe with the logins and keys of an environment, which may be zero, and compares its parameters
@@ -76,7 +83,11 @@ func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceT
 		}
 	}
 	missing := slices.DeleteFunc(names, func(name string) bool { return containsFold(given, name) || !isRequired(declared[name]) })
-	return Finding{Missing: missing, IdleLocks: append([]string(nil), idle...), IdleMarks: idleMarks}, nil
+	found := Finding{Missing: missing, IdleLocks: append([]string(nil), idle...), IdleMarks: idleMarks}
+	if finder, ok := driver.(roleFinder); ok {
+		found.RoleKinds, _ = reading(ctx, d, finder.RoleKinds) // The recipe may need the values of a resource.
+	}
+	return found, nil
 }
 
 func containsFold(names []string, name string) bool {

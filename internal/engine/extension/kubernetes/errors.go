@@ -51,8 +51,7 @@ func (c *Cluster) apiError(ctx context.Context, err error, verb, what string) er
 		return errorf(core.CodeForbidden, "forbids it: %s: change the object, or the quota or policy that rejects it",
 			redactValues(status.Message))
 	case apierrors.IsForbidden(err):
-		return errorf(core.CodeForbidden, "forbids it: %s: grant that permission to Radial's identity in the cluster",
-			redactValues(status.Message))
+		return errorf(core.CodeForbidden, "forbids it: %s: %s", redactValues(status.Message), extension.AdviceForForbidden)
 	case apierrors.IsConflict(err):
 		return errorf(core.CodeConflict, "refused it: %s", redactValues(status.Message))
 	case missingNamespace(err) != "":

@@ -275,7 +275,11 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 		if j.Settings = settings; advice != "" && q.Progress != nil {
 			q.Progress("warning: " + advice)
 		}
-		return d.inWorkspace(ctx, j, func(w *workspace) error { return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
+		err = d.inWorkspace(ctx, j, func(w *workspace) error { return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
+		if advice != "" && core.IsCode(err, core.CodeRecipeDeletion) {
+			return core.Errorf(core.CodeRecipeDeletion, "%w; %s", err, advice).WithDetails(core.AsError(err).Details...)
+		}
+		return err
 	})
 }
 

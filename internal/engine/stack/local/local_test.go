@@ -133,7 +133,7 @@ func TestLocalStackWorksWithoutControlPlane(t *testing.T) {
 				t.Errorf("list = %s, want no stacks", out)
 			}
 			out := l.must("apply", "shop", "-f", l.template(l.namespace, "", "a", "b"))
-			if configMaps(t, l.client, l.namespace) != "a b" || !strings.Contains(out, "Action on unmanage: delete") ||
+			if configMaps(t, l.client, l.namespace) != "a b" || !strings.Contains(out, "are deleted") ||
 				!strings.Contains(out, "2 resources managed") {
 				t.Fatalf("ConfigMaps = %q, want a b and a summary of 2 managed resources: %s", configMaps(t, l.client, l.namespace), out)
 			}
@@ -157,7 +157,7 @@ func TestLocalStackWorksWithoutControlPlane(t *testing.T) {
 			l.mustFail("does not exist", "show", "none")
 			out = l.must("apply", "shop", "-f", l.template(l.namespace, "", "b"), "--action-on-unmanage", "detach")
 			if configMaps(t, l.client, l.namespace) != "b c" || !strings.Contains(out, "> detached") ||
-				!strings.Contains(out, "Action on unmanage: detach") {
+				!strings.Contains(out, "are left in place") {
 				t.Errorf("ConfigMaps = %q, want b c with c reported as detached: %s", configMaps(t, l.client, l.namespace), out)
 			}
 			// Without a flag, delete uses the stack's own action.
