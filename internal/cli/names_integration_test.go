@@ -259,14 +259,15 @@ func (w *walker) walkName() {
 	for _, flag := range w.decisive("west") {
 		w.want("", "east", id, flag)
 	}
+	if w.use.Subject == cli.AnApplication && w.use.Command().Name() == "wait" { // It would wait for solo to appear.
+		return
+	}
 	if w.use.ReadOnly {
 		w.want("west", "east", solo, "")
 	} else {
 		w.want("", "east", solo, "")
 	}
-	if w.use.Subject != cli.AnApplication || w.use.Command().Name() != "wait" { // That would wait for it to appear.
-		w.want("", "west", solo, "-e east")
-	}
+	w.want("", "west", solo, "-e east")
 }
 
 func TestEveryCommandActsWhereItIsMeantTo(t *testing.T) {

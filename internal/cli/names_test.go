@@ -8,7 +8,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// This file lists every command with the names that it takes. TestEveryCommandActsWhereItIsMeantTo runs each as it is listed.
+// This file lists every command with the names that it takes. TestEveryCommandActsWhereItIsMeantTo runs each as it is listed,
+// and TestNoCommandChangesAnotherEnvironment lets it take effect.
 
 // withoutNames are the commands that take nothing that belongs to an environment, and so have none of the flags that narrow a name.
 // A noun stands for all its commands.
@@ -99,7 +100,7 @@ var Uses = []Use{
 	{Line: "operation list -o json", Subject: AList},
 	{Line: "operation list NAME -o json", Subject: AResource, ReadOnly: true},
 	{Line: "plan list -o json", Subject: AList},
-	{Line: "port-forward NAME 8080", Subject: AResource, ReadOnly: true},
+	{Line: "port-forward NAME 8080", Subject: AResource},
 	{Line: "recipe list", Subject: NoName},
 	{Line: "recipe register small --resource-type extenders --template-path file:///a.json", Subject: NoName},
 	{Line: "recipe rollout extenders/default -p a=b", Subject: NoName},
@@ -113,15 +114,17 @@ var Uses = []Use{
 	{Line: "recovery abandoned -o json", Subject: AList},
 	{Line: "recovery list -o json", Subject: AList},
 	{Line: "recovery purge NAME --yes", Subject: AResource},
+	{Line: "recovery purge --all --yes", Subject: NoName},
 	{Line: "recovery undelete NAME", Subject: AResource},
 	{Line: "resource create Applications.Datastores/redisCaches db", Subject: NoName},
 	{Line: "resource delete NAME --yes", Subject: AResource},
 	{Line: "resource list redisCaches -o name", Subject: AList},
 	{Line: "resource forget NAME --yes", Subject: AResource},
+	{Line: "resource reconcile NAME", Subject: AResource},
 	{Line: "resource reset-state NAME --token a", Subject: AResource},
 	{Line: "resource rotate-password NAME --yes", Subject: AResource},
 	{Line: "resource show NAME -o name", Subject: AResource, ReadOnly: true},
-	{Line: "run NAME -- true", Subject: AResource, ReadOnly: true},
+	{Line: "run NAME -- true", Subject: AResource},
 	{Line: "show NAME", Subject: AResource, ReadOnly: true},
 	{Line: "show NAME", Subject: AnApplication, ReadOnly: true},
 	{Line: "stack apply NAME -f FILE", Subject: AStack, Only: "ceg"},
@@ -131,9 +134,9 @@ var Uses = []Use{
 	{Line: "stack show NAME -o name", Subject: AStack, ReadOnly: true},
 	{Line: "stack what-if NAME -f FILE", Subject: AStack, Only: "ceg"},
 	{Line: "validate FILE", Subject: NoName, Only: "ceg"},
-	{Line: "wait NAME -o json", Subject: AResource, ReadOnly: true},
-	{Line: "wait NAME -o json --settle 0s", Subject: AnApplication, ReadOnly: true},
-	{Line: "wait NAME -o json", Subject: AStack, ReadOnly: true, NeedsType: true},
+	{Line: "wait NAME -o json", Subject: AResource},
+	{Line: "wait NAME -o json --settle 0s", Subject: AnApplication},
+	{Line: "wait NAME -o json", Subject: AStack, NeedsType: true},
 	{Line: "why NAME -o json", Subject: AResource, ReadOnly: true},
 }
 

@@ -39,7 +39,7 @@ func TestWatchPrintsChangedRowsAndDeletions(t *testing.T) {
 	s := newSession(t)
 	s.createExtender("steady", "")
 	watch := s.start("resource list " + extenders + " -w")
-	watch.out.await(`^RESOURCE +TYPE +GROUP +STATE\nsteady .* Succeeded\n`)
+	watch.out.await(`^RESOURCE +TYPE +ENVIRONMENT +STATE\nsteady .* Succeeded\n`)
 	s.createExtender("brief", "")
 	watch.out.await(`^brief     Applications.Core/extenders  default  Succeeded\n`)
 	s.run("resource delete " + extenders + " brief --yes")

@@ -110,7 +110,7 @@ func (m membership) planApplication(ctx context.Context, res *resolve.Resolver, 
 
 	body := &arm.Resource{Location: "global", Properties: map[string]any{"environment": env.ID}}
 	m.inputs.newApplication = &resolve.Resource{Resource: body, ParsedID: id, APIVersion: env.APIVersion}
-	m.f.Term.PrintLine(fmt.Sprintf("Application %s is new in environment %s. The deployment creates it first.", name, env.Name))
+	m.f.Term.PrintLine(fmt.Sprintf("Application %s is new in environment %s. A deployment creates it first.", name, env.Name))
 	return id.String(), nil
 }
 

@@ -55,6 +55,11 @@
         approval](reference/holding.md#earlier-data) while the server is down.
     - topic: scripts
       text: >-
+        With `-e` or after `radial env switch`, a change in another environment [needs `--all-environments`](reference/cli.md#names), as
+        does `recovery purge --all` for their entries. The rollout of a shared pack needs `--pack`. A file that contradicts `-e` is an
+        error, and the current environment replaces a template's default one. Tables show groups only with `-o wide`.
+    - topic: scripts
+      text: >-
         A new installation [has its default environment](operate/chart.md#the-default-environment). If a script creates its own, set
         `defaultEnvironment.enabled=false`. Without `--skip-recipes`, `radial init` gives the server's bundled recipes to a default
         environment that has none, and 0.4.0 cannot run those. `radial doctor` can now fail for a recipe that the server cannot fetch.
@@ -137,7 +142,7 @@
     - topic: all
       text: >-
         A value that was sealed only because it resembled a password, such as the host `postgres.shop.svc`, is public again after its
-        recipe's next run (`PATCH {}` is enough).
+        recipe's next run (`radial resource reconcile` is enough).
     - topic: all
       text: >-
         `radial drift check` and `repair`, and a cascade that deletes a stack, need the caller's own access to the objects' namespaces. A
@@ -146,9 +151,9 @@
       critical: true
       text: >-
         A secret that was added to a parameter, or written into a chart's `outputs.secrets`, was stored in plain text. The next write of
-        its environment, pack or resource [seals it](reference/secrets.md#recipe-parameters); `PATCH {}` is enough. Rotate it. A pack that
-        thereby gains a secret needs [the role for that](reference/roles.md#secrets-of-an-environment). Mark what is no secret with
-        `--public-parameter`.
+        its environment, pack or resource [seals it](reference/secrets.md#recipe-parameters); `radial resource reconcile` is enough.
+        Rotate it. A pack that thereby gains a secret needs [the role for that](reference/roles.md#secrets-of-an-environment). Mark what
+        is no secret with `--public-parameter`.
     - topic: all
       text: >-
         A parameter that an earlier version sealed stays hidden as a whole until you set it again.
@@ -353,8 +358,8 @@
     - topic: all
       critical: true
       text: >-
-        Rotate secrets that a recipe returned in a value. Such values become secrets at the recipe's next run (`PATCH {}` is enough); read
-        them through a connection or `listSecrets`.
+        Rotate secrets that a recipe returned in a value. Such values become secrets at the recipe's next run (`radial resource reconcile`
+        is enough); read them through a connection or `listSecrets`.
     - topic: all
       text: >-
         A lone tenant gets three quarters of each [pool](reference/limits.md#shared-pools), such as 7 of 10 Terraform runs, or 1 of 2.
@@ -554,8 +559,8 @@
       text: >-
         Earlier versions did not record a writer's groups. A role through a group keeps working for the settings and secret stores that an
         environment links to. For sealed parameters of a pack in another resource group, the last writer of the environment and of its
-        Terraform settings needs the role by name, or writes them once more (`PATCH {}`). The same goes for an Owner by name who wrote a
-        pack or settings that get the secrets of another resource group.
+        Terraform settings needs the role by name, or writes them once more (`radial resource reconcile`). The same goes for an Owner by
+        name who wrote a pack or settings that get the secrets of another resource group.
     - topic: members
       text: >-
         A member cluster has the share of one tenant, and its namespaces together have four times `--tenant-storage-quota`.
@@ -619,8 +624,8 @@
     - topic: all
       critical: true
       text: >-
-        Secure recipe parameters stay readable until their environment, recipe pack or resource is next written (`PATCH {}` is enough),
-        and in the status of resources until their next run. Readers and backups have had them.
+        Secure recipe parameters stay readable until their environment, recipe pack or resource is next written (`radial resource
+        reconcile` is enough), and in the status of resources until their next run. Readers and backups have had them.
     - topic: all
       critical: true
       text: >-
@@ -657,7 +662,7 @@
     - topic: all
       text: >-
         The first write of each resource runs its recipe. Later writes that change nothing do not, so they no longer repair deleted
-        objects: change a tag or send `PATCH {}`. Recipes of `Radius.Compute/containerImages` run on every write.
+        objects: use `radial resource reconcile`. Recipes of `Radius.Compute/containerImages` run on every write.
     - topic: all
       text: >-
         Each tenant, root included, has a [storage quota and limits on requests](reference/limits.md). Existing resources count from their
