@@ -35,6 +35,8 @@ type Precondition struct {
 	Move bool
 	// ForceConflicts lets the write take the fields of Kubernetes objects that other clients have changed.
 	ForceConflicts bool
+	// DeleteStoppedClusters lets a stack delete a stopped cluster that it has made, with the objects inside.
+	DeleteStoppedClusters bool
 	// Plan names the saved plan whose changes the write must make.
 	Plan string
 	// Manager is the field manager that last changed the owner of the resource, for its history.
@@ -50,7 +52,10 @@ func writeQuery(apiVersion string, all []Precondition) url.Values {
 		if p.Plan != "" {
 			query.Set("plan", p.Plan)
 		}
-		for name, set := range map[string]bool{"force": p.Force, "rerun": p.Rerun, "move": p.Move, "forceConflicts": p.ForceConflicts} {
+		for name, set := range map[string]bool{
+			"force": p.Force, "rerun": p.Rerun, "move": p.Move, "forceConflicts": p.ForceConflicts,
+			"deleteStoppedClusters": p.DeleteStoppedClusters,
+		} {
 			if set {
 				query.Set(name, "true")
 			}

@@ -14,13 +14,19 @@ import (
 const APIVersionStacks = "2025-07-01"
 
 // RemoveStack deletes a stack. The action for its resources is "delete", "detach", or empty to use the stack's
-// own setting. The optional body contains credentials.
-func (c *Client) RemoveStack(ctx context.Context, id core.ID, action string, body json.RawMessage) (*WriteResult, error) {
+// own setting. The optional body contains credentials. deleteStopped is [Precondition].DeleteStoppedClusters.
+func (c *Client) RemoveStack(
+	ctx context.Context, id core.ID, action string, deleteStopped bool, body json.RawMessage,
+) (*WriteResult, error) {
 	var payload any
 	if body != nil {
 		payload = body
 	}
-	return c.delete(ctx, id, unmanageQuery(action), nil, payload)
+	query := unmanageQuery(action)
+	if deleteStopped {
+		query.Set("deleteStoppedClusters", "true")
+	}
+	return c.delete(ctx, id, query, nil, payload)
 }
 
 // RemoveOwnedStack is [Client.RemoveStack] for the object that owns a stack. It returns NameConflict if the stack has another owner.

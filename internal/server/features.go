@@ -27,10 +27,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/rollout"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
-	"github.com/radial-project/radial/internal/engine/diagnose"
-	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
-	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/services/project"
 )
 
@@ -100,25 +96,6 @@ func (s *Server) whatIf() *preview.Service {
 // whatIfQueue carries the questions of a what-if to the workers. Its name is stored.
 func (s *Server) whatIfQueue() relay.WorkerQueue[preview.Question, preview.Answer] {
 	return relay.WorkerQueue[preview.Question, preview.Answer]{Relay: s.relay(), Name: "_whatif", Timeout: time.Minute, Memory: s.memory}
-}
-
-// observer returns the resolver for diagnoses and the topology, which authorize each object that they show. It is nil without clusters.
-func (s *Server) observer() extension.Resolver {
-	if s.o.Deployments.Resolver == nil {
-		return nil
-	}
-	return extension.WithGuard(s.o.Deployments.Resolver, extension.Unrestricted)
-}
-
-func (s *Server) inspectCluster(ctx context.Context, name string) (diagnose.Cluster, error) {
-	return s.connectCluster(ctx, name)
-}
-
-func (s *Server) connectCluster(ctx context.Context, name string) (*kubernetes.Target, error) {
-	if s.o.Deployments.Resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "the server has no access to clusters")
-	}
-	return kubernetes.Resolve(ctx, s.observer(), extension.Scope{Extension: scope.Kubernetes, Cluster: name})
 }
 
 func (s *Server) resourceAPI(manifests *resourcetype.Manifests) *resourceapi.API {

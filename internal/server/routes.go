@@ -43,7 +43,9 @@ func (s *Server) addRoutes(apis ...func(auth.AddRoute)) {
 // featureRoutes lists the routes of all features, in the order in which they are matched.
 func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcetype.Manifests, keys *seal.KeyRotator) []func(auth.AddRoute) {
 	o := s.o
-	clusters := &membership.API{Store: o.Store, OwnCluster: o.Deployments.Base.Cluster, CABundle: o.CABundle, Now: o.Now}
+	clusters := &membership.API{
+		Store: o.Store, OwnCluster: o.Deployments.Base.Cluster, IsUnknown: s.isClusterUnknown, CABundle: o.CABundle, Now: o.Now,
+	}
 	objects := &inspect.Service{Store: o.Store, Topology: s.topology, Connect: s.connectCluster, Confine: o.Deployments.Confine}
 	types := &resourcetype.API{Types: o.Types, Manifests: manifests, Cascades: s.cascades}
 

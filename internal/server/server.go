@@ -248,6 +248,7 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *res
 		JudgeDrift: func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error) {
 			return s.drift.Judge(ctx, r, outputs)
 		},
+		Admits: application.MayUse, NamespaceNamed: auth.NamespaceNamed, ClusterRemoved: s.isClusterRemoved,
 		EnvironmentWarning: s.credentials().Warning,
 		ForDraft:           func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
 	})

@@ -181,6 +181,7 @@ func (p *pass) observeStack(ctx context.Context) error {
 	case operation == nil:
 	case hasSucceeded(stack):
 		status.LastAppliedTime = new(p.now(0))
+		p.reportWarnings(ctx, operation.ResumeToken)
 	default:
 		p.recordFailure(operation.Hash, failureOf(stack))
 	}

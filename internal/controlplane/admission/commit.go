@@ -60,6 +60,8 @@ type Undeletion struct {
 	Changes []change.Change
 	// Awaited reports that a restored claim names one of the volumes, so a run in progress would wait for it in vain.
 	Awaited bool
+	// Home is the one that the deleted resource had.
+	Home core.Namespace
 }
 
 // Causes returns the causes of the undeletion's operation, from which a worker learns what to bring back.

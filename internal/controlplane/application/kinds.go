@@ -119,7 +119,7 @@ func environmentEdges(id core.ID, props map[string]any) []core.Edge {
 // checkApplication refuses a new namespace that the application's environment does not allow, before any member is deployed there.
 func (r *Rules) checkApplication(ctx context.Context, s resource.Subject) error {
 	name, environment := recipe.NamespaceOf(s.Properties), s.Placement.StoredEnvironment
-	if name == "" || environment.ID.IsZero() {
+	if name == "" || name == s.Home.Name || environment.ID.IsZero() {
 		return nil
 	}
 	stored, _, err := r.store.Get(ctx, s.ID)
@@ -131,7 +131,7 @@ func (r *Rules) checkApplication(ctx context.Context, s resource.Subject) error 
 	if err != nil || name == env.Namespace || name == recipe.NamespaceOf(before) && stored.Environment.Equal(environment.ID) {
 		return err
 	}
-	if err := MayUse(environment, core.Namespace{Cluster: cmp.Or(env.Cluster, s.Cluster, core.LocalCluster), Name: name}); err != nil {
+	if err := MayUse(environment, core.Namespace{Cluster: core.ClusterFor("", env.Cluster, s.Cluster), Name: name}); err != nil {
 		return core.AsError(err).WithTarget("properties.extensions")
 	}
 	return nil

@@ -51,6 +51,8 @@ type Member struct {
 	LastSeen     *time.Time `json:"lastSeen,omitempty"`
 	Session      string     `json:"session,omitempty"`
 	Version      string     `json:"version,omitempty"`
+	// Removed marks what remains of a cluster that was removed while resources used it. It has no hashes, so it admits nobody.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // DecodeMember decodes a row of type [TypeCluster].
@@ -60,18 +62,18 @@ func DecodeMember(r core.Resource) (Member, error) {
 	return m, err
 }
 
-// ReadMember returns the registration of a cluster, or NotFound.
-func ReadMember(ctx context.Context, s Store, name string) (Member, error) {
+// ReadMember returns the registration of a cluster, or NotFound. With that error, it still returns what remains of a removed cluster.
+func ReadMember(ctx context.Context, s Store, name string) (m Member, _ error) {
 	if len(validation.IsDNS1123Label(strings.ToLower(name))) == 0 {
 		r, _, err := s.Get(ctx, ClusterID(name))
 		if err == nil {
-			return DecodeMember(r)
+			m, err = DecodeMember(r)
 		}
-		if !core.IsCode(err, core.CodeNotFound) {
-			return Member{}, err
+		if !m.Removed && !core.IsCode(err, core.CodeNotFound) {
+			return m, err
 		}
 	}
-	return Member{}, core.Errorf(core.CodeNotFound, "cluster %.63q is not registered: see `radial cluster list`", name)
+	return m, core.Errorf(core.CodeNotFound, "cluster %.63q is not registered: see `radial cluster list`", name)
 }
 
 // HashSecret returns the stored form of a cluster's secret. Secrets are random, so a fast hash is enough.

@@ -36,9 +36,9 @@ func (set *cascadeSet) isTarget(id core.ID) bool {
 	return strings.EqualFold(id.String(), set.target.ID)
 }
 
-func (set *cascadeSet) add(r core.Resource, live *core.Operation) {
+func (s *Service) add(ctx context.Context, set *cascadeSet, r core.Resource, live *core.Operation) {
 	set.rows, set.has[r.ID.Key()] = append(set.rows, r), true
-	if o := r.Owner; !o.IsZero() && (live == nil || live.Kind != core.KindDelete) {
+	if o := r.Owner; !o.IsZero() && (live == nil || live.Kind != core.KindDelete) && !s.Provider.IsOrphan(ctx, r) {
 		set.owners = append(set.owners, describeOwner(o))
 	}
 	if live != nil && !live.Kind.Yields() {
@@ -71,7 +71,7 @@ func (s *Service) survey(ctx context.Context, t Target, earlier []core.Output) (
 	}
 	for _, id := range ids {
 		if r, live, err := s.Store.Get(ctx, id); err == nil {
-			set.add(r, live)
+			s.add(ctx, set, r, live)
 		} else if !core.IsCode(err, core.CodeNotFound) {
 			return nil, err
 		}
@@ -102,10 +102,10 @@ func (s *Service) addStacks(ctx context.Context, set *cascadeSet) error {
 		managesMore := h.Others || slices.ContainsFunc(h.Resources, func(id core.ID) bool { return !set.has[id.Key()] })
 		switch {
 		case set.has[key]:
-		case h.Stack.Owner.IsZero() && managesMore:
+		case managesMore && (h.Stack.Owner.IsZero() || s.Provider.IsOrphan(ctx, h.Stack)):
 			set.owners = append(set.owners, fmt.Sprintf("stack %s of group %s", h.Stack.ID.Name(), h.Stack.ID.Group()))
 		default:
-			set.add(h.Stack, h.Live)
+			s.add(ctx, set, h.Stack, h.Live)
 		}
 	}
 	set.stacks = stacks

@@ -122,7 +122,7 @@ func (r *Rules) check(ctx context.Context, s resource.Subject) error {
 	case env.Simulated, adopted:
 		return nil
 	}
-	scope, err := env.Scope(s.Owner, in.Application, recipe.NamespaceOf(s.Properties), r.cluster)
+	scope, err := env.Scope(s.Owner, s.Home, in.Application, recipe.NamespaceOf(s.Properties), r.cluster)
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,9 @@ func (s *Service) resourceAPI(provider *resource.Provider, actor Actor) *resourc
 		resource.AccessDelete: auth.Delete,
 	}
 	c := &claimingAPI{s: s, stack: actor.Stack}
+	namespace, _ := actor.Caller.Namespace() // It is zero for any other caller.
 	return provider.API(resource.APIOptions{
+		Requester: resource.Requester{Namespace: namespace, Inventory: actor.Stack},
 		Operation: actor.Operation, SystemData: actor.SystemData, WatchOperation: s.o.Feed.Operation, Intercept: s.readDeployment,
 		Authorship: s.authorship(actor), Move: actor.Move, Drift: actor.Drift,
 		Allow: func(ctx context.Context, a resource.Access, id core.ID, properties map[string]any) error {

@@ -147,6 +147,8 @@ type spec struct {
 	Caller *auth.Identity `json:"caller,omitempty"`
 	// Move indicates that the request asked to move resources.
 	Move bool `json:"move,omitempty"`
+	// DeleteStopped indicates that the update of a stack may delete stopped clusters with the objects inside.
+	DeleteStopped bool `json:"deleteStoppedClusters,omitempty"`
 	// ForceConflicts indicates that the request asked to take the fields that other clients have changed.
 	ForceConflicts bool `json:"forceConflicts,omitempty"`
 	// Withheld indicates that the secure values of the request exist only in memory.

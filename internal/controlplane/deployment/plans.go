@@ -165,6 +165,9 @@ func (a *request) parts() map[string]any {
 		name: text, "the external inputs": a.in.ExternalInputs, "the environment": a.environment, "--move": a.spec.Move,
 		"the scopes": []string{a.spec.Scope, a.spec.Azure.Scope}, "the location and tags": []any{a.location, a.tags},
 	}
+	if a.spec.DeleteStopped {
+		parts[partStopped] = true
+	}
 	if a.spec.ForceConflicts { // The plans of earlier releases lack this part.
 		parts["--force-conflicts"] = true
 	}
@@ -232,9 +235,13 @@ func (s *Service) admitRemoval(
 	if needsPlan := namesPlan || policies.Concern(concerned...); !needsPlan {
 		return none, s.o.Plans.WithdrawOwned(ctx, stored.ID, stored.Owner.UID)
 	}
+
+	parts := map[string]any{"actionOnUnmanage": []any{f.Removal.Unmanage, f.Azure.KeepGroups}}
+	if f.Removal.DeleteStopped {
+		parts[partStopped] = true
+	}
 	return s.o.Plans.Admit(ctx, plan.Proposal{
-		Kind: arm.PlanOfDeletion, Target: stored.ID, Owner: stored.Owner, Source: source,
-		Parts: map[string]any{"actionOnUnmanage": []any{f.Removal.Unmanage, f.Azure.KeepGroups}},
+		Kind: arm.PlanOfDeletion, Target: stored.ID, Owner: stored.Owner, Source: source, Parts: parts,
 		Preview: func(ctx context.Context, _ plan.Start) (v plan.Preview, err error) {
 			prediction := s.o.WhatIf.Start()
 			changes, err := s.previewRemoval(ctx, prediction, stored, f, credentials)
@@ -279,7 +286,9 @@ func (s *Service) previewRemoval(
 		Unmanage: cmp.Or(f.Removal.Unmanage, stack.Delete),
 		Request: s.withAzure(f.spec, inputs{}, deploy.Request{
 			Scope: f.scope(stored.ID), Location: "global", Started: s.o.Now().UTC(),
-			Settings: applier.Settings{Base: s.base(f.Caller), Secrets: credentials, Parallel: s.o.Parallel, Draft: s.draftIn(p, actor)},
+			Settings: s.withClusters(f.spec, f.Removal.DeleteStopped, applier.Settings{
+				Secrets: credentials, Parallel: s.o.Parallel, Draft: s.draftIn(p, actor),
+			}),
 		}),
 	})
 	s.o.WhatIf.ExplainUndo(ctx, stored.ID, changes)

@@ -61,6 +61,7 @@ func (h handler) dryRun(evaluate evaluator) idHandler {
 			return err
 		}
 		a.spec.Started, a.spec.Correlation, a.spec.Move, a.spec.ForceConflicts = a.started, h.o.NewID(), r.Move(), r.ForceConflicts()
+		a.spec.DeleteStopped = deletesStopped(r)
 		stored, _, err := h.o.Store.Get(ctx, id)
 		if err == nil || core.IsCode(err, core.CodeNotFound) {
 			err = h.locate(ctx, a, stored)

@@ -517,7 +517,9 @@ func (s *Service) engineRequest(id core.ID, text []byte, in inputs, f spec) depl
 	return s.withAzure(f, in, deploy.Request{
 		ID: id, Name: id.Name(), Template: text, Parameters: in.Parameters, ExtensionConfigs: in.ExtensionConfigs,
 		ExternalInputs: in.ExternalInputs, Scope: f.scope(id), Location: "global", Started: f.Started, URI: in.baseURI(), Fetched: in.Fetched,
-		Settings: applier.Settings{Base: s.base(f.Caller), Run: f.Run, Seed: in.Seed, Parallel: s.o.Parallel, Secrets: in.Credentials},
+		Settings: s.withClusters(f, f.DeleteStopped, applier.Settings{
+			Run: f.Run, Seed: in.Seed, Parallel: s.o.Parallel, Secrets: in.Credentials,
+		}),
 	})
 }
 

@@ -37,6 +37,8 @@ type stackSpec struct {
 type removal struct {
 	Unmanage stack.Action   `json:"actionOnUnmanage"`
 	Caller   *auth.Identity `json:"caller,omitempty"`
+	// DeleteStopped is as in [spec].
+	DeleteStopped bool `json:"deleteStoppedClusters,omitempty"`
 	// Withheld indicates that the request had credentials, which are not stored. CacheKey is their key in the
 	// input cache.
 	Withheld bool   `json:"withheld,omitempty"`

@@ -218,10 +218,10 @@ func (s *Service) removeStack(ctx context.Context, job *worker.Job, f stackSpec,
 		Unmanage: cmp.Or(deletion.Unmanage, stack.Delete), Phase: s.phaseLogger(ctx, job),
 		Request: s.withAzure(f.spec, in, deploy.Request{
 			Scope: f.scope(job.Resource.ID), Location: "global", Started: job.Operation.Created.UTC(),
-			Settings: applier.Settings{
-				Base: s.base(f.Caller), Run: job.Operation.ID, Secrets: in.Credentials, Park: true, Parallel: s.o.Parallel,
+			Settings: s.withClusters(f.spec, deletion.DeleteStopped, applier.Settings{
+				Run: job.Operation.ID, Secrets: in.Credentials, Park: true, Parallel: s.o.Parallel,
 				Progress: func(e applier.Event) { job.Log(eventLine(ctx, e)) },
-			},
+			}),
 		}),
 	})
 	if err != nil {

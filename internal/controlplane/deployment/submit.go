@@ -42,6 +42,7 @@ func (h handler) accept(w http.ResponseWriter, r *armhttp.Request, id core.ID, r
 		return err
 	}
 	a.spec.Move, a.spec.ForceConflicts, a.owner, a.undeletion = r.Move(), r.ForceConflicts(), owner, u
+	a.spec.DeleteStopped = deletesStopped(r)
 	if a.isRecoverable() {
 		a.in.Body = raw
 	}

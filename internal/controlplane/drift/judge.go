@@ -3,6 +3,7 @@ package drift
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/runtime/task"
 )
@@ -68,6 +71,9 @@ func (o *owner) outputs() (all []core.Output) {
 // judgeObjects is [Service.Judge] without the resources that a recipe writes. It also reports whether a run must not happen.
 func (s *Service) judgeObjects(ctx context.Context, o *owner, forced bool) (v baseline.Verdict, holdsBack bool) {
 	suspects, restored, err := (&inspection{Service: s, owner: o}).probe(ctx)
+	if errors.Is(err, errRebuilt) || core.IsCode(err, extension.CodeWrongTarget) || errors.Is(err, extension.ErrClusterRemoved) {
+		return baseline.Verdict{Run: true}, false // The last run says nothing about another cluster.
+	}
 	if err != nil {
 		return baseline.Verdict{Warning: "it was not checked for drift: " + describeFailure(ctx, "its objects", err)}, false
 	}
@@ -111,6 +117,9 @@ func (in *inspection) probe(ctx context.Context) (suspects map[string]bool, rest
 	for _, it := range slices.DeleteFunc(slices.Clone(in.owner.items), func(it item) bool { return !it.watchable() }) {
 		reads.Go(func() error {
 			live, err := in.readAsServer(ctx, it)
+			if err == nil {
+				err = checkNotRebuilt(ctx, live)
+			}
 			in.mu.Lock()
 			defer in.mu.Unlock()
 			if err == nil && (!live.Exists() || !it.expectation().isMet(live.Observation())) {
@@ -121,4 +130,15 @@ func (in *inspection) probe(ctx context.Context) (suspects map[string]bool, rest
 	}
 	err := reads.Wait()
 	return suspects, restored, err
+}
+
+// errRebuilt ends the probe of objects whose cluster was replaced by another.
+var errRebuilt = errors.New("the cluster was rebuilt")
+
+func checkNotRebuilt(ctx context.Context, live kubernetes.Live) error {
+	rebuilt, err := live.IsInRebuiltCluster(ctx)
+	if rebuilt {
+		return errRebuilt
+	}
+	return err
 }

@@ -9,7 +9,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"net/http"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -33,6 +32,8 @@ type API struct {
 	Store store.Store
 	// OwnCluster is the name of the server's cluster, which cannot be registered.
 	OwnCluster string
+	// IsUnknown reports whether the server has neither a kubeconfig nor a registration for a cluster.
+	IsUnknown func(ctx context.Context, cluster string) bool
 	// CABundle returns the CAs of the server's generated certificates. It may be nil.
 	CABundle func() []byte
 	Now      func() time.Time
@@ -82,7 +83,9 @@ func (a *API) List(w http.ResponseWriter, r *armhttp.Request) error {
 		if err != nil {
 			return err
 		}
-		clusters = append(clusters, a.describe(m))
+		if !m.Removed {
+			clusters = append(clusters, a.describe(m))
+		}
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, map[string]any{"value": clusters})
 }
@@ -94,30 +97,6 @@ func (a *API) Get(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, a.describe(m))
-}
-
-// Remove deletes a registration and so revokes its credential. Without ?force=true, the cluster must be unused.
-func (a *API) Remove(w http.ResponseWriter, r *armhttp.Request) error {
-	m, err := auth.ReadMember(r.Context(), a.Store, r.Vars["cluster"])
-	if err != nil {
-		return err
-	}
-	if r.Query("force") != "true" {
-		users, _, err := a.usage(r.Context(), m.Name)
-		if err != nil {
-			return err
-		}
-		if len(users) > 0 {
-			return core.Errorf(core.CodeConflict, "cannot remove cluster %q because resources would be orphaned (%d in all): %s. "+
-				"Delete them first, or use --force to revoke the credential and leave them in place",
-				m.Name, len(users), strings.Join(users[:min(len(users), 5)], ", "))
-		}
-	}
-	if _, err := a.Store.AcceptDelete(r.Context(), store.Delete{ID: auth.ClusterID(m.Name), Expect: "*", Now: a.Now()}); err != nil {
-		return err
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
 }
 
 // Heartbeat records that a cluster is connected, and replaces its join token or credential on request.

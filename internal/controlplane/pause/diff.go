@@ -79,7 +79,9 @@ func (i inventory) addPlace(cluster, namespace string) {
 
 func (i inventory) add(r core.Resource, outputs []core.Output) {
 	if r.ID.Type() == auth.TypeCluster {
-		i.addPlace(r.ID.Name(), "")
+		if m, _ := auth.DecodeMember(r); !m.Removed {
+			i.addPlace(r.ID.Name(), "")
+		}
 	}
 	if r.Owner.Kind == "Recipe" {
 		i.addPlace(r.Owner.Cluster, r.Owner.Namespace)

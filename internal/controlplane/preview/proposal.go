@@ -163,7 +163,7 @@ func (v *previewRun) loadRefresh(ctx context.Context, id core.ID) (r *resource.O
 			return nil, req, false, fmt.Errorf("it connects to %s, which is %s", dependency.ID, dependency.State)
 		}
 	}
-	err = p.Place(ctx, &resource.Subject{ID: r.ID, Type: r.Type, Properties: r.Plaintext, Owner: r.Owner}, nil)
+	err = p.CheckPlace(ctx, r.Resource, r.Type, r.Plaintext)
 	if recorded := r.Decoded.Inputs; recorded != nil && err == nil {
 		err = cmp.Or(provision.CheckLocation(recorded, inputs), v.CheckAzureScope(ctx, r.ID, r.Decoded, inputs))
 		return r, req, r.State != core.StateSucceeded || !maps.Equal(recorded.Hashes, inputs.Hashes), err

@@ -124,7 +124,7 @@ func (c *Controller) runInert(ctx context.Context, job *worker.Job, props map[st
 	if err != nil {
 		return worker.Outcome{}, err
 	}
-	next := resource.Status{Data: status.Data}
+	next := resource.Status{Data: status.Data, Home: status.Home}
 	if status.Authorship.Writers == resource.WritersOthers { // A later write by root must not make it root's.
 		next.Authorship = status.Authorship
 	}
@@ -324,10 +324,21 @@ func (c *Controller) runDelete(ctx context.Context, job *worker.Job, tv *manifes
 			if ctx.Err() != nil || core.IsCode(err, core.CodeFenced) {
 				return worker.Outcome{}, err
 			}
-			return worker.Outcome{Failure: core.AsError(err)}, nil
+			return worker.Outcome{Failure: c.withWayOut(ctx, job, core.AsError(err))}, nil
 		}
 	}
 	return worker.Outcome{Removed: true}, nil
+}
+
+// withWayOut adds advice to the failure of a deletion that may need a removed cluster, as that of a Terraform module can.
+func (c *Controller) withWayOut(ctx context.Context, job *worker.Job, failure *core.Error) *core.Error {
+	removed := c.provider.ClusterRemoved
+	i := slices.IndexFunc(job.Outputs, func(o core.Output) bool { return o.Managed && o.ID.Plane.Type == "kubernetes" })
+	if removed == nil || i < 0 || !removed(ctx, job.Outputs[i].ID.Plane.Name) {
+		return failure
+	}
+	return core.Errorf(failure.Code, "%w. Its cluster was removed: to leave what remains, run `radial resource forget %s`",
+		failure, job.Resource.ID).WithDetails(failure.Details...)
 }
 
 // deleteOutputs deletes the managed outputs, dependents first, using the recipe that created them. It works

@@ -26,7 +26,7 @@ func (c *Controller) Withdrawn(
 	if err != nil {
 		return nil, nil, err
 	}
-	refusal = c.provider.Place(ctx, &resource.Subject{ID: r.ID, Type: tv, Properties: props, Owner: r.Owner}, nil)
+	refusal = c.provider.CheckPlace(ctx, r, tv, props)
 	if core.IsCode(refusal, core.CodeForbidden) {
 		return roles, refusal, nil
 	}

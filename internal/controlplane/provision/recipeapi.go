@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -33,7 +34,8 @@ func (c *Controller) RecipeAPI(job *worker.Job) (extension.ResourceAPI, string, 
 	api := c.provider.API(resource.APIOptions{
 		Operation: job.Operation.ID, Owner: owner.ID, WatchOperation: c.provider.WatchOperation,
 		Move: status.Moving && job.Operation.Kind == core.KindWrite, Leader: &owner,
-		Drift: writeOf(job.Operation.Kind, status).ForMembers(owner.Tags),
+		Requester: resource.Requester{Namespace: cmp.Or(owner.Owner.ClusterNamespace(), status.Home), Inventory: owner.ID},
+		Drift:     writeOf(job.Operation.Kind, status).ForMembers(owner.Tags),
 		SystemData: core.SystemData{
 			CreatedBy: owner.ID.String(), CreatedByType: "Application", LastModifiedBy: owner.ID.String(), LastModifiedByType: "Application",
 		},

@@ -41,6 +41,8 @@ type run struct {
 	// automatic is the record that the operation has undeleted without a request, and predecessor the one that was in use last
 	// before the operation. Both may be nil.
 	automatic, predecessor *record
+	// lostInRebuild says which data a rebuilt cluster lacks.
+	lostInRebuild string
 }
 
 // Around is the [worker.Middleware] of recovery. Before an operation, it brings back the data that the operation undeletes, and
@@ -64,6 +66,9 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 		}
 		known := slices.Clone(r.known)
 		out, err := next.Run(ctx, job)
+		if err == nil {
+			out, err = r.withWarning(out, r.lostInRebuild)
+		}
 		if out.Park || core.IsCode(err, core.CodeFenced) || ctx.Err() != nil && !worker.Canceled(ctx) {
 			return out, err
 		}
@@ -120,6 +125,11 @@ func (r *run) before(ctx context.Context) (err error) {
 	// A resource of an earlier release has no record yet, and a claim may have been bound a moment ago. A resource must remain
 	// deletable while its cluster cannot be reached.
 	mode := r.job.Operation.Kind.Recovery()
+	if mode == core.RecoveryRenew {
+		if err := r.followRebuild(ctx); err != nil {
+			return err
+		}
+	}
 	recordIsIncomplete := len(r.known) == 0 || r.known[0].awaitsClaims()
 	protectsFirst := mode == core.RecoveryProtectFirst || recordIsIncomplete
 	if protectsFirst && slices.ContainsFunc(r.outputs, hasVolumes) {

@@ -203,6 +203,7 @@ func (p *protection) summarize(ctx context.Context) (*record, error) {
 	r := &record{name: p.survey.recordName(), summary: summary{
 		Resource: identityOf(p.resource), Group: identityOf(group), Environment: identityOf(p.environment), Owner: p.resource.Owner,
 		Window: p.settings.Window, Sets: p.survey.sets, Location: locationOf(p.resource), Recipe: recipeOf(p.resource),
+		Home: statusOf(p.resource).Home,
 	}}
 	var places []place
 	for _, c := range p.survey.current() {

@@ -118,6 +118,8 @@ type summary struct {
 	// Location is where the recipe put its objects, and Recipe names its template with the version.
 	Location string `json:"location,omitempty"`
 	Recipe   string `json:"recipe,omitempty"`
+	// Home is as in the status of the resource.
+	Home core.Namespace `json:"home,omitzero"`
 	// Window applies if the environment is deleted.
 	Window   time.Duration `json:"window,omitempty"`
 	Sites    []site        `json:"sites"`

@@ -348,7 +348,7 @@ func (s *Service) previewUndeletion(
 		return stored, u, err
 	}
 	awaited, err := p.clusters.awaitedVolumes(ctx, from)
-	u = admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes(), Awaited: len(awaited) > 0}
+	u = admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes(), Awaited: len(awaited) > 0, Home: from.Home}
 	for _, v := range returning {
 		if slices.Contains(named, v.Name) {
 			u.Volumes = append(u.Volumes, core.KubernetesID(v.cluster, "", "", "PersistentVolume", v.Name))

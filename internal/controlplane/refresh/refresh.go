@@ -262,7 +262,7 @@ func (s *Service) depthOf(ctx context.Context, r core.Resource) (int, error) {
 // startRefresh queues the operation if the environment still admits r. The authorship and the system data are not
 // changed, so the run has the permissions of the last write.
 func (s *Service) startRefresh(ctx context.Context, r *resource.Opened, kind core.OperationKind, refresh *record, causes []core.ID) error {
-	if err := s.provider.Place(ctx, &resource.Subject{ID: r.ID, Type: r.Type, Properties: r.Plaintext, Owner: r.Owner}, nil); err != nil {
+	if err := s.provider.CheckPlace(ctx, r.Resource, r.Type, r.Plaintext); err != nil {
 		return err
 	}
 	return s.queueRefresh(ctx, r, kind, refresh, causes)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -40,8 +41,12 @@ type Relay struct {
 }
 
 // Registered reports whether a cluster is registered.
+// For a removed one, the error is [extension.ErrClusterRemoved].
 func (r Relay) Registered(ctx context.Context, cluster string) (bool, error) {
-	_, err := auth.ReadMember(ctx, r.Store, cluster)
+	m, err := auth.ReadMember(ctx, r.Store, cluster)
+	if m.Removed {
+		return false, extension.ErrClusterRemoved
+	}
 	if core.IsCode(err, core.CodeNotFound) {
 		return false, nil
 	}

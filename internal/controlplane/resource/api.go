@@ -54,6 +54,8 @@ type APIOptions struct {
 	Intercept func(ctx context.Context, id core.ID, apiVersion, action string, args map[string]any) (resp any, done bool, err error)
 	// Leader is Owner as it is stored. The written resources may follow it into another environment or application.
 	Leader *core.Resource
+	// Requester is set if the writes are for a namespace.
+	Requester Requester
 }
 
 // OwnerTag is the tag that holds the ID of the resource for which the tagged resource was created.
@@ -79,7 +81,7 @@ func (a *API) request(ctx context.Context, id core.ID, apiVersion string) Reques
 	}
 	return Request{
 		ID: id, APIVersion: apiVersion, SystemData: a.opts.SystemData, Parent: a.opts.Operation, Authorship: a.opts.Authorship,
-		Move: a.opts.Move, Drift: a.opts.Drift, leader: leader,
+		Move: a.opts.Move, Drift: a.opts.Drift, leader: leader, requester: a.opts.Requester,
 		Visible: func(id core.ID) bool { return a.opts.Allow(ctx, AccessRead, id, nil) == nil },
 	}
 }
@@ -228,7 +230,7 @@ func (a *API) Preview(ctx context.Context, id core.ID, apiVersion string, body m
 	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return nil, err
 	}
-	w, err := a.provider.Prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion}, stored, put)
+	w, err := a.provider.Prepare(ctx, id, tv, Request{ID: id, APIVersion: apiVersion, requester: a.opts.Requester}, stored, put)
 	if core.IsCode(err, core.CodeNotFound) {
 		w.Resource, err = a.previewWithoutParents(ctx, id, tv, stored, put)
 	} else if err == nil {

@@ -24,6 +24,9 @@ func (a *API) checkCollision(ctx context.Context, plan movePlan, r *plannedResou
 	if err != nil || to.environment.IsZero() || to.application.IsZero() {
 		return err
 	}
+	if a.opts.Requester.isInMember(p.Cluster) { // Only the write decides where its objects go.
+		return nil
+	}
 	page, err := p.Store.List(ctx, store.Query{Type: r.ID.Type(), Name: name, Environment: to.environment})
 	// A caller who may not deploy to the environment must learn nothing about it.
 	if err != nil || len(page.Resources) == 0 || a.opts.Allow(ctx, AccessWrite, r.ID, r.properties) != nil {

@@ -95,6 +95,7 @@ func (m *removal) forget(ctx context.Context) error {
 	case byOwner:
 	case m.Synchronous || m.Delete.RequireUnused:
 		return refuse("it has no objects of its own: delete it instead")
+	case m.p.IsOrphan(ctx, r):
 	case isProtected(r):
 		return refuse("it is protected: first remove " + radapp.AnnotationProtect)
 	case r.Owner.IsZero(), IsRetained(r):

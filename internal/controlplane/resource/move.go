@@ -18,10 +18,12 @@ type position struct {
 	environment, application core.ID
 	// location is as in [Inputs]. It is set only in a move that changes nothing else.
 	location string
+	// home is as in [Status].
+	home core.Namespace
 }
 
 func positionOf(r core.Resource) position {
-	return position{environment: r.Environment, application: r.Application}
+	return position{environment: r.Environment, application: r.Application, home: recipe.HomeOf(r)}
 }
 
 // move is a change of position. The zero value changes nothing.
@@ -99,7 +101,7 @@ func (p *Provider) locate(ctx context.Context, at position, read parentReader) (
 		}
 	}
 	if env, err := recipe.ReadEnvironment(ctx, *environment, recipe.NoPacks); err == nil && !env.Simulated {
-		if scope, err := env.Scope(core.Owner{}, application, "", p.Cluster); err == nil {
+		if scope, err := env.Scope(core.Owner{}, at.home, application, "", p.Cluster); err == nil {
 			return recipe.Location(scope), nil
 		}
 	}

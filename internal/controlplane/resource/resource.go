@@ -41,6 +41,8 @@ type Subject struct {
 	SecretParameters []string
 	// Owner is the Kubernetes object that owns the resource, or zero if there is none.
 	Owner core.Owner
+	// Home is as in [Status].
+	Home core.Namespace
 	// ImplicitParents requests that a missing group and application be created.
 	ImplicitParents bool
 	SystemData      core.SystemData
@@ -153,6 +155,11 @@ type Options struct {
 	AuthorizeRecipe func(ctx context.Context, owner core.Resource, a Access, id core.ID, properties map[string]any) error
 	// JudgeDrift compares the outputs of a resource whose write would not run its recipe. If it is nil, they count as intact.
 	JudgeDrift func(ctx context.Context, r core.Resource, outputs []core.Output) (baseline.Verdict, error)
+	// Admits, if set, returns nil if an environment allows a namespace. NamespaceNamed, if set, returns the namespace that an author is.
+	Admits         func(environment core.Resource, n core.Namespace) error
+	NamespaceNamed func(author string) (core.Namespace, bool)
+	// ClusterRemoved, if set, reports whether a member cluster was removed.
+	ClusterRemoved func(ctx context.Context, cluster string) bool
 	// EnvironmentWarning, if set, says which values of an environment contradict what the server knows, or returns "".
 	EnvironmentWarning func(ctx context.Context, environment core.Resource) string
 	// ForDraft returns a provider like this one that uses no other store than its argument. Package preview requires it.
@@ -246,6 +253,8 @@ type Request struct {
 	// Visible reports whether an error may name another resource to the caller. If it is nil, none is named.
 	Visible func(core.ID) bool
 
+	// requester is set for a write by the stack or the recipe of a namespace.
+	requester Requester
 	// leader is set for a write by a recipe. It is the position of the recipe's resource, which the written one may follow.
 	leader *position
 	// relocates marks an empty PATCH, which asks for the outputs to follow a changed namespace or Azure scope.

@@ -184,7 +184,9 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 	if !r.Environment.IsZero() && !core.IsApplication(r.ID.Type()) {
 		advice += "; to leave it running without Radial, run `radial resource forget " + r.ID.String() + "`"
 	}
-	if o := r.Owner; isProtected(r) && !o.IsZero() {
+	if isProtected(r) && p.IsOrphan(ctx, r) {
+		advice = "its cluster was removed, so to give it up without deleting anything, run `radial resource forget " + r.ID.String() + "`"
+	} else if o := r.Owner; isProtected(r) && !o.IsZero() {
 		advice = fmt.Sprintf("first remove that annotation from %s %s/%s", o.Kind, o.Namespace, o.Name)
 	} else if isProtected(r) || r.ID.IsScope() {
 		advice = "first remove that tag"

@@ -19,6 +19,8 @@ import (
 type Status struct {
 	// Authorship is recorded with each write.
 	Authorship Authorship `json:"authorship,omitzero"`
+	// Home is as in [recipe.HomeOf]. It is decided before the resource has outputs, and never changes while it has some.
+	Home core.Namespace `json:"home,omitzero"`
 	// ComputedValues holds the values that the recipe returned. Values that the schema marks sensitive are
 	// stored as secrets instead.
 	ComputedValues map[string]any `json:"computedValues,omitempty"`

@@ -109,7 +109,15 @@ func (w *write) validate(context.Context) (err error) {
 func (w *write) place(ctx context.Context) error {
 	w.subject = Subject{ID: w.ID, Type: w.tv, Properties: w.body.Properties, ImplicitParents: w.body.ImplicitParents, SystemData: w.By}
 	w.subject.SecretParameters = w.body.SecretParameters
-	err := w.p.Place(ctx, &w.subject, w.body.Owner)
+	err := w.p.resolveParents(ctx, &w.subject, w.body.Owner)
+	if err != nil {
+		return err
+	}
+	if w.subject.Home, err = w.chooseHome(ctx); err != nil {
+		return err
+	}
+
+	err = w.p.checkPlacement(ctx, w.subject)
 	if review := w.p.KindOf(w.tv).Review; err == nil && review != nil {
 		hasETag := w.Preconditions.IfMatch != "" && w.Preconditions.IfMatch != "*"
 		w.warnings, err = review(ctx, Revision{
@@ -141,7 +149,7 @@ func (w *write) seal(ctx context.Context) error {
 	if w.Write.Parents, w.Write.Replaces = placement.Parents, w.body.Replaces; err != nil {
 		return err
 	}
-	return RecordAskers(stored, &w.Write.Resource)
+	return cmp.Or(w.recordHome(), RecordAskers(stored, &w.Write.Resource))
 }
 
 func (w *write) checkRules(ctx context.Context) error {

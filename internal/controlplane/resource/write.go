@@ -163,24 +163,35 @@ func checkOwnerPresent(stored core.Resource, owner *arm.Owner) error {
 	return err
 }
 
-// Place sets the owner, application and environment of a subject, and runs the checks of its type.
-func (p *Provider) Place(ctx context.Context, s *Subject, owner *arm.Owner) (err error) {
+// CheckPlace repeats for a stored resource the checks of its application, its environment and its type.
+func (p *Provider) CheckPlace(ctx context.Context, r core.Resource, tv *manifest.TypeVersion, properties map[string]any) error {
+	s := Subject{ID: r.ID, Type: tv, Properties: properties, Owner: r.Owner, Home: recipe.HomeOf(r)}
+	if err := p.resolveParents(ctx, &s, nil); err != nil {
+		return err
+	}
+	return p.checkPlacement(ctx, s)
+}
+
+// resolveParents sets the owner, the application and the environment of a subject.
+func (p *Provider) resolveParents(ctx context.Context, s *Subject, owner *arm.Owner) (err error) {
 	if owner != nil {
 		if s.Owner, err = ParseOwner(*owner); err != nil {
 			return err
 		}
 	}
 	s.Cluster = p.Cluster
-	if s.Placement, err = p.Members.Place(ctx, *s); err != nil {
-		return err
-	}
+	s.Placement, err = p.Members.Place(ctx, *s)
+	return err
+}
+
+func (p *Provider) checkPlacement(ctx context.Context, s Subject) error {
 	if RunsRecipe(s.Type, s.Properties) && !HasOptionalRecipe(s.Type.Type, s.Properties) && s.Placement.Environment.IsZero() {
 		return core.Errorf(core.CodeInvalidContent, "%s has no environment, so no recipe can be found for it: "+
 			"set properties.environment or properties.application, or properties.resourceProvisioning to %q", s.ID, provisioningManual).
 			WithTarget("properties.environment")
 	}
 	if check := p.KindOf(s.Type).Check; check != nil {
-		return check(ctx, *s)
+		return check(ctx, s)
 	}
 	return nil
 }

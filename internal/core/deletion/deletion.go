@@ -47,6 +47,8 @@ const (
 	Integral   Keep = "Azure deletes it only together with its parent"
 	Unproven   Keep = "a run was interrupted while it created a resource of this name, and nothing shows that this is the one"
 	Restored   Keep = "the stack's record was restored from a backup, and another stack may have taken the resource over since"
+
+	ClusterRemoved Keep = "its cluster was removed from Radial"
 )
 
 // OwnedBy returns the way in which an object is kept that has passed to another owner.
@@ -65,6 +67,7 @@ const (
 	Missing    Absence = "it no longer exists"
 	Superseded Absence = "it no longer exists, and another object has its name"
 	ScopeGone  Absence = "its cluster or scope no longer exists"
+	Rebuilt    Absence = "its cluster was replaced by another"
 )
 
 const helmPolicyKey = "helm.sh/resource-policy"

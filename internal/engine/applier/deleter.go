@@ -32,6 +32,10 @@ type removal struct {
 	stored Handle
 	// scopeLineage holds the resource in the cloud that its scope refers to, if any, with all that contains it.
 	scopeLineage []core.ID
+	// cluster is the name that the cluster of a Kubernetes object had when that was created.
+	cluster string
+	// stopped is the stopped cluster that the resource is deleted with, if there is one.
+	stopped *removal
 	// inCloud reports that the resource itself is in the cloud.
 	inCloud bool
 	// dest is nil if the scope no longer exists, or if the resource is given up without its target.
@@ -50,6 +54,10 @@ func (m *removal) locate(p *Destination, err error) {
 	switch {
 	case err != nil && m.keep != "" && m.inCloud: // An owner can give it up even without an identity in the cloud.
 		m.withoutTarget = true
+	case errors.Is(err, extension.ErrClusterRemoved) && core.SameCluster(core.AsError(err).Target, m.cluster):
+		m.keep, m.withoutTarget = deletion.ClusterRemoved, true
+	case errors.Is(err, extension.ErrUnknownCluster) && !core.SameCluster(m.cluster, core.LocalCluster):
+		m.err = core.Errorf(core.CodeOf(err), "%w. If it is lost, run `radial cluster remove %s --force`, and try again", err, m.cluster)
 	case err != nil && !core.IsCode(err, extension.CodeScopeGone):
 		m.err = err
 	case err == nil && p.Target != nil:
@@ -145,9 +153,15 @@ func (d *deleter) judge(ctx context.Context, m *removal) (v deletion.Verdict, f 
 	case m.err != nil:
 		return v, f, m.err
 	case m.withoutTarget:
+	case m.dest == nil && m.stopped != nil:
+		f.Made, f.Effect = true, "it goes with its stopped cluster"
 	case m.dest == nil:
 		f.Gone = deletion.ScopeGone
 	case m.dest.ConfigID != "" && m.ref.ConfigID != "" && m.dest.ConfigID != m.ref.ConfigID:
+		if d.r.wasRebuilt(m) {
+			f.Gone = deletion.Rebuilt
+			break
+		}
 		return v, f, core.Errorf(extension.CodeWrongTarget, "its scope resolves to a different target (%s) than it was created in (%s), "+
 			"so nothing was deleted; point the scope at the original target", m.dest.ConfigID, m.ref.ConfigID)
 	case m.keep == "":
@@ -316,6 +330,9 @@ func (m *removal) detach(ctx context.Context, keep deletion.Keep) error {
 
 // delete deletes the resource, and waits for the operation if that starts one.
 func (d *deleter) delete(ctx context.Context, m *removal, ref extension.Ref) error {
+	if m.stopped != nil {
+		return nil
+	}
 	err := m.dest.Target.Delete(ctx, ref)
 	p, pending := errors.AsType[extension.Pending](err)
 	if !pending {

@@ -31,7 +31,7 @@ func (r *Run) predictRemovals(ctx context.Context, cause deletion.Cause, list []
 		}
 	}
 
-	d := r.deleterOf(cause, list)
+	d := r.deleterOf(ctx, cause, list)
 	changes, done := make([]change.Change, len(list)), make([]bool, len(list))
 	for left, before := len(list), -1; left > 0 && left != before; {
 		errs, notRun := runGraph(ctx, d.dependents, r.parallel(), func(ctx context.Context, i int) (err error) {
@@ -77,6 +77,7 @@ func (r *Run) predictRemoval(ctx context.Context, d *deleter, m *reportedRemoval
 		c.Affected = m.out
 	case err != nil:
 		err = core.Errorf(core.CodeOf(err), "%s would not be deleted: %w", m.out.ID, err).WithTarget(m.out.ID)
+	case c.Action == change.Delete && m.dest == nil: // Its cluster is stopped.
 	case c.Action == change.Delete:
 		err = r.predictDeletion(ctx, m, &c)
 	case c.Reason == change.InUse && !r.mode.Partial():

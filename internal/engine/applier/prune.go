@@ -133,7 +133,7 @@ func (r *Run) recordedRemoval(ctx context.Context, given Removal) *reportedRemov
 	switch {
 	case m.err != nil:
 	case given.Scope != nil:
-		m.scopeLineage = r.cloud.Lineage(given.Scope.ID)
+		m.scopeLineage, m.cluster = r.cloud.Lineage(given.Scope.ID), clusterOf(given.Affected)
 		key := string(jsonvalue.MustEncode([]any{given.Extension, given.Version, given.Scope, given.Config}))
 		m.locate(r.ResolveOnce(ctx, key, func(ctx context.Context) (*Destination, error) { return r.recordedDestination(ctx, given.Affected) }))
 	case err == nil:
@@ -195,12 +195,14 @@ func (m *reportedRemoval) describeIn(p *Destination) {
 }
 
 // deleterOf returns the deleter of reported removals.
-func (r *Run) deleterOf(cause deletion.Cause, list []*reportedRemoval) *deleter {
+func (r *Run) deleterOf(ctx context.Context, cause deletion.Cause, list []*reportedRemoval) *deleter {
 	removals := make([]*removal, len(list))
 	for i, m := range list {
 		removals[i] = &m.removal
 	}
-	return r.newDeleter(cause, removals)
+	d := r.newDeleter(cause, removals)
+	d.findStoppedClusters(ctx)
+	return d
 }
 
 // remove deletes or detaches n removals, dependents first. locate returns each with its target.
@@ -230,12 +232,13 @@ func (r *Run) remove(ctx context.Context, cause deletion.Cause, n int, locate fu
 		}
 	}
 
-	d := r.deleterOf(cause, list)
+	d := r.deleterOf(ctx, cause, list)
 	d.each(ctx, func(ctx context.Context, i int) error { return list[i].run(ctx, d) })
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 
+	d.confirmStoppedClusters()
 	deleted := func(i int) bool { return list[i].err == nil && list[i].verdict.Action == deletion.Delete }
 	for _, i := range d.deletedWithParent(deleted) {
 		list[i].out.Left = false

@@ -63,7 +63,7 @@ func (a *Applier) deleterOf(ctx context.Context, q RemoveRequest, mode Mode) (*d
 		o := q.Outputs[i]
 		h, err := ReadHandle(o)
 		m := &removal{ref: h.Ref, name: r.cloud.PublicID(o.ID), keep: q.Keep[o.ID.Key()], stored: h, err: err}
-		m.scopeLineage = r.cloud.Lineage(h.Scope.ID)
+		m.scopeLineage, m.cluster = r.cloud.Lineage(h.Scope.ID), o.ID.Plane.Name
 		m.inCloud = r.cloud.Has(r.cloud.PublicID(h.Ref.ID))
 		list[i], m.planned = m, plancheck.Object{Key: o.ID.Key(), Name: m.name}
 		m.ref.Version = q.Versions[o.ID.Key()]

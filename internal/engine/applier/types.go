@@ -1,6 +1,7 @@
 package applier
 
 import (
+	"context"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -24,6 +25,11 @@ type Settings struct {
 	// Base is the scope of imports that specify none: the cluster and namespace of the server or the
 	// environment.
 	Base extension.Scope
+	// RequestedInBase reports that the request comes from the cluster of Base, which is therefore the right one.
+	RequestedInBase bool
+	// KeptIn, if set, lets a stack delete a stopped cluster together with its objects there. It names the objects in a cluster that
+	// must not be deleted, as far as records tell.
+	KeptIn func(ctx context.Context, stack, cluster core.ID, configID string) ([]string, error)
 	// Environment is the environment with whose identity the run reaches the cloud. If it is zero, resources there are rejected.
 	// CloudConfig is stored in the scope of each, for the resolver of its deletion.
 	Environment core.ID

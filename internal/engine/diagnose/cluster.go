@@ -153,7 +153,7 @@ func (q *inquiry) delegate(ctx context.Context, l link, id core.ID, err error) *
 	if id.Plane.Name = q.clusterName(id); q.Delegate == nil || id.Plane.Name == "" {
 		return q.unknown(l, err)
 	}
-	e, err := read(ctx, q, "delegate "+id.Key(), func(ctx context.Context) (arm.Explanation, error) { return q.Delegate(ctx, id) })
+	e, err := q.askDelegate(ctx, id)
 	switch {
 	case err != nil:
 		return q.unknown(l, err)
@@ -170,4 +170,11 @@ func (q *inquiry) delegate(ctx context.Context, l link, id core.ID, err error) *
 	}
 	first.root().nextStep = e.NextStep
 	return first
+}
+
+// askDelegate allows for the requests that the delegate may have to give up on, one after another, before it can say why.
+func (q *inquiry) askDelegate(ctx context.Context, id core.ID) (arm.Explanation, error) {
+	return readWithin(ctx, q, 4*q.timeout, "delegate "+id.Key(), func(ctx context.Context) (arm.Explanation, error) {
+		return q.Delegate(ctx, id)
+	})
 }

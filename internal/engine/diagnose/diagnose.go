@@ -189,6 +189,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	case first.Reason == ReasonNotFound && !isObject(subject):
 		return arm.Explanation{}, core.Errorf(core.CodeNotFound, "%s does not exist", Describe(first.Cause))
 	}
+	q.checkLink(ctx, first)
 	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first), Drift: driftIn(first), Abandoned: q.abandoned}
 	for l := first; l != nil; l = l.cause {
 		out.Chain, out.NextStep, out.Operation = append(out.Chain, boundCause(l.Cause)), bound(l.nextStep), cmp.Or(l.operation, out.Operation)
@@ -290,6 +291,12 @@ var errNoResponse = errors.New("there was no response")
 
 // read sends a request unless one with the same key has been sent, and returns its result. Callers must not change it.
 func read[T any](ctx context.Context, q *inquiry, key string, request func(context.Context) (T, error)) (T, error) {
+	return readWithin(ctx, q, q.timeout, key, request)
+}
+
+func readWithin[T any](
+	ctx context.Context, q *inquiry, timeout time.Duration, key string, request func(context.Context) (T, error),
+) (T, error) {
 	q.mu.Lock()
 	result := q.reads[key]
 	if result == nil {
@@ -299,11 +306,11 @@ func read[T any](ctx context.Context, q *inquiry, key string, request func(conte
 			if err := cmp.Or(ctx.Err(), q.budget.Charge(budget.SmallAnswer)); err != nil {
 				return nil, err
 			}
-			ctx, cancel := context.WithTimeoutCause(ctx, q.timeout, errNoResponse)
+			ctx, cancel := context.WithTimeoutCause(ctx, timeout, errNoResponse)
 			defer cancel()
 			value, err := request(ctx)
 			if err != nil && context.Cause(ctx) == errNoResponse {
-				err = fmt.Errorf("%w within %s", errNoResponse, q.timeout)
+				err = fmt.Errorf("%w within %s", errNoResponse, timeout)
 			}
 			return value, err
 		})

@@ -41,6 +41,8 @@ func (q *inquiry) examineObject(ctx context.Context, p path, l link, id core.ID)
 	switch {
 	case isNotFound(err):
 		return missing(l)
+	case !q.inKubeconfig(id) && isOutOfReach(err):
+		return outOfReach(l, id.Plane.Name, err)
 	case err != nil:
 		return q.delegate(ctx, l, id, err)
 	}

@@ -151,6 +151,8 @@ func connection(name string, target *link) *link {
 func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 	output, dependency := firstFailing(all.outputs...), firstFailing(all.dependencies...)
 	switch {
+	case output != nil && output.Reason == reasonStateUnknown:
+		return l.because(reasonStateUnknown, "it was provisioned, but its objects cannot be examined", output.cause)
 	case output != nil && (dependency == nil || !symptoms[output.root().Reason]):
 		if output.Reason == ReasonNotFound {
 			output.nextStep = "create it again with radial drift repair, or by running the recipe again, for example by changing a tag of the " +

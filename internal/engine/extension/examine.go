@@ -33,6 +33,8 @@ type Finding struct {
 	Created time.Time
 	// Unread reports that the target has not read the resource, which may therefore not exist.
 	Unread bool
+	// Stopped reports that the resource is a cluster that its cloud has stopped.
+	Stopped bool
 	// Effect says what the deletion does to other objects, such as the claims of a StatefulSet.
 	Effect string
 	// Spent reports that deleting the resource loses nothing, as for a Job that has finished.

@@ -210,6 +210,9 @@ type Target interface {
 	// UID of the kube-system namespace. It is empty if reading it is forbidden, in which case Delete cannot
 	// verify the target.
 	ConfigID(ctx context.Context) (string, error)
+	// IsRegisteredAs reports whether the target is the registered cluster of a name. Only an administrator gives that name to another
+	// cluster, so it has replaced all earlier ones. A kubeconfig, in contrast, may lead to another cluster by mistake.
+	IsRegisteredAs(name string) bool
 	// Relations says how a resource relates to the others of the target. It sends no request, and returns the zero value for a
 	// resource of another kind of target.
 	Relations(ref Ref) Relations
@@ -240,6 +243,9 @@ type Target interface {
 // Unsupported has the answers of a [Target] without relations, owners' marks, actions, operations or namespaces. A target embeds
 // it and overrides those that it has. There is no such answer for Examine, because that allows deletions.
 type Unsupported struct{}
+
+// IsRegisteredAs implements [Target].
+func (Unsupported) IsRegisteredAs(string) bool { return false }
 
 // Relations implements [Target].
 func (Unsupported) Relations(Ref) Relations { return Relations{} }

@@ -1,7 +1,6 @@
 package recipe
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/radial-project/radial/internal/core"
@@ -12,7 +11,7 @@ import (
 
 // location returns an environment's own cluster and namespace.
 func (e *Engine) location(env Environment) extension.Scope {
-	return extension.Scope{Extension: "Kubernetes", Cluster: cmp.Or(env.Cluster, e.o.Cluster, core.LocalCluster), Namespace: env.Namespace}
+	return extension.Scope{Extension: "Kubernetes", Cluster: core.ClusterFor("", env.Cluster, e.o.Cluster), Namespace: env.Namespace}
 }
 
 // forReading returns the settings with which templates are fetched for an environment.

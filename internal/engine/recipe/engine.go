@@ -444,26 +444,34 @@ func (e *Engine) scope(env Environment, r Request) (extension.Scope, error) {
 	if e.builtIn(r.Resource.ID.Type()) != nil {
 		namespace = NamespaceOf(r.Properties)
 	}
-	return env.Scope(r.Resource.Owner, r.Application, namespace, e.o.Cluster)
+	return env.Scope(r.Resource.Owner, HomeOf(r.Resource), r.Application, namespace, e.o.Cluster)
 }
 
 // Scope returns the cluster and namespace for a resource's outputs. The namespace is, in order of precedence,
-// that of the owning Kubernetes object, the resource's own namespace, the application's, or the environment's.
-// cluster is used if neither the owner nor the environment specifies one.
-func (e Environment) Scope(owner core.Owner, application *core.Resource, namespace, cluster string) (extension.Scope, error) {
-	s := extension.Scope{Extension: "Kubernetes", Cluster: e.Cluster, Namespace: e.Namespace}
-	if application != nil {
+// that of the owning Kubernetes object, the resource's own namespace, the application's, its home ([HomeOf]), or the environment's.
+// cluster is the server's own.
+func (e Environment) Scope(
+	owner core.Owner, home core.Namespace, application *core.Resource, namespace, cluster string,
+) (extension.Scope, error) {
+	if application != nil && namespace == "" {
 		var props map[string]any
-		if len(application.Properties) > 0 && json.Unmarshal(application.Properties, &props) == nil {
-			s.Namespace = cmp.Or(NamespaceOf(props), s.Namespace)
+		if json.Unmarshal(application.Properties, &props) == nil {
+			namespace = NamespaceOf(props)
 		}
 	}
-	s.Namespace = cmp.Or(namespace, s.Namespace)
-	if owner.Namespace != "" {
-		s.Namespace = owner.Namespace
-		s.Cluster = cmp.Or(owner.Cluster, s.Cluster)
+
+	var requester core.Namespace
+	switch {
+	case owner.Namespace != "":
+		requester = owner.ClusterNamespace()
+	case namespace == "", namespace == home.Name: // Any other namespace is one of the environment's cluster.
+		requester = home
 	}
-	s.Cluster = cmp.Or(s.Cluster, cluster, core.LocalCluster)
+
+	s := extension.Scope{
+		Extension: "Kubernetes", Cluster: core.ClusterFor(requester.Cluster, e.Cluster, cluster),
+		Namespace: cmp.Or(requester.Name, namespace, e.Namespace),
+	}
 	if s.Namespace == "" {
 		return s, core.Errorf(core.CodeRecipeInvalid,
 			"environment %q has no namespace for recipe resources; set one with: radial env update %s --namespace <namespace>",

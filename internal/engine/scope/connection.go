@@ -3,6 +3,7 @@ package scope
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -15,8 +16,8 @@ type connection struct {
 	cluster *kubernetes.Cluster
 	connect Connect
 	fixed   bool
-	// relayed is true if the cluster is reached through its controller.
-	relayed bool
+	// registered is the name of a cluster that is reached through its controller.
+	registered string
 }
 
 func (c *connection) current(ctx context.Context) (*kubernetes.Cluster, error) {
@@ -74,7 +75,7 @@ func withRenewal[T any](
 	if err != nil {
 		return result, err
 	}
-	if t.conn.relayed { // A disconnected cluster must not occupy the workers.
+	if t.conn.registered != "" { // A disconnected cluster must not occupy the workers.
 		err = core.Wait(ctx, func(ctx context.Context) (err error) {
 			result, err = call(ctx, cluster.Target(t.namespace).ForRun(t.cache, t.guard))
 			return err
@@ -142,3 +143,8 @@ func (t *target) ConfigID(ctx context.Context) (string, error) {
 
 // DefaultNamespace implements extension.Target.
 func (t *target) DefaultNamespace() string { return t.namespace }
+
+// IsRegisteredAs implements extension.Target.
+func (t *target) IsRegisteredAs(name string) bool {
+	return name != "" && strings.EqualFold(name, t.conn.registered)
+}

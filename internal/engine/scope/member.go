@@ -20,7 +20,7 @@ import (
 )
 
 // ErrUnknownCluster is wrapped by the error for a cluster that is neither a member nor registered.
-var ErrUnknownCluster = errors.New("there is no cluster")
+var ErrUnknownCluster = extension.ErrUnknownCluster
 
 // Member is a cluster whose credentials the server has.
 type Member struct {
@@ -76,11 +76,15 @@ func (r *Resolver) member(ctx context.Context, cache *extension.RunCache, name s
 func (r *Resolver) registered(ctx context.Context, name string) (*connection, error) {
 	if r.Registered != nil {
 		c, err := r.Registered(ctx, name)
+		if errors.Is(err, extension.ErrClusterRemoved) {
+			return nil, core.Errorf(core.CodeTarget, "cluster %q was removed, so %w: delete its resources and stacks, "+
+				"or register a cluster under its name", name, err).WithTarget(name)
+		}
 		if err != nil {
 			return nil, core.Errorf(core.CodeTarget, "cluster %q cannot be used: %w", name, err).WithTarget(name)
 		}
 		if c != nil {
-			return &connection{cluster: c, relayed: true}, nil
+			return &connection{cluster: c, registered: name}, nil
 		}
 	}
 	known := "this server was started without a kubeconfig"

@@ -28,9 +28,12 @@ func unreachable(e *core.Error) bool {
 }
 
 // detachAdvice suggests detaching if some failed resources are unreachable.
-func detachAdvice(failed []Managed) string {
+func (r *run) detachAdvice(failed []Managed) string {
 	if !slices.ContainsFunc(failed, func(m Managed) bool { return m.Scope != nil && unreachable(m.Error) }) {
 		return ""
+	}
+	if r.base.RequestedInBase {
+		return ". If their cluster no longer exists, give the DeploymentTemplate deletionPolicy: Retain until it is Ready"
 	}
 	return ". If their cluster no longer exists, retry with --action-on-unmanage detach"
 }

@@ -322,6 +322,10 @@ func plannedPolicies(id core.ID, clusters []cluster) []Managed {
 				if c.sample.Identity != nil && c.sample.Identity.ConfigID != "" {
 					m.Identity = &deploy.Identity{ConfigID: c.sample.Identity.ConfigID}
 				}
+				if sample, err := core.ParseID(c.sample.Output); err == nil {
+					group, kindName, _ := strings.Cut(kind, "/")
+					m.Output = core.KubernetesID(sample.Plane.Name, "", group, kindName, name).String()
+				}
 				if before != "" {
 					m.DependsOn = []string{before}
 				}
@@ -436,7 +440,7 @@ func (r *run) deletePolicies(ctx context.Context, obsolete []Managed) (*core.Err
 		return nil, nil
 	}
 	return core.Errorf(CodeUnmanage, "the deny settings could not be removed: %s: %w%s", remaining[0].ID, remaining[0].Error,
-		detachAdvice(remaining)).
+		r.detachAdvice(remaining)).
 		WithTarget(remaining[0].ID), nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/deploy"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // passBackoff is the delay after a pass that made no progress.
@@ -79,6 +80,11 @@ func (r *run) release(done []deploy.Affected, action Action) {
 	}
 	r.next.Deleted, r.next.Detached = merge(r.next.Deleted, deleted), merge(r.next.Detached, detached)
 	r.next.Resources = without(r.next.Resources, done)
+	r.next.Policies = slices.DeleteFunc(slices.Clone(r.next.Policies), func(policy Managed) bool { // They go with their cluster.
+		return policy.Scope != nil && slices.ContainsFunc(deleted, func(a deploy.Affected) bool {
+			return azureid.IsARMID(a.ID) && strings.EqualFold(a.ID, policy.Scope.ID)
+		})
+	})
 }
 
 func countResources(n int) string {
@@ -193,8 +199,8 @@ func (r *run) recordFailures(pending []Managed, past string) *core.Error {
 	if len(details) > 1 {
 		message = fmt.Sprintf("%d resources were not %s; first error: %s", len(details), past, message)
 	}
-	return core.Errorf(CodeUnmanage, "%s. They stay managed, and the next update of the stack tries again%s", message, detachAdvice(pending)).
-		WithDetails(details...)
+	return core.Errorf(CodeUnmanage, "%s. They stay managed, and the next update of the stack tries again%s", message,
+		r.detachAdvice(pending)).WithDetails(details...)
 }
 
 func errorRank(m Managed) int {

@@ -57,26 +57,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		}),
 	}
 	watch.AddFlag(f, show, "/clusters")
-	var yes, force bool
-	remove := &cobra.Command{
-		Use: "remove NAME", Aliases: []string{"rm", "delete"}, Short: "Remove a cluster and revoke its credential", Args: clusterNameArg,
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteClusters),
-		Long: `Remove a cluster and revoke its credential. Nothing in the cluster is deleted. If resources or stacks
-still have objects there, the command fails and lists them.`,
-		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			if err := f.Term.Confirm(yes, fmt.Sprintf("Remove cluster %q?", args[0])); err != nil {
-				return err
-			}
-			if err := cp.API.RemoveCluster(ctx, args[0], force); err != nil {
-				return err
-			}
-			return f.Term.ShowNamed(args[0], cmdutil.DeleteResult{ID: arm.ClustersPath + "/" + args[0], Deleted: true},
-				"Cluster %q is removed. Uninstall its controller with: helm uninstall radial --namespace %s", args[0], installation.Namespace)
-		}),
-	}
-	cmdutil.ConfirmFlag(remove, &yes)
-	remove.Flags().BoolVar(&force, "force", false, "remove the cluster even if resources use it; they remain in the control plane")
-	c.AddCommand(clusterRegisterCommand(f), list, show, remove)
+	c.AddCommand(clusterRegisterCommand(f), list, show, clusterRemoveCommand(f))
 	return c
 }
 

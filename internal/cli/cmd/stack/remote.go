@@ -114,7 +114,7 @@ func (p remoteStacks) remove(ctx context.Context, name string, in stackInput, st
 			return false, err
 		}
 	}
-	a, err := p.cp.API.RemoveStack(ctx, p.id(name), string(in.unmanage), body)
+	a, err := p.cp.API.RemoveStack(ctx, p.id(name), string(in.unmanage), in.stopped, body)
 	if err != nil || a.Missing {
 		return false, err
 	}
@@ -169,5 +169,5 @@ func completeStacks(ctx context.Context, r cmdutil.CompletionRequest) ([]string,
 
 // precondition returns the options of the request.
 func (in stackInput) precondition() client.Precondition {
-	return client.Precondition{Move: in.move, ForceConflicts: in.force, Plan: in.plan}
+	return client.Precondition{Move: in.move, ForceConflicts: in.force, DeleteStoppedClusters: in.stopped, Plan: in.plan}
 }

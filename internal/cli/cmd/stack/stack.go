@@ -45,6 +45,7 @@ type stackOptions struct {
 	yes         bool
 	exitCode    bool
 	move, force bool
+	stopped     bool
 	plan        string
 	savePlan    bool
 	local       localFlags
@@ -59,6 +60,7 @@ type stackInput struct {
 	description string
 	tags        map[string]string
 	move, force bool
+	stopped     bool
 	plan        string
 	// credentials are keyed by cluster fingerprint ("" for any cluster) or by extension name. They are never
 	// printed.
@@ -107,7 +109,7 @@ func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
 	o.deploy.AddMembershipFlags(f, c)
 	cmdutil.MoveFlag(c, &o.move)
 	cmdutil.ForceConflictsFlag(c, &o.force)
-	o.unmanageFlag(f, c, "delete")
+	o.unmanageFlags(f, c, "delete")
 	flags.StringVar(&o.deny, "deny-settings-mode", "none",
 		"protect managed Kubernetes objects from other clients: none, denyDelete or denyWriteAndDelete")
 	f.CompleteFlag(c, "deny-settings-mode", cmdutil.OneOf("none", "denyDelete", "denyWriteAndDelete"))
@@ -126,13 +128,15 @@ func (o *stackOptions) addInputFlags(f *cmdutil.Factory, c *cobra.Command) {
 	o.acceptSpellings(c)
 }
 
-func (o *stackOptions) unmanageFlag(f *cmdutil.Factory, c *cobra.Command, value string) {
+func (o *stackOptions) unmanageFlags(f *cmdutil.Factory, c *cobra.Command, value string) {
 	what := "what to do with resources that are no longer managed: delete or detach"
 	if value == "" {
 		what += " (default: the stack's setting)"
 	}
 	c.Flags().StringVar(&o.unmanage, "action-on-unmanage", value, what)
 	f.CompleteFlag(c, "action-on-unmanage", cmdutil.OneOf("delete", "detach"))
+	c.Flags().BoolVar(&o.stopped, "delete-stopped-clusters", false,
+		"when a cluster that the stack has made is to be deleted but is stopped, delete it with everything inside")
 }
 
 func (o *stackOptions) credentialsFlag(c *cobra.Command) {
@@ -191,6 +195,7 @@ func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stac
 		return in, exit.Usagef("plans are kept by a control plane, so they cannot be used with --local")
 	}
 	in.description, in.move, in.force, in.plan = o.description, o.move, o.force, o.plan
+	in.stopped = o.stopped
 	in.tags = map[string]string{radapp.AnnotationDrift: o.drift, radapp.AnnotationDriftIgnore: strings.Join(o.driftIgnore, ",")}
 	if maps.DeleteFunc(in.tags, func(_, value string) bool { return value == "" }); len(in.tags) > 0 && o.local.local {
 		return in, exit.Usagef("--drift and --drift-ignore need a control plane, which notices the changes: omit them or --local")
@@ -368,13 +373,13 @@ func stackDelete(f *cmdutil.Factory) *cobra.Command {
 		Long: `Delete a stack's resources, dependents first, and then the stack. With --action-on-unmanage detach,
 only the stack is deleted.
 
-Objects whose cluster no longer exists count as deleted. If their cluster has been replaced by a
-different one, neither they nor the stack are deleted.`,
+Objects whose cluster no longer exists, or was rebuilt, count as deleted. If their cluster does not
+answer, or a kubeconfig leads to a different one, neither they nor the stack are deleted.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			return runStackDelete(c.Context(), f, args[0], o)
 		},
 	}
-	o.unmanageFlag(f, c, "")
+	o.unmanageFlags(f, c, "")
 	o.credentialsFlag(c)
 	o.addSelectionFlags(f, c)
 	cmdutil.PurgeFlag(c, &o.purge)
@@ -440,7 +445,7 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 		fmt.Fprintln(f.Term.Err, "The stack's resources are deleted.")
 	}
 	steps := &ui.StepPrinter{Term: f.Term, Name: name}
-	found, err := backend.remove(ctx, name, stackInput{unmanage: action, credentials: credentials}, steps)
+	found, err := backend.remove(ctx, name, stackInput{unmanage: action, credentials: credentials, stopped: o.stopped}, steps)
 	if err != nil {
 		return withCredentialsHint(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
@@ -46,6 +47,7 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 		t.noteDeleted(a) // An interrupted run may just have deleted it.
 		return f, nil
 	}
+	f.Stopped = strings.EqualFold(core.StringAt(live, "properties", "powerState", "code"), "Stopped")
 	if q.Cause != deletion.Named {
 		if f.Candidate, err = t.factsOf(ctx, a, live, ref); err != nil || !f.Made {
 			return f, err

@@ -42,6 +42,12 @@ func (t *Target) ReadLive(ctx context.Context, ref extension.Ref) (Live, error) 
 	return l, t.authorize(ctx, a, extension.Access{Object: l.object.Object})
 }
 
+// IsInRebuiltCluster reports whether the object was recorded in a cluster that this one has replaced.
+func (l Live) IsInRebuiltCluster(ctx context.Context) (bool, error) {
+	id, err := l.t.ConfigID(ctx)
+	return id != "" && l.ref.ConfigID != "" && id != l.ref.ConfigID, err
+}
+
 // Exists reports whether the object exists, even if it is being deleted.
 func (l Live) Exists() bool { return l.object != nil }
 

@@ -45,9 +45,10 @@ func (c *Cluster) ConfigID(ctx context.Context) (string, error) {
 }
 
 // checkSameCluster rejects a reference to an object in another cluster. If the config ID cannot be read, the
-// check passes and only the object's UID protects it.
+// check passes and only the object's UID protects it. The same holds for a registered cluster that was rebuilt, in which the object is
+// missing or restored.
 func (c *Cluster) checkSameCluster(ctx context.Context, ref extension.Ref, verb, what string) error {
-	if ref.ConfigID == "" {
+	if ref.ConfigID == "" || (c.o.Relayed && core.SameCluster(ref.ID.Plane.Name, c.name)) {
 		return nil
 	}
 	id, err := c.ConfigID(ctx)

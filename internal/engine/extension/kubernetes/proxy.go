@@ -35,9 +35,9 @@ type Inventory interface {
 	Add(ctx context.Context, ref extension.Ref) error
 	// Update notes the [extension.Ref].Applied and the [extension.State].Mark of a recorded object after a write.
 	Update(id core.ID, applied, mark string)
-	// Found notes the UID with which the program has read an object, and its [extension.Value].Live texts. A restored object has
+	// Found notes the reference with which the program has read an object, and its [extension.Value].Live texts. A restored object has
 	// another UID than the recorded one.
-	Found(id core.ID, uid string, values []string)
+	Found(ref extension.Ref, values []string)
 	// Remove records that an object does not exist.
 	Remove(id core.ID)
 	// Objects returns the recorded objects, including the hidden ones.

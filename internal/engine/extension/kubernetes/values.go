@@ -192,5 +192,5 @@ func (c *proxyCall) noteRead(live *unstructured.Unstructured) {
 	for _, f := range valueFields(live) {
 		texts = append(texts, f.text)
 	}
-	c.Inventory.Found(c.id(), string(live.GetUID()), texts)
+	c.Inventory.Found(extension.Ref{ID: c.id(), UID: string(live.GetUID()), ConfigID: c.target.c.KnownConfigID()}, texts)
 }

@@ -2,6 +2,7 @@ package helm
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -188,6 +189,8 @@ func (d *Driver) whyNoHooks(ctx context.Context, q recipe.Deletion, s *state, sc
 	cluster, err := kubernetes.ResolveForRelease(ctx, extension.WithGuard(d.o.Resolver, recipe.InventoryGuard), scope)
 	if core.IsCode(err, extension.CodeScopeGone) {
 		return string(deletion.ScopeGone), nil
+	} else if errors.Is(err, extension.ErrClusterRemoved) {
+		return string(deletion.ClusterRemoved), nil
 	} else if err != nil {
 		return "", err
 	}
@@ -195,6 +198,9 @@ func (d *Driver) whyNoHooks(ctx context.Context, q recipe.Deletion, s *state, sc
 	case err != nil:
 		return "", err
 	case id != "" && s.ConfigID != "" && id != s.ConfigID:
+		if t, err := d.o.Resolver.Resolve(ctx, nil, scope, nil); err == nil && t.IsRegisteredAs(scope.Cluster) {
+			return string(deletion.Rebuilt), nil
+		}
 		return "", core.Errorf(extension.CodeWrongTarget, "cluster %q is not the one in which the chart was installed", scope.Cluster)
 	case id == "": // Without the right to read namespaces, the creation of a hook shows whether its own exists.
 		return "", nil

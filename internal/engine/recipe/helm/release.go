@@ -77,6 +77,9 @@ func (d *Driver) render(ctx context.Context, run recipe.Run) (*release, error) {
 	if err := r.loadState(ctx); err != nil {
 		return nil, err
 	}
+	if err := r.followRebuild(ctx); err != nil {
+		return nil, err
+	}
 	if r.served, err = r.cluster.Capabilities(ctx); err != nil {
 		return nil, err
 	}

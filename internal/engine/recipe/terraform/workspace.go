@@ -211,7 +211,11 @@ func (w *workspace) connect(ctx context.Context) (*kubernetes.Target, error) {
 	if w.driver.o.Resolver == nil {
 		return nil, errors.New("this run has no cluster")
 	}
-	return kubernetes.Resolve(ctx, extension.WithGuard(w.driver.o.Resolver, w.guard), w.scope)
+	target, err := kubernetes.Resolve(ctx, extension.WithGuard(w.driver.o.Resolver, w.guard), w.scope)
+	if err == nil {
+		_, err = target.ConfigID(ctx) // The references of restored objects need the cached config ID.
+	}
+	return target, err
 }
 
 const kubeconfigFormat = `{"apiVersion": "v1", "kind": "Config", "current-context": "radial",

@@ -59,10 +59,10 @@ type object struct {
 	written  bool
 	// visible means that the program knows the object, and gone that the object does not exist.
 	visible, gone bool
-	// added means that this run has created the object or taken it over. For any other, foundUID and foundValues are what the program has
+	// added means that this run has created the object or taken it over. For any other, found and foundValues are what the program has
 	// read last.
 	added       bool
-	foundUID    string
+	found       extension.Ref
 	foundValues []string
 }
 
@@ -154,11 +154,11 @@ func (s *Session) Update(id core.ID, applied, mark string) {
 }
 
 // Found implements [kubernetes.Inventory].
-func (s *Session) Found(id core.ID, uid string, values []string) {
+func (s *Session) Found(ref extension.Ref, values []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if o := s.objects[id.Key()]; o != nil && !o.added {
-		o.foundUID, o.foundValues = uid, values
+	if o := s.objects[ref.ID.Key()]; o != nil && !o.added {
+		o.found, o.foundValues = ref, values
 	}
 }
 
@@ -293,7 +293,7 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 // track updates what is known about an object that still exists after a run.
 func (s *Session) track(o *object, inState instances, succeeded bool) {
 	found := o.Ref
-	found.UID = cmp.Or(o.foundUID, o.Ref.UID)
+	found.UID, found.ConfigID = cmp.Or(o.found.UID, o.Ref.UID), cmp.Or(o.found.ConfigID, o.Ref.ConfigID)
 	named := o.visible && (inState.include(o.Ref) || inState.include(found))
 	if succeeded && found.UID != o.Ref.UID { // Until then, the values of a restored object do not count as recorded.
 		o.Ref, o.written = found, true

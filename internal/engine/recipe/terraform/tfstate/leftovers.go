@@ -40,7 +40,8 @@ func (m *Manager) inspect(ctx context.Context, h handle) (liveObject, error) {
 		state, err = target.Get(ctx, h.Ref)
 	}
 	switch {
-	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, extension.CodeScopeGone), errors.Is(err, extension.ErrNotServed):
+	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, extension.CodeScopeGone), errors.Is(err, extension.ErrNotServed),
+		errors.Is(err, extension.ErrClusterRemoved):
 		return o, nil
 	case err != nil:
 		return o, core.Errorf(core.CodeRecipeDeletion, "cannot tell whether to delete %s: %w", h.Ref.ID, err).WithTarget(h.Ref.ID.String())

@@ -12,12 +12,16 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
@@ -157,13 +161,32 @@ func (s *Session) destroy(ctx context.Context, d recipe.Deletion, destroy func(c
 	if err != nil {
 		return err
 	}
-	if s.isEmpty() {
+	switch {
+	case s.isEmpty():
 		_, err = s.recordObjects(ctx, true)
-	} else {
+	case s.isAllInRemovedCluster(ctx):
+		s.run.Progress(deletion.Decide(deletion.Candidate{Keep: deletion.ClusterRemoved}).Describe("what the module has created"))
+	default:
 		_, err = s.Finish(ctx, destroy(ctx, s))
 	}
 	if err != nil {
 		return err
 	}
 	return s.remove(ctx)
+}
+
+// clusterProviders create nothing outside the cluster and the state.
+var clusterProviders = []string{"kubernetes", "kubectl", "helm", "random", "tls", "time", "terraform"}
+
+// isAllInRemovedCluster reports whether the workspace's cluster was removed, and nothing else remains to be destroyed.
+func (s *Session) isAllInRemovedCluster(ctx context.Context) bool {
+	hasOthers := slices.ContainsFunc(s.instances(), func(i instance) bool {
+		provider, _, _ := strings.Cut(i.resourceType, "_")
+		return !slices.Contains(clusterProviders, provider)
+	})
+	if hasOthers || len(s.objects) == 0 {
+		return false
+	}
+	_, err := kubernetes.Resolve(ctx, s.manager.inventory, s.run.Scope)
+	return errors.Is(err, extension.ErrClusterRemoved)
 }

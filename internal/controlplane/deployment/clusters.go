@@ -1,0 +1,92 @@
+package deployment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/engine/applier"
+	"github.com/radial-project/radial/internal/engine/extension/azureid"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// deletesStopped reports whether a request lets its stack delete stopped clusters with the objects inside.
+func deletesStopped(r *armhttp.Request) bool {
+	return strings.EqualFold(r.Query("deleteStoppedClusters"), "true")
+}
+
+// partStopped is the part that such a request has in its plan.
+const partStopped = "deleteStoppedClusters"
+
+// withClusters returns settings with what a run of a deployment or a stack knows about its clusters.
+func (s *Service) withClusters(f spec, deleteStopped bool, settings applier.Settings) applier.Settings {
+	settings.Base = s.base(f.Caller)
+	_, settings.RequestedInBase = f.Caller.Namespace()
+	if deleteStopped {
+		settings.KeptIn = s.keptIn
+	}
+	return settings
+}
+
+// keptIn implements [applier.Settings].KeptIn. It does not name the objects of others, whom the caller may not be allowed to see.
+func (s *Service) keptIn(ctx context.Context, stack, cluster core.ID, configID string) (names []string, _ error) {
+	isElsewhere := func(o core.Output) bool {
+		if !o.Managed || o.State != core.OutputCreated || !strings.EqualFold(o.ID.Plane.Type, "kubernetes") {
+			return true
+		}
+		h, _ := applier.ReadHandle(o) // An unreadable entry names no cluster.
+		hasFingerprint := configID != "" && h.Ref.ConfigID == configID
+		return !hasFingerprint && !strings.EqualFold(h.Scope.ID, azureid.PublicID(cluster))
+	}
+
+	var own []core.Output
+	others := 0
+	all := store.Query{Limit: inventoryPage}
+	err := store.VisitAll(ctx, s.o.Store, all, func(r core.Resource, outputs []core.Output) error {
+		if inside := slices.DeleteFunc(slices.Clone(outputs), isElsewhere); r.ID.Equal(stack) {
+			own = inside
+		} else {
+			others += len(inside)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	names, err = s.declaredAsKept(ctx, stack, own)
+	if others > 0 {
+		names = append(names, fmt.Sprintf("objects of other stacks or resources (%d in all)", others))
+	}
+	return names, err
+}
+
+// declaredAsKept names the objects that a stack has last applied with a policy that keeps or protects them.
+func (s *Service) declaredAsKept(ctx context.Context, stack core.ID, objects []core.Output) (names []string, _ error) {
+	stored, _, err := s.o.Store.Get(ctx, stack)
+	if err != nil {
+		return nil, err
+	}
+	applied, err := baseline.Load(ctx, seal.Attachments{Sealer: s.o.Sealer, Store: s.o.Store, Resource: stack}, baseline.StateOf(stored))
+	if applied == nil {
+		return nil, err
+	}
+
+	for _, o := range objects {
+		u := unstructured.Unstructured{Object: applied.Objects[o.ID.Key()].Properties}
+		retained := core.StringAt(u.Object, "spec", "deletionPolicy") == radapp.DeletionPolicyRetain
+		if retained || deletion.KeptBy(u.GetAnnotations()) != "" || u.GetAnnotations()[radapp.AnnotationProtect] == "true" {
+			names = append(names, fmt.Sprintf("the kept %s %q", applier.KindName(o.ID.Type()), o.ID.Name()))
+		}
+	}
+	return names, nil
+}
