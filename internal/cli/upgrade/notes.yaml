@@ -43,6 +43,11 @@
     - topic: templates
       text: >-
         `loadYamlContent` refuses a repeated key that hides a list or a mapping, as Bicep does. A stack used to delete the hidden entries.
+    - topic: templates
+      text: >-
+        New resources of a DeploymentTemplate in a member cluster are [provisioned there](reference/member-clusters.md#which-cluster), and
+        0.4.0 refuses to update their recipes. Existing ones keep their place. To delete the resources of a cluster that you have removed
+        before, repeat `radial cluster remove NAME --force`.
     - topic: oidc
       text: >-
         In a desktop's terminal, `radial login` now [opens the browser](reference/authentication.md#oidc-flows)
