@@ -307,3 +307,21 @@ func TestCallsReachOnlyNamespacesThatEnvironmentsName(t *testing.T) {
 	must(f.store.AcceptDelete(ctx, store.Delete{ID: id, Expect: "*"}))
 	f.want(bindingAfterPruning(), "not found")
 }
+
+func TestForcedRemovalRevokesTheCredentialAndFreesTheName(t *testing.T) {
+	f, ctx := start(t), t.Context()
+	connection := f.install(f.register("east"))
+	f.want(connection.sync(ctx), "")
+	status := `{"resources":[{"output":"` + core.KubernetesID("east", "shop", "", "ConfigMap", "c").String() + `"}]}`
+	id := f.allow("east/shop").Scope().Resource(stack.Type, "s")
+	must(f.store.Accept(ctx, store.Write{Resource: core.Resource{ID: id, Properties: []byte("{}"), Status: []byte(status)}}))
+
+	f.want(f.root.RemoveCluster(ctx, "west", true), "not registered")
+	f.want(f.root.RemoveCluster(ctx, "east", true), "")
+	f.want(connection.sync(ctx), "revoked")
+	f.want(errOf(f.root.Cluster(ctx, "east")), "not registered")
+	if listed := must(f.root.Clusters(ctx)); len(listed) > 0 {
+		t.Errorf("the list still has %v", listed)
+	}
+	f.want(f.install(must(f.root.RegisterCluster(ctx, "east", false))).sync(ctx), "")
+}

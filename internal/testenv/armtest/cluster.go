@@ -117,6 +117,13 @@ func (c *Cluster) SetKubeconfig(kubeconfig []byte) {
 	c.kubeconfig = kubeconfig
 }
 
+// SetPowerState makes ARM report the cluster as Running or Stopped.
+func (c *Cluster) SetPowerState(code string) {
+	c.s.mu.Lock()
+	defer c.s.mu.Unlock()
+	c.s.find(c.id).body["properties"].(object)["powerState"] = object{"code": code}
+}
+
 // Kubeconfig returns the current kubeconfig.
 func (c *Cluster) Kubeconfig() []byte {
 	c.s.mu.Lock()
