@@ -160,7 +160,7 @@ func (r *run) kubectlWith(input string, s *site, args ...string) {
 	args = append([]string{"kubectl", "-n", s.name}, args...)
 	r.record("%s%s", shellWords(args), when(input != "", " <<'EOF'\n"+input+"EOF"))
 	cmd := exec.CommandContext(r.t.Context(), r.devcluster, args...)
-	cmd.Env, cmd.Stdin = []string{"HOME=" + r.File("home"), "KUBECONFIG=" + r.Cluster.Kubeconfig, "GOGC=400"}, strings.NewReader(input)
+	cmd.Env, cmd.Stdin = []string{"HOME=" + r.File("home"), "KUBECONFIG=" + r.host.Kubeconfig, "GOGC=400"}, strings.NewReader(input)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		r.check(fmt.Errorf("%s: %w: %s", shellWords(args), err, out))
 	}

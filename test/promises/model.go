@@ -130,6 +130,8 @@ type site struct {
 	// name is that of the namespace and of the resource groups in Radial and in Azure.
 	name   string
 	owners map[string]*owner
+	// cluster is the name of the member cluster that has the site, if any.
+	cluster string
 	// team is the name of the team that has the site, if any.
 	team string
 	// used has the driver of every item that was ever added.
@@ -189,7 +191,9 @@ type model struct {
 	sites map[string]*site
 	// tenants gives each site to another user, and both environments the same name.
 	tenants, started bool
-	hasBackup        bool
+	// sharesEnvironments leaves the environments of a member's sites in the central cluster.
+	sharesEnvironments bool
+	hasBackup          bool
 }
 
 func newModel(prefix string) *model {

@@ -79,24 +79,33 @@ var backedUp = []schema.GroupVersionResource{
 
 // restoreNamespace deletes a namespace, and restores it as Velero does: with new uids, copied volumes, and no statuses or owners.
 func (r *run) restoreNamespace(p place) {
-	s, before := p.site, p.site.seen
-	cluster := dynamic.NewForConfigOrDie(r.Cluster.Config)
-	saved := map[schema.GroupVersionResource][]unstructured.Unstructured{}
-	for _, kind := range backedUp {
-		list, err := cluster.Resource(kind).Namespace(s.name).List(r.t.Context(), metav1.ListOptions{LabelSelector: "!" + oracle.UserLabel})
+	r.restoreAfter(p.site, backedUp, r.recreateNamespace)
+}
+
+// restoreAfter saves the objects of some kinds, restores them after a loss, and checks that the next releases keep their passwords.
+func (r *run) restoreAfter(s *site, kinds []schema.GroupVersionResource, lose func(*site)) {
+	objects := func(kind schema.GroupVersionResource) dynamic.ResourceInterface {
+		return dynamic.NewForConfigOrDie(r.host.Config).Resource(kind).Namespace(s.name)
+	}
+	before, saved := s.seen, map[schema.GroupVersionResource][]unstructured.Unstructured{}
+	for _, kind := range kinds {
+		list, err := objects(kind).List(r.t.Context(), metav1.ListOptions{LabelSelector: "!" + oracle.UserLabel})
 		r.check(err)
 		saved[kind] = slices.DeleteFunc(list.Items, func(u unstructured.Unstructured) bool { return u.GetName() == "kube-root-ca.crt" })
 	}
 
-	r.recreateNamespace(s)
+	lose(s)
 	r.record("# A backup tool restores the objects of the namespace.")
-	for _, kind := range backedUp {
+	for _, kind := range kinds {
 		for _, u := range saved[kind] {
-			r.restoreObject(cluster.Resource(kind).Namespace(s.name), &u)
+			r.restoreObject(objects(kind), &u)
 		}
 	}
 
 	restored := r.look(s)
+	if s.cluster != "" { // No Recipe is restored with them, so nothing runs before the releases.
+		s.seen = r.snapshot(s)
+	}
 	for _, o := range s.sortedOwners() {
 		r.place.owner = o
 		r.release(o)

@@ -55,9 +55,17 @@ func (r *run) createNamespace(s *site) {
 
 // createEnvironment makes a site's group and environment, and assigns their roles.
 func (r *run) createEnvironment(s *site) {
+	namespace, compute := s.name, object{"kind": "kubernetes", "namespace": s.name}
+	if s.cluster != "" {
+		namespace = s.cluster + "/" + s.name
+		if !r.sharesEnvironments {
+			compute["cluster"] = s.cluster
+		}
+	}
+
 	r.mustWrite(http.MethodPut, groupID(s.name), object{})
 	r.mustWrite(http.MethodPut, s.environment, object{"properties": object{
-		"compute": object{"kind": "kubernetes", "namespace": s.name}, "allowedNamespaces": []string{s.name}, "defaultGroup": s.name,
+		"compute": compute, "allowedNamespaces": []string{namespace}, "defaultGroup": s.name,
 		"recipes": r.recipes, "providers": object{"azure": object{"scope": armtest.GroupID(s.name)}},
 	}})
 	assign := func(id, kind, principal, role, scope string) {
@@ -65,11 +73,11 @@ func (r *run) createEnvironment(s *site) {
 			"principal": object{"kind": kind, "name": principal}, "role": role, "scope": scope,
 		}})
 	}
-	assign(s.id(typeRole, "templates"), "namespace", s.name, "Contributor", groupID(s.name))
+	assign(s.id(typeRole, "templates"), "namespace", namespace, "Contributor", groupID(s.name))
 	if r.tenants {
 		assign(s.id(typeRole, "tenant"), "serviceAccount", "default/"+s.user, "Owner", groupID(s.name))
 	} else {
-		assign(s.environmentRole(), "namespace", s.name, "Contributor", s.environment)
+		assign(s.environmentRole(), "namespace", namespace, "Contributor", s.environment)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/testenv/armtest"
+	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/ocitest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
@@ -67,6 +68,10 @@ type Suite struct {
 	// Transports send requests as each user. Each request has a new connection, so it reaches the next replica.
 	Transports map[string]http.RoundTripper
 
+	// host has the sites. It is the cluster of member, if there is one.
+	host   *clustertest.Cluster
+	member *replicated.Member
+
 	reader                    oracle.Reader
 	otherKinds                oracle.Kinds
 	azure                     *armtest.Server
@@ -112,17 +117,10 @@ func Start(t *testing.T, o Options) *Suite {
 		Programs: os.Getenv("RADIAL_PROGRAMS"), Manifests: os.Getenv("RADIAL_MANIFESTS"),
 	})
 	s.radialProgram, s.devcluster = s.Executable(t, "radial"), proctest.Program(t, "devcluster")
-	crdtest.Schemaless(t, s.Cluster.Config, "source.toolkit.fluxcd.io", "v1", "GitRepository")
 	files := httptest.NewServer(http.FileServer(http.Dir(s.artifacts)))
 	t.Cleanup(files.Close)
-	client, err := rest.HTTPClientFor(s.Cluster.Config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.artifactURL, s.reader = files.URL, oracle.Reader{Client: client, Cluster: s.Cluster.Config.Host, Cloud: s.azure}
-	if s.otherKinds, err = s.reader.Discover(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	s.artifactURL = files.URL
+	s.hostSitesIn(s.Cluster)
 
 	r := s.newRun()
 	if result := r.guard(r.prepare); result.Failed() {
@@ -130,6 +128,20 @@ func Start(t *testing.T, o Options) *Suite {
 	}
 	t.Cleanup(func() { s.CheckRecords(t) })
 	return s
+}
+
+// hostSitesIn selects the cluster that has the namespaces of the sites.
+func (s *Suite) hostSitesIn(c *clustertest.Cluster) {
+	crdtest.Schemaless(s.t, c.Config, "source.toolkit.fluxcd.io", "v1", "GitRepository")
+	client, err := rest.HTTPClientFor(c.Config)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+
+	s.host, s.reader = c, oracle.Reader{Client: client, Cluster: c.Config.Host, Cloud: s.azure}
+	if s.otherKinds, err = s.reader.Discover(s.t.Context()); err != nil {
+		s.t.Fatal(err)
+	}
 }
 
 // prepare signs the users in, and fills the store.

@@ -106,6 +106,12 @@ func init() {
 		{name: "backup", scope: ofSite, rough: true, alone: true, plan: planBackup, do: (*run).backUp},
 		{name: "restore-store", scope: ofSite, rough: true, alone: true, plan: planStoreLoss, do: (*run).restoreStore},
 		{name: "lose-store", scope: ofSite, rough: true, alone: true, plan: planStoreLoss, do: (*run).loseStore},
+
+		{name: "member", rough: true, alone: true, plan: planMember, do: func(r *run, _ place) { r.join() }},
+		{name: "shared-member", rough: true, alone: true, plan: planMember, do: func(r *run, _ place) { r.join() }},
+		{name: "cut-off", scope: ofItem, rough: true, alone: true, plan: isInMember, do: (*run).cutOff},
+		{name: "rebuild", scope: ofSite, rough: true, alone: true, plan: isInMember, do: (*run).rebuild},
+		{name: "remove-cluster", scope: ofSite, rough: true, alone: true, plan: isInMember, do: (*run).removeCluster},
 	}
 }
 

@@ -98,7 +98,7 @@ func (o *owner) resourceID(it item) string {
 
 // derivedGroup returns the id of the group that the controller creates for the site's Recipes.
 func (s *site) derivedGroup() string {
-	return groupID(s.environment[strings.LastIndex(s.environment, "/")+1:] + "-" + s.name)
+	return groupID(when(s.cluster != "", s.cluster+"-") + s.environment[strings.LastIndex(s.environment, "/")+1:] + "-" + s.name)
 }
 
 func (r *run) sendResources(o *owner) outcome {

@@ -179,8 +179,13 @@ func (i *Installation) CAFile() string { return i.File("tls/ca.crt") }
 // Token returns a token of a ServiceAccount.
 func (i *Installation) Token(t *testing.T, namespace, account string, audiences ...string) string {
 	t.Helper()
+	return tokenOf(t, i.Admin, namespace, account, audiences...)
+}
+
+func tokenOf(t *testing.T, admin kubernetes.Interface, namespace, account string, audiences ...string) string {
+	t.Helper()
 	spec := authenticationv1.TokenRequestSpec{Audiences: audiences, ExpirationSeconds: new(int64(tokenSeconds))}
-	token, err := i.Admin.CoreV1().ServiceAccounts(namespace).CreateToken(t.Context(), account, &authenticationv1.TokenRequest{Spec: spec},
+	token, err := admin.CoreV1().ServiceAccounts(namespace).CreateToken(t.Context(), account, &authenticationv1.TokenRequest{Spec: spec},
 		metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)

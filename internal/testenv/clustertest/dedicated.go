@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"sync"
 	"testing"
 
 	"github.com/radial-project/radial/internal/testenv/tier"
@@ -29,4 +30,17 @@ func Dedicated(tb testing.TB, n int) []*Cluster {
 	}
 	tb.Cleanup(remove)
 	return clusters
+}
+
+// Unique starts a cluster whose UIDs no other has, and removes it when the test finishes or when remove is called.
+func Unique(tb testing.TB) (_ *Cluster, remove func()) {
+	tb.Helper()
+	tier.RequireSlow(tb, "several clusters")
+	clusters, remove, err := startAll(1, func(int) (*Cluster, error) { return start(noTemplate) })
+	if err != nil {
+		tb.Fatalf("start devcluster: %v", err)
+	}
+	remove = sync.OnceFunc(remove)
+	tb.Cleanup(remove)
+	return clusters[0], remove
 }
