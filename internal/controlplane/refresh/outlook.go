@@ -24,7 +24,7 @@ func (s *Service) Outlook(ctx context.Context, r *resource.Opened) (due bool, ob
 
 	inputs, dependencies, err := s.currentInputs(ctx, r)
 	if err == nil {
-		err = s.provider.Place(ctx, &resource.Subject{ID: r.ID, Type: r.Type, Properties: r.Plaintext, Owner: r.Owner}, nil)
+		err = s.provider.CheckPlace(ctx, r.Resource, r.Type, r.Plaintext)
 	}
 	switch {
 	case core.IsCode(err, core.CodeUnavailable):
