@@ -11,7 +11,6 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/recipes"
 )
@@ -45,7 +44,7 @@ func SkipReason(job *worker.Job, props map[string]any, err error) string {
 func isTransient(err error) bool {
 	outage := func(e core.Error) bool { return e.Code == core.CodeTarget || e.Code == core.CodeUnavailable }
 	e := core.AsError(err)
-	return (outage(*e) || slices.ContainsFunc(e.Details, outage)) && !errors.Is(err, scope.ErrUnknownCluster)
+	return (outage(*e) || slices.ContainsFunc(e.Details, outage)) && !errors.Is(err, extension.ErrUnknownCluster)
 }
 
 // skipRecipe completes the operation of a resource whose optional recipe cannot run.

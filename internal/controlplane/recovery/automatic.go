@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
-	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // A run undeletes without a request if a tool has deleted its Recipe and created it again, or has restored a claim that names a
@@ -165,7 +165,7 @@ func (r *run) checkUnrecorded(ctx context.Context, home place, last *record) err
 // unusedVolumes returns a volume for each claim of a deleted resource, unless it was purged or the claim has other data again.
 func (r *run) unusedVolumes(ctx context.Context, from *record) (unused []placedVolume, _ error) {
 	volumes, err := r.clusters.volumesOf(ctx, from.name, from.clusterNames())
-	if apierrors.IsForbidden(err) || errors.Is(err, scope.ErrUnknownCluster) { // The list has no entry either.
+	if apierrors.IsForbidden(err) || errors.Is(err, extension.ErrUnknownCluster) { // The list has no entry either.
 		return nil, nil
 	} else if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
-	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
@@ -211,7 +211,7 @@ func (r *run) hasLeftClaims(ctx context.Context, earlier *record) (bool, error) 
 			return false, err
 		}
 		switch exists, err := r.isLeft(ctx, earlier, c); {
-		case errors.Is(err, scope.ErrUnknownCluster):
+		case errors.Is(err, extension.ErrUnknownCluster):
 		case exists || err != nil:
 			return exists, err
 		}

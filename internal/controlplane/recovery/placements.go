@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -71,7 +71,7 @@ func (s *Service) keptPlacements(ctx context.Context, matches func(core.ID, core
 	cs := s.newClusters()
 	for _, r := range found {
 		volumes, err := cs.volumesOf(ctx, r.name, r.clusterNames())
-		if err != nil && !apierrors.IsForbidden(err) && !errors.Is(err, scope.ErrUnknownCluster) { // Those have no entry either.
+		if err != nil && !apierrors.IsForbidden(err) && !errors.Is(err, extension.ErrUnknownCluster) { // Those have no entry either.
 			return nil, err
 		}
 		if len(volumes) == 0 {

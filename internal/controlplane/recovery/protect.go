@@ -15,8 +15,8 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
@@ -401,7 +401,8 @@ func (s *Service) collect(ctx context.Context, cs *clusters, known []*record, cu
 			err = s.table.Remove(ctx, r.row)
 		}
 		// A cluster that is not registered may return.
-		if !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, store.CodeChanged) && !errors.Is(err, scope.ErrUnknownCluster) {
+		if !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, store.CodeChanged) &&
+			!errors.Is(err, extension.ErrUnknownCluster) {
 			failure = cmp.Or(failure, err)
 		}
 	}

@@ -201,7 +201,7 @@ func (cs *clusters) get(ctx context.Context, name string) (*cluster, error) {
 		return c, nil
 	}
 	if cs.resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "%w %q", scope.ErrUnknownCluster, name)
+		return nil, core.Errorf(core.CodeTarget, "%w %q", extension.ErrUnknownCluster, name)
 	}
 	target, err := kubernetes.Resolve(ctx, extension.WithGuard(cs.resolver, extension.Unrestricted),
 		extension.Scope{Extension: scope.Kubernetes, Cluster: name})

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // Velero skips a volume that still exists, but restores its claim with a new UID. Kubernetes never binds the two.
@@ -56,7 +56,7 @@ func (r *run) checkSameTenant(ctx context.Context, from *record) error {
 // the run may no longer need it.
 func (cs *clusters) awaitedVolumes(ctx context.Context, from *record) (awaited []placedVolume, _ error) {
 	volumes, err := cs.volumesOf(ctx, from.name, from.clusterNames())
-	if errors.Is(err, scope.ErrUnknownCluster) || core.IsCode(err, core.CodeTarget) {
+	if errors.Is(err, extension.ErrUnknownCluster) || core.IsCode(err, core.CodeTarget) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/scope"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -136,7 +136,7 @@ func (cs *clusters) lostVolumes(ctx context.Context, name string) (all []placedV
 	if err == nil {
 		volumes, _, err = c.volumes.Select(ctx, reclaim.LostLabel)
 	}
-	if apierrors.IsForbidden(err) || errors.Is(err, scope.ErrUnknownCluster) {
+	if apierrors.IsForbidden(err) || errors.Is(err, extension.ErrUnknownCluster) {
 		return nil, nil
 	}
 	for _, v := range volumes {

@@ -73,3 +73,18 @@ func TestOnlyNewResourcesGetAHomeThatTheirWorkloadsReach(t *testing.T) {
 		}
 	}
 }
+
+func TestResourceInAnotherClusterThanItsTemplateWarns(t *testing.T) {
+	p := &Provider{Options: Options{NamespaceNamed: func(author string) (core.Namespace, bool) {
+		return core.Namespace{Cluster: "east", Name: "shop"}, author == "template"
+	}}}
+	for _, c := range []struct {
+		author, location string
+		warns            bool
+	}{{"template", "local/production", true}, {"template", "east/production", false}, {"person", "local/production", false}} {
+		r := core.Resource{SystemData: core.SystemData{LastModifiedBy: c.author}}
+		if warning := p.misplacement(r, Status{Inputs: &Inputs{Location: c.location}}); (warning != "") != c.warns {
+			t.Errorf("%+v: got the warning %q", c, warning)
+		}
+	}
+}

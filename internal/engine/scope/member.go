@@ -19,9 +19,6 @@ import (
 	"github.com/radial-project/radial/internal/platform/kubeconfig"
 )
 
-// ErrUnknownCluster is wrapped by the error for a cluster that is neither a member nor registered.
-var ErrUnknownCluster = extension.ErrUnknownCluster
-
 // Member is a cluster whose credentials the server has.
 type Member struct {
 	Connect Connect
@@ -92,7 +89,7 @@ func (r *Resolver) registered(ctx context.Context, name string) (*connection, er
 		known = "known: " + strings.Join(names, ", ")
 	}
 	return nil, core.Errorf(core.CodeTarget, "%w %q (%s): see the registered clusters with radial cluster list, "+
-		"or add it with radial cluster register (docs/guides/member-clusters.md)", ErrUnknownCluster, name, known).WithTarget(name)
+		"or add it with radial cluster register (docs/guides/member-clusters.md)", extension.ErrUnknownCluster, name, known).WithTarget(name)
 }
 
 // File returns a member that uses a trusted kubeconfig file, or the pod's credentials if path is empty. The
