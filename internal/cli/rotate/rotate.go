@@ -132,6 +132,18 @@ func (r *Rotation) token() string {
 	return hex.EncodeToString(sum[:8])
 }
 
+// Approve waits for the approval, and runs the recipe with the present password. One that failed only with the new one would lock the
+// clients out.
+func (r *Rotation) Approve(ctx context.Context) error {
+	if err := r.cp.API.StartRotation(ctx, r.id); err != nil {
+		return err
+	}
+	if err := r.deliver(ctx); err != nil {
+		return fmt.Errorf("the password was not changed: %w", err)
+	}
+	return r.cp.API.StartRotation(ctx, r.id) // A run that has changed something has used the approval.
+}
+
 // Run carries out the remaining steps of an approved rotation. It does not wait for the clients with the given names.
 func (r *Rotation) Run(ctx context.Context, abandoned []string) error {
 	if err := r.changePassword(ctx); err != nil {
@@ -247,7 +259,7 @@ func (r *Rotation) deliver(ctx context.Context) error {
 			continue
 		}
 
-		op, err := r.cp.AwaitOperation(ctx, "delivering the password of "+r.id.Name(), d.Operation)
+		op, err := r.cp.AwaitOperation(ctx, "running the recipe of "+r.id.Name(), d.Operation)
 		switch {
 		case err != nil:
 			return err
@@ -255,7 +267,7 @@ func (r *Rotation) deliver(ctx context.Context) error {
 		case core.State(op.Status) == core.StateSucceeded:
 			return nil
 		default:
-			return fmt.Errorf("the recipe of %s did not deliver the password (see radial operation show %s)", r.id.Name(), d.Operation)
+			return fmt.Errorf("the recipe of %s did not succeed (see radial operation show %s)", r.id.Name(), d.Operation)
 		}
 	}
 }

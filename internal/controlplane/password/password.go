@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/refresh"
 	"github.com/radial-project/radial/internal/controlplane/resource"
@@ -45,6 +46,10 @@ func (s API) subject(r *armhttp.Request) (member, error) {
 	if !auth.May(r.Context(), auth.Operate)(id) { // The route also runs for a resource that did not exist when the request was admitted.
 		return member{}, core.Errorf(core.CodeNotFound, "%s does not exist", id)
 	}
+	if err := boundary.From(r.Context()).CheckStored(r.Context(), s.Store, id); err != nil {
+		return member{}, err
+	}
+
 	m, err := s.load(r.Context(), id)
 	if err == nil && m.opened == nil {
 		err = core.Errorf(core.CodeConflict, "Radial cannot rotate the password of %s, which no recipe provisions: "+

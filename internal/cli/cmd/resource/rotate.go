@@ -92,7 +92,10 @@ func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 		if err := cp.Term.Confirm(o.yes, "Rotate the password of "+what+"?"); err != nil {
 			return err
 		}
-		if r, abandoned, err = o.approve(ctx, cp, found.ParsedID); err != nil {
+		if err := r.Approve(ctx); err != nil {
+			return err
+		}
+		if r, abandoned, err = o.recheck(ctx, cp, found.ParsedID); err != nil {
 			return err
 		}
 	}
@@ -107,11 +110,8 @@ func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 	return cp.Term.ShowResult(result, "Rotated the password of %s.", what)
 }
 
-// approve waits for the approval. That can take hours, so it then checks the resource and its clients again.
-func (o *rotateOptions) approve(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID) (*rotate.Rotation, []string, error) {
-	if err := cp.API.StartRotation(ctx, id); err != nil {
-		return nil, nil, err
-	}
+// recheck reads the resource and its clients again, because an approval can take hours.
+func (o *rotateOptions) recheck(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID) (*rotate.Rotation, []string, error) {
 	r, err := rotate.Open(ctx, cp, o.connect, id)
 	if err != nil {
 		return nil, nil, err
