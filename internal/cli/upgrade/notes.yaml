@@ -10,6 +10,10 @@
 - commit: "02c46e28"
   name: "0.4.0"
   notes:
+    - topic: data
+      text: >-
+        From its next run, a Bicep or ARM recipe [follows the Secrets](reference/recipes.md#passwords-that-change) whose values it returns.
+        Version 0.4.0 ignores a Recipe's `parametersFrom`, so move those values to `parameters` before you return to it.
     - topic: roles
       text: >-
         Existing teams keep their roles. Repeat each `radial team create` as it was to [store the team](reference/roles.md#teams), which
