@@ -23,6 +23,7 @@
 //   - gitops measures a DeploymentTemplate beside Flux's kustomize-controller (make flux), on a new cluster.
 //   - devstart measures the start of developer mode on an existing directory.
 //   - dashboard measures the web dashboard in Chromium, on a new cluster.
+//   - password measures for how long a rotation locks a client out, on the real node.
 //   - company measures 10,000 workloads and 100 member clusters beside a tenth of them. -n 40 runs a tenth of both.
 //
 // The binaries are read from $RADIAL_BIN, or from bin/ by default.
@@ -96,7 +97,7 @@ func parts() []part {
 		{"preview", (*bench).preview}, {"why", (*bench).explain}, {"topology", (*bench).topology}, {"firstuse", (*bench).firstUse},
 		{"namespaces", (*bench).namespaces}, {"drift", (*bench).drift},
 		{"gitops", (*bench).gitOps}, {"devstart", (*bench).devStart}, {"dashboard", (*bench).dashboard},
-		{"company", (*bench).company},
+		{"password", (*bench).password}, {"company", (*bench).company},
 	}
 }
 
