@@ -5,6 +5,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
+// AnnotationPing asks whether the controller is running, which answers by removing it.
+//
+//radial:annotation on Recipes; by `radial resource rotate-password`
+const AnnotationPing = "radapp.io/ping"
+
 // Recipe requests a resource, which is provisioned by the recipe that the environment has registered for its
 // type.
 //

@@ -35,6 +35,7 @@ type Rotation struct {
 	Declaration
 
 	id      core.ID
+	owner   *arm.Owner
 	cp      *cmdutil.ControlPlane
 	typed   kubernetes.Interface
 	dynamic dynamic.Interface
@@ -56,7 +57,7 @@ func Open(ctx context.Context, cp *cmdutil.ControlPlane, connect func() (*kube.C
 		return nil, err
 	}
 
-	r := &Rotation{id: id, cp: cp}
+	r := &Rotation{id: id, owner: known.Resource.Owner, cp: cp}
 	if r.jobs, err = backups.NewCluster(clients, cp.Term); err != nil {
 		return nil, err
 	}

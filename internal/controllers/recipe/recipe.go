@@ -249,6 +249,12 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
+	if _, pinged := recipe.Annotations[radapp.AnnotationPing]; pinged {
+		answer := kube.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{%q:null}}}`, radapp.AnnotationPing))
+		if err := r.cache.Patch(ctx, recipe, answer); err != nil {
+			return reconcile.Result{}, err
+		}
+	}
 	p := newPass(r, recipe)
 	if !recipe.DeletionTimestamp.IsZero() && !hasFinalizer(recipe) {
 		r.forget(object, recipe.UID)

@@ -116,6 +116,12 @@ func (o *rotateOptions) recheck(ctx context.Context, cp *cmdutil.ControlPlane, i
 	if err != nil {
 		return nil, nil, err
 	}
+	if !o.force {
+		if err := r.CheckController(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+
 	clients, err := r.Clients(ctx)
 	if err != nil {
 		return nil, nil, err
