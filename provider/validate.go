@@ -156,8 +156,8 @@ func checkCredential(subject v1alpha1.Subject, a v1alpha1.CredentialAsk) error {
 var workloadOwner = schema.GroupKind{Kind: "workload"}
 
 // checkOwner checks that the request is controlled by its subject and returns the controller's kind. The
-// controller must be a service, project, Recipe or adopted Deployment with the subject's name, or the Recipe for
-// which that name is reserved.
+// controller must be a service, project, Recipe or adopted Deployment with the subject's name, or any Recipe if
+// that name is reserved for Recipes.
 func checkOwner(r *v1alpha1.CloudResource) (schema.GroupKind, error) {
 	subject := r.Spec.Subject
 	o := metav1.GetControllerOf(r)
@@ -174,7 +174,7 @@ func checkOwner(r *v1alpha1.CloudResource) (schema.GroupKind, error) {
 	recipe := schema.GroupKind{Group: "radapp.io", Kind: "Recipe"}
 	switch {
 	case v1alpha1.IsRecipeSubjectName(subject.Service):
-		if gk == recipe && subject.Service == v1alpha1.RecipeSubjectName(o.Name) {
+		if gk == recipe {
 			return workloadOwner, nil
 		}
 	case subject.Service == "" && gk == project && o.Name == subject.Project, subject.Service != "" && gk == service &&

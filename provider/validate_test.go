@@ -315,3 +315,16 @@ func TestStaleEventCausesNoCallsOrWrites(t *testing.T) {
 func reqFor(o client.Object) reconcile.Request {
 	return reconcile.Request{NamespacedName: client.ObjectKeyFromObject(o)}
 }
+
+func TestOnlyARecipeHasTheSubjectOfARecipe(t *testing.T) {
+	subject := v1alpha1.Subject{Project: "shop", Service: v1alpha1.RecipeSubjectName("photos")}
+	for kind, version := range map[string]string{
+		"Recipe": "radapp.io/v1", "Deployment": "apps/v1", v1alpha1.AnkkaServiceKind: v1alpha1.GroupVersion.String(),
+	} {
+		r := newRequest(v1alpha1.KindIdentity, subject, must(v1alpha1.IdentityAsk{ServiceAccount: subject.Service}.Parameters()))
+		r.OwnerReferences[0].Kind, r.OwnerReferences[0].APIVersion = kind, version
+		if _, err := validate(r, settings, fullCloud{}); (err == nil) != (kind == "Recipe") {
+			t.Errorf("the request of a %s got the result %v", kind, err)
+		}
+	}
+}

@@ -10,11 +10,13 @@ const recipeInfix = "-recipe-"
 
 var recipeSubject = regexp.MustCompile(recipeInfix + `[0-9a-f]{8}$`)
 
-// RecipeSubjectName returns what stands for a Recipe in [Subject].Service: <recipe>-recipe-<digest>. No service may have such a name,
-// so neither can recover the bucket, the identity or the Secret that the other has left.
-func RecipeSubjectName(recipe string) string {
-	readable := recipe[:min(len(recipe), maxName-len(recipeInfix)-digestLen)]
-	return strings.ReplaceAll(readable, ".", "-") + recipeInfix + digest(recipe)
+// RecipeSubjectName returns what stands for a Recipe in [Subject].Service: <resource>-recipe-<digest>. It takes the name of the Recipe's
+// resource, which outlasts a rename. No service may have such a name, so neither can recover the bucket, the identity or the Secret that
+// the other has left.
+func RecipeSubjectName(resource string) string {
+	resource = strings.ToLower(resource)
+	readable := resource[:min(len(resource), maxName-len(recipeInfix)-digestLen)]
+	return strings.NewReplacer(".", "-", "_", "-").Replace(readable) + recipeInfix + digest(resource)
 }
 
 // IsRecipeSubjectName reports whether a name has the form of a [RecipeSubjectName].

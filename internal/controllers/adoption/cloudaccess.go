@@ -18,8 +18,8 @@ import (
 // key. The key is still part of the connection data, whose hash replaces the pods after a rotation.
 
 // resolveCloudAccess completes a delivery that refers to a provider's Secret.
-func (r *Reconciler) resolveCloudAccess(ctx context.Context, recipe *radapp.Recipe, namespace string, d *delivery) error {
-	access, err := pairing.ResolveCloudAccess(ctx, r.Reader, recipe, namespace, d.values)
+func (r *Reconciler) resolveCloudAccess(ctx context.Context, recipe *radapp.Recipe, id core.ID, namespace string, d *delivery) error {
+	access, err := pairing.ResolveCloudAccess(ctx, r.Reader, recipe, id, namespace, d.values)
 	d.ProviderSecret = access.Name
 	if err != nil || access.Generation <= 1 {
 		return err

@@ -189,7 +189,7 @@ func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeVi
 
 	d.values, err = pairing.Values(ctx, r.API, res, id, v.version)
 	if err == nil {
-		err = r.resolveCloudAccess(ctx, v.recipe, namespace, &d)
+		err = r.resolveCloudAccess(ctx, v.recipe, id, namespace, &d)
 	}
 	if err != nil {
 		return delivery{}, err

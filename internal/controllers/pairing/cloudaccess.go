@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/url"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,17 +32,17 @@ type CloudAccess struct {
 var CloudAccessEntries = map[string]string{"accountName": v1alpha1.EntryAccessKey, "accountKey": v1alpha1.EntrySecretKey}
 
 // ResolveCloudAccess replaces the reference among a Recipe's [Values] with the values of a bucket in the cluster, for use in a namespace.
-// It returns the reference, which is zero if there is none. Users can write values, so it reads no Secret but the Recipe's own.
+// It returns the reference, or zero if there is none. Users can write values, so it reads only the Secret of the Recipe's resource id.
 func ResolveCloudAccess(
-	ctx context.Context, secrets kube.Reader, recipe *radapp.Recipe, namespace string, values map[string]any,
+	ctx context.Context, secrets kube.Reader, recipe *radapp.Recipe, id core.ID, namespace string, values map[string]any,
 ) (CloudAccess, error) {
 	var access CloudAccess
 	if json.Unmarshal([]byte(connection.Text(values[cloudAccessValue])), &access) != nil || !v1alpha1.IsRecipeStorageSecret(access.Name) {
 		return CloudAccess{}, nil
 	}
 
-	isProvisioned := recipe.Spec.Values == nil && recipe.Spec.ValuesFrom == nil
-	isOwn := access.Namespace == recipe.Namespace && access.Name == v1alpha1.RecipeSubjectName(recipe.Name)+v1alpha1.StorageSecretEnding
+	isProvisioned := recipe.Spec.Values == nil && recipe.Spec.ValuesFrom == nil && strings.EqualFold(id.Type(), "Radius.Storage/objectStorage")
+	isOwn := access.Namespace == recipe.Namespace && access.Name == v1alpha1.RecipeSubjectName(id.Name())+v1alpha1.StorageSecretEnding
 	if !isProvisioned || !isOwn || namespace != recipe.Namespace {
 		return access, core.Errorf(core.CodeConflict,
 			"the key of a cloud provider's bucket is available only through the Recipe that has requested it, and only in its namespace")

@@ -127,7 +127,7 @@ func (p *pass) applySecret(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if _, err := pairing.ResolveCloudAccess(ctx, p.r.live, p.recipe, p.recipe.Namespace, values); err != nil {
+		if _, err := pairing.ResolveCloudAccess(ctx, p.r.live, p.recipe, p.desired.ID, p.recipe.Namespace, values); err != nil {
 			return &waitingError{
 				reason: radapp.ReasonSecretFailed, message: core.AsError(err).Message, after: min(p.r.MaxRetry, pairing.RefusalRetry), failed: true,
 			}

@@ -36,6 +36,6 @@ func (e *Engine) cloudProviderContext(r core.Resource, scope extension.Scope) *C
 	}
 	return &ContextCloudProvider{
 		Name: settings.Provider, Location: settings.Location, KMSKey: settings.KMSKey, NamePrefix: settings.NamePrefix,
-		Subject: v1alpha1.Subject{Project: project, Service: v1alpha1.RecipeSubjectName(owner.Name)},
+		Subject: v1alpha1.Subject{Project: project, Service: v1alpha1.RecipeSubjectName(r.ID.Name())},
 	}
 }

@@ -29,7 +29,9 @@ const (
 
 // factTable returns what is known to differ between types. A type may have several rows.
 func factTable() []fact {
-	return slices.Concat(methodFacts(), defaultFacts(), builtInFacts(), singletonFacts(), tagFacts(), hiddenFacts(), inlineFacts(), siteFacts())
+	return slices.Concat(
+		methodFacts(), defaultFacts(), builtInFacts(), singletonFacts(), tagFacts(), hiddenFacts(), inlineFacts(), siteFacts(),
+	)
 }
 
 // rows returns one row for each type. An entry is a list of parents, a colon, and a list of the children that each of them has.
