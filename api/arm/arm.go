@@ -127,7 +127,7 @@ type Operation struct {
 	// Kind is Write, Delete or Undelete for a client's request. The server starts the kinds Refresh, Retry, Repair, Revoke and RevokeOnly.
 	Kind string `json:"kind,omitempty"`
 	// Author is the name of the sender, as in the systemData of a resource. For a refresh, it names who wrote its cause. It is empty
-	// without authentication.
+	// without authentication, except that a requested repair then has "anonymous".
 	Author string `json:"author,omitempty"`
 	// Owner is the Kubernetes object that the resource represents, as in "Deployment shop/web". Manager is the field manager that
 	// last changed that object, such as helm. Kubernetes does not record the user.

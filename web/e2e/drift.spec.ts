@@ -42,5 +42,6 @@ test('drift appears by itself, names its field and its writer, and is repaired',
   await expect(page.getByText('Radial has found no drift here.')).toBeVisible();
   const data = await stack.kubectl('get', 'configmap', 'drifting-settings', 'drifting-gone', '-o=jsonpath={..data}');
   expect(data).toBe('{"color":"blue"} {"size":"small"}');
+  expect(await stack.radial('operation', 'list', '-o', 'json')).toMatch(/"kind": "Repair",\s+"author": "anonymous"/);
   await stack.request('DELETE', `${STACK}?unmanageAction.Resources=delete`, undefined, '2025-07-01');
 });

@@ -15,6 +15,12 @@ test('on a narrow screen, the link to every page is in view', async ({ page }) =
   for (const link of await links.all()) await expect(link).toBeInViewport({ ratio: 0.99 });
 });
 
+test('the pages are grouped by who needs them', async ({ page }) => {
+  await page.goto('');
+  const operations = page.getByRole('navigation', { name: 'Pages' }).getByRole('group', { name: 'Operations' });
+  await expect(operations.getByRole('link')).toHaveText(['Plans', 'Drift', 'Recovery']);
+});
+
 test('the shortcuts are listed', async ({ page }) => {
   await page.goto('');
   await expect(page.getByRole('navigation', { name: 'Pages' })).toBeVisible();

@@ -96,7 +96,7 @@ func (s *Service) SaveDrift(ctx context.Context, r core.Resource, state baseline
 	}
 	if repair {
 		w.Resource.State, w.Operation = core.StateAccepted, admitter.OwnOperation(ctx, r, core.KindRepair)
-		w.Operation.ID = state.Report.Repair.Operation
+		w.Operation.ID, w.Operation.Request.Author = state.Report.Repair.Operation, state.Requester
 	}
 	_, err = admitter.Commit(ctx, admission.Pending{Stored: r, Write: &w}, nil)
 	return err

@@ -145,6 +145,8 @@ type Request struct {
 	// Repair starts a repair whatever the mode is, and Recreate lets it recreate objects that held data.
 	Repair   bool `json:"repair,omitempty"`
 	Recreate bool `json:"recreate,omitempty"`
+	// Author is the name under which the history lists the repair.
+	Author string `json:"author,omitempty"`
 }
 
 // Check compares all objects of a resource or a stack now, even if its mode is off, and returns the report. A repair that it
@@ -230,6 +232,7 @@ func (s *Service) check(ctx context.Context, o *owner, only map[string]bool, q R
 	}
 	if repair {
 		next.Report.Repair = &arm.DriftRepair{State: arm.RepairRunning, Operation: uuid.NewString(), Time: now}
+		next.Requester = q.Author
 	}
 	c.report, c.failed = reportOf(o.Resource, next), len(found.failures) > 0
 	c.report.Mode, c.report.Unchecked = o.policy.Mode, firstOf(slices.Concat(c.report.Unchecked, found.skipped))

@@ -107,6 +107,7 @@ func (s API) checkDrift(w http.ResponseWriter, r *armhttp.Request) (err error) {
 	if q.ID, err = s.driftSubject(r); err != nil {
 		return err
 	}
+	q.Author = core.Truncate(cmp.Or(r.SystemData().LastModifiedBy, "anonymous"), core.MaxIDBytes)
 	by := Requester{Check: s.Check, MayOperate: auth.May(ctx, auth.Operate), Show: s.driftShower(ctx)}
 	if !by.MayOperate(q.ID) { // The route also runs for a resource that did not exist when the request was admitted.
 		return core.Errorf(core.CodeNotFound, "%s does not exist", q.ID)

@@ -264,7 +264,7 @@ func failureOutcome(job *worker.Job, status resource.Status, result recipe.Resul
 	if status.Recipe == nil {
 		status.Warning = "" // It said why an optional recipe was skipped.
 	}
-	status.RecipeStatus = recipeExecutionError
+	status.RecipeStatus, status.RecipeError = recipeExecutionError, e.Code
 	switch e.Code {
 	case core.CodeRecipeNotFound, core.CodeRecipeDownload, core.CodeRecipeInvalid, core.CodeInvalidTemplate,
 		core.CodeNotFound, core.CodeBadRequest, core.CodeInvalidContent:
@@ -293,6 +293,7 @@ func (c *Controller) StoreResult(r *core.Resource, tv *manifest.TypeVersion, sta
 	status.SealedValues = slices.DeleteFunc(slices.Sorted(slices.Values(result.Sealed)), func(name string) bool {
 		return r.Secrets[name] == nil || resource.IsSensitiveOutput(tv, name)
 	})
+	status.RecipeError = ""
 	status.ManagedSecret = result.ManagedSecret
 	status.Grants, status.AzureResources, status.Identity = result.Grants, result.AzureResources, result.Identity
 	if !c.provider.DriverOf(r.ID).BuiltIn {

@@ -353,6 +353,6 @@ func (s *Service) SaveDrift(ctx context.Context, stored core.Resource, state bas
 		return s.provider.SaveStatus(ctx, r, nil)
 	}
 	op := s.provider.Admitter.OwnOperation(ctx, stored, core.KindRepair)
-	op.ID = state.Report.Repair.Operation
+	op.ID, op.Request.Author = state.Report.Repair.Operation, state.Requester
 	return s.queue(ctx, r, op, &record{ETag: r.ETag, Started: op.Created})
 }

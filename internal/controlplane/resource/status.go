@@ -33,6 +33,8 @@ type Status struct {
 	grant.Record
 	// RecipeStatus is the result of the last run: success, setupError or executionError.
 	RecipeStatus string `json:"recipeStatus,omitempty"`
+	// RecipeError is the code with which the last run failed.
+	RecipeError core.Code `json:"recipeError,omitempty"`
 	// Recipe is the definition that ran, including its digest. DELETE uses it.
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
 	// Warning is the [recipe.Result].StateLoss of the last successful run, or says why an optional recipe was skipped.

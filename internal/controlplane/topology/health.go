@@ -172,6 +172,13 @@ func storedHealth(r core.Resource) health {
 	return h
 }
 
+// setupFailures explains the errors with which a recipe fails before it has an object that could show the cause.
+var setupFailures = map[core.Code]string{
+	core.CodeRecipeNotFound: "Its environment has no recipe for it.",
+	core.CodeRecipeDownload: "Its recipe could not be downloaded.",
+	core.CodeRecipeInvalid:  "Its recipe or the recipe's parameters are invalid.",
+}
+
 // stateHealth returns the health that follows from a provisioning state.
 func stateHealth(state core.State) health {
 	h := provisioning

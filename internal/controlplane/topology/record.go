@@ -87,6 +87,7 @@ type link struct {
 // storedStatus has the fields of a resource's status that the topology shows.
 type storedStatus struct {
 	RecipeStatus string
+	RecipeError  core.Code
 	Existing     bool
 	Recipe       *struct{ Name, TemplateKind, TemplatePath string }
 	Identity     *arm.WorkloadIdentity
@@ -114,6 +115,9 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 	_ = json.Unmarshal(r.Status, &status) // A resource without a readable status has not run a recipe.
 	if usesRecipe && !status.Existing || status.Recipe != nil {
 		rec.recipe = &recipeRun{failed: strings.HasSuffix(status.RecipeStatus, "Error")}
+		if r.State == core.StateFailed {
+			rec.status.reason = cmp.Or(setupFailures[status.RecipeError], rec.status.reason)
+		}
 		if d := status.Recipe; d != nil {
 			rec.recipe.name, rec.recipe.kind, rec.recipe.path = d.Name, d.TemplateKind, publicPath(d.TemplatePath)
 		}

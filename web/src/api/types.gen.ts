@@ -252,6 +252,14 @@ export interface EnvironmentRecipes {
   warning?: string;
 }
 
+export interface EnvironmentRecovery {
+  id: string;
+  seconds: number;
+  inherited?: boolean;
+  unpermitted?: string[];
+  overLimit?: RecoveryExcess;
+}
+
 export interface Error {
   code: string;
   message: string;
@@ -474,6 +482,17 @@ export interface Provider {
   resourceTypes: Record<string, ResourceType>;
 }
 
+export interface RecoveryExcess {
+  bytes: number;
+  maxBytes: number;
+  largest?: DeletedResource[];
+}
+
+export interface RecoverySettings {
+  defaultSeconds: number;
+  environments: EnvironmentRecovery[];
+}
+
 export interface Resource {
   id?: string;
   name?: string;
@@ -497,6 +516,7 @@ export interface ResourceForecast {
   effect: string;
   dataLoss?: boolean;
   reason?: string;
+  conflict?: boolean;
   refused?: boolean;
   digest?: string;
   objects?: ObjectForecast[];

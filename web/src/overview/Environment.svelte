@@ -3,8 +3,10 @@
   import { nameOf } from '../api/client.ts';
   import type { MarkedNode } from '../api/marks.ts';
   import { query } from '../api/query.svelte.ts';
+  import type { RecoverySettings } from '../api/types.gen.ts';
   import Loaded from '../components/Loaded.svelte';
   import Paged from '../components/Paged.svelte';
+  import { formatWindow, SETTINGS } from '../pages/recovery/recovery.ts';
   import { href } from '../shell/address.svelte.ts';
   import { api, topology } from '../shell/session.svelte.ts';
   import { sortApplications } from './applications.ts';
@@ -50,11 +52,16 @@
     async (signal) => (await api.json<{ properties: Properties }>(id, { apiVersion, signal })).properties,
     () => `${topology.snapshots} ${node.revision}`,
   );
+  const settings = query((signal) => api.json<RecoverySettings>(SETTINGS, { signal }));
+  const defaultWindow = $derived(
+    settings.value ? `${formatWindow(settings.value.defaultSeconds)} (default)` : 'Default',
+  );
 </script>
 
 <div class="row">
   <Tally {applications} />
-  <Marks {node} />
+  <!-- The tally counts only applications, so the mark must show the drift of everything else. -->
+  <Marks node={{ ...node, health: '' }} />
   <a href={href({ environment: id })}>Show in the graph</a>
 </div>
 <h2>Settings</h2>
@@ -75,7 +82,7 @@
       <dt>Drift</dt>
       <dd>{DRIFT_MODES.get(drift?.mode ?? 'report') ?? drift?.mode}</dd>
       <dt>Recovery window</dt>
-      <dd>{recovery?.window ?? 'That of the installation'}</dd>
+      <dd>{recovery?.window ?? defaultWindow}</dd>
       <dt>Deletion policy</dt>
       <dd>{deletionPolicy ?? 'Delete'}</dd>
       <dt>Recipe packs</dt>

@@ -21,17 +21,35 @@ export interface Page {
   component: Component;
 }
 
-export const pages: Page[] = [
-  { name: 'applications', title: 'Applications', key: 'a', component: ApplicationsPage },
-  { name: 'environments', title: 'Environments', key: 'e', component: EnvironmentsPage },
-  { name: 'graph', title: 'Graph', key: 'g', component: GraphPage },
-  { name: 'recipes', title: 'Recipes', key: 'r', component: RecipesPage },
-  { name: 'packs', title: 'Packs', key: 'p', component: PacksPage },
-  { name: 'types', title: 'Types', key: 't', component: TypesPage },
-  { name: 'stacks', title: 'Stacks', key: 's', component: StacksPage },
-  { name: 'plans', title: 'Plans', key: 'l', component: PlansPage },
-  { name: 'drift', title: 'Drift', key: 'd', component: DriftPage },
-  { name: 'recovery', title: 'Recovery', key: 'u', component: RecoveryPage },
-  { name: 'services', title: 'Services', key: 'v', component: ServicesPage },
-  { name: 'clusters', title: 'Clusters', key: 'c', component: ClustersPage },
+/** The pages, grouped by who needs them. */
+export const audiences: { title: string; pages: Page[] }[] = [
+  {
+    title: 'Teams',
+    pages: [
+      { name: 'applications', title: 'Applications', key: 'a', component: ApplicationsPage },
+      { name: 'graph', title: 'Graph', key: 'g', component: GraphPage },
+      { name: 'stacks', title: 'Stacks', key: 's', component: StacksPage },
+      { name: 'services', title: 'Services', key: 'v', component: ServicesPage },
+    ],
+  },
+  {
+    title: 'Operations',
+    pages: [
+      { name: 'plans', title: 'Plans', key: 'l', component: PlansPage },
+      { name: 'drift', title: 'Drift', key: 'd', component: DriftPage },
+      { name: 'recovery', title: 'Recovery', key: 'u', component: RecoveryPage },
+    ],
+  },
+  {
+    title: 'Platform',
+    pages: [
+      { name: 'environments', title: 'Environments', key: 'e', component: EnvironmentsPage },
+      { name: 'recipes', title: 'Recipes', key: 'r', component: RecipesPage },
+      { name: 'packs', title: 'Packs', key: 'p', component: PacksPage },
+      { name: 'types', title: 'Types', key: 't', component: TypesPage },
+      { name: 'clusters', title: 'Clusters', key: 'c', component: ClustersPage },
+    ],
+  },
 ];
+
+export const pages = audiences.flatMap((audience) => audience.pages);

@@ -25,6 +25,7 @@ test.each<[Partial<Operation>, Partial<Operation> | undefined, string]>([
     undefined,
     'Refresh web by Radial, because environment staging was changed by ann',
   ],
+  [{ kind: 'Repair', author: 'ann' }, undefined, 'Repair the drift of web by ann'],
   [{ kind: 'Repair', owner: 'Recipe a/web' }, undefined, 'Repair the drift of web by Radial'],
 ])('%j within %j reads "%s"', (fields, parent, want) => {
   const operation = { verb: 'PUT', resourceId: '/containers/web', ...fields } as Operation;

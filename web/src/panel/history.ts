@@ -36,6 +36,7 @@ function describe(id: string): string {
 export function originOf({ kind, author = '', owner, manager, causes = [] }: Operation, parent?: Operation): string {
   // A recipe writes under the id of its resource.
   const name = author.startsWith('/') ? `the recipe of ${nameOf(author)}` : author;
+  if (kind === 'Repair' && name) return `by ${name}`;
   if (kind && !['Write', 'Delete', 'Undelete'].includes(kind)) {
     const changed = causes.map(describe).join(' and ');
     const cause = changed && `, because ${changed} ${name ? `was changed by ${name}` : 'changed'}`;

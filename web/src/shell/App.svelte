@@ -4,7 +4,7 @@
   import { isTemporary, SYSTEM } from '../api/client.ts';
   import { query } from '../api/query.svelte.ts';
   import type { Permissions } from '../api/types.gen.ts';
-  import { pages } from '../pages/pages.ts';
+  import { audiences, pages } from '../pages/pages.ts';
   import Search from '../search/Search.svelte';
   import { address, href } from './address.svelte.ts';
   import { followMarks } from './marks.svelte.ts';
@@ -47,8 +47,13 @@
     <button type="button" class="skip" onclick={() => main.focus()}>Skip to the content</button>
     <a class="brand" href={href({})}><img src="./icon.svg" alt="" width="22" height="22" /> Radial</a>
     <nav class="tab-links" aria-label="Pages">
-      {#each pages as { name, title } (name)}
-        <a href={href({ page: name })} aria-current={name === page?.name ? 'page' : undefined}>{title}</a>
+      {#each audiences as audience (audience.title)}
+        <div role="group" aria-label={audience.title}>
+          <small class="muted" aria-hidden="true">{audience.title}</small>
+          {#each audience.pages as { name, title } (name)}
+            <a href={href({ page: name })} aria-current={name === page?.name ? 'page' : undefined}>{title}</a>
+          {/each}
+        </div>
       {/each}
     </nav>
     <div class="row tools">
@@ -119,9 +124,24 @@
   }
   nav {
     flex: 1 1 auto;
+    column-gap: 14px;
+  }
+  nav div {
+    position: relative;
+    display: flex;
+    flex-wrap: wrap;
+  }
+  nav small {
+    position: absolute;
+    top: 5px;
+    left: 6px;
+    font-size: 10px;
+    letter-spacing: 0.06em;
+    text-transform: uppercase;
+    pointer-events: none;
   }
   nav a {
-    padding: 14px 8px 12px;
+    padding: 20px 6px 6px;
   }
   .tools {
     gap: 6px;
@@ -157,11 +177,8 @@
     }
     nav {
       flex-basis: 100%;
-      margin-inline: -10px;
+      margin-inline: -6px;
       order: 1;
-    }
-    nav a {
-      padding-block: 7px 5px;
     }
   }
   @media (width < 700px) {
@@ -172,9 +189,15 @@
     nav {
       margin-inline: -4px;
     }
-    /* The links of a phone then fit into two rows. */
+    nav small {
+      position: static;
+      align-self: center;
+      width: 76px;
+      padding-left: 4px;
+    }
+    /* On a phone, each group then fits into one row. */
     header nav.tab-links a {
-      padding-inline: 4px;
+      padding: 4px 3px 2px;
     }
   }
 </style>

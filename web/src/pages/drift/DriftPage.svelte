@@ -2,7 +2,7 @@
   import { keyOf, nameOf } from '../../api/client.ts';
   import { longPoll } from '../../api/longpoll.svelte.ts';
   import { driftOf } from '../../api/marks.ts';
-  import type { DriftList } from '../../api/types.gen.ts';
+  import type { DriftList, DriftReport } from '../../api/types.gen.ts';
   import Loaded from '../../components/Loaded.svelte';
   import Time from '../../components/Time.svelte';
   import { clip } from '../../forms/text.ts';
@@ -28,6 +28,13 @@
   }
 </script>
 
+{#snippet resource({ id, application, environment }: DriftReport)}
+  <td>
+    <a href={href({ page: 'drift', id })}>{nameOf(id)}</a>
+    <small>{[nameOf(application), nameOf(environment) || groupOf(id)].filter(Boolean).join(' · ')}</small>
+  </td>
+{/snippet}
+
 {#key id}
   <Frame
     title="Drift"
@@ -47,24 +54,39 @@
           <Table
             label="Drift"
             columns={['Resource', 'Drift', 'Since', 'Mode']}
-            rows={reports}
+            rows={reports.filter(driftOf)}
             empty="Radial has found no drift in what you may see."
             text={(r) => [r.id, nameOf(r.application), nameOf(r.environment), driftOf(r), r.mode]}
           >
             {#snippet children(report)}
-              <td>
-                <a href={href({ page: 'drift', id: report.id })}>{nameOf(report.id)}</a>
-                <small>{[nameOf(report.application), groupOf(report.id)].filter(Boolean).join(' · ')}</small>
-              </td>
-              <td>{clip(driftOf(report) || `Not compared: ${report.unchecked?.[0] ?? ''}`, 300)}</td>
+              {@render resource(report)}
+              <td>{clip(driftOf(report), 300)}</td>
               <td>
                 {#if report.detected}<Time value={report.detected} />{/if}
               </td>
               <td>{report.mode}<small>{report.repair ? `Repair: ${report.repair.state}` : ''}</small></td>
             {/snippet}
           </Table>
+          {const unchecked = $derived(reports.filter((report) => !driftOf(report)))}
+          {#if unchecked.length}
+            <details>
+              <summary><h2>Not compared ({unchecked.length})</h2></summary>
+              <Table label="Not compared" columns={['Resource', 'Reason']} rows={unchecked}>
+                {#snippet children(report)}
+                  {@render resource(report)}
+                  <td>{clip(report.unchecked?.[0], 300)}</td>
+                {/snippet}
+              </Table>
+            </details>
+          {/if}
         {/if}
       {/snippet}
     </Loaded>
   </Frame>
 {/key}
+
+<style>
+  summary h2 {
+    display: inline-block;
+  }
+</style>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nameOf, type Client } from '../../api/client.ts';
-import { readRecipes } from './recipes.ts';
+import { groupCopies, readRecipes, type Recipe } from './recipes.ts';
 
 test('each recipe lists the environments for which the server reports it', async () => {
   const source = (name: string, properties = {}) => ({ id: `/${name}`, name, properties });
@@ -26,4 +26,12 @@ test('each recipe lists the environments for which the server reports it', async
   expect(Object.fromEntries(uses)).toEqual({ own: ['dev'], held: ['prod'], newest: ['staging'] });
   expect(packs[0]!.environments).toHaveLength(3);
   expect(packs[0]!.recipes[0]!.overrides).toEqual([{ environment: 'staging', parameters: { size: 7 } }]);
+});
+
+test('copies of a recipe share a row, but other versions and packs do not', () => {
+  const recipe = (id: string, fields = {}) =>
+    ({ id, type: 'A.B/c', name: 'default', templatePath: 'v1', ...fields }) as Recipe;
+  const all = [recipe('dev'), recipe('next', { templatePath: 'v2' }), recipe('prod'), recipe('pack', { inPack: true })];
+
+  expect(groupCopies(all).map((copies) => copies.map(({ id }) => id))).toEqual([['dev', 'prod'], ['next'], ['pack']]);
 });

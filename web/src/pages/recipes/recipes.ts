@@ -88,6 +88,18 @@ export async function readRecipes(api: Client, signal: AbortSignal): Promise<Rec
   return { recipes, packs: [...packs.values()], environments };
 }
 
+/** Groups the recipes that several environments have registered with the same type, name and template. */
+export function groupCopies(recipes: Recipe[]): Recipe[][] {
+  const groups = new Map<string, Recipe[]>();
+  for (const r of recipes) {
+    const key = r.inPack
+      ? r.id
+      : JSON.stringify([keyOf(r.type), r.name, r.templateKind, r.templatePath, r.templateVersion]);
+    groups.set(key, [...(groups.get(key) ?? []), r]);
+  }
+  return [...groups.values()];
+}
+
 /** Returns a pack with the recipes of its newest version, and without environments. */
 function packOf(source: Source): Pack {
   const recipes = Object.entries(source.properties.recipes ?? {}).map(([type, entry]) => {
