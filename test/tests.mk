@@ -6,10 +6,10 @@ GATE_TAGS := $(TAGS),integration
 SLOW_TAGS := $(GATE_TAGS),slow
 RELEASES  := $(notdir $(wildcard cmd/radial-server/testdata/released/*))
 
-# TEST_TIMEOUT ends a package that hangs. The slow tests of test/e2e start whole installations, which takes over twenty minutes
-# beside the other packages.
+# TEST_TIMEOUT ends a package that hangs. The slow tests of test/e2e start whole installations, which takes over half an hour
+# beside the other packages. So do the tests of test/operate.
 TEST_ENV     := RADIAL_BIN=$(BIN)
-TEST_TIMEOUT ?= $(if $(filter race fault,$@),90m,$(if $(filter ci-main,$@),40m,25m))
+TEST_TIMEOUT ?= $(if $(filter race fault long-main long-real-node test-realnode,$@),90m,25m)
 FUZZTIME     ?= 30s
 SOAKTIME     ?= 20m
 PROMISESTIME ?= 10m
@@ -68,12 +68,12 @@ test-slow: ## Run the tests that make test leaves out: make test-ci and make tes
 	@$(MAKE) --no-print-directory -k -j1 test-ci test-long
 
 .PHONY: test-ci
-test-ci: ci-programs ## Run the slow tests that CI runs, which guard data, tenants and released versions
+test-ci: ci-programs ## Run the slow tests of test/ci.txt, which guard data, tenants and released versions
 	@$(start); $(call run-parts,1,ci-main); $(call run-parts,2,ci-postgresql ci-dashboard); $(summary)
 
 # The real node runs alone, because it changes the machine's network.
 .PHONY: test-long
-test-long: slow-programs ## Run the other slow tests (test/long.txt); as root this changes the network while it runs
+test-long: slow-programs ## Run the other slow tests; as root this changes the network while it runs
 	@$(start); $(call run-parts,1,long-main); \
 	$(call run-parts,2,long-older-kubernetes long-dashboard long-devcluster); \
 	$(call run-parts,1,long-real-node); \
@@ -88,11 +88,12 @@ test-programs: ## Build and install what tests with the tag integration need
 	@tools/install.sh bash-completion
 
 .PHONY: ci-programs
-ci-programs: test-programs programs $(BIN)/prebuilt/devcluster $(BIN)/versitygw older-kubernetes helm3 opentofu databases released
+ci-programs: test-programs programs opentofu released
 	@tools/install.sh pgbouncer
 
 .PHONY: slow-programs
-slow-programs: ci-programs tools $(if $(filter 1,$(CONTAINERS)),real-node-programs) ## Build and install what tests with the tag slow need
+slow-programs: ci-programs tools $(BIN)/prebuilt/devcluster databases
+slow-programs: $(if $(filter 1,$(CONTAINERS)),real-node-programs) ## Build and install what tests with the tag slow need
 
 .PHONY: browser
 browser:
@@ -129,8 +130,8 @@ gate-dashboard:
 gate-browser:
 	@$(call in-browser,npx playwright test --grep @gate)
 
-# slow-tests FLAGS runs either the slow tests of the main module that test/long.txt lists, or the others.
-slow-tests = $(call part,main) $(RETRY) -tags=$(SLOW_TAGS) -only=slow -long-list=test/long.txt $(1) $(LONGEST_SLOW) ./... \
+# slow-tests FLAGS runs either the slow tests of the main module that test/ci.txt lists, or the others.
+slow-tests = $(call part,main) $(RETRY) -tags=$(SLOW_TAGS) -only=slow -selection=test/ci.txt $(1) $(LONGEST_SLOW) ./... \
 	-- $(GO_TEST_FLAGS) $(TESTFLAGS)
 
 # These browser tests check what the dashboard shows to whom.
@@ -146,7 +147,7 @@ ci-dashboard:
 
 .PHONY: long-main long-older-kubernetes long-devcluster long-dashboard long-real-node
 long-main:
-	@$(call slow-tests,-long)
+	@$(call slow-tests,-invert)
 long-older-kubernetes:
 	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) $(RETRY) -tags=$(SLOW_TAGS) ./internal/controllers/adoption \
 	  -- $(GO_TEST_FLAGS) -run='$(OLDER_TESTS)' $(TESTFLAGS)

@@ -1,6 +1,6 @@
 module github.com/radial-project/radial/tools/cloudnative-pg
 
-go 1.26.8
+go 1.26.6
 
 tool github.com/cloudnative-pg/cloudnative-pg/cmd/manager
 

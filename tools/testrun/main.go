@@ -39,8 +39,8 @@ func main() {
 	flag.BoolVar(&o.sharedCluster, "shared-clusters", false, "start the clusters that packages share")
 	flag.StringVar(&o.tags, "tags", "", "the build tags")
 	flag.StringVar(&o.onlyTag, "only", "", "run only the tests in files that need this tag")
-	flag.StringVar(&o.longList, "long-list", "", "with -only, leave out the tests that this file lists")
-	flag.BoolVar(&o.long, "long", false, "run the tests of -long-list instead of the others")
+	flag.StringVar(&o.selection, "selection", "", "with -only, run just the tests that this file lists")
+	flag.BoolVar(&o.invert, "invert", false, "run the tests that -selection does not list")
 	flag.Func("flaky", "run a failed test once more, alone, if this `file` lists it", func(file string) (err error) {
 		o.flaky, err = readFlaky(file)
 		return err

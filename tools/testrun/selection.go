@@ -42,14 +42,14 @@ func (s suite) list(ctx context.Context) (packages []listedPackage, err error) {
 // test is a top-level test function. dir is its package's directory, relative to the module's root.
 type test struct{ importPath, dir, name string }
 
-// selectTests narrows the suite to the tests that need onlyTag, and then to those in or not in the list of long tests.
+// selectTests narrows the suite to the tests that need onlyTag, and then to those in or not in the selection.
 func (s *suite) selectTests(ctx context.Context) error {
 	tests, err := s.testsThatNeed(ctx, s.onlyTag)
 	if err != nil {
 		return err
 	}
-	if s.longList != "" {
-		if tests, err = filterByList(tests, filepath.Join(s.dir, s.longList), s.long); err != nil {
+	if s.selection != "" {
+		if tests, err = filterByList(tests, filepath.Join(s.dir, s.selection), !s.invert); err != nil {
 			return err
 		}
 	}

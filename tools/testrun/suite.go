@@ -19,8 +19,8 @@ type suite struct {
 	packages, flags []string
 	env             []string
 	tags, onlyTag   string
-	longList        string            // the file that lists the long tests; empty means that length selects nothing
-	long            bool              // select the long tests instead of the others
+	selection       string            // the file that lists the tests to run; empty means all
+	invert          bool              // run the unlisted tests instead
 	flaky           map[string]string // the cause of each test that may be retried, by its name
 	out             io.Writer
 }

@@ -80,11 +80,12 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 		"only the tests of one tag run": {
 			suite: suite{tags: "other,slow", onlyTag: "slow"}, want: "sample TestSlow\n\n0 passed, 0 failed, 2 skipped\n", wantNot: "CHECKOUT",
 		},
-		"the long tests are left out": {
-			suite: suite{tags: "slow", onlyTag: "slow", longList: "long.txt"}, want: "sample TestSlow\n", wantNot: "TestLong",
+		"the listed tests are left out": {
+			suite: suite{tags: "slow", onlyTag: "slow", selection: "long.txt", invert: true},
+			want:  "sample TestSlow\n", wantNot: "TestLong",
 		},
-		"the long tests run by themselves": {
-			suite: suite{tags: "slow", onlyTag: "slow", longList: "long.txt", long: true}, want: "sample TestLong\n", wantNot: "TestSlow",
+		"the listed tests run by themselves": {
+			suite: suite{tags: "slow", onlyTag: "slow", selection: "long.txt"}, want: "sample TestLong\n", wantNot: "TestSlow",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -112,7 +113,7 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 	}
 }
 
-func TestListOfLongTestsCannotGoStale(t *testing.T) {
+func TestSelectionCannotGoStale(t *testing.T) {
 	list := filepath.Join(t.TempDir(), "long.txt")
 	if err := os.WriteFile(list, []byte("a\nb TestRenamed\n"), 0o600); err != nil {
 		t.Fatal(err)
