@@ -65,7 +65,7 @@ func newDeveloper(t *testing.T) *company {
 	c.env = append(c.env, "RADIAL_DIR="+c.path("dev"), "KUBECONFIG="+c.path("dev/kubeconfig"))
 	t.Cleanup(func() {
 		if t.Failed() {
-			_, _ = c.try(showProblems + "; find dev -name '*server.log' -exec tail -n 30 {} +")
+			_, _ = c.try(showProblems + "; tail -n 30 dev/logs/radial-server.log")
 		}
 		c.run("radial dev stop")
 	})
