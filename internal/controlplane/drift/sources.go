@@ -24,13 +24,19 @@ import (
 // sourceInterval is the longest time between two reads of a source.
 const sourceInterval = 30 * time.Second
 
+// sources returns the sources to follow. A recipe may have some without any object of its own.
+func (o *owner) sources() []recipe.Source {
+	if deployment.IsStack(o.ID) || o.State != core.StateSucceeded {
+		return nil
+	}
+	status, _ := resource.ReadStatus(o.Resource) // An unreadable status has none.
+	return status.Sources
+}
+
 // followSources compares the sources of an owner if that is due, and schedules the next time. The caller holds the mutex.
 func (t *tracker) followSources(ctx context.Context, tr *tracked, o *owner) {
-	if deployment.IsStack(o.ID) || o.State != core.StateSucceeded {
-		return
-	}
-	status, err := resource.ReadStatus(o.Resource)
-	if err != nil || len(status.Sources) == 0 {
+	sources := o.sources()
+	if len(sources) == 0 {
 		return
 	}
 	now, interval := t.o.Now(), min(sourceInterval, o.policy.Interval)
@@ -39,7 +45,7 @@ func (t *tracker) followSources(ctx context.Context, tr *tracked, o *owner) {
 		t.running.Go(func() {
 			ctx, cancel := context.WithTimeout(share.WithTenant(ctx, cmp.Or(o.Tenant, tenant.Of(ctx, o.Owner.ClusterNamespace()))), interval)
 			defer cancel()
-			err := t.compareSources(ctx, o, status.Sources)
+			err := t.compareSources(ctx, o, sources)
 			if err != nil && ctx.Err() == nil && !core.IsCode(err, store.CodeChanged) && !core.IsCode(err, core.CodeConflict) {
 				t.o.Log.Warn("cannot renew the results of a resource", "resource", o.ID.String(), "error", err.Error())
 			}

@@ -191,7 +191,7 @@ func (t *tracker) examine(ctx context.Context, id core.ID) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if o == nil || len(o.items) == 0 {
+	if o == nil || (len(o.items) == 0 && len(o.sources()) == 0) {
 		t.forget(id)
 		return nil
 	}
