@@ -16,18 +16,22 @@ import (
 // check finds what would refuse a new revision, before any of its hooks runs: the owner of an object, the rights of the run, the
 // cluster's validation and policies, and the plan of the operation.
 func (r *release) check(ctx context.Context) error {
-	objects := map[string]*object{}
-	for _, o := range r.objects {
-		objects[o.symbol] = o
-	}
-	err := r.engine.Check(ctx, r.deployment(r.objects), func(name string, err error) bool { return r.mayPassLater(objects[name], err) })
-	if err != nil {
+	if err := r.checkObjects(ctx); err != nil {
 		return err
 	}
 	if err := r.checkHooks(ctx); err != nil {
 		return err
 	}
 	return r.checkDeletions(ctx)
+}
+
+// checkObjects returns the refusals of the chart's objects that nothing in the run can remove.
+func (r *release) checkObjects(ctx context.Context) error {
+	objects := map[string]*object{}
+	for _, o := range r.objects {
+		objects[o.symbol] = o
+	}
+	return r.engine.Check(ctx, r.deployment(r.objects), func(name string, err error) bool { return r.mayPassLater(objects[name], err) })
 }
 
 // checkHooks checks the hooks that are due.

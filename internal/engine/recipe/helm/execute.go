@@ -153,6 +153,9 @@ func (r *release) preview(ctx context.Context) (preview recipe.Preview, err erro
 	if len(checked) > 0 {
 		var deployed *applier.Result
 		if preview, deployed, err = recipe.Simulate(ctx, r.run, r.engine, r.deployment(checked)); err != nil {
+			if core.IsCode(err, applier.CodeFailed) && r.checkObjects(ctx) == nil { // Without its details, the error is no refusal.
+				err = core.Errorf(applier.CodeFailed, "%w. An earlier step of the run may change that", err)
+			}
 			return preview, err
 		} else if deployed != nil {
 			predicted = deployed.States
