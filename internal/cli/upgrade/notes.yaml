@@ -36,6 +36,10 @@
       text: >-
         Rollouts [go ahead without the server](guides/outages.md) once the new controller has confirmed a workload's data. A workload that
         has its earlier data is Ready while a change of its Recipe stays refused, so let scripts wait for the Recipe too.
+    - topic: data
+      text: >-
+        The recovery window now keeps [the volumes of operators](reference/recovery.md#operators). Do not undelete those with 0.4.0, which
+        brings back replicas too. The server may write the `Cluster` of CloudNativePG, and a run waits until that is ready.
     - topic: workloads
       text: >-
         A held hook Job whose Helm release has ended [now fails](guides/migrations.md#when-radial-fails-a-hook). So does a `pre-upgrade`
