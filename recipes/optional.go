@@ -15,7 +15,8 @@ type optionalRecipe struct {
 
 // optional holds the recipes of [Optional] by their folders.
 var optional = map[string]optionalRecipe{
-	"cloudbucket": {resourceType: "Radius.Storage/objectStorage"},
+	"cloudnativepg": {resourceType: "Radius.Data/postgreSqlDatabases", locked: []string{"image"}},
+	"cloudbucket":   {resourceType: "Radius.Storage/objectStorage"},
 }
 
 // Optional returns the recipes that the server has, but that no environment gets until its Owner registers one as builtin:DIR. Each

@@ -39,6 +39,8 @@ var (
 	rotationTemplate []byte
 	//go:embed servers
 	servers embed.FS
+	//go:embed optional
+	optional embed.FS
 )
 
 func main() {
@@ -51,6 +53,9 @@ func main() {
 		if err := generate(dir); err != nil {
 			log.Fatalf("cannot generate the recipe %s: %v", dir, err)
 		}
+	}
+	if err := generateOptional(); err != nil {
+		log.Fatalf("cannot generate an optional recipe: %v", err)
 	}
 }
 
@@ -79,8 +84,40 @@ func generate(dir string) error {
 	if err := addPeers(dir, scripts); err != nil {
 		return err
 	}
+	if err := writeTemplate(dir, scripts, sharedTemplate, volumeTemplate, backupTemplate, rotationTemplate, specific); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule), 0o644); err != nil {
+		return err
+	}
+	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  job_script = <<EOT\n%sEOT\n}\n",
+		notice, backupModule, strings.NewReplacer("${", "$${", "%{", "%%{").Replace(string(job)))
+	return os.WriteFile(filepath.Join(dir, "backup.tf"), []byte(module), 0o644)
+}
+
+// generateOptional writes the template of each optional recipe for PostgreSQL, which shares only the script that rotates a password.
+func generateOptional() error {
+	rotate, err := os.ReadFile("postgresql/rotate.sh")
+	if err != nil {
+		return err
+	}
+	entries, err := optional.ReadDir("optional")
+	for _, entry := range entries {
+		source, err := optional.ReadFile("optional/" + entry.Name())
+		if err != nil {
+			return err
+		}
+		if err := writeTemplate(strings.TrimSuffix(entry.Name(), ".yaml"), map[string]any{"rotate": string(rotate)}, source); err != nil {
+			return fmt.Errorf("%s: %w", entry.Name(), err)
+		}
+	}
+	return err
+}
+
+// writeTemplate merges sources in YAML into the template.json of a folder.
+func writeTemplate(dir string, scripts map[string]any, sources ...[]byte) error {
 	template := map[string]any{"metadata": map[string]any{"comments": notice}, "variables": map[string]any{"scripts": scripts}}
-	for _, source := range [][]byte{sharedTemplate, volumeTemplate, backupTemplate, rotationTemplate, specific} {
+	for _, source := range sources {
 		var part map[string]any
 		if err := yaml.Unmarshal(source, &part); err != nil {
 			return err
@@ -94,15 +131,7 @@ func generate(dir string) error {
 	if err := encoder.Encode(template); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(dir, "template.json"), out.Bytes(), 0o644); err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule), 0o644); err != nil {
-		return err
-	}
-	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  job_script = <<EOT\n%sEOT\n}\n",
-		notice, backupModule, strings.NewReplacer("${", "$${", "%{", "%%{").Replace(string(job)))
-	return os.WriteFile(filepath.Join(dir, "backup.tf"), []byte(module), 0o644)
+	return os.WriteFile(filepath.Join(dir, "template.json"), out.Bytes(), 0o644)
 }
 
 // addPeers adds the scripts and writes the files that a server with replicas needs. Such a server has a ready.sh.

@@ -151,7 +151,7 @@ func (v *survey) examine(ctx context.Context, at ref, u *unstructured.Unstructur
 	if cluster := cloudnativepg.Of(u); cluster != nil {
 		o.findPrimary(cluster)
 	}
-	if len(o.claims) == 0 {
+	if len(o.claims) == 0 && !o.hasPrimary() {
 		return o, nil
 	}
 
