@@ -170,7 +170,7 @@ func (w *walker) want(environments, current, name, flags string) {
 	w.mu.Lock()
 	w.stopped, w.last = "", ""
 	w.mu.Unlock()
-	before, program, _ := strings.Cut(strings.Replace(w.use.Line, "NAME", name, 1), " -- ")
+	before, program, _ := strings.Cut(strings.ReplaceAll(w.use.Line, "NAME", name), " -- ")
 	args := slices.Concat(strings.Fields(before+" "+flags), w.extra)
 	if program != "" {
 		args = append(args, "--", program)

@@ -116,6 +116,7 @@ var Uses = []Use{
 	{Line: "recovery purge NAME --yes", Subject: AResource},
 	{Line: "recovery purge --all --yes", Subject: NoName},
 	{Line: "recovery undelete NAME", Subject: AResource},
+	{Line: "resource copy NAME NAME", Subject: AResource},
 	{Line: "resource create Applications.Datastores/redisCaches db", Subject: NoName},
 	{Line: "resource delete NAME --yes", Subject: AResource},
 	{Line: "resource list redisCaches -o name", Subject: AList},

@@ -1,5 +1,5 @@
-// Package backups writes, lists and restores the backups of the servers that recipes run. Each of these is a Job that runs
-// the steps of recipes/job.sh, and that is created with the user's own credentials.
+// Package backups writes, lists and restores the backups of data services, each with a Job that runs the steps of recipes/job.sh. It
+// also starts the pods in which a copy runs. All are created with the user's own credentials.
 package backups
 
 import (

@@ -24,7 +24,11 @@ import (
 // Cluster runs the Jobs of backups with the user's credentials, and shows their progress.
 type Cluster struct {
 	// Host is the address of the API server.
-	Host    string
+	Host string
+	// ClientImage, if it is set, replaces the image with the client programs of a product.
+	ClientImage string
+
+	clients *kube.Clients
 	typed   kubernetes.Interface
 	dynamic dynamic.Interface
 	term    *ui.Terminal
@@ -33,7 +37,7 @@ type Cluster struct {
 
 // NewCluster returns the cluster of the clients. It sends no request.
 func NewCluster(clients *kube.Clients, term *ui.Terminal) (_ *Cluster, err error) {
-	c := &Cluster{Host: clients.Config.Host, term: term, checked: map[string]bool{}}
+	c := &Cluster{Host: clients.Config.Host, clients: clients, term: term, checked: map[string]bool{}}
 	if c.typed, err = clients.Typed(); err != nil {
 		return nil, err
 	}
@@ -54,12 +58,12 @@ var rights = []authorizationv1.ResourceAttributes{
 }
 
 // checkRights keeps a user from starting a Job that the command could not follow.
-func (c *Cluster) checkRights(ctx context.Context, namespace string) error {
-	if c.checked[namespace] {
-		return nil
+func (c *Cluster) checkRights(ctx context.Context, namespace string, more ...authorizationv1.ResourceAttributes) error {
+	if !c.checked[namespace] {
+		more = slices.Concat(rights, more)
 	}
 	var missing []string
-	for _, right := range rights {
+	for _, right := range more {
 		right.Namespace = namespace
 		review, err := c.typed.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, &authorizationv1.SelfSubjectAccessReview{
 			Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &right},
@@ -79,15 +83,16 @@ func (c *Cluster) checkRights(ctx context.Context, namespace string) error {
 	return nil
 }
 
-// Server returns the server of a resource. It fails if this is not the cluster in which the resource's recipe ran.
-func (c *Cluster) Server(ctx context.Context, r *arm.Resource) (Server, error) {
+// bundledServer returns the server that the recipe of a resource describes, which is zero if it describes none. It fails if this is not
+// the cluster in which that recipe ran.
+func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, error) {
 	id, err := core.ParseID(r.ID)
 	if err != nil {
 		return Server{}, err
 	}
 	output, uid := settingsOutput(r)
 	if output.IsZero() {
-		return Server{}, unsupported(r)
+		return Server{}, nil
 	}
 	namespace := output.Scopes[0].Name
 	if err := c.checkRights(ctx, namespace); err != nil {
@@ -105,7 +110,7 @@ func (c *Cluster) Server(ctx context.Context, r *arm.Resource) (Server, error) {
 	}
 	for _, key := range []string{"server", "image", "shell", "keep", "backup.sh", "restore.sh"} {
 		if settings.Data[key] == "" {
-			return Server{}, unsupported(r)
+			return Server{}, nil
 		}
 	}
 	set, err := c.typed.AppsV1().StatefulSets(namespace).Get(ctx, settings.Data["server"], metav1.GetOptions{})
@@ -113,14 +118,6 @@ func (c *Cluster) Server(ctx context.Context, r *arm.Resource) (Server, error) {
 		return Server{}, fmt.Errorf("cannot read the server of %s: %w", r.Name, err)
 	}
 	return NewServer(id, settings, set), nil
-}
-
-func unsupported(r *arm.Resource) error {
-	if state := ui.State(*r); state != string(core.StateSucceeded) {
-		return core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, state, r.ID)
-	}
-	return core.Errorf(core.CodeConflict, "the recipe of %s does not support radial backup: use the current version of a bundled "+
-		"recipe for a data service (see radial recipe what-if before you register it)", ui.Describe(r.ID, ""))
 }
 
 // settingsOutput returns the id and the UID of the resource's ConfigMap NAME-backup, or the zero id.
@@ -143,12 +140,12 @@ func settingsOutput(r *arm.Resource) (id core.ID, uid string) {
 
 // Create writes a backup of a server.
 func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, error) {
-	if _, err := c.finishedRestore(ctx, s); err != nil {
+	if err := c.CheckSettled(ctx, s); err != nil {
 		return Backup{}, err
 	}
 	job := s.newJob(s.BackupPod(to))
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = s.Name()+"-backup-", new(int64(deadlineSeconds))
-	log, err := c.run(ctx, job, "backing up "+s.Resource.Name())
+	log, err := c.run(ctx, job, "backing up "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)
 	if err != nil {
 		return Backup{}, err
 	}
@@ -165,10 +162,7 @@ func (c *Cluster) List(ctx context.Context, namespace string, in Location, serve
 		return nil, err
 	}
 	pod := in.ListPod(server)
-	if _, err := c.typed.Discovery().ServerResourcesForGroupVersion("security.openshift.io/v1"); err == nil {
-		security := pod.Spec.SecurityContext // OpenShift refuses ids that it has not assigned.
-		security.RunAsUser, security.RunAsGroup, security.SupplementalGroups = nil, nil, nil
-	}
+	c.suitOpenShift(pod.Spec.SecurityContext)
 	job := newJob(namespace, pod)
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = "radial-backup-list-", new(int64(deadlineSeconds))
 	job.Spec.TTLSecondsAfterFinished = new(int32(60)) // Only this command needs its log, and its pod keeps a claim in use.
@@ -176,19 +170,30 @@ func (c *Cluster) List(ctx context.Context, namespace string, in Location, serve
 	return Parse(log), err
 }
 
+// suitOpenShift removes the ids from a pod if the cluster is OpenShift, which refuses those that it has not assigned.
+func (c *Cluster) suitOpenShift(security *corev1.PodSecurityContext) {
+	if _, err := c.typed.Discovery().ServerResourcesForGroupVersion("security.openshift.io/v1"); err == nil {
+		*security = corev1.PodSecurityContext{RunAsNonRoot: security.RunAsNonRoot, SeccompProfile: security.SeccompProfile}
+	}
+}
+
 // Restore restores a backup into a server. Its Job has a fixed name, so a server has one restore at a time.
 func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup) error {
-	earlier, err := c.finishedRestore(ctx, s)
-	if err == nil && earlier != nil {
-		err = c.delete(ctx, earlier)
-	}
-	if err != nil {
+	if err := c.freeRestoreName(ctx, s); err != nil {
 		return err
 	}
 	job := s.newJob(s.RestorePod(from, b))
 	job.Name = s.restoreName()
-	_, err = c.run(ctx, job, "restoring "+s.Resource.Name())
+	_, err := c.run(ctx, job, "restoring "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)
 	return err
+}
+
+func (c *Cluster) freeRestoreName(ctx context.Context, s Server) error {
+	earlier, err := c.finishedRestore(ctx, s)
+	if err != nil || earlier == nil {
+		return err
+	}
+	return c.delete(ctx, earlier)
 }
 
 // finishedRestore returns the Job that an interrupted command left, if any. It fails if a restore is still running.
@@ -200,7 +205,7 @@ func (c *Cluster) finishedRestore(ctx context.Context, s Server) (*batchv1.Job, 
 	case err != nil:
 		return nil, fmt.Errorf("cannot look for a running restore: %w", err)
 	case outcome(job) == nil:
-		return nil, core.Errorf(core.CodeConflict, "%s is being restored: wait for the Job, which you can follow with %s",
+		return nil, core.Errorf(core.CodeConflict, "%s is being restored or copied into: wait for the Job, which you can follow with %s",
 			s.Resource.Name(), logsCommand(job))
 	}
 	return job, nil
@@ -211,6 +216,6 @@ func (s Server) restoreName() string { return s.Name() + "-restore" }
 // newJob returns a Job that is deleted with the resource, whose claim its pod would otherwise keep in use.
 func (s Server) newJob(pod corev1.PodTemplateSpec) *batchv1.Job {
 	job := newJob(s.Namespace(), pod)
-	job.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: s.settings.Name, UID: s.settings.UID}}
+	job.OwnerReferences = s.owners
 	return job
 }

@@ -60,8 +60,8 @@ func outcome(job *batchv1.Job) *batchv1.JobCondition {
 }
 
 // run creates a Job and follows it.
-func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string) (log string, err error) {
-	job, err = c.typed.BatchV1().Jobs(job.Namespace).Create(ctx, job, metav1.CreateOptions{})
+func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string, secrets ...*corev1.Secret) (log string, err error) {
+	job, err = c.create(ctx, job, secrets...)
 	if err != nil {
 		return "", fmt.Errorf("cannot start %s: %w", what, err)
 	}
@@ -102,6 +102,29 @@ func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (lo
 	return log, nil
 }
 
+// create creates a Job and then the Secrets that it mounts, which it owns so that none outlasts it. Its pod waits for them.
+func (c *Cluster) create(ctx context.Context, job *batchv1.Job, secrets ...*corev1.Secret) (*batchv1.Job, error) {
+	job, err := c.typed.BatchV1().Jobs(job.Namespace).Create(ctx, job, metav1.CreateOptions{})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, secret := range secrets {
+		secret.OwnerReferences = []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: job.Name, UID: job.UID}}
+		if _, err := c.typed.CoreV1().Secrets(job.Namespace).Create(ctx, secret, metav1.CreateOptions{}); err != nil {
+			return nil, errors.Join(err, c.discard(ctx, job))
+		}
+	}
+	return job, nil
+}
+
+// discard deletes a Job even if the command was interrupted.
+func (c *Cluster) discard(ctx context.Context, job *batchv1.Job) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	defer cancel()
+	return c.delete(ctx, job)
+}
+
 // await returns the outcome of a Job, or nil if it was deleted before it had one.
 func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.JobCondition, err error) {
 	if result = outcome(job); result != nil {
@@ -109,7 +132,7 @@ func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer ui.Background(ctx, func(ctx context.Context) { cancel(c.watchStart(ctx, job)) })()
+	defer ui.Background(ctx, func(ctx context.Context) { cancel(c.watchStart(ctx, job, func(*corev1.Pod) {})) })()
 	known := &unstructured.Unstructured{}
 	known.SetUID(job.UID)
 	known.SetResourceVersion(job.ResourceVersion)
@@ -134,8 +157,9 @@ func podsOf(job *batchv1.Job) metav1.ListOptions {
 	return metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)}
 }
 
-// watchStart returns an error when a container of the Job cannot start, which Kubernetes would retry forever.
-func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job) error {
+// watchStart returns an error when a container of the Job cannot start, which Kubernetes would retry forever. Until then, it
+// passes each state of the Job's pod to seen.
+func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(*corev1.Pod)) error {
 	slow := time.AfterFunc(patience, func() {
 		c.term.PrintLine(fmt.Sprintf("Waiting: the pod has not started; see kubectl describe -n %[1]s job/%[2]s, "+
 			"and kubectl describe -n %[1]s pod -l job-name=%[2]s", job.Namespace, job.Name))
@@ -153,6 +177,7 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job) error {
 					return fmt.Errorf("%w: %s", errCannotStart, cmp.Or(waiting.Message, waiting.Reason))
 				}
 			}
+			seen(pod)
 			return nil
 		},
 		Failed: func(f listwatch.Failure) error {

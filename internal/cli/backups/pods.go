@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/radial-project/radial/internal/cli/dbclient"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 	"github.com/radial-project/radial/recipes"
@@ -41,27 +42,46 @@ func (l Location) IsSet() bool { return l.Bucket != "" || l.Claim != "" }
 // String describes the location for messages.
 func (l Location) String() string { return cmp.Or(l.Bucket, "claim "+l.Claim) }
 
-// Server is the server of a resource, as the ConfigMap NAME-backup of its recipe describes it.
+// Server is the server of a resource. Either the ConfigMap NAME-backup of its recipe describes it, or its connection data does.
 type Server struct {
 	Resource core.ID
-	settings *corev1.ConfigMap
-	set      *appsv1.StatefulSet
+	// Login is set if the Jobs work as clients with the connection data, and not with the scripts of the recipe.
+	Login *dbclient.Login
+
+	name, namespace string
+	// settings has the keys of that ConfigMap, and owners refers to it if there is one.
+	settings map[string]string
+	owners   []metav1.OwnerReference
+	// container has the image, the variables and the resources of the server, and security the ids of its pods.
+	container corev1.Container
+	security  *corev1.PodSecurityContext
 }
 
 // NewServer returns the server of a resource from its ConfigMap and the StatefulSet that this names.
 func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) Server {
-	return Server{Resource: id, settings: settings, set: set}
+	pod := set.Spec.Template.Spec
+	s := Server{
+		Resource: id, name: set.Name, namespace: set.Namespace, settings: settings.Data, security: pod.SecurityContext,
+		owners: []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
+	}
+	if len(pod.Containers) > 0 {
+		s.container = pod.Containers[0]
+	}
+	return s
 }
 
-// Name returns the name of the server's StatefulSet.
-func (s Server) Name() string { return s.set.Name }
+// Name returns the name of the folder with the server's backups, which is that of its StatefulSet if it is bundled.
+func (s Server) Name() string { return s.name }
 
-// Namespace returns the namespace of the server and its Jobs.
-func (s Server) Namespace() string { return s.set.Namespace }
+// Namespace returns the namespace of the server's Jobs.
+func (s Server) Namespace() string { return s.namespace }
+
+// IsBundled reports whether the resource has the server to itself, as the ConfigMap of its recipe says.
+func (s Server) IsBundled() bool { return len(s.owners) > 0 }
 
 // Location returns chosen if that is set, and otherwise the location in the recipe's parameters. Either gets an image.
 func (s Server) Location(chosen Location) Location {
-	l, data := chosen, s.settings.Data
+	l, data := chosen, s.settings
 	if !l.IsSet() {
 		l.Claim, l.Bucket, l.Secret = data["claim"], data["bucket"], data["bucketSecret"]
 	}
@@ -101,7 +121,7 @@ func originOf(bucket string) string {
 
 // BackupPod returns the pod that writes a backup. It deletes older backups only from the recipe's own location.
 func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
-	data, server := s.settings.Data, s.set.Spec.Template.Spec.Containers[0]
+	data, server := s.settings, s.container
 	keep := "0"
 	if to.Bucket == data["bucket"] && (to.Bucket != "" || to.Claim == data["claim"]) {
 		keep = data["keep"]
@@ -115,12 +135,13 @@ func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 	if to.Claim == "" {
 		requestDisk(s.disk(), &dump, &store)
 	}
-	return s.pod(dump, store, volume("backup", to.Claim))
+	volumes := append([]corev1.Volume{volume("backup", to.Claim)}, s.mountLogin(&dump)...)
+	return s.pod(dump, store, volumes...)
 }
 
 // RestorePod returns the pod that restores a backup into the server. The backup is verified before the server is touched.
 func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
-	data, server := s.settings.Data, s.set.Spec.Template.Spec.Containers[0]
+	data, server := s.settings, s.container
 	work := corev1.VolumeMount{Name: "work", MountPath: "/work"}
 	fetch, source := from.reader(step("fetch", from.Image, b.Path(), "/work/backup"), b.Server)
 	fetch.VolumeMounts = append(fetch.VolumeMounts, work)
@@ -129,12 +150,13 @@ func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 	// Some scripts load the backup into a server of their own.
 	restore.Env, restore.Resources, restore.VolumeMounts = server.Env, *server.Resources.DeepCopy(), []corev1.VolumeMount{work}
 	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
-	return s.pod(fetch, restore, source, volume(work.Name, ""))
+	volumes := append([]corev1.Volume{source, volume(work.Name, "")}, s.mountLogin(&restore)...)
+	return s.pod(fetch, restore, volumes...)
 }
 
 // disk returns the recipe's parameter backupDisk in bytes.
 func (s Server) disk() int64 {
-	size, err := resource.ParseQuantity(s.settings.Data["disk"])
+	size, err := resource.ParseQuantity(s.settings["disk"])
 	if err != nil {
 		return defaultDisk
 	}
@@ -158,11 +180,15 @@ func requestDisk(bytes int64, containers ...*corev1.Container) {
 // ListPod returns the pod that prints the manifests of a server's backups, or of all backups if server is empty.
 func (l Location) ListPod(server string) corev1.PodTemplateSpec {
 	list, source := l.reader(step("list", cmp.Or(l.Image, DefaultImage), cmp.Or(server, "*")), server)
+	return newPod(defaultSecurity(), list, source)
+}
+
+func defaultSecurity() *corev1.PodSecurityContext {
 	user := new(int64(999))
-	return newPod(&corev1.PodSecurityContext{
+	return &corev1.PodSecurityContext{
 		RunAsNonRoot: new(true), RunAsUser: user, RunAsGroup: user, SupplementalGroups: []int64{7474}, // These are the servers' groups.
 		SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
-	}, list, source)
+	}
 }
 
 // reader lets a container read the backups of a server, or all backups, and returns the volume that it needs.
@@ -193,10 +219,19 @@ func (l Location) bucketEnv() []corev1.EnvVar {
 }
 
 func (s Server) pod(first, second corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {
-	pod := newPod(s.set.Spec.Template.Spec.SecurityContext, second, volumes...)
-	pod.ObjectMeta = metav1.ObjectMeta{Labels: map[string]string{"app.kubernetes.io/instance": s.settings.Name}}
+	pod := newPod(s.security, second, volumes...)
+	pod.Labels = s.labels()
 	pod.Spec.InitContainers = []corev1.Container{first}
 	return pod
+}
+
+// labels returns those by which a network policy can admit the server's Jobs.
+func (s Server) labels() map[string]string {
+	labels := map[string]string{"app.kubernetes.io/instance": s.name + "-backup"}
+	if s.Login != nil {
+		labels["app.kubernetes.io/name"] = "radial-client"
+	}
+	return labels
 }
 
 func newPod(security *corev1.PodSecurityContext, c corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {

@@ -239,6 +239,15 @@ func GroupFromID(id string) string {
 // State returns the provisioning state of a resource.
 func State(r arm.Resource) string { return string(client.State(&r)) }
 
+// FormatSize formats a number of bytes in binary units.
+func FormatSize(bytes int64) string {
+	size, unit := float64(bytes)/1024, 0
+	for ; size >= 1024 && unit < 3; unit++ {
+		size /= 1024
+	}
+	return fmt.Sprintf("%.*f %ciB", min(unit, 1), size, "KMGT"[unit])
+}
+
 // FormatTime formats a time in the user's time zone.
 func FormatTime(t time.Time) string { return t.Local().Format(time.DateTime) }
 

@@ -16,7 +16,8 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup", Aliases: []string{"backups"}, Short: "Back up and restore the data of a resource",
-		Long: `Back up and restore the databases and other data services of the bundled recipes.
+		Long: `Back up and restore the data services of the bundled recipes, and any PostgreSQL, MySQL or MongoDB
+database that has connection data.
 
 Each command runs a Job in the resource's namespace with your own Kubernetes credentials. To back
 up the control plane's own store, use radial server backup.`,
@@ -45,7 +46,7 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 			if err != nil {
 				return err
 			}
-			s, err := o.sourceOf(ctx, r)
+			s, err := o.sourceOf(ctx, cp, r)
 			if err != nil {
 				return err
 			}
@@ -53,7 +54,7 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 			if err != nil {
 				return err
 			}
-			return f.Term.ShowResult(b, "Backup %s of %s written to %s (%s).", b.Name, nameOf(r), s.location, formatSize(b.Bytes))
+			return f.Term.ShowResult(b, "Backup %s of %s written to %s (%s).", b.Name, nameOf(r), s.location, ui.FormatSize(b.Bytes))
 		}),
 	}
 	o.addFlags(c)
@@ -87,7 +88,7 @@ command lists all backups there and needs no control plane.`,
 			}
 			t := ui.NewTable("BACKUP", "RESOURCE", "TIME", "SIZE").WithWide("GROUP", "SERVER", "IMAGE")
 			for _, b := range all {
-				t.Add(b.Name, ui.NameFromID(b.Resource), ui.FormatTime(b.Time), formatSize(b.Bytes), ui.GroupFromID(b.Resource), b.Server, b.Image)
+				t.Add(b.Name, ui.NameFromID(b.Resource), ui.FormatTime(b.Time), ui.FormatSize(b.Bytes), ui.GroupFromID(b.Resource), b.Server, b.Image)
 			}
 			return ui.ShowList(f.Term, all, t, fmt.Sprintf("No backups found in %s.", s.location))
 		},
@@ -95,12 +96,4 @@ command lists all backups there and needs no control plane.`,
 	o.addFlags(c)
 	o.addNamespaceFlag(c)
 	return c
-}
-
-func formatSize(bytes int64) string {
-	size, unit := float64(bytes)/1024, 0
-	for ; size >= 1024 && unit < 3; unit++ {
-		size /= 1024
-	}
-	return fmt.Sprintf("%.*f %ciB", min(unit, 1), size, "KMGT"[unit])
 }

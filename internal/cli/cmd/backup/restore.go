@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/dbclient"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -117,7 +118,7 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 			return err
 		}
 	}
-	if err := o.restore(ctx, from, b, target, created); err != nil {
+	if err := o.restore(ctx, cp, from, b, target, created); err != nil {
 		if created && ctx.Err() == nil {
 			return fmt.Errorf("%w\nThe new resource %[2]s remains: try again with --into %[2]s, or delete it", err, target.Name)
 		}
@@ -160,6 +161,9 @@ func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.Control
 		return nil, core.Errorf(core.CodeNotFound, "%s does not exist: create it again, or restore it without --in-place", from.name)
 	case o.inPlace:
 		return from.resource, nil
+	case o.into == "" && from.resource != nil && from.resource.Properties["resourceProvisioning"] == "manual":
+		return nil, exit.Usagef("%s stands for an existing database, and a new resource with its settings would be the same database: "+
+			"use --into or --in-place", from.name)
 	case o.into == "":
 		return nil, nil
 	}
@@ -177,11 +181,24 @@ func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.Control
 	return &r, err
 }
 
-func (o *restoreOptions) restore(ctx context.Context, from source, b backups.Backup, target *resolve.Resource, created bool) error {
-	server, err := o.cluster.Server(ctx, target.Resource)
+func (o *restoreOptions) restore(
+	ctx context.Context, cp *cmdutil.ControlPlane, from source, b backups.Backup, target *resolve.Resource, created bool,
+) error {
+	find := o.cluster.Server
+	if b.IsOfClient() {
+		find = o.cluster.Client // The scripts of a bundled recipe read only their own backups.
+	}
+	server, err := find(ctx, cp, *target)
 	if err != nil {
 		return err
 	}
+	if server.Login != nil && server.Login.Product == dbclient.Redis {
+		return core.Errorf(core.CodeConflict, "backup %s is not one of Redis: name another target", b.Name)
+	}
+	if created && !server.IsBundled() {
+		server = server.OnlyIfEmpty()
+	}
+
 	location := from.location
 	question := fmt.Sprintf("Overwrite the data of %s (group %s) with backup %s?", nameOf(*target), target.ParsedID.Group(), b.Name)
 	if server.Namespace() != from.namespace {

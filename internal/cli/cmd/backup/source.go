@@ -20,11 +20,12 @@ import (
 
 // options are the flags that all subcommands have, and the cluster that they select.
 type options struct {
-	factory    *cmdutil.Factory
-	kubernetes cmdutil.KubernetesFlags
-	filter     resolve.Filter
-	location   backups.Location
-	cluster    *backups.Cluster // set by connect
+	factory     *cmdutil.Factory
+	kubernetes  cmdutil.KubernetesFlags
+	filter      resolve.Filter
+	location    backups.Location
+	clientImage string
+	cluster     *backups.Cluster // set by connect
 }
 
 func (o *options) addFlags(c *cobra.Command) {
@@ -35,6 +36,7 @@ func (o *options) addFlags(c *cobra.Command) {
 	flags.StringVar(&o.location.Bucket, "bucket", "", "URL of an S3 bucket with the backups, as https://HOST/BUCKET[/PREFIX]")
 	flags.StringVar(&o.location.Secret, "bucket-secret", "", "Secret with the keys accountName, accountKey and region of the bucket")
 	flags.StringVar(&o.location.Image, "backup-image", "", "container image with rclone (default: the recipe's, or "+backups.DefaultImage+")")
+	flags.StringVar(&o.clientImage, "client-image", "", backups.ClientImageUsage)
 	flags.StringVar(&o.location.Claim, "claim", "", "PersistentVolumeClaim with the backups")
 }
 
@@ -71,10 +73,14 @@ func (o *options) check(c *cobra.Command, args []string) error {
 func (o *options) connect() error {
 	o.kubernetes.PreferDevelopmentCluster(o.factory)
 	clients, err := o.kubernetes.Clients("run the Jobs of backups in")
-	if err == nil {
-		o.cluster, err = backups.NewCluster(clients, o.factory.Term)
+	if err != nil {
+		return err
 	}
-	return err
+	if o.cluster, err = backups.NewCluster(clients, o.factory.Term); err != nil {
+		return err
+	}
+	o.cluster.ClientImage = o.clientImage
+	return nil
 }
 
 // source is the resource whose backups a command uses.
@@ -101,17 +107,21 @@ func nameOf(r resolve.Resource) string {
 	return r.Name + " in environment " + r.EnvironmentName()
 }
 
-func (o *options) sourceOf(ctx context.Context, r resolve.Resource) (source, error) {
-	server, err := o.cluster.Server(ctx, r.Resource)
+func (o *options) sourceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (source, error) {
+	server, err := o.cluster.Server(ctx, cp, r)
 	if err != nil {
 		return source{}, err
 	}
 	s := source{name: r.Name, typeName: r.Type, resource: &r, server: server, namespace: server.Namespace()}
-	if s.location = server.Location(o.location); !s.location.IsSet() {
+	s.location = server.Location(o.location)
+	switch {
+	case s.location.IsSet():
+		return s, nil
+	case server.IsBundled():
 		return s, core.Errorf(core.CodeConflict, "%s has no place for backups: use --bucket or --claim, "+
 			"or set its recipe's parameter backupBucket, backupClaim or backupSchedule", r.Name)
 	}
-	return s, nil
+	return s, core.Errorf(core.CodeConflict, "%s has no place for backups: use --bucket or --claim", r.Name)
 }
 
 // findSource returns the resource that the arguments name, if any. If the flags name a location, it may have been deleted.
@@ -126,7 +136,7 @@ func (o *options) findSource(ctx context.Context, filter resolve.Filter, args []
 		missing, isMissing := errors.AsType[resolve.Missing](err)
 		switch {
 		case err == nil:
-			return o.sourceOf(ctx, r)
+			return o.sourceOf(ctx, cp, r)
 		case !isMissing:
 			return s, err
 		case !o.location.IsSet():

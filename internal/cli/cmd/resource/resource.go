@@ -27,8 +27,7 @@ import (
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{Use: "resource", Aliases: []string{"resources"}, Short: "Manage resources of any type"}
 	c.AddCommand(resourceList(f), resourceShow(f), resourceCreate(f), resourceDelete(f), resourceForget(f), resourceResetState(f))
-	c.AddCommand(resourceReconcile(f))
-	c.AddCommand(resourceRotatePassword(f))
+	c.AddCommand(resourceReconcile(f), resourceRotatePassword(f), resourceCopy(f))
 	return c
 }
 

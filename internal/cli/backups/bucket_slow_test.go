@@ -1,0 +1,55 @@
+//go:build integration && slow
+
+package backups
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/recipes"
+)
+
+// The bucket has the ETags of one with KMS, and refuses what Google Cloud Storage does.
+func TestBackupsReachBucketsWithKMSAndGoogles(t *testing.T) {
+	rclone, err := proctest.FindProgram("databases/rclone")
+	if err != nil {
+		t.Skip("databases/rclone is not installed: run `make slow-programs`, which needs micromamba")
+	}
+	var objects sync.Map
+	bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("ETag", `"`+strings.Repeat("a", 32)+`"`)
+		switch content, exists := objects.Load(path.Base(r.URL.Path)); {
+		case strings.Contains(r.Header.Get("Authorization"), "accept-encoding"), r.URL.Query().Has("x-id"):
+			w.WriteHeader(http.StatusForbidden)
+		case r.Method == http.MethodPut && r.Header.Get("Content-MD5") != "":
+			body, _ := io.ReadAll(r.Body)
+			objects.Store(path.Base(r.URL.Path), string(body))
+		case r.URL.Query().Has("prefix"):
+			fmt.Fprint(w, "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>")
+		case exists:
+			http.ServeContent(w, r, "", time.Unix(1, 0), strings.NewReader(content.(string)))
+		default:
+			http.NotFound(w, r)
+		}
+	}))
+	defer bucket.Close()
+
+	job := exec.Command("sh", "-c", recipes.JobScript+"store", "job", "dump", "sh", "echo rows >dump")
+	job.Dir = t.TempDir()
+	job.Env = append(strings.Fields("HOSTNAME=job-a NAME=db INTERNAL_KEY=k BACKUP_IMAGE=i BACKUP_RESOURCE=r BACKUP_KEEP=0 BUCKET_KEY=k"),
+		"AWS_EC2_METADATA_DISABLED=true", "BACKUP_BUCKET="+bucket.URL+"/backups", "PATH="+rclone+"/bin:"+os.Getenv("PATH"))
+	out, err := job.CombinedOutput()
+	if stored, _ := objects.Load("dump"); err != nil || stored != "rows\n" || len(Parse(string(out))) != 1 {
+		t.Errorf("the bucket has %q, want a complete backup: %v: %s", stored, err, out)
+	}
+}

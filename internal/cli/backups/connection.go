@@ -1,0 +1,175 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/dbclient"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// This file finds a resource's connection data, and the namespace to which that may go.
+
+// Server returns the server of a resource for backups. Only one that is not bundled has a login.
+func (c *Cluster) Server(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (Server, error) {
+	s, err := c.bundledServer(ctx, r.Resource)
+	if err != nil || s.IsBundled() {
+		return s, err
+	}
+
+	s, err = c.Client(ctx, cp, r)
+	if errors.Is(err, dbclient.ErrUnsupported) || (err == nil && s.Login.Product == dbclient.Redis) {
+		return Server{}, core.Errorf(core.CodeConflict, "%s does not support radial backup: that needs the connection data of PostgreSQL, "+
+			"MySQL or MongoDB, or the current version of a bundled recipe", ui.Describe(r.ID, ""))
+	}
+	return s, err
+}
+
+// Client returns the server of a resource with a login.
+func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (Server, error) {
+	s, err := c.bundledServer(ctx, r.Resource)
+	if err != nil {
+		return Server{}, err
+	}
+	recipe, err := c.recipeOf(ctx, r)
+	if err != nil {
+		return Server{}, err
+	}
+	if !s.IsBundled() {
+		namespace, err := namespaceOf(ctx, cp, r)
+		if err != nil {
+			return Server{}, err
+		}
+		var written core.SystemData
+		_ = json.Unmarshal(r.SystemData, &written) // Without the time, all resources with this id count as one.
+		s = NewForeignServer(r.ParsedID, written.CreatedAt, namespace)
+	}
+
+	login, err := c.login(ctx, cp, r, s, recipe)
+	if state := ui.State(*r.Resource); err != nil && state != string(core.StateSucceeded) {
+		return Server{}, core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, state, r.ID)
+	} else if err != nil {
+		return Server{}, fmt.Errorf("cannot connect to %s: %w", ui.Describe(r.ID, ""), err)
+	}
+
+	if !s.IsBundled() {
+		c.suitOpenShift(s.security)
+	}
+	return s.WithLogin(login, c.ClientImage), c.checkRights(ctx, s.namespace)
+}
+
+// recipeOf returns the spec of the Recipe that owns a resource, if one does. It fails in another cluster, where the resource's host name
+// would lead to another server.
+func (c *Cluster) recipeOf(ctx context.Context, r resolve.Resource) (radapp.RecipeSpec, error) {
+	var recipe radapp.Recipe
+	owner := r.Owner
+	if owner == nil || owner.Kind != "Recipe" || r.Tags[radapp.TagRetained] != "" {
+		return recipe.Spec, nil
+	}
+
+	live, err := c.dynamic.Resource(cmdutil.RecipesGVR).Namespace(owner.Namespace).Get(ctx, owner.Name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) || (err == nil && string(live.GetUID()) != owner.UID) {
+		return recipe.Spec, core.Errorf(core.CodeNotFound, "the cluster at %s does not have the Recipe %s/%s that has requested %s in "+
+			"cluster %q: select that cluster's context", c.Host, owner.Namespace, owner.Name, r.Name, owner.Cluster)
+	} else if err != nil {
+		return recipe.Spec, fmt.Errorf("cannot read the Recipe of %s: %w", r.Name, err)
+	}
+	err = runtime.DefaultUnstructuredConverter.FromUnstructured(live.Object, &recipe)
+	return recipe.Spec, err
+}
+
+// namespaceOf returns the namespace of a resource's owner, or else that of its application or environment. A recipe's objects do not
+// decide, because those of a shared server are in its administrator's namespace.
+func namespaceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (string, error) {
+	if r.Owner != nil {
+		return r.Owner.Namespace, nil
+	}
+
+	for _, text := range append([]string{core.StringAt(r.Properties, "application")}, r.Environments...) {
+		id, err := core.ParseID(text)
+		if err != nil {
+			continue
+		}
+		parent, err := cp.Names.Find(ctx, resolve.Filter{ReadOnly: true}, resolve.RefTo(id), resolve.Member)
+		if err != nil {
+			return "", fmt.Errorf("cannot find the namespace of %s: %w", r.Name, err)
+		}
+		ofApplication := core.StringAt(parent.Properties, "status", "compute", "namespace")
+		if namespace := cmp.Or(ofApplication, resolve.NamespaceOf(*parent.Resource)); namespace != "" {
+			return namespace, nil
+		}
+	}
+	return "", core.Errorf(core.CodeConflict, "%s has no namespace in which its client could run: give it an environment with one", r.Name)
+}
+
+func (c *Cluster) login(
+	ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource, s Server, recipe radapp.RecipeSpec,
+) (dbclient.Login, error) {
+	var secrets map[string]any
+	err := cp.API.Action(ctx, r.ParsedID, "listSecrets", r.APIVersion, map[string]any{}, &secrets)
+	if core.IsCode(err, core.CodeForbidden) {
+		secrets, err = c.secretsInNamespace(ctx, r, s, recipe)
+	}
+	if err != nil {
+		return dbclient.Login{}, err
+	}
+
+	status, _ := r.Properties["status"].(map[string]any)
+	computed, _ := status["computedValues"].(map[string]any)
+	values := map[string]string{}
+	for _, source := range []map[string]any{r.Properties, computed, secrets} {
+		for name, value := range source {
+			switch value.(type) {
+			case nil, map[string]any, []any:
+			default:
+				values[name] = fmt.Sprint(value)
+			}
+		}
+	}
+	return dbclient.NewLogin(r.Type, values)
+}
+
+// secretsInNamespace reads a resource's secrets from the cluster. The members of a team may do that, but may not call listSecrets.
+func (c *Cluster) secretsInNamespace(ctx context.Context, r resolve.Resource, s Server, recipe radapp.RecipeSpec) (map[string]any, error) {
+	from := radapp.ValuesSource{SecretName: core.StringAt(r.Properties, "secrets", "name")}
+	switch {
+	case recipe.ValuesFrom != nil:
+		from = *recipe.ValuesFrom
+	case recipe.Values != nil:
+		return nil, nil
+	case recipe.SecretName != "" && recipe.SecretKeys == nil && from.SecretName == "" && r.Owner.Namespace == s.namespace:
+		from.SecretName = recipe.SecretName
+	case s.IsBundled() && from.SecretName == "":
+		from = radapp.ValuesSource{SecretName: s.name, Keys: map[string]string{"password": "password"}}
+	case from.SecretName == "":
+		return nil, core.Errorf(core.CodeForbidden, "you may not list its secrets, and no Secret in namespace %s is known to have them: "+
+			"give its Recipe a secretName without secretKeys", s.namespace)
+	}
+
+	secret, err := c.typed.CoreV1().Secrets(s.namespace).Get(ctx, from.SecretName, metav1.GetOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("you may not list its secrets, and its Secret cannot be read: %w", err)
+	}
+	names := slices.Collect(maps.Keys(from.Keys))
+	if len(names) == 0 {
+		names = slices.Collect(maps.Keys(secret.Data))
+	}
+	secrets := map[string]any{}
+	for _, name := range names {
+		secrets[name] = string(secret.Data[cmp.Or(from.Keys[name], name)])
+	}
+	return secrets, nil
+}

@@ -1,0 +1,266 @@
+//go:build integration && slow
+
+package backups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/radial-project/radial/internal/cli/dbclient"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/podtest"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+const (
+	ownersPassword = `p'a ss@/$x`
+	// These are what the function show of testdata prints.
+	seeded, changed = "first ü", "first second ü b"
+)
+
+// podShell is a [dbclient.Shell]. If it is cutting, it loses the end of each dump that it receives.
+type podShell struct {
+	pod     *podtest.Pod
+	cutting bool
+}
+
+func (s *podShell) Exec(_ context.Context, command []string, in io.Reader, out, problems io.Writer) error {
+	if s.cutting && strings.Contains(command[len(command)-1], "receive") {
+		dump, _ := io.ReadAll(in)
+		in = strings.NewReader(string(dump[:max(0, len(dump)-20)]))
+	}
+	return s.pod.Stream(command, in, out, problems)
+}
+
+// servers has a hand-made server, as testdata describes it, and a bundled one of the same product.
+type servers struct {
+	*testing.T
+	c                     *podtest.Cluster
+	resourceType, library string
+	handMade              *podtest.Pod
+	bundled               Server
+	bundledLogin          dbclient.Login
+	near, far             *podShell
+}
+
+func startServers(t *testing.T, product, typeName, image string) *servers {
+	s := &servers{T: t, c: podtest.New(t), resourceType: "Radius.Data/" + typeName}
+	for _, name := range []string{"common", product} {
+		text, err := os.ReadFile("testdata/" + name + ".sh")
+		s.must(err)
+		s.library += string(text)
+	}
+	s.handMade = s.c.StartPod("handmade", newPod(defaultSecurity(), corev1.Container{
+		Image: image, Command: []string{"sleep", "infinity"}, WorkingDir: "/tmp", Env: []corev1.EnvVar{variable("PASSWORD", ownersPassword)},
+	}))
+	s.handMade.WaitReady()
+	s.as("", "certify server; certify stranger; serve >serve.log 2>&1")
+	s.as("old", "seed")
+	s.as("other", "seed; change")
+
+	recipe := s.c.Recipe(product, s.resourceType, "db")
+	parameters := map[string]any{}
+	if product != "redis" {
+		parameters["unprivilegedOwner"] = true
+	}
+	values := map[string]string{}
+	for name, value := range recipe.Deploy(nil, parameters).Secrets {
+		values[name] = fmt.Sprint(value)
+	}
+	s.c.Rollout(recipe.Name)
+	var settings corev1.ConfigMap
+	var set appsv1.StatefulSet
+	s.c.Get("ConfigMap", recipe.Name+"-backup", &settings)
+	s.c.Get("StatefulSet", recipe.Name, &set)
+	s.bundled = NewServer(core.GroupID("g").Resource(s.resourceType, "db"), &settings, &set)
+	s.bundledLogin = s.login(values)
+
+	s.near, s.far = s.startShell("near"), s.startShell("far")
+	return s
+}
+
+func (s *servers) startShell(name string) *podShell {
+	template := s.foreign("old").ShellPod()
+	template.Spec.Containers[0].Command = []string{"sleep", "infinity"} // Nothing sends a heartbeat.
+	pod := s.c.StartPod(name, template)
+	pod.WaitReady()
+	return &podShell{pod: pod}
+}
+
+func (s *servers) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *servers) mustRefuse(err error, reason string) {
+	s.Helper()
+	if err == nil || !strings.Contains(err.Error(), reason) {
+		s.Errorf("got %v, want an error with %q", err, reason)
+	}
+}
+
+// as runs functions of testdata as the owner of a database.
+func (s *servers) as(owner, script string) string {
+	s.Helper()
+	out, err := s.handMade.Exec(s.library+"DB=$1\n"+script, owner)
+	s.must(err)
+	return out
+}
+
+func (s *servers) mustShow(owner, when, want string) {
+	s.Helper()
+	if got := strings.Join(strings.Fields(s.as(owner, "show")), " "); got != want {
+		s.Errorf("%s, the database %s has %q, want %q", when, owner, got, want)
+	}
+}
+
+func (s *servers) login(values map[string]string) dbclient.Login {
+	login, err := dbclient.NewLogin(s.resourceType, values)
+	s.must(err)
+	return login
+}
+
+// owner returns the login to a database of the hand-made server. The pairs replace some of its values.
+func (s *servers) owner(name string, pairs ...string) dbclient.Login {
+	values := map[string]string{
+		"host": "handmade", "database": name, "username": name, "password": ownersPassword, "tls": "true", "ca.crt": s.as("", "cat server.crt"),
+	}
+	if s.bundledLogin.Product == dbclient.Redis {
+		values["database"] = fmt.Sprint(len(name))
+	}
+	for i := 0; i < len(pairs); i += 2 {
+		values[pairs[i]] = pairs[i+1]
+	}
+	return s.login(values)
+}
+
+func (s *servers) foreign(name string) Server {
+	return NewForeignServer(core.GroupID("g").Resource(s.resourceType, name), time.Unix(1, 0), podtest.Namespace).WithLogin(s.owner(name), "")
+}
+
+// copy copies from the near shell to the given one.
+func (s *servers) copy(from, to dbclient.Login, shell *podShell, c dbclient.Copy) error {
+	c.Source = dbclient.Side{Name: "source", Login: from, Shell: s.near}
+	c.Target = dbclient.Side{Name: "target", Login: to, Shell: shell}
+	if _, err := c.Prepare(s.Context()); err != nil {
+		return err
+	}
+	var bytes int64
+	if err := c.Transfer(s.Context(), func(n int64) { bytes = n }); err != nil {
+		return err
+	}
+	v, err := c.Verify(s.Context())
+	if err == nil && (bytes == 0 || v.Rows != 3 || len(v.Differences) > 0) {
+		s.Errorf("the copy has reported %d bytes and %+v, want some bytes and the three rows of the seed", bytes, v)
+	}
+	return err
+}
+
+// runJob runs a pod of a server with its Secrets.
+func (s *servers) runJob(server Server, pod corev1.PodTemplateSpec) ([]Backup, error) {
+	for _, secret := range server.Secrets(pod) {
+		s.c.Apply(map[string]any{
+			"kind": "Secret", "metadata": map[string]any{"name": secret.Name}, "stringData": map[string]any{loginFile: secret.StringData[loginFile]},
+		})
+	}
+	log, err := s.c.RunPod("job-a", pod)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s", err, log)
+	}
+	return Parse(log), nil
+}
+
+func (s *servers) backUp(server Server) Backup {
+	s.Helper()
+	written, err := s.runJob(server, server.BackupPod(server.Location(Location{Claim: "backups"})))
+	s.must(err)
+	return written[0]
+}
+
+func (s *servers) restore(server Server, b Backup) error {
+	_, err := s.runJob(server, server.RestorePod(server.Location(Location{Claim: "backups"}), b))
+	return err
+}
+
+func TestDataMovesBetweenRealServersWithOrdinaryOwners(t *testing.T) {
+	for product, c := range map[string]struct{ typeName, image string }{
+		"postgresql": {"postgreSqlDatabases", "postgres:17"},
+		"mysql":      {"mySqlDatabases", "mysql:8.4"},
+		"mongodb":    {"mongoDatabases", "mongo:7.0"},
+		"redis":      {"redisCaches", "redis:7.4"},
+	} {
+		t.Run(product, func(t *testing.T) {
+			s := startServers(t, product, c.typeName, c.image)
+			s.copyIn()
+			if product == "redis" {
+				s.checkKeys()
+			} else {
+				s.copyOut()
+				s.backUpAndRestore()
+			}
+			s.mustShow("other", "in the end", changed)
+		})
+	}
+}
+
+func (s *servers) copyIn() {
+	old := s.owner("old")
+	byAddress := s.owner("old", "host", strings.Fields(s.as("", "grep handmade /etc/hosts"))[0], "sslmode", "require", "ca.crt", "")
+	s.mustRefuse(s.copy(old, byAddress, s.far, dbclient.Copy{Overwrite: true, AllowWriters: true}), "the same database")
+	s.mustRefuse(s.copy(s.owner("old", "ca.crt", s.as("", "cat stranger.crt")), s.bundledLogin, s.near, dbclient.Copy{}), "certificate")
+	s.mustRefuse(s.copy(s.owner("old", "password", "wrong"), s.bundledLogin, s.near, dbclient.Copy{}), "cannot read source")
+
+	s.must(s.copy(byAddress, s.bundledLogin, s.near, dbclient.Copy{}))
+	s.mustRefuse(s.copy(old, s.bundledLogin, s.near, dbclient.Copy{}), "target is not empty")
+
+	s.as("old", "mkfifo input; touch held; { cat input | hold; } >held 2>&1 &")
+	wait.Until(s, "a writer is connected", func() bool { return strings.Contains(s.as("", "cat held"), "connected") })
+	s.mustRefuse(s.copy(old, s.bundledLogin, s.far, dbclient.Copy{Overwrite: true}), "source has running writers")
+	s.must(s.copy(old, s.bundledLogin, s.far, dbclient.Copy{Overwrite: true, AllowWriters: true}))
+	s.as("", ": >input")
+	s.mustShow("old", "after its copies", seeded)
+}
+
+func (s *servers) checkKeys() {
+	const read = `export REDISCLI_AUTH=$PASSWORD; (($(redis-cli ttl expiring) > 0)); redis-cli strlen large; redis-cli ttl a
+		cli() { redis-cli; }; show`
+	out, err := s.c.Pod(s.bundled.Name() + "-0").Exec(s.library + read)
+	if got, want := strings.Join(strings.Fields(out), " "), "3000001 -1 "+seeded; err != nil || got != want {
+		s.Errorf("the copy has %q (%v), want %q", got, err, want)
+	}
+}
+
+func (s *servers) copyOut() {
+	s.must(s.copy(s.bundledLogin, s.owner("new"), s.far, dbclient.Copy{}))
+	s.mustShow("new", "after a copy in and out", seeded)
+
+	s.as("new", "change")
+	s.mustRefuse(s.copy(s.owner("old"), s.owner("new"), &podShell{s.far.pod, true}, dbclient.Copy{Overwrite: true}), "the copy failed")
+	s.mustShow("new", "after an overwrite that was cut off", changed)
+	s.must(s.copy(s.owner("old"), s.owner("new"), s.near, dbclient.Copy{Overwrite: true}))
+	s.mustShow("new", "after an overwrite from the same server", seeded)
+}
+
+func (s *servers) backUpAndRestore() {
+	old := s.foreign("old")
+	before := s.backUp(old)
+	s.as("old", "change")
+	after := s.backUp(old)
+	s.mustRefuse(s.restore(old.OnlyIfEmpty(), before), "not empty")
+	s.must(s.restore(old, before))
+	s.mustShow("old", "after a restore in place", seeded)
+
+	s.must(s.restore(s.bundled.WithLogin(s.bundledLogin, ""), after))
+	s.must(s.restore(s.foreign("new"), s.backUp(s.bundled)))
+	s.mustShow("new", "after backups into the bundled server and out of it", changed)
+}

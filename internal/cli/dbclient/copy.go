@@ -1,0 +1,166 @@
+package dbclient
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Side is the source or the target of a copy.
+type Side struct {
+	Name  string
+	Login Login
+	// Shell is the only one that receives the login. If both sides have the same, the data does not pass through this process.
+	Shell Shell
+
+	script string // the name of its file in the shell's directory
+}
+
+func (s Side) command(step string) string { return "bash " + s.script + " " + step }
+
+// Copy copies one database into another of the same product. Call Prepare, Transfer and Verify in this order.
+type Copy struct {
+	Source, Target Side
+	// Overwrite accepts a target that is not empty, and AllowWriters other sessions on both sides.
+	Overwrite, AllowWriters bool
+
+	replaces bool
+}
+
+// Outlook is what a user should know before a transfer.
+type Outlook struct {
+	// Replaced names what the target will lose. It is empty if the target is.
+	Replaced string
+	Notes    []string
+}
+
+// Prepare looks at both databases, and returns the reason if the copy must not happen. It changes neither.
+func (c *Copy) Prepare(ctx context.Context) (Outlook, error) {
+	c.Source.script, c.Target.script = "source.sh", "target.sh"
+	if c.Target.Login.Product == Redis {
+		c.Target.Login.Database = "" // The source may have several, so a copy takes the whole server.
+	}
+
+	source, err := c.inspect(ctx, c.Source)
+	if err != nil {
+		return Outlook{}, err
+	}
+	target, err := c.inspect(ctx, c.Target)
+	if err != nil {
+		return Outlook{}, err
+	}
+
+	c.replaces = len(target["object"]) > 0
+	return Outlook{Replaced: some(target["object"]), Notes: source["note"]}, c.refusal(source, target)
+}
+
+func (c *Copy) inspect(ctx context.Context, side Side) (report, error) {
+	if err := c.run(ctx, side.Shell, "umask 077; cat >"+side.script, strings.NewReader(side.Login.Script()), io.Discard); err != nil {
+		return nil, fmt.Errorf("cannot start the client of %s: %w", side.Name, err)
+	}
+	return c.ask(ctx, side, "inspect")
+}
+
+func (c *Copy) refusal(source, target report) error {
+	sameAddress := c.Source.Shell == c.Target.Shell && c.Source.Login.address() == c.Target.Login.address()
+	switch {
+	case sameAddress, slices.ContainsFunc(source["reads"], func(id string) bool { return slices.Contains(target["is"], id) }):
+		return SameDatabase(c.Source.Name, c.Target.Name)
+	case len(source["object"]) == 0:
+		return core.Errorf(core.CodeConflict, "%s is empty, so there is nothing to copy: name the source first, and check which "+
+			"database its connection data names", c.Source.Name)
+	case len(target["object"]) > 0 && !c.Overwrite:
+		return core.Errorf(core.CodeConflict, "%s is not empty (%s): use --overwrite to replace its data", c.Target.Name, some(target["object"]))
+	case c.AllowWriters:
+		return nil
+	case len(source["session"]) > 0:
+		return InUse(c.Source.Name, sessions(source))
+	case len(target["session"]) > 0:
+		return InUse(c.Target.Name, sessions(target))
+	}
+	return nil
+}
+
+func (l Login) address() [3]string { return [3]string{strings.ToLower(l.host), l.port, l.Database} }
+
+func sessions(r report) (all []string) {
+	for _, s := range r["session"] {
+		all = append(all, "session "+s)
+	}
+	return all
+}
+
+// SameDatabase returns the refusal of a target that is the source.
+func SameDatabase(source, target string) error {
+	return core.Errorf(core.CodeConflict, "%s and %s are the same database: name another target", source, target)
+}
+
+// InUse returns the refusal of a database that has writers.
+func InUse(name string, writers []string) error {
+	return core.Errorf(core.CodeConflict, "%s has running writers (%s): stop them, or use --allow-writers if the copy may lack "+
+		"what they write", name, some(writers))
+}
+
+// some lists the first few items.
+func some(items []string) string {
+	const shown = 5
+	if len(items) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
+	}
+	return strings.Join(items, ", ")
+}
+
+// Transfer copies the data. It calls progress about once a second, from another goroutine.
+func (c *Copy) Transfer(ctx context.Context, progress func(bytes int64)) (err error) {
+	send, receive := c.Source.command("dump"), c.Target.command("receive load")
+	if c.replaces {
+		send, receive = c.Source.command("export_whole"), c.Target.command("receive overwrite")
+	}
+
+	if c.Source.Shell == c.Target.Shell {
+		err = c.run(ctx, c.Source.Shell, send+" | "+receive, nil, meter(progress))
+	} else {
+		err = c.relay(ctx, send, receive, meter(progress))
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("the copy failed: %w\nThe source is unchanged, and %s", err, c.Aftermath())
+	}
+	return err
+}
+
+// Aftermath describes the target of a transfer that has not finished.
+func (c *Copy) Aftermath() string {
+	if c.Target.Login.Product == PostgreSQL {
+		return c.Target.Name + " has either what it had or the whole copy"
+	}
+	return c.Target.Name + " may have a part of the data: repeat the copy with --overwrite"
+}
+
+// relay passes the output of a script in the source's shell to one in the target's.
+func (c *Copy) relay(ctx context.Context, send, receive string, out io.Writer) error {
+	sending, stop := context.WithCancel(ctx)
+	defer stop()
+	r, w := io.Pipe()
+	sent := make(chan error, 1)
+	go func() {
+		sent <- c.run(sending, c.Source.Shell, send, nil, w)
+		w.Close()
+	}()
+
+	received := c.run(ctx, c.Target.Shell, receive, r, out)
+	if received != nil {
+		stop()
+	}
+	_, _ = io.Copy(io.Discard, r) // The sender cannot end while it waits for a reader.
+
+	err := <-sent
+	if received != nil && errors.Is(err, context.Canceled) {
+		return received
+	}
+	return errors.Join(err, received)
+}
