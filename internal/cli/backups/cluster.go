@@ -90,7 +90,7 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 	if err != nil {
 		return Server{}, err
 	}
-	output, uid := settingsOutput(r)
+	output, uid := findOutput(r, "core/ConfigMap", func(name string) bool { return strings.HasSuffix(name, "-backup") })
 	if output.IsZero() {
 		return Server{}, nil
 	}
@@ -120,8 +120,8 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 	return NewServer(id, settings, set), nil
 }
 
-// settingsOutput returns the id and the UID of the resource's ConfigMap NAME-backup, or the zero id.
-func settingsOutput(r *arm.Resource) (id core.ID, uid string) {
+// findOutput returns the id and the UID of one of the resource's current objects, or the zero id.
+func findOutput(r *arm.Resource, objectType string, matches func(name string) bool) (id core.ID, uid string) {
 	status, _ := r.Properties["status"].(map[string]any)
 	outputs, _ := status["outputResources"].([]any)
 	retained, _ := status["retainedOutputs"].([]any)
@@ -131,7 +131,7 @@ func settingsOutput(r *arm.Resource) (id core.ID, uid string) {
 		text := core.StringAt(fields, "id")
 		former := slices.ContainsFunc(slices.Concat(retained, replaced), func(v any) bool { return strings.EqualFold(fmt.Sprint(v), text) })
 		id, err := core.ParseID(text)
-		if err == nil && !former && len(id.Scopes) == 1 && id.Type() == "core/ConfigMap" && strings.HasSuffix(id.Name(), "-backup") {
+		if err == nil && !former && len(id.Scopes) == 1 && id.Type() == objectType && matches(id.Name()) {
 			return id, core.StringAt(fields, "uid")
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
 // This file finds a resource's connection data, and the namespace to which that may go.
@@ -44,7 +45,7 @@ func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolv
 	if err != nil {
 		return Server{}, err
 	}
-	recipe, err := c.recipeOf(ctx, r)
+	spec, err := c.recipeOf(ctx, r)
 	if err != nil {
 		return Server{}, err
 	}
@@ -58,7 +59,7 @@ func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolv
 		s = NewForeignServer(r.ParsedID, written.CreatedAt, namespace)
 	}
 
-	login, err := c.login(ctx, cp, r, s, recipe)
+	login, err := c.login(ctx, cp, r, s, spec)
 	if state := ui.State(*r.Resource); err != nil && state != string(core.StateSucceeded) {
 		return Server{}, core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, state, r.ID)
 	} else if err != nil {
@@ -74,28 +75,32 @@ func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolv
 // recipeOf returns the spec of the Recipe that owns a resource, if one does. It fails in another cluster, where the resource's host name
 // would lead to another server.
 func (c *Cluster) recipeOf(ctx context.Context, r resolve.Resource) (radapp.RecipeSpec, error) {
-	var recipe radapp.Recipe
+	var object radapp.Recipe
 	owner := r.Owner
 	if owner == nil || owner.Kind != "Recipe" || r.Tags[radapp.TagRetained] != "" {
-		return recipe.Spec, nil
+		return object.Spec, nil
 	}
 
 	live, err := c.dynamic.Resource(cmdutil.RecipesGVR).Namespace(owner.Namespace).Get(ctx, owner.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) || (err == nil && string(live.GetUID()) != owner.UID) {
-		return recipe.Spec, core.Errorf(core.CodeNotFound, "the cluster at %s does not have the Recipe %s/%s that has requested %s in "+
+		return object.Spec, core.Errorf(core.CodeNotFound, "the cluster at %s does not have the Recipe %s/%s that has requested %s in "+
 			"cluster %q: select that cluster's context", c.Host, owner.Namespace, owner.Name, r.Name, owner.Cluster)
 	} else if err != nil {
-		return recipe.Spec, fmt.Errorf("cannot read the Recipe of %s: %w", r.Name, err)
+		return object.Spec, fmt.Errorf("cannot read the Recipe of %s: %w", r.Name, err)
 	}
-	err = runtime.DefaultUnstructuredConverter.FromUnstructured(live.Object, &recipe)
-	return recipe.Spec, err
+	err = runtime.DefaultUnstructuredConverter.FromUnstructured(live.Object, &object)
+	return object.Spec, err
 }
 
-// namespaceOf returns the namespace of a resource's owner, or else that of its application or environment. A recipe's objects do not
-// decide, because those of a shared server are in its administrator's namespace.
+// namespaceOf returns the namespace of a resource's owner, of the Secret that its recipe returns, of its application or of its environment.
+// A recipe's other objects do not decide, because those of a shared server are in its administrator's namespace.
 func namespaceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (string, error) {
 	if r.Owner != nil {
 		return r.Owner.Namespace, nil
+	}
+	isReturned := func(name string) bool { return name == core.StringAt(r.Properties, "secrets", "name") }
+	if secret, _ := findOutput(r.Resource, "core/Secret", isReturned); !secret.IsZero() {
+		return secret.Scopes[0].Name, nil
 	}
 
 	for _, text := range append([]string{core.StringAt(r.Properties, "application")}, r.Environments...) {
@@ -107,8 +112,7 @@ func namespaceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resour
 		if err != nil {
 			return "", fmt.Errorf("cannot find the namespace of %s: %w", r.Name, err)
 		}
-		ofApplication := core.StringAt(parent.Properties, "status", "compute", "namespace")
-		if namespace := cmp.Or(ofApplication, resolve.NamespaceOf(*parent.Resource)); namespace != "" {
+		if namespace := cmp.Or(recipe.NamespaceOf(parent.Properties), resolve.NamespaceOf(*parent.Resource)); namespace != "" {
 			return namespace, nil
 		}
 	}
@@ -116,12 +120,12 @@ func namespaceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resour
 }
 
 func (c *Cluster) login(
-	ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource, s Server, recipe radapp.RecipeSpec,
+	ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource, s Server, spec radapp.RecipeSpec,
 ) (dbclient.Login, error) {
 	var secrets map[string]any
 	err := cp.API.Action(ctx, r.ParsedID, "listSecrets", r.APIVersion, map[string]any{}, &secrets)
 	if core.IsCode(err, core.CodeForbidden) {
-		secrets, err = c.secretsInNamespace(ctx, r, s, recipe)
+		secrets, err = c.secretsInNamespace(ctx, r, s, spec)
 	}
 	if err != nil {
 		return dbclient.Login{}, err
@@ -143,15 +147,15 @@ func (c *Cluster) login(
 }
 
 // secretsInNamespace reads a resource's secrets from the cluster. The members of a team may do that, but may not call listSecrets.
-func (c *Cluster) secretsInNamespace(ctx context.Context, r resolve.Resource, s Server, recipe radapp.RecipeSpec) (map[string]any, error) {
+func (c *Cluster) secretsInNamespace(ctx context.Context, r resolve.Resource, s Server, spec radapp.RecipeSpec) (map[string]any, error) {
 	from := radapp.ValuesSource{SecretName: core.StringAt(r.Properties, "secrets", "name")}
 	switch {
-	case recipe.ValuesFrom != nil:
-		from = *recipe.ValuesFrom
-	case recipe.Values != nil:
+	case spec.ValuesFrom != nil:
+		from = *spec.ValuesFrom
+	case spec.Values != nil:
 		return nil, nil
-	case recipe.SecretName != "" && recipe.SecretKeys == nil && from.SecretName == "" && r.Owner.Namespace == s.namespace:
-		from.SecretName = recipe.SecretName
+	case spec.SecretName != "" && spec.SecretKeys == nil && from.SecretName == "" && r.Owner.Namespace == s.namespace:
+		from.SecretName = spec.SecretName
 	case s.IsBundled() && from.SecretName == "":
 		from = radapp.ValuesSource{SecretName: s.name, Keys: map[string]string{"password": "password"}}
 	case from.SecretName == "":

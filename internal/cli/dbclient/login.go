@@ -51,7 +51,11 @@ func NewLogin(resourceType string, values map[string]string) (Login, error) {
 		return Login{}, ErrUnsupported
 	}
 	if product == MongoDB && address["scheme"] != "" {
-		address["authsource"] = cmp.Or(address["authsource"], s["authsource"], address["database"], "admin")
+		implied := cmp.Or(address["database"], "admin")
+		if address["scheme"] == "mongodb+srv" {
+			implied = "admin" // The DNS records of hosted servers say so.
+		}
+		address["authsource"] = cmp.Or(address["authsource"], s["authsource"], implied)
 		if address["database"] == "admin" {
 			delete(address, "database")
 		}
@@ -83,6 +87,9 @@ func productOf(resourceType, scheme, port string) *Product {
 	}
 	return nil
 }
+
+// Supports reports whether the resources of a type are known to be of a supported product.
+func Supports(resourceType string) bool { return productOf(resourceType, "", "") != nil }
 
 func (l Login) validate() error {
 	switch {

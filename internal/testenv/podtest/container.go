@@ -6,6 +6,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -117,9 +118,17 @@ func (c *container) signal(s syscall.Signal) { _ = c.first.Signal(s) } // It may
 
 // exec runs a command in the container and returns its standard output.
 func (c *container) exec(command []string) (string, error) {
+	var out, problems bytes.Buffer
+	if err := c.stream(command, nil, &out, &problems); err != nil {
+		return out.String(), fmt.Errorf("%w: %s%s", err, &out, &problems)
+	}
+	return out.String(), nil
+}
+
+func (c *container) stream(command []string, in io.Reader, out, problems io.Writer) error {
 	select {
 	case <-c.Done(): // Its process id may belong to another process by now.
-		return "", errors.New("the container has exited")
+		return errors.New("the container has exited")
 	default:
 	}
 	enter := []string{
@@ -127,13 +136,9 @@ func (c *container) exec(command []string) (string, error) {
 		"timeout", "--signal=KILL", fmt.Sprint(wait.Timeout.Seconds()),
 	}
 	cmd := exec.Command("nsenter", slices.Concat(enter, c.prefix, command)...)
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return string(out), fmt.Errorf("%w: %s%s", err, out, &stderr)
-	}
-	return string(out), nil
+	cmd.Stdin = in
+	cmd.Stdout, cmd.Stderr = out, problems
+	return cmd.Run()
 }
 
 // probe runs a probe once. A missing probe succeeds.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -255,6 +256,15 @@ func (p *Pod) Exec(script string, args ...string) (string, error) {
 	}
 	out, err := running.exec(append([]string{"bash", "-euo", "pipefail", "-c", script, "bash"}, args...))
 	return strings.TrimSpace(out), err
+}
+
+// Stream runs a command in the running container with the given streams, as kubectl exec does.
+func (p *Pod) Stream(command []string, in io.Reader, out, problems io.Writer) error {
+	running, err := p.container()
+	if err != nil {
+		return err
+	}
+	return running.stream(command, in, out, problems)
 }
 
 // Disconnect drops all packets to and from the pod, until Reconnect is called.

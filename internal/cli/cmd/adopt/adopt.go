@@ -16,6 +16,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/dbclient"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -158,7 +159,7 @@ func (o *adoptOptions) show(term *ui.Terminal, r *adoptResult) (err error) {
 		fmt.Fprint(term.Err, remarks)
 		_, err = io.WriteString(term.Out, r.Patch)
 	} else {
-		err = term.Show(ui.View{Data: r, Text: proposalText(r.Proposal) + remarks + r.Patch + o.summary(r)})
+		err = term.Show(ui.View{Data: r, Text: proposalText(r.Proposal) + remarks + copyAdvice(r.Proposal) + r.Patch + o.summary(r)})
 	}
 	if err == nil && len(r.Failures) > 0 {
 		return errors.New(strings.TrimSpace(bulletSection("the adoption is incomplete; resolve these problems and run it again", r.Failures)))
@@ -211,6 +212,17 @@ func proposalText(p *adopt.Proposal) string {
 		b.WriteString("\n")
 	}
 	return b.String()
+}
+
+// copyAdvice leads from the databases that were found to ones that Radial provisions.
+func copyAdvice(p *adopt.Proposal) string {
+	var commands []string
+	for _, r := range p.Recipes {
+		if !r.Exists && dbclient.Supports(r.Spec.Type) {
+			commands = append(commands, fmt.Sprintf("radial resource copy %s NEW -n %s", r.Name, p.Namespace))
+		}
+	}
+	return bulletSection("The databases stay where they are. To move one, request another with a Recipe NEW, and copy the data", commands)
 }
 
 func bulletSection(title string, items []string) string {
