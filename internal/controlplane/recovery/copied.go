@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -35,6 +36,9 @@ func (s *Service) serveCopied(w http.ResponseWriter, r *armhttp.Request) error {
 // recordCopy takes the caller's word that the target has the data of the source. It ends the moves from the one to the other, in the
 // resources that the caller may operate.
 func (s *Service) recordCopy(ctx context.Context, source, target core.ID) error {
+	if err := boundary.From(ctx).CheckStored(ctx, s.o.Store, target); err != nil {
+		return err
+	}
 	from, err := s.get(ctx, source)
 	if err != nil {
 		return err

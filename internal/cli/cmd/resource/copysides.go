@@ -55,7 +55,7 @@ func (o *copyOptions) findSides(ctx context.Context, cp *cmdutil.ControlPlane, a
 	if source.Resource, err = cp.Names.Find(ctx, fromFilter, from, resolve.Member); err != nil {
 		return source, target, err
 	}
-	if target.Resource, err = cp.Names.Find(ctx, o.filter, to, resolve.Member); err != nil {
+	if target.Resource, err = cp.Names.FindSubject(ctx, o.filter, to, resolve.Member); err != nil {
 		return source, target, err
 	}
 	if source.ParsedID.Equal(target.ParsedID) {
