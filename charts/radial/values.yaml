@@ -65,7 +65,8 @@ holding:
   # and Ignore lets it start without its variables (docs/reference/holding.md).
   failurePolicy: Fail
 
-# Let the server read the logs of pods in this cluster, for the dashboard (docs/reference/roles.md). radial logs does not need it.
+# Let the server read the logs of pods in this cluster, for the dashboard (docs/reference/roles.md).
+# radial logs needs it only for the owner of a service who has no rights in the cluster.
 podLogs:
   enabled: true
 

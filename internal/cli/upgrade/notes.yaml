@@ -56,6 +56,15 @@
         New resources of a DeploymentTemplate in a member cluster are [provisioned there](reference/member-clusters.md#which-cluster), and
         0.4.0 refuses to update their recipes. Existing ones keep their place. To delete the resources of a cluster that you have removed
         before, repeat `radial cluster remove NAME --force`.
+    - topic: services
+      text: >-
+        The members of an organization can now read the logs and the graph of its services. A service whose pod crashes is `Unavailable`
+        at once. A service's name may no longer end in `-recipe-` and eight hexadecimal digits. Upgrade the provider before you
+        [give a chart a bucket](services/bucket-for-a-chart.md); with 0.4.0, that chart's key is not delivered or rotated.
+    - topic: azure
+      text: >-
+        A site's declared `siteConfig` is now compared and restored, for which the identity must read `config/web`. Until the site's next
+        deployment, a drift check may report items that Azure has added to its lists.
     - topic: oidc
       text: >-
         In a desktop's terminal, `radial login` now [opens the browser](reference/authentication.md#oidc-flows)

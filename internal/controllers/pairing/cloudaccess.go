@@ -41,9 +41,10 @@ func ResolveCloudAccess(
 		return CloudAccess{}, nil
 	}
 
-	isProvisioned := recipe.Spec.Values == nil && recipe.Spec.ValuesFrom == nil && strings.EqualFold(id.Type(), "Radius.Storage/objectStorage")
+	isProvisioned := recipe.Spec.Values == nil && recipe.Spec.ValuesFrom == nil
+	isBucket := strings.EqualFold(id.Type(), "Radius.Storage/objectStorage")
 	isOwn := access.Namespace == recipe.Namespace && access.Name == v1alpha1.RecipeSubjectName(id.Name())+v1alpha1.StorageSecretEnding
-	if !isProvisioned || !isOwn || namespace != recipe.Namespace {
+	if !isProvisioned || !isBucket || !isOwn || namespace != recipe.Namespace {
 		return access, core.Errorf(core.CodeConflict,
 			"the key of a cloud provider's bucket is available only through the Recipe that has requested it, and only in its namespace")
 	}
