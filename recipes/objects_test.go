@@ -105,12 +105,12 @@ func (f *fixture) normalizedSnapshots() (normalized any) {
 }
 
 var (
-	// assignedFields are set by the cluster or only have a meaning for the template driver.
+	// assignedFields are set by the cluster or only have a meaning for one driver.
 	assignedFields = []string{
 		"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "status", "clusterIPs", "volumeName",
 		"pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller", kubernetes.OwnerKey, "radapp.io/keep",
 		"radapp.io/rotation", "radapp.io/password-hash",
-		"volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner",
+		"volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner", "radapp.io/claim-size",
 	}
 	// explicitDefaults are values that the Terraform provider writes although they are Kubernetes' defaults.
 	explicitDefaults = map[string]any{

@@ -149,8 +149,8 @@ func TestServerUpdatesKeepTheVolumes(t *testing.T) {
 			cmp.Equal(before.set.Spec.Template.Annotations, after.set.Spec.Template.Annotations) {
 			f.Errorf("got %v, want the same StatefulSet restarted with the new password", after.set)
 		}
-		in.Parameters["storage"] = "9Gi"
-		f.mustRefuse(in, "StatefulSet")
+		in.Parameters["storage"] = "7Gi"
+		f.mustRefuse(in, "cannot shrink")
 	})
 }
 

@@ -48,6 +48,10 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [list]
+  # Required to refuse the change of a database whose new pod would not be admitted.
+  - apiGroups: [""]
+    resources: [limitranges, resourcequotas]
+    verbs: [list]
   # Required to explain why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]

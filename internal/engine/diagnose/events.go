@@ -31,6 +31,8 @@ var refusals = []struct {
 	pattern          func() *regexp.Regexp
 	reason, nextStep string
 }{
+	{lazyregexp.New(`failed quota: `), "QuotaExceeded",
+		"set the requests and limits that the ResourceQuota names (for a bundled database, in the parameter resources), or add a LimitRange"},
 	{lazyregexp.New(exceededQuota), "QuotaExceeded", "raise the namespace's ResourceQuota, or set resource requests that fit it"},
 	{lazyregexp.New(missingAccount), "ServiceAccountNotFound", "create the ServiceAccount, or correct serviceAccountName"},
 	{lazyregexp.New(podSecurity), "PodSecurityViolation", "give the pod template a securityContext that meets this standard"},

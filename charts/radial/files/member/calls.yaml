@@ -44,6 +44,10 @@ rules:
   - apiGroups: [dapr.io]
     resources: [components]
     verbs: [get, list, watch, create, patch, delete]
+  # Required to refuse the change of a database whose new pod would not be admitted.
+  - apiGroups: [""]
+    resources: [limitranges, resourcequotas]
+    verbs: [list]
   # Required to explain why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]

@@ -60,14 +60,32 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 		return extension.State{}, err
 	}
 	SetOwner(a.object, r.Owner)
+
+	var replaced extension.State // The caller must record a new UID even if the rest fails.
+	successor, err := t.prepareSet(ctx, a)
+	if successor != nil {
+		replaced.Ref = t.c.ref(successor, r.Owner)
+		replaced.Ref.Applied, r.UID = r.Recorded.Applied, replaced.Ref.UID
+		if err == nil && r.Record != nil {
+			err = r.Record(replaced.Ref)
+		}
+	}
+	if err != nil {
+		return replaced, err
+	}
+
 	w, err := t.put(ctx, a, r)
 	if err != nil {
-		return extension.State{}, err
+		return replaced, err
 	}
 	a.guest = isGuest(w.object, a.owner)
 	s := extension.State{Ref: t.c.ref(w.object, r.Owner), Unchanged: w.unchanged, Mark: w.mark(), Note: w.note()}
 	s.Ref.Applied = a.fingerprintsOf(ctx, w)
-	ready, err := t.waitReady(ctx, a, w.object, timeout)
+
+	var ready *unstructured.Unstructured
+	if err = t.settleClaims(ctx, a, w.object); err == nil {
+		ready, err = t.waitReady(ctx, a, w.object, timeout)
+	}
 	if err == nil {
 		err = t.waitServed(ctx, a, ready)
 	}

@@ -96,7 +96,9 @@ func TestAdviceAboutImmutableFieldsKeepsTheData(t *testing.T) {
 	b := newFixture(t, Options{})
 	b.apply(database("1Gi"))
 	b.awaitClaims(true, "data-db-0", "data-db-1")
-	_, err := b.target.Apply(t.Context(), database("2Gi"))
+	changed := database("1Gi")
+	changed.Properties["spec"].(map[string]any)["serviceName"] = "other"
+	_, err := b.target.Apply(t.Context(), changed)
 	wantError(t, err, core.CodeInvalidTemplate, "can delete its volume claims and their data", "kubectl delete --cascade=orphan")
 	sets, claims := b.client.AppsV1().StatefulSets(b.namespace), b.client.CoreV1().PersistentVolumeClaims(b.namespace)
 	if err := sets.Delete(t.Context(), "db", metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationOrphan)}); err != nil {
@@ -104,10 +106,14 @@ func TestAdviceAboutImmutableFieldsKeepsTheData(t *testing.T) {
 	}
 	wait.Until(t, "the deletion", func() bool { _, err := sets.Get(t.Context(), "db", metav1.GetOptions{}); return isNotFound(err) })
 	b.awaitClaims(false, "data-db-0", "data-db-1")
-	b.apply(database("2Gi"))
+	original, err := claims.Get(t.Context(), "data-db-0", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.apply(changed)
 	b.awaitClaims(true, "data-db-0", "data-db-1")
 	c, err := claims.Get(t.Context(), "data-db-0", metav1.GetOptions{})
-	if err != nil || c.Spec.Resources.Requests.Storage().String() != "1Gi" {
+	if err != nil || c.UID != original.UID {
 		t.Errorf("got %v and %v, want the original claim", c, err)
 	}
 

@@ -196,9 +196,7 @@ func (t *Target) previewApply(
 	case a.force:
 		preview, err = t.newOverwrite(a, o, live).previewForced(ctx)
 	default:
-		w := t.newOverwrite(a, o, live)
-		preview, err = w.preview(ctx)
-		note = w.note()
+		preview, note, err = t.previewUpdate(ctx, a, o, live)
 	}
 	// The namespace is missing, but the same template may create it. A batch has already seen the template's namespaces.
 	switch {

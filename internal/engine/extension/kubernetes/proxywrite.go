@@ -124,6 +124,9 @@ func (c *proxyCall) create(ctx context.Context, desired *unstructured.Unstructur
 	}
 	err = c.record(ctx, created)
 	c.noteWritten(ctx, written{object: created})
+	if err == nil && !c.dryRun() && created.GetAnnotations()[claimSizeKey] != "" { // It may follow an interrupted resize.
+		err = c.target.settleClaims(ctx, c.moduleHandle(), created)
+	}
 	return created, err
 }
 
@@ -162,6 +165,9 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 		return nil, err
 	}
 	if err := c.checkValues(ctx, live); err != nil {
+		return nil, err
+	}
+	if err := c.prepareSet(ctx, live); err != nil {
 		return nil, err
 	}
 	update := c.update

@@ -1,0 +1,69 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/podlimits"
+)
+
+// checkLimits refuses the update of a StatefulSet to next if that deletes a running pod whose successor the namespace would refuse.
+func (t *Target) checkLimits(ctx context.Context, a objectHandle, next, live *unstructured.Unstructured) error {
+	var before, after appsv1.StatefulSet
+	convert := runtime.DefaultUnstructuredConverter.FromUnstructured
+	if err := cmp.Or(convert(live.Object, &before), convert(next.Object, &after)); err != nil {
+		return err
+	}
+	replicas := ptr.Deref(after.Spec.Replicas, 1)
+	if reflect.DeepEqual(before.Spec.Template, after.Spec.Template) || replicas == 0 ||
+		after.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
+		return nil
+	}
+
+	limits, err := t.readLimits(ctx, live)
+	var pods []corev1.Pod
+	if err == nil && len(limits.Ranges)+len(limits.Quotas) > 0 {
+		options, _ := podSelector(live) // A StatefulSet has a selector.
+		pods, err = listAs[corev1.Pod](ctx, t.coreClient("pods", live), options)
+	}
+	if apierrors.IsForbidden(err) { // The roles of earlier releases lack the permission.
+		a.hooks.Progress("warning: Radial may not list the namespace's limits or pods, so it has not checked the new pods of " + a.description)
+		return nil
+	} else if err != nil {
+		return t.c.apiError(ctx, err, "read the namespace's limits for", a.description)
+	}
+
+	pods = slices.DeleteFunc(pods, func(pod corev1.Pod) bool { return !hasOrdinal(pod.Name, live.GetName()) })
+	if len(pods) == 0 {
+		return nil
+	}
+	if err := limits.CheckReplacement(pods, after.Spec.Template.Spec, int(replicas)); err != nil {
+		return core.Errorf(core.CodeForbidden, "%s is not changed, because its namespace would refuse the new pods: %w: "+
+			"choose requests and limits that fit (for a bundled database, size or the parameter resources), or have the limit raised",
+			a.description, err)
+	}
+	return nil
+}
+
+// readLimits reads the limits of an object's namespace, once for a batch of previews.
+func (t *Target) readLimits(ctx context.Context, o *unstructured.Unstructured) (podlimits.Namespace, error) {
+	return extension.Once(ctx, t.batch, [...]any{t.c, "limits", o.GetNamespace()}, func() (n podlimits.Namespace, err error) {
+		if n.Ranges, err = listAs[corev1.LimitRange](ctx, t.coreClient("limitranges", o), metav1.ListOptions{}); err != nil {
+			return n, err
+		}
+		n.Quotas, err = listAs[corev1.ResourceQuota](ctx, t.coreClient("resourcequotas", o), metav1.ListOptions{})
+		return n, err
+	})
+}

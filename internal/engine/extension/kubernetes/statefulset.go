@@ -1,0 +1,135 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// The StatefulSet of a recipe gets two things that Kubernetes does not give it: its claims grow with their templates (resize.go), and a
+// change is refused if the namespace would refuse the new pods after the running ones are gone (limits.go). Deployments and stacks get
+// neither, because they may declare the claims and the limits themselves.
+
+// claimSizeKey holds the size of a StatefulSet's claims. Terraform's provider would apply a change of a claim template by deleting the
+// StatefulSet with its data, so a module ignores such changes and sets this instead.
+//
+//radial:annotation on StatefulSets of Terraform modules; by the recipe
+const claimSizeKey = "radapp.io/claim-size"
+
+func (a objectHandle) isSetOfRecipe() bool {
+	return isStatefulSet(a.gvk) && !a.owner.IsZero() && !isStack(a.owner)
+}
+
+// previewUpdate returns the object that an update would produce, and a note for the user.
+func (t *Target) previewUpdate(
+	ctx context.Context, a objectHandle, desired, live *unstructured.Unstructured,
+) (*unstructured.Unstructured, string, error) {
+	var sizes claimSizes
+	if a.isSetOfRecipe() {
+		sizes = sizesOf(desired).changedFrom(live)
+	}
+	if len(sizes) > 0 {
+		desired = sizesOf(live).writtenInto(desired) // The cluster validates the rest of the change.
+	}
+
+	w := t.newOverwrite(a, desired, live)
+	preview, err := w.preview(ctx)
+	if err != nil || !a.isSetOfRecipe() {
+		return preview, w.note(), err
+	}
+	if err := t.checkLimits(ctx, a, preview, live); err != nil {
+		return nil, "", err
+	}
+	return sizes.writtenInto(preview), w.note(), t.checkResize(ctx, a, live, sizes)
+}
+
+// prepareSet checks the update of a recipe's StatefulSet, and resizes its claims. It returns the StatefulSet if it has created it
+// again, even with an error.
+func (t *Target) prepareSet(ctx context.Context, a objectHandle) (*unstructured.Unstructured, error) {
+	if !a.isSetOfRecipe() {
+		return nil, nil
+	}
+	live, err := t.getLive(ctx, a)
+	if err != nil || live == nil || live.GetDeletionTimestamp() != nil || isNoop(a.object, live, a.manager()) {
+		return nil, err
+	}
+
+	if sizes := sizesOf(a.object).changedFrom(live); len(sizes) > 0 {
+		if _, err := t.previewApply(ctx, a, live.DeepCopy(), false); err != nil {
+			return nil, err
+		}
+		return t.resize(ctx, a, live, sizes)
+	}
+
+	if err := t.checkOwnership(ctx, a, live, a.owner); err != nil {
+		return nil, err
+	}
+	a.force = true
+	next, err := t.dryRun(ctx, a, a.object, live)
+	if err != nil {
+		return nil, nil // The update resolves or reports the refusal.
+	}
+	return nil, t.checkLimits(ctx, a, next, live)
+}
+
+// prepareSet is [Target.prepareSet] for a module. It returns errStale after it has created the StatefulSet again. The volumes grow before
+// the annotation changes, so that the next plan repeats an attempt that has failed.
+func (c *proxyCall) prepareSet(ctx context.Context, live *unstructured.Unstructured) error {
+	t, a := c.target, c.moduleHandle()
+	if !a.isSetOfRecipe() || c.dryRun() {
+		return nil
+	}
+	next, err := c.send(ctx, c.request().Param("dryRun", metav1.DryRunAll))
+	if err != nil {
+		return nil // The update resolves or reports the refusal.
+	}
+	size := next.GetAnnotations()[claimSizeKey]
+	if err := t.checkLimits(ctx, a, next, live); err != nil || size == "" {
+		return err
+	}
+
+	sizes, err := sizesOf(live).allSetTo(size)
+	if err != nil {
+		return core.Errorf(core.CodeInvalidTemplate, "%s: annotation %s must be a size such as 8Gi", a.description, claimSizeKey)
+	}
+	sizes = sizes.changedFrom(live)
+	if len(sizes) == 0 {
+		return t.settleClaims(ctx, a, live)
+	}
+	if err := t.checkResize(ctx, a, live, sizes); err != nil {
+		return err
+	}
+
+	successor, err := t.resize(ctx, a, live, sizes)
+	if successor != nil {
+		err = cmp.Or(err, c.record(ctx, successor))
+	}
+	return cmp.Or(err, errStale)
+}
+
+// coreClient returns the client for a resource of the core group in the namespace of an object.
+func (t *Target) coreClient(resource string, beside *unstructured.Unstructured) dynamic.ResourceInterface {
+	return t.c.dynamic.Resource(claimKind.GroupVersion().WithResource(resource)).Namespace(beside.GetNamespace())
+}
+
+// listAs lists objects as their Go type.
+func listAs[T any](ctx context.Context, client dynamic.ResourceInterface, options metav1.ListOptions) ([]T, error) {
+	list, err := client.List(ctx, options)
+	if err != nil {
+		return nil, err
+	}
+
+	all := make([]T, len(list.Items))
+	for i, item := range list.Items {
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &all[i]); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
