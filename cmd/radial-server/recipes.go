@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
+	"github.com/radial-project/radial/internal/engine/recipe/shareddb"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/engine/templatelink"
@@ -34,13 +35,14 @@ func newRecipeEngine(
 	policy *confine.Policy, clouds *credential.Service, sealer *seal.Sealer, m *telemetry.Metrics,
 ) *recipe.Engine {
 	images := newImageBuilder(c, resolver)
-	driver := arm.New(arm.Options{
+	templates := arm.New(arm.Options{
 		Fetcher:  fetcher,
 		Resolver: resolver,
 		Now:      time.Now,
 		NewGUID:  uuid.NewString,
 		Images:   images,
 	})
+	driver := &shareddb.Driver{Driver: templates, Resolver: resolver, Addresses: &c.addresses.policy}
 	o := recipe.Options{
 		Drivers: map[string]recipe.Driver{"bicep": observe.Driver("bicep", driver, m), "template": observe.Driver("template", driver, m)},
 		BuiltIn: container.Drivers(observe.Driver(recipe.KindBuiltIn,

@@ -24,7 +24,7 @@ func (c *Controller) BuildRequest(
 	if err != nil {
 		return req, err
 	}
-	req.Started, req.OpenParameters = job.Operation.Created, registration.New(c.provider).OpenFor(job.Resource.ID)
+	req.Started = job.Operation.Created
 	req.Conflicts = conflictsOf(job.Operation.Kind, req, *status)
 	kind := c.provider.KindOf(tv)
 	req.Schema = tv.Schema
@@ -48,7 +48,7 @@ func (c *Controller) BaseRequest(
 		Execution: execution.New(ctx, authority.None, job.PlanCheck),
 		Resource:  job.Resource, Properties: jsonvalue.Normalize(props).(map[string]any), Previous: job.Outputs,
 		Recorded: status.Recipe, Record: job.SaveOutputs, State: c.StateOf(job.Resource.ID, &job.Operation),
-		Progress: job.Log, Permit: job.Permit,
+		Progress: job.Log, Permit: job.Permit, OpenParameters: registration.New(c.provider).OpenFor(job.Resource.ID),
 	}
 	if c.Resumed != nil {
 		req.Restored = c.Resumed()

@@ -29,6 +29,14 @@ func (e *Engine) deletion(outputs []core.Output, r Request) Deletion {
 		Reissue: func(ctx context.Context, stored authority.Record) (authority.Authority, error) {
 			return e.reissue(ctx, r, stored)
 		},
+		NextRun: func(ctx context.Context) (Run, error) {
+			env, err := e.environment(ctx, r)
+			if err != nil {
+				return Run{}, err
+			}
+			_, run, err := e.prepare(ctx, env, r)
+			return run, err
+		},
 	}
 }
 

@@ -183,6 +183,8 @@ type Deletion struct {
 	Keep  map[string]deletion.Keep
 	// Reissue returns the authority for code that a driver has stored with a record. Drivers call it through [Deletion.AuthorityOf].
 	Reissue func(context.Context, authority.Record) (authority.Authority, error)
+	// NextRun returns the run that the resource would have now, for a driver whose deletions follow the present registration.
+	NextRun func(context.Context) (Run, error)
 	// The remaining fields are as in [Run]. Execution has no authority, and the environment in Request need not be the one that created
 	// the outputs.
 	Execution execution.Context

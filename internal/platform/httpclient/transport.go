@@ -51,7 +51,7 @@ func newTransport(p *Policy, config *tls.Config) http.RoundTripper {
 		t.Proxy = func(r *http.Request) (*url.URL, error) { return proxy(r.URL) }
 		return t
 	}
-	t.DialContext = p.dial
+	t.DialContext = p.Dial
 	return &guard{
 		policy: p, tls: config, direct: t, proxy: proxy,
 		lookup: net.DefaultResolver.LookupNetIP, proxied: map[string]*http.Transport{},
@@ -82,9 +82,9 @@ func baseTransport(config *tls.Config) *http.Transport {
 	}
 }
 
-// dial checks each address after name resolution and just before the connection,
+// Dial checks each address after name resolution and just before the connection,
 // so a name cannot resolve to one address for the check and to another for the use.
-func (p *Policy) dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (p *Policy) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
