@@ -17,6 +17,9 @@ type optionalRecipe struct {
 var optional = map[string]optionalRecipe{
 	"cloudnativepg": {resourceType: "Radius.Data/postgreSqlDatabases", locked: []string{"image"}},
 	"cloudbucket":   {resourceType: "Radius.Storage/objectStorage"},
+	"postgresql-shared": {resourceType: "Radius.Data/postgreSqlDatabases", locked: []string{
+		"host", "port", "sslMode", "caCertificate", "adminUsername", "adminPassword", "adminDatabase", "prefix", "connectionLimit", "deleteData",
+	}},
 }
 
 // Optional returns the recipes that the server has, but that no environment gets until its Owner registers one as builtin:DIR. Each
