@@ -12,7 +12,7 @@ cases:
           fields:
             spec:
               replicas: 2
-              template: {spec: {containers: [{image: "docker.io/library/redis:7.4", ports: [{containerPort: 6379}]}]}}
+              template: {spec: {containers: [{image: "docker.io/library/redis:7.4-bookworm", ports: [{containerPort: 6379}]}]}}
               volumeClaimTemplates: [{spec: {resources: {requests: {storage: 1Gi}}}}]
     upgrade:
       from: redis

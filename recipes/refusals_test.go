@@ -26,7 +26,10 @@ var versionCases = map[string][]versionCase{
 		{"postgres:17", "postgres:18beta1", true},
 		{"postgres:17", "mirror.test:5000/postgres:18@sha256:17", true},
 		{"pgvector/pgvector:0.8.0-pg17", "timescale/timescaledb-ha:pg18.1-ts2.23", true},
-		{"postgres:17.9", "postgres:17.2-alpine", false},
+		{"postgres:17.9", "postgres:17.2-alpine", true},
+		{"postgres:17-bookworm", "postgres:17-trixie", true},
+		{"postgres:17.9-trixie", "pgvector/pgvector:pg17-trixie", false},
+		{"postgres:17.9", "postgres:17.2-trixie", false},
 		{"postgres:17", "postgis/postgis:17-3.5", false},
 		{"postgres:17", "pgvector/pgvector:0.8.0-pg17", false},
 		{"postgres:17", "mirror.test:18/postgres@sha256:18", false},
@@ -249,5 +252,12 @@ func TestNamesThatTheServerRefusesAreRefused(t *testing.T) {
 			_, err := podtest.NewRecipe(t, dir, typeOf(dir), "db").Try(c.input(dir))
 			checkVerdict(t, fmt.Sprintf("%s with the %s %q", dir, c.key, c.value), err, c.refused, c.key)
 		}
+	}
+}
+
+func TestAlpineVariantsThatCannotStartAreRefused(t *testing.T) {
+	for dir, image := range map[string]string{"postgresql": "postgres:17-alpine3.22", "redis": "redis:alpine", "rabbitmq": "rabbitmq:alpine"} {
+		_, err := podtest.NewRecipe(t, dir, typeOf(dir), "db").Try(nil, map[string]any{"image": image})
+		checkVerdict(t, image, err, dir != "rabbitmq", "The Alpine images")
 	}
 }

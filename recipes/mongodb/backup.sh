@@ -1,5 +1,11 @@
 # Writes a dump of all databases, with the operations during the dump that make it consistent.
 set -eu
 printf %s "$DATABASE" >DATABASE
-exec mongodump --host="$NAME/$HOST" --username="$USERNAME" --authenticationDatabase=admin \
-  --oplog --gzip --archive=databases.archive.gz <<<"$PASSWORD"
+
+# The server has the user radial_admin if the resource's own is no administrator.
+export LOGIN=radial_admin SECRET=$INTERNAL_KEY
+mongosh --quiet --nodb --eval 'disableTelemetry(); const { NAME, HOST, LOGIN, SECRET } = process.env;
+new Mongo(`mongodb://${LOGIN}:${SECRET}@${HOST}/?authSource=admin&replicaSet=${NAME}`).getDB("admin").runCommand({ listDatabases: 1 })' \
+  &>/dev/null || LOGIN=$USERNAME SECRET=$PASSWORD
+exec mongodump --host="$NAME/$HOST" --username="$LOGIN" --authenticationDatabase=admin \
+  --oplog --gzip --archive=databases.archive.gz <<<"$SECRET"

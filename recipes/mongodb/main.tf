@@ -1,9 +1,9 @@
 # A MongoDB replica set with one user. server.tf has the objects and the other variables.
 
 variable "image" {
-  description = "Container image of the server."
+  description = "Container image of the server. If empty, the official one is used."
   type        = string
-  default     = "docker.io/library/mongo:7.0"
+  default     = ""
 }
 
 variable "username" {
@@ -12,13 +12,21 @@ variable "username" {
   default     = "admin"
 }
 
+variable "unprivilegedOwner" {
+  description = "Whether the user of a new database owns only that database, and is no superuser."
+  type        = bool
+  default     = false
+}
+
 locals {
   server = {
-    product  = "mongodb"
-    port     = 27017
-    memory   = { S = "512Mi" }
-    settings = { DATABASE = local.database, USERNAME = var.username }
+    product      = "mongodb"
+    port         = 27017
+    memory       = { S = "512Mi" }
+    settings     = { DATABASE = local.database, USERNAME = var.username }
+    unprivileged = var.unprivilegedOwner
     problems = [
+      var.unprivilegedOwner && var.username == "radial_admin" ? "The user name radial_admin is reserved: set another username." : "",
       var.username == "" ? "MongoDB needs a user name: set username." : "",
       length(base64encode(local.database)) > 63 / 3 * 4 || can(regex("[ ./\\\\\"$]", local.database)) ?
       "MongoDB refuses this name: set database to at most 63 bytes without spaces, dots, slashes, double quotes or $." : "",
@@ -36,10 +44,14 @@ locals {
   }
 }
 
-# These describe the versions for volume.tf.
+# These describe the images and versions for volume.tf.
 locals {
   first_major = 4
   last_minor  = { 4 = 4, 5 = 0, 6 = 0, 7 = 0 }
+  images = {
+    official = "docker.io/library/mongo:7.0"
+    pin      = "-jammy"
+  }
   opened = {
     oldest = (local.minor == 0 ? local.major - 1 : local.major) * 10000
     rule   = "MongoDB cannot be downgraded, and an upgrade cannot skip a release such as 7.0 or 8.0"

@@ -25,12 +25,19 @@ if (SOURCE !== DATABASE && names.includes(SOURCE) && names.includes(DATABASE)) {
 if (!names.includes(SOURCE)) {
   print(`note: The backup has no database ${SOURCE}. Its databases keep their names.`);
 }
-trial.getCollection("system.users").deleteMany({ db: "admin", $or: [{ user: USERNAME }, { "roles.role": "root" }] });'
+const logins = [{ user: USERNAME }, { "roles.role": { $in: ["root", "radialOwner"] } }];
+trial.getCollection("system.users").deleteMany({ db: "admin", $or: logins });
+trial.getCollection("system.roles").deleteMany({ db: "admin", role: "radialOwner" });'
 mongodump --port 27018 --gzip --archive=checked.archive.gz
 
+# The server has the user radial_admin if the resource's own is no administrator.
+export LOGIN=radial_admin SECRET=$INTERNAL_KEY
+mongosh --quiet --nodb --eval 'disableTelemetry(); const { NAME, HOST, LOGIN, SECRET } = process.env;
+new Mongo(`mongodb://${LOGIN}:${SECRET}@${HOST}/?authSource=admin&replicaSet=${NAME}`).getDB("admin").runCommand({ listDatabases: 1 })' \
+  &>/dev/null || LOGIN=$USERNAME SECRET=$PASSWORD
 run '
-const { NAME, HOST, USERNAME, PASSWORD } = process.env;
-const login = `${encodeURIComponent(USERNAME)}:${encodeURIComponent(PASSWORD)}`;
+const { NAME, HOST, LOGIN, SECRET } = process.env;
+const login = `${encodeURIComponent(LOGIN)}:${encodeURIComponent(SECRET)}`;
 const primary = new Mongo(`mongodb://${login}@${HOST}/?authSource=admin&replicaSet=${NAME}`).getDB("admin");
 for (const { name } of primary.runCommand({ listDatabases: 1 }).databases) {
   if (!["admin", "config", "local"].includes(name) && !primary.getSiblingDB(name).dropDatabase().ok) {
@@ -39,5 +46,5 @@ for (const { name } of primary.runCommand({ listDatabases: 1 }).databases) {
 }'
 rename=()
 [[ $SOURCE == "$DATABASE" ]] || rename=(--nsFrom="$(literal "$SOURCE").*" --nsTo="$(literal "$DATABASE").*")
-mongorestore --host="$NAME/$HOST" --username="$USERNAME" --authenticationDatabase=admin --stopOnError --bypassDocumentValidation \
-  --nsExclude='config.*' "${rename[@]}" --gzip --archive=checked.archive.gz <<<"$PASSWORD"
+mongorestore --host="$NAME/$HOST" --username="$LOGIN" --authenticationDatabase=admin --stopOnError --bypassDocumentValidation \
+  --nsExclude='config.*' "${rename[@]}" --gzip --archive=checked.archive.gz <<<"$SECRET"

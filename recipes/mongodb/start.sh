@@ -16,7 +16,7 @@ print(`position=${server.getDB("local").getCollection("system.replset").findOne(
 JS
 
 cat >/tmp/join.js <<'JS'
-const { NAME, DOMAIN, HOSTNAME, INTERNAL_KEY, USERNAME, PASSWORD, NEW_SET } = process.env;
+const { NAME, DOMAIN, HOSTNAME, INTERNAL_KEY, USERNAME, PASSWORD, DATABASE, UNPRIVILEGED, NEW_SET } = process.env;
 const address = `${HOSTNAME}.${DOMAIN}:27017`;
 const open = (host, option) => new Mongo(`mongodb://__system:${INTERNAL_KEY}@${host}/?authSource=local&${option}`).getDB("admin");
 
@@ -31,11 +31,25 @@ if (!config.members.some((m) => m.host === address)) {
   config.version++;
   primary.runCommand({ replSetReconfig: config });
 }
-if (primary.getUser(USERNAME)) {
-  primary.updateUser(USERNAME, { pwd: PASSWORD });
-  primary.grantRolesToUser(USERNAME, ["root"]);
+const applyUser = (user, pwd, roles) => {
+  if (primary.getUser(user)) {
+    primary.updateUser(user, { pwd });
+    primary.grantRolesToUser(user, roles);
+  } else {
+    primary.createUser({ user, pwd, roles });
+  }
+};
+// The user radial_admin marks data whose own user is no administrator. Only a set without users gets it.
+const isNew = !primary.getCollection("system.users").findOne();
+if (isNew ? UNPRIVILEGED === "true" : USERNAME !== "radial_admin" && primary.getUser("radial_admin")) {
+  applyUser("radial_admin", INTERNAL_KEY, ["root"]);
+  if (!primary.getRole("radialOwner")) {
+    const privileges = [{ resource: { db: "admin", collection: "" }, actions: ["changeOwnPassword"] }];
+    primary.createRole({ role: "radialOwner", privileges, roles: [] });
+  }
+  applyUser(USERNAME, PASSWORD, ["radialOwner", { role: "dbOwner", db: DATABASE }]);
 } else {
-  primary.createUser({ user: USERNAME, pwd: PASSWORD, roles: ["root"] });
+  applyUser(USERNAME, PASSWORD, ["root"]);
 }
 while (!member.hello().isWritablePrimary && !member.hello().secondary) {
   sleep(500);
@@ -47,7 +61,7 @@ server=$BASHPID
   if [[ $HOSTNAME == "$NAME-0" ]]; then
     until own=$(position 127.0.0.1); do sleep 1; done
     if [[ $own == 0 ]]; then # A first pod that lost its volume must not create a second set.
-      find_source any || { kill $server && exit; }
+      find_source any && { [[ $source ]] || refuse_init_scripts; } || { kill $server && exit; }
       [[ $source ]] || export NEW_SET=1
     fi
   fi

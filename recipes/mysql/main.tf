@@ -6,16 +6,25 @@ variable "image" {
   default     = ""
 }
 
+variable "unprivilegedOwner" {
+  description = "Whether the user of a new database owns only that database, and is no superuser."
+  type        = bool
+  default     = false
+}
+
 locals {
   server = {
     product           = "mysql"
     port              = 3306
     memory            = { S = "512Mi" }
-    image             = coalesce(var.image, "docker.io/library/mysql:${local.mysql_version}")
     fixed_primary     = true
     supplied_password = try(local.properties.password, "")
     settings          = { DATABASE = local.database, USERNAME = local.username }
+    unprivileged      = var.unprivilegedOwner
     problems = [
+      var.unprivilegedOwner && length(replace(local.database, "/[_%\\\\]/", "..")) > 64 ?
+      "With unprivilegedOwner, set database to at most 64 characters, in which each _, % and backslash counts twice." : "",
+      var.unprivilegedOwner && local.username == "radial_admin" ? "The user name radial_admin is reserved: set another username." : "",
       can(regex("(?s)^.{33}|^\\s|\\s$|^'(.*')?$|^radial_replication$", local.username)) ? join(" ", [
         "MySQL refuses this user name: set username to at most 32 characters without spaces or quotes around them,",
         "and not to radial_replication.",
@@ -35,10 +44,14 @@ locals {
   secrets       = { password = local.password, url = local.address, connectionString = local.address }
 }
 
-# These describe the versions for volume.tf.
+# These describe the images and versions for volume.tf.
 locals {
   first_major = 5
   last_minor  = { 5 = 7, 8 = 4 }
+  images = {
+    official = "docker.io/library/mysql:${local.mysql_version}"
+    pin      = contains(["8.0", "8.4"], local.mysql_version) ? "-oraclelinux9" : ""
+  }
   opened = {
     oldest = local.series < 801 ? 50700 : local.major == 8 ? 80000 : local.major == 9 ? 80400 : 90700
     # Patch releases can be downgraded since 8.0.34.

@@ -12,10 +12,34 @@ answers() { as_internal mysql -h "$1" --connect-timeout=5 -e 'DO 1' 2>/dev/null;
 # literal prints its argument as an SQL string on one line.
 literal() { printf "'%s'" "$(printf %s "$1" | sed -z "s/[\\\\']/&&/g; s/\n/\\\\n/g")"; }
 
-administrator() {
+account() {
   echo "CREATE USER IF NOT EXISTS $1;"
   echo "ALTER USER $1 IDENTIFIED BY $(literal "$2");"
+}
+
+administrator() {
+  account "$@"
   echo "GRANT ALL ON *.* TO $1 WITH GRANT OPTION;"
+}
+
+# An owner can also rotate its password, back up all routines, and restore into a trial database. A grant reads _ and % as wildcards.
+owner() {
+  local name
+  account "$@"
+  for name in "$DATABASE" radial_restore_trial; do
+    echo "GRANT ALL ON \`$(printf %s "$name" | sed 's/[\\_%]/\\&/g; s/`/``/g')\`.* TO $1;"
+  done
+  echo "GRANT USAGE /*!80020 , APPLICATION_PASSWORD_ADMIN, SHOW_ROUTINE */ ON *.* TO $1;"
+}
+
+# load_time_zones fills the tables of a server that has none, in one transaction. No client reaches a replica while it is writable.
+load_time_zones() {
+  local zones read_only
+  read -r zones read_only < <(as_internal mysql -h 127.0.0.1 -N -e 'SELECT COUNT(*), @@super_read_only FROM mysql.time_zone_name')
+  [[ $zones == 0 ]] || return 0
+  { echo 'SET sql_log_bin = 0, GLOBAL super_read_only = 0;' && mysql_tzinfo_to_sql /usr/share/zoneinfo 2>/dev/null; } |
+    as_internal mysql -h 127.0.0.1 -D mysql || echo "Warning: the image's time zones cannot be loaded, so their names are unknown."
+  as_internal mysql -h 127.0.0.1 -e "SET GLOBAL super_read_only = $read_only"
 }
 
 # The position is the number of transactions, once the server has applied those that it received.
@@ -56,7 +80,14 @@ if [[ ! -d $data ]]; then
   mysqld --initialize-insecure --datadir="$new"
   source=$primary
   [[ $HOSTNAME != "$NAME-0" ]] || find_source
-  [[ -z $source ]] || copy_from "$source"
+  # The file unprivileged marks data whose user is no administrator. A copy is like its source.
+  if [[ $source ]]; then
+    copy_from "$source"
+    UNPRIVILEGED=$(as_internal mysql -h "$source" -N -e "SELECT 'true' FROM mysql.user WHERE user = 'radial_admin' AND host = '%'")
+  else
+    refuse_init_scripts
+  fi
+  [[ ${UNPRIVILEGED-} != true || $USERNAME == radial_admin ]] || touch "$new/unprivileged"
   mv "$new" "$data"
 fi
 
@@ -64,8 +95,15 @@ fi
 {
   echo "SET NAMES utf8mb4;"
   echo "SET sql_log_bin = 0, sql_mode = '';"
-  administrator "root@localhost" "$PASSWORD"
-  administrator "$(literal "$USERNAME")" "$PASSWORD"
+  if [[ -e $data/unprivileged ]]; then
+    administrator root@localhost "$INTERNAL_KEY"
+    administrator radial_admin "$INTERNAL_KEY"
+    owner "$(literal "$USERNAME")" "$PASSWORD"
+    options+=(--log-bin-trust-function-creators) # Otherwise only an administrator can create triggers and functions.
+  else
+    administrator root@localhost "$PASSWORD"
+    administrator "$(literal "$USERNAME")" "$PASSWORD"
+  fi
   administrator radial_replication "$INTERNAL_KEY"
   echo "CREATE DATABASE IF NOT EXISTS \`${DATABASE//\`/\`\`}\`;"
 } >/tmp/init.sql
@@ -73,6 +111,7 @@ fi
 [[ $HOSTNAME == "$NAME-0" ]] || options+=(--super-read-only --skip-replica-start --event-scheduler=OFF)
 {
   until answers 127.0.0.1; do sleep 1; done
+  load_time_zones
   [[ $HOSTNAME == "$NAME-0" ]] || as_internal mysql -h 127.0.0.1 <<SQL
 CHANGE REPLICATION SOURCE TO SOURCE_HOST = '$primary', SOURCE_USER = 'radial_replication', SOURCE_PASSWORD = '$INTERNAL_KEY',
   SOURCE_AUTO_POSITION = 1, SOURCE_SSL = 1, SOURCE_CONNECT_RETRY = 5, SOURCE_RETRY_COUNT = 1000000;

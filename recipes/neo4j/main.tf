@@ -1,9 +1,9 @@
 # A server of Neo4j Community Edition. server.tf has the objects and the other variables.
 
 variable "image" {
-  description = "Container image of the server."
+  description = "Container image of the server. If empty, the official one is used."
   type        = string
-  default     = "docker.io/library/neo4j:5.26-community"
+  default     = ""
 }
 
 locals {
@@ -23,4 +23,8 @@ locals {
   database = lower(try(coalesce(local.properties.database), "neo4j"))
   values   = { database = local.database }
   secrets  = {}
+}
+
+locals {
+  image = coalesce(var.image, "docker.io/library/neo4j:5.26-community")
 }

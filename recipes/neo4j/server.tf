@@ -53,7 +53,6 @@ locals {
   user              = var.openShift ? null : try(local.server.user, 999)
   memory_volumes    = try(local.server.shared_memory, false) ? ["shm"] : []
   shell             = try(local.server.shell, "bash")
-  image             = try(local.server.image, var.image)
   fixed_primary     = try(local.server.fixed_primary, false)
   supplied_password = try(coalesce(local.server.supplied_password), "")
 
@@ -91,7 +90,8 @@ locals {
   ]))
 }
 
-# The provider would apply a change of the volumes by replacing the StatefulSet, which deletes the data.
+# The provider would apply a change of the volumes by replacing the StatefulSet, which deletes the data. Radial applies a
+# new size itself, from the annotation radapp.io/claim-size.
 resource "terraform_data" "checks" {
   triggers_replace = [var.storage, var.storageClass]
   lifecycle {
@@ -101,8 +101,8 @@ resource "terraform_data" "checks" {
       error_message = join(" ", local.problems)
     }
     postcondition {
-      condition     = self.triggers_replace == [var.storage, var.storageClass]
-      error_message = "The storage and storageClass of an existing StatefulSet cannot change: restore them, and resize its claims instead."
+      condition     = (self.triggers_replace[0] == "") == (var.storage == "") && self.triggers_replace[1] == var.storageClass
+      error_message = "An existing StatefulSet cannot gain or lose its volumes, or change their class: restore storage and storageClass."
     }
   }
 }
@@ -137,7 +137,7 @@ resource "kubernetes_secret_v1" "connection" {
   data = local.secrets
 }
 
-# Unlike a value in the pod template, this lets the number change without a restart of the primary.
+# Unlike values in the pod template, these can change without a restart of the primary.
 resource "kubernetes_config_map_v1" "peers" {
   count      = local.has_peers ? 1 : 0
   depends_on = [terraform_data.checks]
@@ -146,7 +146,7 @@ resource "kubernetes_config_map_v1" "peers" {
     namespace = local.namespace
     labels    = local.labels
   }
-  data = { replicas = var.replicas }
+  data = { replicas = var.replicas, image = local.image, unprivileged = try(local.server.unprivileged, false) }
 }
 
 resource "kubernetes_service_v1" "service" {
@@ -177,9 +177,10 @@ resource "kubernetes_service_v1" "service" {
 resource "kubernetes_stateful_set_v1" "server" {
   depends_on = [terraform_data.checks, kubernetes_secret_v1.secret, kubernetes_service_v1.service]
   metadata {
-    name      = local.name
-    namespace = local.namespace
-    labels    = local.labels
+    name        = local.name
+    namespace   = local.namespace
+    labels      = local.labels
+    annotations = var.storage == "" ? {} : { "radapp.io/claim-size" = var.storage }
   }
   spec {
     replicas               = var.replicas
@@ -255,13 +256,14 @@ resource "kubernetes_stateful_set_v1" "server" {
             }
           }
           dynamic "env" {
-            for_each = local.has_peers ? ["REPLICAS"] : []
+            for_each = local.has_peers ? ["REPLICAS", "UNPRIVILEGED"] : []
             content {
               name = env.value
               value_from {
                 config_map_key_ref {
-                  name = kubernetes_config_map_v1.peers[0].metadata[0].name
-                  key  = "replicas"
+                  name     = kubernetes_config_map_v1.peers[0].metadata[0].name
+                  key      = lower(env.value)
+                  optional = env.value == "UNPRIVILEGED"
                 }
               }
             }

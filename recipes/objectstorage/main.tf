@@ -1,9 +1,9 @@
 # An S3 bucket, served by the Versity S3 Gateway. server.tf has the objects and the other variables.
 
 variable "image" {
-  description = "Container image of the server."
+  description = "Container image of the server. If empty, the official one is used."
   type        = string
-  default     = "docker.io/versity/versitygw:v1.8.0"
+  default     = ""
 }
 
 locals {
@@ -31,4 +31,8 @@ locals {
     accountKey       = local.password
     connectionString = "http://${local.url.USERNAME}:${local.url.PASSWORD}@${local.host}:7070/${local.bucket}"
   }
+}
+
+locals {
+  image = coalesce(var.image, "docker.io/versity/versitygw:v1.8.0")
 }

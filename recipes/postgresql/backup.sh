@@ -1,14 +1,16 @@
 # Writes a consistent dump of the resource's database, and scripts for what a dump lacks: roles, and the database's settings.
 set -euo pipefail
 export PGHOST=$HOST PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=$DATABASE
-query() { psql -X -q -A -t -v ON_ERROR_STOP=1; }
+export PGOPTIONS='-c search_path=pg_catalog -c role=none' # The owner of the database may have set others.
+query() { psql -X -q -A -t -v ON_ERROR_STOP=1 -v user="$USERNAME"; }
+[[ $(query <<<'SHOW is_superuser') != off ]] || PGUSER=radial_admin PGPASSWORD=$INTERNAL_KEY
 pg_dump --format=custom --file=database.dump
 printf %s "$USERNAME" >USERNAME
 
 # A restore changes no role that exists, and gives this resource's user no login to another resource.
 query >roles.sql <<'SQL'
 SELECT format('SELECT %L WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = %L) \gexec',
-  format('CREATE ROLE %I ', rolname) || CASE WHEN rolname = current_user THEN '' ELSE concat_ws(' ',
+  format('CREATE ROLE %I ', rolname) || CASE WHEN rolname IN (current_user, :'user') THEN '' ELSE concat_ws(' ',
     CASE WHEN rolcanlogin THEN 'LOGIN' END, CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN NOT rolinherit THEN 'NOINHERIT' END,
     CASE WHEN rolcreatedb THEN 'CREATEDB' END, CASE WHEN rolcreaterole THEN 'CREATEROLE' END,
     CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END, 'CONNECTION LIMIT ' || rolconnlimit,

@@ -1,9 +1,15 @@
 # A PostgreSQL server with one database and optional read replicas. server.tf has the objects and the other variables.
 
 variable "image" {
-  description = "Container image of the server."
+  description = "Container image of the server. If empty, the official one is used."
   type        = string
-  default     = "docker.io/library/postgres:17"
+  default     = ""
+}
+
+variable "unprivilegedOwner" {
+  description = "Whether the user of a new database owns only that database, and is no superuser."
+  type        = bool
+  default     = false
 }
 
 locals {
@@ -22,7 +28,9 @@ locals {
       PGDATA   = "/data/postgresql"
       PGHOST   = "/tmp"
     }
+    unprivileged = var.unprivilegedOwner
     problems = [
+      var.unprivilegedOwner && local.username == "radial_admin" ? "The user name radial_admin is reserved: set another username." : "",
       # The start script uses \getenv. local.major cannot be used here, because it depends on local.server.
       can(regex("postg[^@]*:1[0-4]([.@-]|$)|[:-]pg1[0-4]([.@-]|$)", var.image)) ?
       "This recipe needs PostgreSQL 15 or newer: set image to such a version." : "",
@@ -44,10 +52,19 @@ locals {
   secrets  = { password = local.password, url = local.address, connectionString = local.address }
 }
 
-# These describe the versions for volume.tf.
+# These describe the images and versions for volume.tf.
 locals {
   first_major = 10
   last_minor  = {}
+  images = {
+    official         = "docker.io/library/postgres:17"
+    pin              = "-trixie"
+    sorts_by_library = true
+    alpine_problem   = var.openShift ? "" : local.alpine_problem
+  }
+  alpine_problem = (
+    "The Alpine images of PostgreSQL start as this recipe's user only through their entrypoint: set image to a Debian variant."
+  )
   opened = {
     oldest = local.major * 10000
     newest = local.major * 10000 + 9999

@@ -36,36 +36,93 @@ catch_up() {
   pg_ctl stop -D "$new" -t 86400
 }
 
+# The file unprivileged marks data whose only superuser is radial_admin. Replicas copy it with the data.
 initialize() {
-  initdb -D "$new" -U postgres -E UTF8 --data-checksums --auth-local=trust --auth-host=scram-sha-256
+  local admin=postgres
+  [[ ${UNPRIVILEGED-} != true ]] || admin=radial_admin
+  initdb -D "$new" -U $admin -E UTF8 --data-checksums --auth-local=trust --auth-host=scram-sha-256
+  [[ $admin == postgres ]] || touch "$new/unprivileged"
   printf 'host %s all scram-sha-256\n' 'all all' 'replication radial_replication' >>"$new/pg_hba.conf"
   printf '%s\n' "unix_socket_directories = '$PGHOST'" "wal_keep_size = 512MB" >>"$new/postgresql.conf"
 }
 
-# configure applies the user, password and database to the data in $1 and runs the SQL in $2, while clients cannot connect.
+# populate runs the image's scripts, with what its entrypoint would give them, and then initSql.
+populate() (
+  export PGDATA=$new PGUSER=$USERNAME PGDATABASE=$DATABASE POSTGRES_USER=$USERNAME POSTGRES_DB=$DATABASE POSTGRES_PASSWORD=$PASSWORD
+  psql=(sql)
+  docker_process_sql() { sql "$@"; }
+  set +u
+  for file in /docker-entrypoint-initdb.d/*; do
+    case $file in
+      *.sh) if [[ -x $file ]]; then "$file"; else (. "$file"); fi ;;
+      *.sql) sql -f "$file" ;;
+      *.sql.gz) gzip -dc "$file" | sql ;;
+      *.sql.xz) xz -dc "$file" | sql ;;
+      *.sql.zst) zstd -dc "$file" | sql ;;
+    esac
+  done
+  sql <<<"$INIT_SQL"
+)
+
+# hand_over gives the user the database, with the objects of an earlier user. Only a superuser can be given an event trigger.
+hand_over() {
+  PGDATABASE=$DATABASE sql -1 -f - <<'SQL'
+\getenv user USERNAME
+ALTER ROLE :"user" SUPERUSER;
+SELECT format('REASSIGN OWNED BY %s TO %I', datdba::regrole, :'user') FROM pg_database
+  WHERE datname = current_database() AND datdba <> 'radial_admin'::regrole \gexec
+ALTER DATABASE :"DBNAME" OWNER TO :"user";
+ALTER ROLE :"user" NOSUPERUSER;
+SQL
+}
+
+# limit_user makes the user the owner of its database, and no more.
+limit_user() {
+  local owns
+  owns=$(sql -A -t -d postgres <<'SQL'
+\getenv user USERNAME
+\getenv database DATABASE
+\getenv key INTERNAL_KEY
+ALTER ROLE radial_admin PASSWORD :'key';
+ALTER ROLE :"user" NOSUPERUSER;
+SELECT pg_get_userbyid(datdba) = :'user' FROM pg_database WHERE datname = :'database';
+SQL
+  )
+  [[ $owns == t ]] || hand_over
+}
+
+# configure applies the user, password and database to the data in $1, while clients cannot connect. It runs the command in $2, if any,
+# with the user as a superuser. The options override those that the owner of a database may have set.
 configure() {
+  local -x PGUSER=postgres PGOPTIONS='-c search_path=pg_catalog -c role=none -c default_transaction_read_only=off'
+  local rights=SUPERUSER
+  if [[ -e $1/unprivileged ]]; then
+    PGUSER=radial_admin
+    [[ ${2-} ]] || rights=
+  fi
   pg_ctl start -D "$1" -t 86400 -o "-c listen_addresses= -c log_min_error_statement=panic -c log_statement=none"
   [[ ! -e $1/standby.signal ]] || pg_ctl promote -D "$1" -t 86400
-  sql -U postgres -d postgres <<'SQL'
+  sql -d postgres -v rights=$rights <<'SQL'
 \getenv user USERNAME
 \getenv password PASSWORD
 \getenv database DATABASE
 \getenv key INTERNAL_KEY
 SELECT format('CREATE ROLE %I', n) FROM unnest(ARRAY[:'user', 'radial_replication']::name[]) n
   WHERE n NOT IN (SELECT rolname FROM pg_roles) \gexec
-ALTER ROLE :"user" LOGIN SUPERUSER PASSWORD :'password';
+ALTER ROLE :"user" LOGIN :rights PASSWORD :'password';
 ALTER ROLE radial_replication LOGIN REPLICATION PASSWORD :'key';
 SELECT format('CREATE DATABASE %I OWNER %I', :'database', :'user')
   WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'database') \gexec
 SQL
-  PGUSER=$USERNAME PGDATABASE=$DATABASE sql <<<"$2"
+  PGOPTIONS= "${2-true}"
+  [[ $PGUSER == postgres ]] || limit_user
   pg_ctl stop -D "$1" -t 86400
 }
 
 rm -rf "$new" "$PGDATA/postmaster.pid"
 if [[ -d $PGDATA ]]; then
   chmod 700 "$PGDATA"
-  [[ $HOSTNAME != "$NAME-0" ]] || configure "$PGDATA" ""
+  [[ $HOSTNAME != "$NAME-0" ]] || configure "$PGDATA"
 elif [[ $HOSTNAME != "$NAME-0" ]]; then
   pg_isready -q -h "$primary" || wait_for_primary
   copy_from "$primary"
@@ -75,10 +132,10 @@ else
     echo "The volume is empty: copying the data from $source."
     copy_from "$source"
     catch_up "$source"
-    configure "$new" ""
+    configure "$new"
   else
     initialize
-    configure "$new" "$INIT_SQL"
+    configure "$new" populate
   fi
 fi
 [[ -d $PGDATA ]] || mv "$new" "$PGDATA"

@@ -4,7 +4,7 @@
 #
 # A version is the number MAJOR * 10000 + MINOR * 100 + PATCH. A part that the tag leaves out counts as 99, because such a
 # tag names the newest release. The version 0 is unknown. main.tf sets local.first_major, below which a tag is not one of
-# the product's versions, local.last_minor, the last minor version of each finished major version, and local.opened.
+# the product's versions, local.last_minor, the last minor version of each finished major version, local.opened and local.images.
 
 # Because of the dependency on the key, the plan of a new server does not read the cluster.
 data "kubernetes_resources" "earlier_server" {
@@ -13,6 +13,15 @@ data "kubernetes_resources" "earlier_server" {
   kind           = "StatefulSet"
   namespace      = local.namespace
   field_selector = "metadata.name=${local.name}"
+  lifecycle {
+    postcondition {
+      condition = (
+        try(local.images.alpine_problem, "") == "" || !can(regex(":([^:/]*-)?alpine", var.image)) ||
+        can(regex(":([^:/]*-)?alpine", self.objects[0].spec.template.spec.containers[0].image))
+      )
+      error_message = try(local.images.alpine_problem, "")
+    }
+  }
 }
 
 data "kubernetes_config_map_v1" "earlier_record" {
@@ -36,6 +45,21 @@ locals {
     (try(local.earlier.status.readyReplicas > 0, false) || !contains(local.container.env[*].name, "REPLICAS")),
     false
   ) ? local.container.image : try(data.kubernetes_config_map_v1.earlier_record.data.image, "")
+
+  # A server that began without the pin keeps its image, because nobody knows which distribution that was.
+  pinned_image   = "${local.images.official}${local.images.pin}"
+  earlier_images = [try(local.container.image, ""), try(data.kubernetes_config_map_v1.earlier_record.data.image, "")]
+  image          = var.image != "" ? var.image : local.default_image
+  default_image  = contains(local.earlier_images, local.images.official) ? local.images.official : local.pinned_image
+
+  # A tag without a distribution is not Alpine's.
+  distributions = {
+    for key, tag in local.tags :
+    key => try(regex("-(alpine|buster|bullseye|bookworm|trixie|forky|focal|jammy|noble|ubi8|ubi9|ubi10)", "-${tag}")[0], "")
+  }
+  sorts_alike = local.distributions.new == local.distributions.writer || (
+    contains(values(local.distributions), "") && !contains(values(local.distributions), "alpine")
+  )
 
   # Images with extensions of PostgreSQL have tags such as 0.8.0-pg17.
   tags = { for key, image in { new = local.image, writer = local.writer } : key => try(regex(":([^:/]*)$", split("@", image)[0])[0], "") }
@@ -74,7 +98,14 @@ resource "kubernetes_config_map_v1" "record" {
       error_message = join(" ", [
         "The version of ${local.image} cannot open the volumes of the existing StatefulSet, which ${local.writer} wrote:",
         "${local.opened.rule}.",
-        "Keep the present version, or move the data into a new resource with `radial backup create` and `radial backup restore`.",
+        "Keep the present version, or move the data into a new resource with `radial resource copy`.",
+      ])
+    }
+    precondition {
+      condition = !try(local.images.sorts_by_library, false) || local.writer == "" || local.sorts_alike
+      error_message = join(" ", [
+        "The version of ${local.image} cannot open the volumes of the existing StatefulSet, which ${local.writer} wrote:",
+        "another distribution has another C library, whose collations would corrupt the indexes on text.",
       ])
     }
   }

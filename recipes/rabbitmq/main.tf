@@ -1,9 +1,9 @@
 # A RabbitMQ broker or cluster with one user. server.tf has the objects and the other variables.
 
 variable "image" {
-  description = "Container image of the server."
+  description = "Container image of the server. If empty, the official one is used."
   type        = string
-  default     = "docker.io/library/rabbitmq:4.2"
+  default     = ""
 }
 
 variable "username" {
@@ -36,10 +36,14 @@ locals {
   }
 }
 
-# These describe the versions for volume.tf.
+# These describe the images and versions for volume.tf.
 locals {
   first_major = 3
   last_minor  = { 3 = 13 }
+  images = {
+    official = "docker.io/library/rabbitmq:4.2"
+    pin      = ""
+  }
   opened = {
     oldest = contains([400, 401, 402], local.series) ? 31300 : (local.series - 1) * 100
     rule   = "RabbitMQ cannot be downgraded, and an upgrade cannot skip a minor version, except from 3.13 up to 4.2"

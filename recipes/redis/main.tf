@@ -1,9 +1,9 @@
 # A Redis server with optional read replicas. server.tf has the objects and the other variables.
 
 variable "image" {
-  description = "Container image of the server."
+  description = "Container image of the server. If empty, the official one is used."
   type        = string
-  default     = "docker.io/library/redis:7.4"
+  default     = ""
 }
 
 locals {
@@ -22,9 +22,14 @@ locals {
   }
 }
 
-# These describe the versions for volume.tf.
+# These describe the images and versions for volume.tf.
 locals {
   first_major = 5
   last_minor  = { 5 = 0, 6 = 2, 7 = 4 }
-  opened      = { oldest = 0, rule = "Redis cannot read the files of a newer version" }
+  images = {
+    official       = "docker.io/library/redis:7.4"
+    pin            = "-bookworm"
+    alpine_problem = "The Alpine images of Redis have no bash, which this recipe needs: set image to a Debian variant."
+  }
+  opened = { oldest = 0, rule = "Redis cannot read the files of a newer version" }
 }

@@ -30,3 +30,11 @@ find_source() {
   done
 }
 
+# refuse_init_scripts fails if the image has scripts that its entrypoint would run for a new database.
+refuse_init_scripts() {
+  compgen -G '/docker-entrypoint-initdb.d/*' >/dev/null || return 0
+  echo "This recipe does not run the image's scripts in /docker-entrypoint-initdb.d: use an image without them, and run them in a Job." |
+    tee /dev/termination-log
+  return 1
+}
+

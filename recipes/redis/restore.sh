@@ -6,7 +6,11 @@ primary() { redis-cli -e -h "$NAME-0.$DOMAIN" "$@"; }
 trial() { redis-cli -e -h 127.0.0.1 "$@"; }
 
 redis-check-rdb dump.rdb
-redis-server --dir "$PWD" --requirepass "$PASSWORD" --save '' --repl-diskless-sync-delay 0 &
+options=(--dir "$PWD" --requirepass "$PASSWORD" --save '' --repl-diskless-sync-delay 0)
+for module in /usr/local/lib/redis/modules/*.so; do # The entrypoint of Redis 8 loads these.
+  [[ ! -x $module ]] || options+=(--loadmodule "$module")
+done
+redis-server "${options[@]}" &
 server=$!
 trap 'kill $server' EXIT
 until [[ $(trial ping 2>/dev/null) == PONG ]]; do

@@ -3,6 +3,9 @@ set -euo pipefail
 export REDISCLI_AUTH=$PASSWORD
 primary=$NAME-0.$DOMAIN
 options=(--dir "$PWD" --appendonly yes --requirepass "$PASSWORD" --masterauth "$PASSWORD")
+for module in /usr/local/lib/redis/modules/*.so; do # The entrypoint of Redis 8 loads these.
+  [[ ! -x $module ]] || options+=(--loadmodule "$module")
+done
 
 # A replica that has restarted has its keys, but has forgotten its offset.
 position() {

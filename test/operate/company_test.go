@@ -90,8 +90,8 @@ func (c *company) installCloudNativePG(tag string) {
 // newCompany changes the mounts and the network of the process, which must be isolated.
 func newCompany(t *testing.T) *company {
 	c := newTerminal(t)
-	podtest.PushImage(t, c.hub, "postgres:17")
-	podtest.PushImage(t, c.hub, "redis:7.4")
+	podtest.PushImage(t, c.hub, "postgres:17", "library/postgres:17-trixie")
+	podtest.PushImage(t, c.hub, "redis:7.4", "library/redis:7.4-bookworm")
 	c.run(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=company -keyout company.key -out company.crt \
 		-addext 'subjectAltName=DNS:*.example.com,IP:10.244.7.1'
 		mount --bind company.crt /etc/ssl/certs/ca-certificates.crt

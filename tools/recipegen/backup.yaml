@@ -28,7 +28,7 @@ parameters:
     metadata: {description: "Secret with the keys accountName, accountKey and region for backupBucket."}
   backupImage: {type: string, defaultValue: "docker.io/rclone/rclone:1.73", metadata: {description: Container image with rclone.}}
 variables:
-  clientImage: "[parameters('image')]" # A server may replace it with another image for backup.sh and restore.sh.
+  clientImage: "[variables('image')]" # A server without peers may replace it with another image for backup.sh and restore.sh.
   hasBucket: "[not(empty(parameters('backupBucket')))]"
   bucketParts: "[split(parameters('backupBucket'), '/')]"
   backupProblems:
@@ -60,7 +60,6 @@ variables:
       [union(variables('backupRequests'),
       if(empty(variables('backupVolumeClaim')), createObject('ephemeral-storage', parameters('backupDisk')), createObject()))]
   dumpEnv:
-    - {name: BACKUP_IMAGE, value: "[parameters('image')]"}
     - {name: BACKUP_RESOURCE, value: "[replace(parameters('context').resource.id, '$', '$$')]"}
   storeEnv:
     - {name: BACKUP_CLAIM, value: "[variables('backupVolumeClaim')]"}
@@ -88,7 +87,7 @@ resources:
       metadata: {name: "[variables('backupName')]", labels: "[variables('labels')]"}
       data:
         server: "[variables('name')]"
-        image: "[variables('clientImage')]"
+        image: "[if(variables('hasPeers'), reference('peers').data.image, variables('clientImage'))]"
         shell: "[variables('shell')]"
         backup.sh: "[variables('scripts').backup]"
         restore.sh: "[variables('scripts').restore]"
@@ -122,17 +121,22 @@ resources:
                 securityContext: "[variables('podSecurity')]"
                 initContainers:
                   - name: dump
-                    image: "[variables('clientImage')]"
+                    image: "[if(variables('hasPeers'), reference('peers').data.image, variables('clientImage'))]"
                     command: [sh, -c, "[variables('scripts').job]", job]
                     args: [dump, "[variables('shell')]", "[variables('scripts').backup]"]
                     workingDir: /backup
-                    env: "[concat(variables('dumpEnv'), variables('env'))]"
+                    env: >-
+                      [concat(createArray(createObject('name', 'BACKUP_IMAGE', 'value',
+                      if(variables('hasPeers'), reference('peers').data.image, variables('image')))),
+                      variables('dumpEnv'), variables('env'))]
                     resources: "[variables('backupResources')]"
                     securityContext: "[variables('containerSecurity')]"
                     volumeMounts: "[variables('backupMounts')]"
                 containers:
                   - name: store
-                    image: "[if(variables('hasBucket'), parameters('backupImage'), variables('clientImage'))]"
+                    image: >-
+                      [if(variables('hasBucket'), parameters('backupImage'),
+                      if(variables('hasPeers'), reference('peers').data.image, variables('clientImage')))]
                     command: [sh, -c, "[variables('scripts').job]", job]
                     args: [store]
                     workingDir: /backup

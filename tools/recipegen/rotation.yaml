@@ -46,7 +46,7 @@ variables:
       securityContext: "[variables('podSecurity')]"
       containers:
         - name: rotate
-          image: "[parameters('image')]"
+          image: "[variables('image')]"
           command: [bash, -c, "[variables('scripts').rotate]"]
           workingDir: /tmp
           env: >-

@@ -5,7 +5,7 @@ languageVersion: "2.0"
 contentVersion: 2.0.0.0
 parameters:
   context: {type: object, metadata: {description: "The recipe context, supplied by Radial."}}
-  image: {type: string, metadata: {description: Container image of the server.}}
+  image: {type: string, defaultValue: "", metadata: {description: "Container image of the server. If empty, the official one is used."}}
   replicas: {type: int, defaultValue: 1, minValue: 1, maxValue: 7, metadata: {description: Number of servers.}}
   resources:
     type: object
@@ -37,8 +37,8 @@ imports:
     version: 1.0.0
     config: {namespace: "[parameters('context').runtime.kubernetes.namespace]", kubeConfig: ""}
 variables:
-  # Each server sets product, port, memory (the request for each size) and settings (environment variables), and may
-  # replace the following.
+  # Each server sets product, port, officialImage, memory (the request for each size) and settings (environment variables),
+  # and may replace the following.
   user: 999
   shell: bash
   fixedPrimary: false # whether only the first pod accepts writes
@@ -123,7 +123,7 @@ resources:
     condition: "[variables('hasConnection')]"
     import: kubernetes
     type: core/Secret@v1
-    dependsOn: [secret]
+    dependsOn: [server] # Clients must not get the values of a change that is refused.
     properties:
       metadata: {name: "[variables('connection').secrets.name]", labels: "[variables('labels')]"}
   service:
@@ -193,7 +193,7 @@ resources:
                 labelSelector: {matchLabels: "[variables('selector')]"}
             containers:
               - name: "[variables('product')]"
-                image: "[parameters('image')]"
+                image: "[if(variables('hasPeers'), reference('peers').data.image, variables('image'))]"
                 command: ["[variables('shell')]", -c, "[variables('scripts').start]"]
                 workingDir: /data
                 env: "[concat(variables('env'), if(variables('hasPeers'), variables('peersEnv'), createArray()))]"

@@ -27,6 +27,14 @@ functions:
         output:
           type: array
           value: "[split(coalesce(tryGet(split(last(split(first(split(parameters('image'), '@')), '/')), ':'), 1), ''), '-')]"
+      # distribution returns the one that the tag of an image names, or an empty text.
+      distribution:
+        parameters: [{name: image, type: string}]
+        output:
+          type: string
+          value: >-
+            [first(concat(filter(variables('distributions'), lambda('d',
+            contains(concat('-', join(image.words(parameters('image')), '-')), concat('-', lambdaVariables('d'))))), createArray('')))]
       # Images with extensions of PostgreSQL have tags such as 0.8.0-pg17.
       version:
         parameters: [{name: image, type: string}]
@@ -72,14 +80,28 @@ functions:
             and(lessOrEquals(variables('oldestOpened'), parameters('from')), lessOrEquals(parameters('from'), variables('newestOpened'))),
             and(equals(div(parameters('from'), 10000), variables('major')),
             contains(createArray(mod(div(parameters('from'), 100), 100), variables('minor')), 99)))]
+      # sortsAlike is false if the new image is known to have another C library. A tag without a distribution is not Alpine's.
+      sortsAlike:
+        parameters: [{name: from, type: string}]
+        output:
+          type: bool
+          value: >-
+            [or(equals(parameters('from'), variables('distribution')),
+            and(contains(createArray(parameters('from'), variables('distribution')), ''),
+            not(contains(createArray(parameters('from'), variables('distribution')), 'alpine'))))]
       # check returns the value, or refuses the run if the new image cannot open the volumes of the image writer.
       check:
         parameters: [{name: writer, type: string}, {name: value, type: string}]
         output:
           type: string
           value: >-
-            [if(volume.opens(image.version(parameters('writer'))), parameters('value'),
-            fail(format(variables('versionProblem'), variables('image'), parameters('writer'), variables('versionRule'))))]
+            [if(not(volume.opens(image.version(parameters('writer')))),
+            fail(format(variables('versionProblem'), variables('image'), parameters('writer'), variables('versionRule'))),
+            if(and(variables('sortsByLibrary'), not(empty(parameters('writer'))),
+            not(volume.sortsAlike(image.distribution(parameters('writer'))))),
+            fail(format(variables('versionProblem'), variables('image'), parameters('writer'), variables('distributionRule'))),
+            if(and(not(empty(variables('alpineProblem'))), equals(variables('distribution'), 'alpine'),
+            not(equals(image.distribution(parameters('writer')), 'alpine'))), fail(variables('alpineProblem')), parameters('value'))))]
 variables:
   # A server with a ready.sh sets versionRule, which explains the range from oldestOpened to newestOpened, and firstMajor,
   # below which a tag is not one of its versions. lastMinor holds the last minor version of each finished major version.
@@ -88,18 +110,28 @@ variables:
   lastMinor: {}
   oldestOpened: 0
   newestOpened: "[add(mul(variables('series'), 100), 99)]"
+  pin: "" # what a new server adds to officialImage, whose tag moves from one distribution to the next
+  sortsByLibrary: false # whether its indexes depend on the C library
+  alpineProblem: "" # why the Alpine variant does not start
+  unprivileged: false # whether new data gets an owner who is no superuser
 
   hasPeers: "[not(empty(variables('scripts').ready))]"
-  image: "[parameters('image')]"
+  image: "[if(empty(parameters('image')), concat(variables('officialImage'), variables('pin')), parameters('image'))]"
+  distributions: [alpine, buster, bullseye, bookworm, trixie, forky, focal, jammy, noble, ubi8, ubi9, ubi10]
+  distribution: "[image.distribution(variables('image'))]"
+  distributionRule: another distribution has another C library, whose collations would corrupt the indexes on text
+  legacyProblem: The existing StatefulSet is of a legacy template. Register this one under another name, and copy the data.
   version: "[image.version(variables('image'))]"
   series: "[div(variables('version'), 100)]"
   major: "[div(variables('series'), 100)]"
   minor: "[mod(variables('series'), 100)]"
   versionProblem: >-
     The version of {0} cannot open the volumes of the existing StatefulSet, which {1} wrote: {2}.
-    Keep the present version, or move the data into a new resource with `radial backup create` and `radial backup restore`.
-  # Unlike a value in the pod template, this lets the number change without a restart of the primary.
-  peersEnv: [{name: REPLICAS, valueFrom: {configMapKeyRef: {name: "[concat(variables('name'), '-peers')]", key: replicas}}}]
+    Keep the present version, or move the data into a new resource with `radial resource copy`.
+  # Unlike values in the pod template, these can change without a restart of the primary.
+  peersEnv:
+    - {name: REPLICAS, valueFrom: {configMapKeyRef: {name: "[concat(variables('name'), '-peers')]", key: replicas}}}
+    - {name: UNPRIVILEGED, valueFrom: {configMapKeyRef: {name: "[concat(variables('name'), '-peers')]", key: unprivileged, optional: true}}}
 resources:
   earlierServer:
     condition: "[variables('hasPeers')]"
@@ -123,6 +155,13 @@ resources:
     properties:
       metadata: {name: "[concat(variables('name'), '-peers')]", labels: "[variables('labels')]"}
       data:
+        unprivileged: "[if(variables('unprivileged'), 'true', 'false')]"
+        # A server that began without the pin keeps its image, because nobody knows which distribution that was.
+        image: >-
+          [if(equals(tryGet(reference('earlierServer'), 'spec', 'podManagementPolicy'), 'OrderedReady'), fail(variables('legacyProblem')),
+          if(and(empty(parameters('image')), contains(createArray(tryGet(reference('earlierRecord'), 'data', 'image'),
+          tryGet(reference('earlierServer'), 'spec', 'template', 'spec', 'containers', 0, 'image')), variables('officialImage'))),
+          variables('officialImage'), variables('image')))]
         replicas: >-
           [volume.check(volume.writer(coalesce(reference('earlierServer'), createObject()),
           coalesce(tryGet(reference('earlierRecord'), 'data', 'image'), ''),
@@ -134,4 +173,4 @@ resources:
     dependsOn: [server]
     properties:
       metadata: {name: "[concat(variables('name'), '-version')]", labels: "[variables('labels')]"}
-      data: {image: "[parameters('image')]"}
+      data: {image: "[reference('peers').data.image]"}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -62,6 +63,11 @@ func ServedRecipes(ctx context.Context, c *client.Client) ([]Registration, error
 			all = append(all, registration(r, Template{Kind: "template", Path: path}))
 		}
 	}
+	if paths["postgresql-shared"] == "" { // The server predates that recipe, and its templates lack the parameters.
+		for i := range all {
+			all[i].Parameters = nil
+		}
+	}
 	return all, nil
 }
 
@@ -69,6 +75,7 @@ func registration(r recipes.Recipe, t Template) Registration {
 	if t.LockedParameters = r.LockedParameters(); r.ConnectionSecrets {
 		t.ConnectionSecrets = &r.ConnectionSecrets
 	}
+	t.Parameters = r.Parameters()
 	return Registration{ResourceType: r.Type, Name: r.Name, Template: t, storage: r.Storage}
 }
 
@@ -94,6 +101,7 @@ func FitStorage(ctx context.Context, cfg *rest.Config, local []Registration) err
 	for i, r := range local {
 		if r.storage {
 			local[i].Parameters = map[string]any{"storage": ""}
+			maps.Copy(local[i].Parameters, r.Parameters)
 		}
 	}
 	return nil

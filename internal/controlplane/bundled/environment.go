@@ -1,6 +1,9 @@
 package bundled
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/recipes"
 )
@@ -25,9 +28,18 @@ func registration(r recipes.Recipe, volumes bool) map[string]any {
 	if r.ConnectionSecrets {
 		entry[recipe.FieldConnectionSecrets] = true
 	}
+
+	values := map[string]any{}
+	maps.Copy(values, r.Parameters())
 	if r.Storage && !volumes {
-		entry["parameters"] = map[string]any{"storage": ""}
-		entry["publicParameters"] = []any{"storage"} // radial doctor must see it to warn of it.
+		values["storage"] = ""
+	}
+	if len(values) > 0 {
+		var public []any // radial doctor must see storage to warn of it.
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			public = append(public, name)
+		}
+		entry["parameters"], entry["publicParameters"] = values, public
 	}
 
 	var locked []any

@@ -51,7 +51,8 @@ var images = map[string]image{
 // findImage returns an image with absolute paths, and skips the test if it is not installed.
 func findImage(t testing.TB, name string) image {
 	t.Helper()
-	found, ok := images[path.Base(name)]
+	withoutDistribution, _, _ := strings.Cut(path.Base(name), "-")
+	found, ok := images[withoutDistribution]
 	if !ok {
 		t.Fatalf("podtest has no programs for the image %s", name)
 	}

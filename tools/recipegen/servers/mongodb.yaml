@@ -1,9 +1,15 @@
 metadata: {description: "A MongoDB replica set with one user."}
 parameters:
-  image: {defaultValue: "docker.io/library/mongo:7.0"}
+  unprivilegedOwner:
+    type: bool
+    defaultValue: false
+    metadata: {description: "Whether the user of a new database owns only that database, and is no superuser."}
   username: {type: string, defaultValue: "admin", metadata: {description: Name of the administrator.}}
 variables:
   product: mongodb
+  officialImage: "docker.io/library/mongo:7.0"
+  pin: -jammy
+  unprivileged: "[parameters('unprivilegedOwner')]"
   port: 27017
   memory: {S: 512Mi}
   settings:
@@ -14,6 +20,9 @@ variables:
   oldestOpened: "[mul(sub(variables('major'), if(equals(variables('minor'), 0), 1, 0)), 10000)]"
   versionRule: MongoDB cannot be downgraded, and an upgrade cannot skip a release such as 7.0 or 8.0
   serverProblems:
+    - >-
+      [if(and(variables('unprivileged'), equals(variables('settings').USERNAME, 'radial_admin')),
+      'The user name radial_admin is reserved: set another username.', '')]
     - "[if(empty(parameters('username')), 'MongoDB needs a user name: set username.', '')]"
     - >-
       [if(or(greater(text.bytes(variables('settings').DATABASE), 63), not(empty(filter(createArray(' ', '.', '/', '\', '"', '$'),

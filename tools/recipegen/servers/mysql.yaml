@@ -1,8 +1,15 @@
 metadata: {description: "A MySQL server with one database and optional read replicas."}
 parameters:
-  image: {defaultValue: "[concat('docker.io/library/mysql:', coalesce(tryGet(parameters('context').resource, 'properties', 'version'), '8.4'))]"}
+  unprivilegedOwner:
+    type: bool
+    defaultValue: false
+    metadata: {description: "Whether the user of a new database owns only that database, and is no superuser."}
 variables:
   product: mysql
+  release: "[coalesce(tryGet(variables('properties'), 'version'), '8.4')]"
+  officialImage: "[concat('docker.io/library/mysql:', variables('release'))]"
+  pin: "[if(contains(createArray('8.0', '8.4'), variables('release')), '-oraclelinux9', '')]"
+  unprivileged: "[parameters('unprivilegedOwner')]"
   port: 3306
   memory: {S: 512Mi}
   fixedPrimary: true
@@ -21,6 +28,13 @@ variables:
   username: "[variables('settings').USERNAME]"
   database: "[variables('settings').DATABASE]"
   serverProblems:
+    - >-
+      [if(and(variables('unprivileged'),
+      greater(length(replace(replace(replace(variables('database'), '\', '..'), '_', '..'), '%', '..')), 64)),
+      'With unprivilegedOwner, set database to at most 64 characters, in which each _, % and backslash counts twice.', '')]
+    - >-
+      [if(and(variables('unprivileged'), equals(variables('settings').USERNAME, 'radial_admin')),
+      'The user name radial_admin is reserved: set another username.', '')]
     - >-
       [if(or(greater(length(variables('username')), 32), not(equals(trim(variables('username')), variables('username'))),
       and(startsWith(variables('username'), ''''), endsWith(variables('username'), '''')),

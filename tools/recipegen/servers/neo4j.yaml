@@ -1,8 +1,7 @@
 metadata: {description: "A server of Neo4j Community Edition."}
-parameters:
-  image: {defaultValue: "docker.io/library/neo4j:5.26-community"}
 variables:
   product: neo4j
+  officialImage: "docker.io/library/neo4j:5.26-community"
   port: 7687
   user: 7474
   manualRotation: "Neo4j reads its Secret only at the first start: run ALTER CURRENT USER SET PASSWORD, and then change the Secret"

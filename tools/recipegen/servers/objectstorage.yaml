@@ -1,8 +1,7 @@
 metadata: {description: "An S3 bucket, served by the Versity S3 Gateway."}
-parameters:
-  image: {defaultValue: "docker.io/versity/versitygw:v1.8.0"}
 variables:
   product: objectstorage
+  officialImage: "docker.io/versity/versitygw:v1.8.0"
   port: 7070
   shell: sh
   manualRotation: >-

@@ -1,8 +1,19 @@
 metadata: {description: "A PostgreSQL server with one database and optional read replicas."}
 parameters:
-  image: {defaultValue: "docker.io/library/postgres:17"}
+  unprivilegedOwner:
+    type: bool
+    defaultValue: false
+    metadata: {description: "Whether the user of a new database owns only that database, and is no superuser."}
 variables:
   product: postgresql
+  officialImage: "docker.io/library/postgres:17"
+  pin: -trixie
+  unprivileged: "[parameters('unprivilegedOwner')]"
+  sortsByLibrary: true
+  # OpenShift adds the user to /etc/passwd.
+  alpineProblem: >-
+    [if(parameters('openShift'), '',
+    'The Alpine images of PostgreSQL start as this recipe''s user only through their entrypoint: set image to a Debian variant.')]
   port: 5432
   memory: {S: 256Mi, M: 1Gi, L: 2Gi}
   fixedPrimary: true
@@ -20,6 +31,9 @@ variables:
   newestOpened: "[add(variables('oldestOpened'), 9999)]"
   versionRule: PostgreSQL opens only the data of its own major version
   serverProblems:
+    - >-
+      [if(and(variables('unprivileged'), equals(variables('settings').USERNAME, 'radial_admin')),
+      'The user name radial_admin is reserved: set another username.', '')]
     # The start script uses \getenv. In an image with another name, a low tag may count its owner's builds.
     - >-
       [if(and(contains(range(10, 5), variables('major')),

@@ -1,9 +1,9 @@
 metadata: {description: "A RabbitMQ broker or cluster with one user."}
 parameters:
-  image: {defaultValue: "docker.io/library/rabbitmq:4.2"}
   username: {type: string, defaultValue: "radial", metadata: {description: Name of the user if the resource has none.}}
 variables:
   product: rabbitmq
+  officialImage: "docker.io/library/rabbitmq:4.2"
   port: 5672
   memory: {S: 256Mi}
   queue: "[coalesce(tryGet(variables('properties'), 'queue'), parameters('context').resource.name)]"

@@ -1,8 +1,9 @@
 metadata: {description: "A Redis server with optional read replicas."}
-parameters:
-  image: {defaultValue: "docker.io/library/redis:7.4"}
 variables:
   product: redis
+  officialImage: "docker.io/library/redis:7.4"
+  pin: -bookworm
+  alpineProblem: "The Alpine images of Redis have no bash, which this recipe needs: set image to a Debian variant."
   port: 6379
   memory: {S: 64Mi, M: 512Mi, L: 1Gi}
   fixedPrimary: true
