@@ -20,6 +20,12 @@
         replaces its members' assignments and lets them undelete and repair. After a return to 0.4.0, repeat it with that version.
     - topic: workloads
       text: >-
+        Raising `storage` now [grows a database's volumes](guides/bundled-recipes.md#grow-a-volume), also if that change had failed before.
+        Before you roll out the new bundled templates, add [their tags](reference/data-services.md#images) to your mirror. Developer mode
+        and `--recipes-dir` replace the templates' files, so there a database restarts at its next change. Do not return one that was
+        created with `unprivilegedOwner` to an earlier template. Version 0.4.0 cannot change or delete a database on a shared server.
+    - topic: workloads
+      text: >-
         `radapp.io/fixed-environment` is now the default of new objects, which used to be refused. Version 0.4.0 ignores
         [such defaults](reference/kinds/recipe.md#defaults-of-the-namespace), and would refuse or replace those databases. Before you return
         to it, write `status.defaults` into the manifests, and replace prefixes such as `pr-*` with names.
