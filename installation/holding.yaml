@@ -614,11 +614,11 @@ spec:
       expression: >-
         variables.lists.map(l, variables.pod[l].transformList(i, c, has(c.env), c.env.transformList(j, e,
           (e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name || e.name.startsWith('CONNECTION_')) &&
-          e.?valueFrom.?secretKeyRef.?name.orValue('').matches(
-            e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name ? variables.secretPattern : variables.providerPattern) &&
           (has(e.value) || size(e.valueFrom) > 1 ||
             variables.applied.exists(f, dyn(f)[?('f:' + l)][?('k:{"name":"' + c.name + '"}')]
-              [?'f:env'][?('k:{"name":"' + e.name + '"}')][?'f:value'].hasValue())),
+              [?'f:env'][?('k:{"name":"' + e.name + '"}')][?'f:value'].hasValue())) &&
+          e.?valueFrom.?secretKeyRef.?name.orValue('').matches(
+            e.?valueFrom.?secretKeyRef.?key.orValue('') == e.name ? variables.secretPattern : variables.providerPattern),
           variables.path + l + '/' + string(i) + '/env/' + string(j) + '/valueFrom' +
             (size(e.valueFrom) > 1 ? '/secretKeyRef' : '')
         )).flatten()).flatten()

@@ -81,7 +81,22 @@ func withSource(name string, source corev1.EnvVarSource) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &source}
 }
 
+// bucketKey is a variable that refers to the Secret of a cloud provider.
+func bucketKey(name, value string) corev1.EnvVar {
+	v := refWithValue("ANKKA_S3_SECRET_KEY", "photos-recipe-0123abcd-cloud-storage", value)
+	v.Name = name
+	return v
+}
+
 var giveWayCases = []giveWayCase{
+	{name: "the key of a bucket", reason: "it is injected from the provider's Secret",
+		old: []corev1.Container{container("a", "app:1"), container("b", "app:1")},
+		object: []corev1.Container{
+			container("a", "", ref(newSecret, "A"), bucketKey("CONNECTION_B", "")), container("b", "app:1", bucketKey("CONNECTION_B", "custom")),
+		}},
+	{name: "the key of a bucket under another name", reason: "the user wrote that reference", refused: true,
+		old:    []corev1.Container{container("web", "app:1")},
+		object: []corev1.Container{container("web", "app:1", ref(newSecret, "A"), bucketKey("KEY", "custom"))}},
 	{name: "another source replaces the injected one", reason: "the user's variable wins",
 		old: []corev1.Container{container("web", "app:1")},
 		object: []corev1.Container{container("web", "app:1", ref(newSecret, "A"),
