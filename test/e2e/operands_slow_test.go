@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -62,7 +63,6 @@ func TestUndeletionFollowsOwnership(t *testing.T) {
 		s.kubectl("patch", "cluster", "pg", "--type=merge", "-p", `{"status": {"currentPrimary": "pg-2", "targetPrimary": "pg-2"}}`)
 		want := s.write(2, "rows")
 		delete(want, "pg-1")
-		s.wantText(s.remove(extenders, "--save-plan"), s.volumes(2)["pg-2"].Name, "can be undone")
 		s.wantText(s.remove(extenders), "pg-2", "can be undone")
 		s.awaitKept(2)
 
@@ -85,7 +85,6 @@ func TestUndeletionFollowsOwnership(t *testing.T) {
 			template: {metadata: {labels: {app: pg}}, spec: {containers: [{name: pg, image: pg, envFrom: [secretRef: {name: login}]}]}}}}`)
 		want, volume := s.write(2, "rows"), s.volumes(2)["data-pg-0"].Name
 		delete(want, "data-pg-1")
-		s.wantText(s.remove(extenders, "--save-plan"), volume, "cannot be undone", "keeps the volumes")
 		s.kubectl("delete", "namespace", s.name)
 		s.kubectl("create", "namespace", s.name)
 		s.awaitKept(2)
@@ -93,5 +92,23 @@ func TestUndeletionFollowsOwnership(t *testing.T) {
 		i.mustFail(t, []string{"recovery", "undelete", "db", "-g", s.name}, "does not know which volumes", volume)
 		s.wantText(s.radial("recovery", "undelete", "db", "--volume", volume), "check its data")
 		s.wantData(1, want)
+	})
+
+	t.Run("a plan names the volumes, and promises nothing after the namespace", func(t *testing.T) {
+		const group = "postgresql.cnpg.io"
+		s := i.newOperandSite(t, "planned", group)
+		i.mustRun(t, "env", "update", s.name, "--approval", "Destructive")
+		recipe := "{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, spec: {environment: planned, type: " + extenders + "}}"
+		i.kubectl(t, recipe, "-n", s.name, "create", "-f", "-")
+		i.awaitReady(t, s.name, "db")
+		s.operate(group, 1, fmt.Sprintf(claim, 1))
+
+		s.kubectl("delete", "recipe", "db", "--wait=false")
+		i.awaitCondition(t, s.name, "db", "False", "To keep the data")
+		plan := regexp.MustCompile(`plan ([0-9a-f]{12})`).FindStringSubmatch(s.kubectl("get", "recipe", "db", "-o", "json"))[1]
+		s.wantText(i.mustRun(t, "plan", "show", plan), s.volumes(1)["pg-1"].Name, "can be undone")
+
+		s.kubectl("delete", "namespace", s.name, "--wait=false")
+		i.awaitCondition(t, s.name, "db", "False", "no plan or deletion policy stops")
 	})
 }

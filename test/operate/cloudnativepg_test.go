@@ -65,11 +65,11 @@ func TestCloudNativePGComesBackWithEveryRowOnARealNode(t *testing.T) {
 func (l ledger) refuseChanges() {
 	l.do("radial env update default --approval Destructive")
 	for _, c := range []struct{ change, message string }{
-		{`{"properties": {"database": "other"}}`, "cannot change its database"},
-		{`{"properties": {"database": null}, "parameters": {"storage": "1Gi"}}`, "shrink"},
+		{`{"database": "other"}`, "cannot change its database"},
+		{`{"database": null, "storage": "1Gi"}`, "shrink"},
 	} {
 		l.want(fmt.Sprintf("change '%s' '%s'", c.change, c.message), "ProvisioningFailed")
 	}
-	l.want(`change '{"parameters": {"storage": null, "replicas": 1}}' PersistentVolumeClaim`, "WaitingForApproval")
-	l.do(`change '{"parameters": {"replicas": 2}}' 'is provisioned'; end_approval`)
+	l.want(`change '{"storage": null, "replicas": 1}' PersistentVolumeClaim`, "WaitingForApproval")
+	l.do(`change '{"replicas": 2}' 'is provisioned'; end_approval`)
 }

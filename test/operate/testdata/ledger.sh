@@ -14,8 +14,8 @@ eventually() {
 prepare() {
   kubectl create namespace shop
   kubectl run client --image ghcr.io/cloudnative-pg/postgresql:17-standard-trixie -- sleep infinity
-  sed -i 's/replicas: 2/&, walStorage: 1Gi/' ledger.yaml
-  echo '  properties: {initSql: "CREATE TABLE rows (n serial, name text); INSERT INTO rows (name) VALUES ($$init$$)"}' >>ledger.yaml
+  local sql='CREATE TABLE rows (n serial, name text); INSERT INTO rows (name) VALUES ($$init$$)'
+  sed -i "s/replicas: 2/&, walStorage: 1Gi, initSql: '$sql'/" ledger.yaml
 }
 
 # The client keeps its URL, so that it notices a password that has changed.
@@ -25,10 +25,10 @@ sql() { session <<<"$1"; }
 add() { sql "INSERT INTO rows (name) VALUES ('$1')"; }
 rows() { sql "SELECT string_agg(name, ',' ORDER BY n) FROM rows"; }
 
-# change patches the Recipe's spec, and prints its condition once that has a text.
+# change patches the Recipe's parameters, and prints its condition once that has a text.
 change() {
   condition() { k get recipe ledger -o 'jsonpath={.status.conditions[?(@.type=="Ready")]}'; }
-  k patch recipe ledger --type merge -p "{\"spec\": $1}"
+  k patch recipe ledger --type merge -p "{\"spec\": {\"parameters\": $1}}"
   eventually "condition | grep -q '$2'"
   condition
 }
