@@ -109,6 +109,7 @@ func TestUndeletionFollowsOwnership(t *testing.T) {
 		s.wantText(i.mustRun(t, "plan", "show", plan), s.volumes(1)["pg-1"].Name, "can be undone")
 
 		s.kubectl("delete", "namespace", s.name, "--wait=false")
+		s.kubectl("patch", "recipe", "db", "--type=merge", "-p", `{"spec": {"deletionPolicy": "Delete"}}`) // Namespaces are not watched.
 		i.awaitCondition(t, s.name, "db", "False", "no plan or deletion policy stops")
 	})
 }

@@ -378,7 +378,8 @@ func (p *pass) removeResource(ctx context.Context) error {
 		if lost := pairing.DescribeLostNamespace(ctx, p.r.live, p.recipe.Namespace, out.Err); lost != "" {
 			wait.message = lost
 		} else if !p.remover().Retain {
-			wait.message += ". To keep the data, set spec.deletionPolicy to Retain; a new Recipe of this name then takes it over"
+			wait.message += ". To keep the data, keep the namespace and set spec.deletionPolicy to Retain; " +
+				"a new Recipe of this name then takes it over"
 		}
 		return wait
 	}
