@@ -113,9 +113,11 @@ variables:
     requests: {cpu: 50m, memory: "[coalesce(tryGet(variables('memory'), variables('size')), variables('memory').S)]"}
   class: "[if(empty(parameters('storageClass')), createObject(), createObject('storageClass', parameters('storageClass')))]"
   wal: {walStorage: "[union(variables('class'), createObject('size', parameters('walStorage')))]"}
+  # The API server refuses an update that leaves the map of settings empty.
+  settings: "[union(createObject('password_encryption', 'scram-sha-256'), parameters('settings'))]"
   configuration:
     parameters: >-
-      [toObject(items(parameters('settings')), lambda('s', lambdaVariables('s').key), lambda('s', string(lambdaVariables('s').value)))]
+      [toObject(items(variables('settings')), lambda('s', lambdaVariables('s').key), lambda('s', string(lambdaVariables('s').value)))]
     pg_hba: ["[if(parameters('requireTls'), 'hostnossl all all all reject', 'hostnossl all all all scram-sha-256')]"]
   # A commit waits for a replica while there is one, so that a failover loses no rows.
   replication: {synchronous: {method: any, number: 1, dataDurability: preferred}}
