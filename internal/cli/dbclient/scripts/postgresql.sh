@@ -12,7 +12,9 @@ contents="SELECT classid, objid, type, identity FROM pg_depend d, pg_identify_ob
   AND NOT EXISTS (SELECT FROM pg_depend p WHERE (p.classid, p.objid, p.objsubid) = (d.classid, d.objid, 0) AND p.deptype IN ('e', 'i'))"
 tables="SELECT c.oid, relkind, relowner, relacl, identity FROM ($contents) o JOIN pg_class c ON (c.tableoid, c.oid) = (classid, objid)"
 
-sql() { psql -X -w -q -A -t -v ON_ERROR_STOP=1 -v VERBOSITY=terse "$@"; }
+# buffered lets a program use its pipes in large blocks, which saves processor time.
+buffered() { if command -v stdbuf >/dev/null; then stdbuf -i64K -o64K "$@"; else "$@"; fi; }
+sql() { buffered psql -X -w -q -A -t -v ON_ERROR_STOP=1 -v VERBOSITY=terse "$@"; }
 query() {
   PGCLIENTENCODING=UTF8 sql -c 'BEGIN READ ONLY; SET LOCAL search_path = pg_catalog; SET LOCAL statement_timeout = 0' \
     -c 'SET LOCAL row_security = off' -f -
@@ -61,7 +63,7 @@ SELECT format('table %s large objects', count(*)) FROM pg_largeobject_metadata H
 SQL
 }
 
-dump() { pg_dump -w --format=custom --compress=0 --no-subscriptions; }
+dump() { buffered pg_dump -w --format=custom --compress=0 --no-subscriptions; }
 
 # DROP OWNED would also revoke the user's privileges outside this database. Extensions stay, since the owner may be unable to create them.
 wiping="SET LOCAL lock_timeout = '60s'; SET LOCAL statement_timeout = 0; SET LOCAL search_path = pg_catalog;
@@ -70,7 +72,8 @@ SELECT format('DROP SCHEMA %I', nspname) FROM pg_namespace n WHERE oid IN ($sche
   AND pg_has_role(nspowner, 'USAGE') AND NOT EXISTS (SELECT FROM pg_depend WHERE (refclassid, refobjid) = (n.tableoid, n.oid)) \gexec
 SELECT count(lo_unlink(oid)) FROM pg_largeobject_metadata;"
 
-# portable adapts the start of a script to an ordinary owner and to older servers. It stops before the first function or row.
+# portable adapts the start of a script to an ordinary owner and to older servers. It leaves the rest of its input unread, from the
+# comment before the first function or table.
 portable() {
   local line LC_ALL=C
   while IFS= read -r line; do
@@ -80,17 +83,16 @@ portable() {
       'CREATE SCHEMA '*) printf '%s\n' "CREATE SCHEMA IF NOT EXISTS ${line#CREATE SCHEMA }" ;;
       *) printf '%s\n' "$line" ;;
     esac
-    [[ ! $line =~ ^(COPY|CREATE\ (FUNCTION|PROCEDURE|TABLE))\  ]] || break
+    [[ ! $line =~ ^--\ .*\;\ Type:\ (FUNCTION|PROCEDURE|TABLE|BLOB) ]] || break
   done
-  cat
 }
 
 # apply runs the SQL in $1 and then a dump in one transaction, which pg_restore commits only after it has read the whole dump.
 apply() {
-  {
-    printf '%s\n' "BEGIN; SET client_min_messages = error; SET idle_in_transaction_session_timeout = 0;" "$1"
-    pg_restore --single-transaction --no-owner --no-tablespaces --no-publications --no-subscriptions "${@:2}" --file=- | portable
-  } | sql >/dev/null || fail "The transaction was not committed, so the database is as it was."
+  printf '%s\n' "BEGIN; SET client_min_messages = error; SET idle_in_transaction_session_timeout = 0;" "$1" >"$HOME/start.sql" || exit
+  buffered pg_restore --single-transaction --no-owner --no-tablespaces --no-publications --no-subscriptions "${@:2}" --file=- |
+    { portable >>"$HOME/start.sql" && sql -f "$HOME/start.sql" -f -; } >/dev/null ||
+    fail "The transaction has failed."
   sql <<<"SET search_path = pg_catalog; SELECT 'ANALYZE ' || identity FROM ($tables) t WHERE relkind IN ('r', 'm', 'p') \gexec" ||
     echo "note: The data is complete, but has no statistics yet: run ANALYZE."
 }
