@@ -116,6 +116,10 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err := admin.check(); err != nil {
 		return recipe.Result{}, t.server.failure(core.CodeRecipeDeployment, t.database, err)
 	}
+	if admin.mark.Initialized && admin.exists && !t.database.established {
+		run.Progress("the resource gets the existing database " + t.database.name + " with its data")
+	}
+
 	result, err := d.Driver.Execute(ctx, t.template)
 	if err == nil && !t.database.established {
 		err = run.Record(ctx, []core.Output{t.output}, nil)
@@ -124,11 +128,8 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		return result, err
 	}
 
-	if admin.mark.Initialized && admin.exists && !t.database.established {
-		run.Progress("the resource gets the existing database " + t.database.name + " with its data")
-	}
 	if err := admin.provide(ctx, core.StringAt(result.Secrets, "password")); err != nil {
-		return recipe.Result{}, t.server.failure(core.CodeRecipeDeployment, t.database, err)
+		return recipe.Result{}, core.Errorf(core.CodeRecipeDeployment, "cannot set up the database on the shared server: %w", err)
 	}
 	t.output.State = core.OutputCreated
 	result.Outputs = append(result.Outputs, t.output)

@@ -29,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/arm"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/platform/httpclient"
+	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
@@ -183,15 +184,16 @@ func TestTenantsHaveOnlyTheirOwnDatabases(t *testing.T) {
 	s.must(err)
 	log, err := os.ReadFile(s.postgres.Log())
 	s.must(err)
-	if len(secrets.Items) != 1 {
-		t.Fatalf("got %d Secrets, want the one with the owner's password", len(secrets.Items))
+	if len(secrets.Items) != 2 {
+		t.Errorf("got %d Secrets, want those with the owner's password and its connection", len(secrets.Items))
 	}
-	secret := secrets.Items[0]
-	if strings.Contains(fmt.Sprintf("%s %s", secret.Data, secret.Annotations), adminPassword) {
-		t.Error("the tenant's namespace has the administrator's password")
-	}
-	if strings.Contains(string(log), string(secret.Data["password"])) {
-		t.Error("the server's log has the owner's password")
+	for _, secret := range secrets.Items {
+		if strings.Contains(fmt.Sprintf("%s %s", secret.Data, secret.Annotations), adminPassword) {
+			t.Errorf("Secret %s has the administrator's password", secret.Name)
+		}
+		if strings.Contains(string(log), string(secret.Data["password"])) {
+			t.Error("the server's log has the owner's password")
+		}
 	}
 
 	c := s.tenant("c")
@@ -223,8 +225,9 @@ func TestADeletionKeepsTheDataUnlessTheRegistrationSaysOtherwise(t *testing.T) {
 
 	s.registered["deleteData"] = true
 	unapproved := a.deploy().request()
-	unapproved.Execution = execution.New(t.Context(), authority.None, emptyPlan{plancheck.None})
-	if err := s.engine().Delete(t.Context(), unapproved); !core.IsCode(err, core.CodePlanRefused) {
+	ctx, _ := redact.With(t.Context())
+	unapproved.Execution = execution.New(ctx, authority.None, emptyPlan{plancheck.None})
+	if err := s.engine().Delete(ctx, unapproved); !core.IsCode(err, core.CodePlanRefused) {
 		t.Errorf("got %v, want the plan to refuse the deletion", err)
 	}
 	s.want(a.url, "SELECT text FROM texts", "written")
