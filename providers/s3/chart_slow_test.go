@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -119,6 +120,17 @@ func TestChartGetsItsBucketFromTheProvider(t *testing.T) {
 	p.write("photos.yaml", "name: "+subject+"\nservice: {image: registry.invalid/a}")
 	p.expect(false, "ann services apply -f photos.yaml -p shop", "reserved for the bucket of a Recipe")
 	reads("after another installation", p.install("ankka-shop", ""), "meow")
+
+	p.write("job.yaml", `apiVersion: batch/v1
+kind: Job
+metadata: {name: scan, annotations: {radapp.io/enabled: "true", radapp.io/environment: production, radapp.io/connection-store: photos}}
+spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: registry.invalid/a}]}}}`)
+	p.run("kubectl -n ankka-shop apply -f job.yaml")
+	wait.For(t, "the Job's key", func() error {
+		err := p.cluster.Admin.Get(t.Context(), client.ObjectKey{Namespace: "ankka-shop", Name: "scan" + connection.JobSecretSuffix}, &own)
+		return wait.Unless(string(own.Data[keyVariable]) == rotated.env[keyVariable], "its Secret lacks it (%v)", err)
+	})
+	p.run("kubectl -n ankka-shop delete job scan")
 
 	other := p.install("ankka-other", "")
 	reads("in another project", other, "404")

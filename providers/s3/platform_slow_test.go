@@ -93,7 +93,7 @@ func (p *platform) start(program string, as ankkatest.Account, flags string) *pr
 	process, err := proctest.Start(cmd, log)
 	p.must(err)
 	p.t.Cleanup(func() {
-		process.Terminate()
+		defer process.Terminate()
 		if text, err := os.ReadFile(log); err == nil && p.t.Failed() {
 			p.t.Logf("the log of %s ends with:\n%s", as.Name, text[max(0, len(text)-3000):])
 		}

@@ -32,7 +32,8 @@ func (r *serviceReconciler) examineInstances(ctx context.Context, p *reconcileSt
 
 	var pods unstructured.UnstructuredList
 	pods.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("PodList"))
-	if err := r.live.List(ctx, &pods, client.InNamespace(d.Namespace), client.MatchingLabels(d.Spec.Selector.MatchLabels)); err != nil {
+	selector := client.MatchingLabels(subjectLabels(subjectOf(&p.service.Spec)))
+	if err := r.live.List(ctx, &pods, client.InNamespace(d.Namespace), selector); err != nil {
 		r.log.Warn("cannot list the pods of a service", "service", p.key.String(), "error", err)
 		return run
 	}
