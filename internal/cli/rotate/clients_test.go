@@ -18,8 +18,8 @@ func reads(secret string) string {
 }
 
 func set(spec, more string) string {
-	return `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: web, uid: web}, spec: {replicas: 1, template: {spec: ` + spec + `}` +
-		more + `}, status: {replicas: 1, updatedReplicas: 1, availableReplicas: 1, readyReplicas: 1}}`
+	return `{apiVersion: apps/v1, kind: StatefulSet, metadata: {uid: web, generation: 1}, spec: {replicas: 1, template: {spec: ` + spec + `}` +
+		more + `}, status: {observedGeneration: 1, replicas: 1, updatedReplicas: 1, availableReplicas: 1, readyReplicas: 1}}`
 }
 
 func pod(spec, metadata string) string {
