@@ -4,7 +4,8 @@ serve() {
   done >init.sql
   mysqld --no-defaults --initialize-insecure --datadir="$PWD/data"
   mysqld --no-defaults --daemonize --datadir="$PWD/data" --socket="$PWD/socket" --loose-mysqlx=OFF --skip-name-resolve \
-    --init-file="$PWD/init.sql" --ssl-cert="$PWD/server.crt" --ssl-key="$PWD/server.key" --log-bin-trust-function-creators
+    --ssl-cert="$PWD/server.crt" --ssl-key="$PWD/server.key" --log-bin-trust-function-creators
+  mysql --socket="$PWD/socket" -u root <init.sql
 }
 sql() { MYSQL_PWD=$PASSWORD mysql -N -n --protocol=TCP --default-character-set=utf8mb4 -h "$HOSTNAME" -u "$DB" "$DB" "$@"; }
 seed() {

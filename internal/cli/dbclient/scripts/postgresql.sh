@@ -1,3 +1,4 @@
+shopt -s extglob
 export PGHOST=$HOST PGPORT=$PORT PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=$DATABASE
 export PGSSLMODE=$TLS PGAPPNAME=radial PGCONNECT_TIMEOUT=20
 [[ $TLS != verify-* || $ca ]] || export PGSSLMODE=verify-full PGSSLROOTCERT=system
@@ -80,6 +81,9 @@ portable() {
     case $line in
       'SET transaction_timeout = 0;') echo "SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout';" ;;
       'COMMENT ON EXTENSION '*"';" | 'COMMENT ON SCHEMA public IS '*"';") ;;
+      # Many servers have these for their administrators. They hold no data.
+      'CREATE EXTENSION IF NOT EXISTS '@(pg_stat_statements|pg_buffercache|pgstattuple|pgaudit)' '*)
+        printf '%s\n' "DO \$do\$ BEGIN $line EXCEPTION WHEN OTHERS THEN NULL; END \$do\$;" ;;
       'CREATE SCHEMA '*) printf '%s\n' "CREATE SCHEMA IF NOT EXISTS ${line#CREATE SCHEMA }" ;;
       *) printf '%s\n' "$line" ;;
     esac
@@ -92,7 +96,7 @@ apply() {
   printf '%s\n' "BEGIN; SET client_min_messages = error; SET idle_in_transaction_session_timeout = 0;" "$1" >"$HOME/start.sql" || exit
   buffered pg_restore --single-transaction --no-owner --no-tablespaces --no-publications --no-subscriptions "${@:2}" --file=- |
     { portable >>"$HOME/start.sql" && sql -f "$HOME/start.sql" -f -; } >/dev/null ||
-    fail "The transaction has failed."
+    fail "The transaction has failed. If an extension or a role is missing, let an administrator or the initSql of a new target create it."
   sql <<<"SET search_path = pg_catalog; SELECT 'ANALYZE ' || identity FROM ($tables) t WHERE relkind IN ('r', 'm', 'p') \gexec" ||
     echo "note: The data is complete, but has no statistics yet: run ANALYZE."
 }
