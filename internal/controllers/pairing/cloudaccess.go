@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/url"
@@ -65,6 +66,10 @@ func ResolveCloudAccess(
 	if err != nil {
 		return access, core.Errorf(core.CodeConflict, "the endpoint that the cloud provider has reported is no URL")
 	}
+	values["host"] = address.Hostname()
+	values["port"] = cmp.Or(address.Port(), map[string]string{"http": "80", "https": "443"}[address.Scheme])
+	values["secrets"] = map[string]any{"name": access.Name}
+
 	address.User = url.UserPassword(core.StringAt(values, "accountName"), core.StringAt(values, "accountKey"))
 	values["connectionString"] = address.JoinPath(core.StringAt(values, "containerName")).String()
 	delete(values, cloudAccessValue)

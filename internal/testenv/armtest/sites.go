@@ -15,7 +15,8 @@ func (s *Server) moveSiteConfig(site *resource, method string, by author) {
 		return
 	}
 
-	if web := s.find(site.id + "/config/web"); method == http.MethodPut {
+	if method == http.MethodPut {
+		web := s.find(site.id + "/config/web")
 		body := object{"properties": clone(config)}
 		fill(body, clone(web.written))
 		s.store(web.path, body, by)
