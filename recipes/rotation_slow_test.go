@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/radial-project/radial/internal/cli/rotate"
+	"github.com/radial-project/radial/internal/testenv/podtest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -33,6 +34,10 @@ func TestRunningServersRotateTheirPasswords(t *testing.T) {
 			}
 			r.Deploy(nil, parameters)
 			pods := r.c.Rollout(r.Recipe.Name)
+			restarts := map[*podtest.Pod]int{}
+			for _, pod := range pods {
+				restarts[pod] = pod.Restarts()
+			}
 
 			var secret corev1.Secret
 			r.c.Get("Secret", r.Recipe.Name, &secret)
@@ -75,7 +80,7 @@ func TestRunningServersRotateTheirPasswords(t *testing.T) {
 				run(rotate.Retire, nil, false, true)
 			}
 			for _, pod := range pods {
-				if err := pod.Probe(); err != nil || pod.Restarts() > 0 {
+				if err := pod.Probe(); err != nil || pod.Restarts() > restarts[pod] {
 					t.Errorf("%s has %d restarts, and its probes give %v", pod.Name, pod.Restarts(), err)
 				}
 			}

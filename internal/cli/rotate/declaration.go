@@ -8,7 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 // annotationRotation declares how the password in the Secret is rotated, or why it is not.
@@ -53,7 +54,7 @@ type Declaration struct {
 // DeclarationOf reads the declaration of a Secret. An error says why its password cannot be rotated.
 func DeclarationOf(s *corev1.Secret) (Declaration, error) {
 	d := Declaration{secret: s.Name}
-	err := yaml.UnmarshalStrict([]byte(s.Annotations[annotationRotation]), &d)
+	err := document.DecodeKnownJSON([]byte(s.Annotations[annotationRotation]), &d)
 	if err == nil {
 		_, err = labels.Parse(d.Restart)
 	}
