@@ -4,6 +4,7 @@ package backups
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"os"
@@ -173,7 +174,7 @@ func (s *servers) runJob(server Server, pod corev1.PodTemplateSpec) ([]Backup, e
 			"kind": "Secret", "metadata": map[string]any{"name": secret.Name}, "stringData": map[string]any{loginFile: secret.StringData[loginFile]},
 		})
 	}
-	log, err := s.c.RunPod("job-a", pod)
+	log, err := s.c.RunPod("job-"+strings.ToLower(rand.Text()[:5]), pod)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s", err, log)
 	}
