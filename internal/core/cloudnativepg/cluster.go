@@ -1,11 +1,9 @@
-// Package cloudnativepg reads the objects of the CloudNativePG operator, as its version 1.30 writes them. It is all that Radial knows
-// about that operator: which instance has the data, and whether a change has been applied.
+// Package cloudnativepg reads the objects of the CloudNativePG operator, as its version 1.30 writes them. It tells
+// which instance has the data, and whether a change has been applied.
 package cloudnativepg
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -67,30 +65,4 @@ func (c Cluster) ApplicationSecret() string {
 // PasswordSecrets names the Secrets that may hold passwords. The operator generates its certificates again if they are missing.
 func (c Cluster) PasswordSecrets() []string {
 	return []string{c.ApplicationSecret(), cmp.Or(c.text("spec", "superuserSecret", "name"), c.text("metadata", "name")+"-superuser")}
-}
-
-// ClaimsBeyond returns the claims that the operator deletes to leave a number of instances: those of the replicas that are not healthy,
-// and then of those with the highest numbers.
-func (c Cluster) ClaimsBeyond(instances int) (claims []string) {
-	names, _, _ := unstructured.NestedStringSlice(c, "status", "instanceNames")
-	healthy, _, _ := unstructured.NestedStringSlice(c, "status", "instancesStatus", "healthy")
-	rank := func(name string) int {
-		switch {
-		case name == c.text("status", "currentPrimary"):
-			return 0
-		case slices.Contains(healthy, name):
-			return 1
-		}
-		return 2
-	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), len(a)-len(b), strings.Compare(a, b)) })
-
-	_, hasWAL, _ := unstructured.NestedFieldNoCopy(c, "spec", "walStorage")
-	for _, name := range names[min(max(instances, 1), len(names)):] {
-		claims = append(claims, name)
-		if hasWAL {
-			claims = append(claims, name+"-wal")
-		}
-	}
-	return claims
 }

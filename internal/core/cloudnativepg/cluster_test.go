@@ -42,13 +42,3 @@ func TestAChangeIsAppliedWhenThePartsShowIt(t *testing.T) {
 		}
 	}
 }
-
-func TestFewerInstancesLoseTheClaimsOfReplicas(t *testing.T) {
-	cluster := Cluster(parse(t, `{spec: {walStorage: {}}, status: {currentPrimary: p-11, instanceNames: [p-1, p-10, p-11, p-2],
-		instancesStatus: {healthy: [p-10, p-11, p-2]}}}`).Object)
-	for instances, want := range map[int]string{5: "", 3: "p-1 p-1-wal", 2: "p-10 p-10-wal p-1 p-1-wal"} {
-		if got := strings.Join(cluster.ClaimsBeyond(instances), " "); got != want {
-			t.Errorf("%d instances: got %q, want %q", instances, got, want)
-		}
-	}
-}

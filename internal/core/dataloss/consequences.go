@@ -1,13 +1,13 @@
 package dataloss
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/cloudnativepg"
 )
 
 // Consequence is an object that Kubernetes deletes because of an update.
@@ -114,10 +114,32 @@ func (u update) instancesScaledAway(cluster core.ID) (all []Consequence) {
 	}
 
 	potential := u.isUnknown(instances) || text(u.after, instances) == ""
-	for _, name := range cloudnativepg.Cluster(u.before).ClaimsBeyond(int(kept)) {
-		all = append(all, Consequence{claimBeside(cluster, name), "Cluster " + cluster.Name() + " gets fewer instances", potential})
+	why := "Cluster " + cluster.Name() + " gets fewer instances"
+	names := instancesOf(u.before)
+	for _, name := range names[min(max(int(kept), 1), len(names)):] {
+		all = append(all, Consequence{claimBeside(cluster, name), why, potential})
+		if text(u.before, "/spec/walStorage") != "" {
+			all = append(all, Consequence{claimBeside(cluster, name+"-wal"), why, potential})
+		}
 	}
 	return all
+}
+
+// instancesOf returns the instances of a Cluster in the order in which the operator keeps them: the primary, the healthy replicas by
+// their numbers, and the others.
+func instancesOf(cluster map[string]any) []string {
+	names, healthy := texts(cluster, "/status/instanceNames"), texts(cluster, "/status/instancesStatus/healthy")
+	rank := func(name string) int {
+		switch {
+		case name == text(cluster, "/status/currentPrimary"):
+			return 0
+		case slices.Contains(healthy, name):
+			return 1
+		}
+		return 2
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), len(a)-len(b), strings.Compare(a, b)) })
+	return names
 }
 
 // claimBeside returns the ID of a claim in the namespace of another object.
@@ -133,6 +155,15 @@ func text(object map[string]any, pointer string) string {
 		return fmt.Sprint(value)
 	}
 	return ""
+}
+
+func texts(object map[string]any, pointer string) (all []string) {
+	value, _, _ := core.LookupPointer(object, pointer)
+	items, _ := value.([]any)
+	for _, item := range items {
+		all = append(all, fmt.Sprint(item))
+	}
+	return all
 }
 
 func number(object map[string]any, pointer string, absent int64) int64 {

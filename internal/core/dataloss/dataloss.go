@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/cloudnativepg"
 )
 
 // Content is what is lost with an object.
@@ -43,7 +42,7 @@ var declaredKinds = []string{
 // Of returns the content of an object. Its kind has the form "StatefulSet.apps". The object is nil if only its kind is known.
 func Of(kind string, object map[string]any) Content {
 	switch kind {
-	case "PersistentVolumeClaim", "PersistentVolume", "Namespace", cloudnativepg.Kind.String():
+	case "PersistentVolumeClaim", "PersistentVolume", "Namespace", "Cluster.postgresql.cnpg.io":
 		return Storage
 	case "StatefulSet.apps":
 		if object == nil || len(claimTemplates(object)) > 0 {

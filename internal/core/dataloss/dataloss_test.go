@@ -105,3 +105,21 @@ func TestOnlyKnownCloudResourcesHoldNoData(t *testing.T) {
 		}
 	}
 }
+
+func TestFewerInstancesLoseTheClaimsOfReplicas(t *testing.T) {
+	type fields = map[string]any
+	id := core.KubernetesID("local", "shop", "postgresql.cnpg.io", "Cluster", "p")
+	before := fields{"spec": fields{"instances": 4, "walStorage": fields{}}, "status": fields{
+		"currentPrimary": "p-11", "instanceNames": []any{"p-1", "p-10", "p-11", "p-2"},
+		"instancesStatus": fields{"healthy": []any{"p-10", "p-11", "p-2"}},
+	}}
+	for instances, want := range map[int]string{5: "", 3: " p-1 p-1-wal", 2: " p-10 p-10-wal p-1 p-1-wal"} {
+		var got string
+		for _, c := range Consequences(id, before, fields{"spec": fields{"instances": instances}}, nil) {
+			got += " " + c.ID.Name()
+		}
+		if got != want {
+			t.Errorf("%d instances: got %q, want %q", instances, got, want)
+		}
+	}
+}
