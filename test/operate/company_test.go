@@ -59,13 +59,16 @@ const routeServices = "ip route add default dev devcluster0"
 
 const showProblems = "kubectl get pods,pv -A; kubectl get events -A --field-selector type=Warning | tail -n 30"
 
-// newDeveloper starts developer mode in the folder dev, with a real node. The process must be isolated.
+// newDeveloper starts developer mode with a real node. The process must be isolated.
 func newDeveloper(t *testing.T) *company {
 	c := newTerminal(t)
-	c.env = append(c.env, "RADIAL_DIR="+c.path("dev"), "KUBECONFIG="+c.path("dev/kubeconfig"))
+	dir, err := os.MkdirTemp("", "dev") // The test's own folder is too long for the kubelet's sockets.
+	c.must(err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	c.env = append(c.env, "RADIAL_DIR="+dir, "KUBECONFIG="+filepath.Join(dir, "kubeconfig"))
 	t.Cleanup(func() {
 		if t.Failed() {
-			_, _ = c.try(showProblems + "; tail -n 30 dev/logs/radial-server.log")
+			_, _ = c.try(showProblems + "; tail -n 30 $RADIAL_DIR/logs/radial-server.log")
 		}
 		c.run("radial dev stop")
 	})
