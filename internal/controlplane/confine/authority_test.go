@@ -202,6 +202,7 @@ func TestStoredCodeHasOnlyTheAuthorityOfItsOwnEnvironment(t *testing.T) {
 		}
 	}
 	remove := func(w *world) { delete(w.rows, teamEnvironment.Key()) }
+	lose := func(w *world) { delete(w.rows, teamSecret.Key()) }
 	released := func(w *world) {
 		w.record = authority.Record{Environment: w.record.Environment, Recipe: "default", Source: "own", Assumed: true}
 	}
@@ -212,6 +213,7 @@ func TestStoredCodeHasOnlyTheAuthorityOfItsOwnEnvironment(t *testing.T) {
 		want   string
 	}{
 		"a secret is rotated":          {"ann", steps{rotate}, "login second, namespaces team"},
+		"a secret is deleted":          {"ann", steps{lose}, "login first, namespaces team, advice"},
 		"the resource is moved":        {"ann", steps{move}, "login first, namespaces team"},
 		"moved, and origin deleted":    {"ann", steps{move, remove}, "login first, namespaces"},
 		"root replaces the recipe":     {"ann", steps{rewrite("root", "good", "team"), rotate}, "login first, namespaces team, advice"},

@@ -43,11 +43,6 @@ type Finding struct {
 	RoleKinds []string
 }
 
-// roleFinder is a [Driver] that can tell [Finding].RoleKinds without a resource.
-type roleFinder interface {
-	RoleKinds(ctx context.Context, d Definition) ([]string, error)
-}
-
 // Check fetches a recipe with the logins and keys of an environment, which may be zero, and compares its parameters
 // with the template. It returns an error for a parameter with which every run would fail.
 func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceType string, d Definition) (Finding, error) {
@@ -84,9 +79,7 @@ func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceT
 	}
 	missing := slices.DeleteFunc(names, func(name string) bool { return containsFold(given, name) || !isRequired(declared[name]) })
 	found := Finding{Missing: missing, IdleLocks: append([]string(nil), idle...), IdleMarks: idleMarks}
-	if finder, ok := driver.(roleFinder); ok {
-		found.RoleKinds, _ = reading(ctx, d, finder.RoleKinds) // The recipe may need the values of a resource.
-	}
+	found.RoleKinds, _ = reading(ctx, d, driver.RoleKinds) // The recipe may need the values of a resource.
 	return found, nil
 }
 

@@ -35,6 +35,8 @@ type Driver interface {
 	Classify(ctx context.Context, d Definition) (secrecy.Tree, error)
 	// CheckValues returns a RecipeValidationFailed error for the value of a parameter that the template refuses in every run.
 	CheckValues(ctx context.Context, d Definition) error
+	// RoleKinds returns the kinds of RBAC that a recipe is known to create for any resource.
+	RoleKinds(ctx context.Context, d Definition) ([]string, error)
 	// ResultNames reads the names of a recipe's results from its source.
 	ResultNames(ctx context.Context, d Definition) (ResultNames, error)
 	// SaveGenerated returns the values in the state without which the data of an inventory is useless, such as passwords. They are
@@ -74,6 +76,9 @@ func (Unsupported) Classify(_ context.Context, d Definition) (secrecy.Tree, erro
 
 // CheckValues implements [Driver].
 func (Unsupported) CheckValues(context.Context, Definition) error { return nil }
+
+// RoleKinds knows of none.
+func (Unsupported) RoleKinds(context.Context, Definition) ([]string, error) { return nil, nil }
 
 // ResultNames implements [Driver].
 func (Unsupported) ResultNames(context.Context, Definition) (ResultNames, error) {

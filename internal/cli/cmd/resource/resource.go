@@ -51,7 +51,7 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 			if retained {
 				return showRetained(f, all, environments)
 			}
-			t := ui.NewTable("RESOURCE", "TYPE", "ENVIRONMENT", "STATE").WithWide("APPLICATION", "GROUP", "OWNER")
+			t := ui.NewTable("RESOURCE", "TYPE", "ENVIRONMENT", "STATE", "APPLICATION").WithWide("GROUP", "OWNER")
 			for _, r := range all {
 				t.Add(r.Name, r.Type, environments[r.ID], ui.State(r),
 					ui.NameFromID(core.StringAt(r.Properties, "application")), ui.GroupFromID(r.ID), ui.OwnerText(r.Owner))

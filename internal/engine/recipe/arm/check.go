@@ -31,3 +31,6 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	}
 	return nil
 }
+
+// RoleKinds implements [recipe.Driver]. It knows of none, because the conditions of a template need a resource.
+func (*Driver) RoleKinds(context.Context, recipe.Definition) ([]string, error) { return nil, nil }
