@@ -47,7 +47,8 @@ func TestAnExistingServerKeepsItsImage(t *testing.T) {
 	t.Parallel()
 	inBothLanguages(t, "postgresql", typeOf("postgresql"), func(f *fixture) {
 		current := f.path
-		if f.path = releasedRecipe(f.T, thirdRelease, "postgresql"); f.language == arm {
+		f.path = releasedRecipe(f.T, thirdRelease, "postgresql")
+		if f.language == arm {
 			f.path = filepath.Join(f.path, filepath.Base(current))
 		}
 		f.deployServer("postgresql", input{})

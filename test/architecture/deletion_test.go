@@ -12,6 +12,7 @@ var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\(
 
 // deleters lists the files that delete without asking the rule themselves, by the reason why they need not.
 var deleters = map[string][]string{
+	"creates the object again, and leaves its dependents": {"internal/engine/extension/kubernetes/resize.go"},
 	"passes the deletion on to code that asks": {
 		"internal/controlplane/container/driver.go",
 		"internal/controlplane/preview/children.go",
