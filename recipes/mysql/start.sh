@@ -7,6 +7,8 @@ socket=--socket=/tmp/mysql.sock
 options=("$socket" --pid-file=/tmp/mysql.pid --skip-name-resolve --host-cache-size=0 --loose-mysqlx=OFF
   --server-id=$((${HOSTNAME##*-} + 1)) --gtid-mode=ON --enforce-gtid-consistency=ON --relay-log=relay --relay-log-recovery
   --loose-binlog-expire-logs-seconds=259200)
+# An owner needs this to create triggers and functions, and any server to load a copy of them. The log has rows, so it is safe.
+options+=(--loose-log-bin-trust-function-creators)
 as_internal() { MYSQL_PWD=$INTERNAL_KEY "$@" -u radial_replication; }
 answers() { as_internal mysql -h "$1" --connect-timeout=5 -e 'DO 1' 2>/dev/null; }
 # literal prints its argument as an SQL string on one line.
@@ -99,7 +101,6 @@ fi
     administrator root@localhost "$INTERNAL_KEY"
     administrator radial_admin "$INTERNAL_KEY"
     owner "$(literal "$USERNAME")" "$PASSWORD"
-    options+=(--log-bin-trust-function-creators) # Otherwise only an administrator can create triggers and functions.
   else
     administrator root@localhost "$PASSWORD"
     administrator "$(literal "$USERNAME")" "$PASSWORD"
