@@ -47,7 +47,7 @@ func bicepOf(t teams.Team) string {
 	fmt.Fprintf(&b, "resource team '%s@%s' = {\n  name: %s\n  properties: {\n", arm.TeamType, arm.TeamAPIVersion, syntax.Quote(t.ID.Name()))
 	fmt.Fprintf(&b, "    environmentId: %s\n    namespace: %s\n", syntax.Quote(p.EnvironmentID), syntax.Quote(p.Namespace))
 	if p.Application != "" {
-		fmt.Fprintf(&b, "    application: %s\n", syntax.Quote(p.Application))
+		fmt.Fprintf(&b, "    applicationName: %s\n", syntax.Quote(p.Application))
 	}
 	if p.OwnEnvironment {
 		b.WriteString("    ownEnvironment: true\n")

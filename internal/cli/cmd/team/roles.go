@@ -24,7 +24,8 @@ func (p *planner) roleSteps(ctx context.Context) ([]step, error) {
 	p.members = union(p.members, earlier...)
 	steps := []step{p.teamStep(len(earlier) > 0)}
 
-	if g := p.namespaceGrant(); p.own {
+	if p.own {
+		g := p.namespaceGrant()
 		s := step{What: fmt.Sprintf("%s is %s at group %s", g.Subject(), g.Role, g.Scope.Name()), Action: create}
 		if slices.ContainsFunc(p.assigned, g.Equal) {
 			s.Action = none

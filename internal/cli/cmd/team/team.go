@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -32,7 +31,7 @@ type summary struct {
 	ID    string `json:"id"`
 	Group string `json:"group"`
 	Role  string `json:"role"`
-	arm.TeamProperties
+	teams.Properties
 }
 
 // Argument implements [ui.Named].

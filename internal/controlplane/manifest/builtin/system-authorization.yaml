@@ -45,7 +45,7 @@ types:
               maxLength: 127
               pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
               description: The team's namespace, as <namespace> or <cluster>/<namespace>.
-            application:
+            applicationName:
               type: string
               maxLength: 63
               pattern: '^[A-Za-z0-9][-A-Za-z0-9._]*$'
