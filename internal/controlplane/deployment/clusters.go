@@ -11,10 +11,12 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/seal"
 )
@@ -35,6 +37,31 @@ func (s *Service) withClusters(f spec, deleteStopped bool, settings applier.Sett
 		settings.KeptIn = s.keptIn
 	}
 	return settings
+}
+
+// warnOfSplit logs that a stack has objects without a scope in the server's cluster, while its environment provisions in another. For
+// the stack of a DeploymentTemplate, each resource says so itself.
+func (s *Service) warnOfSplit(ctx context.Context, job *worker.Job, f spec, journal []core.Output) {
+	_, ofTemplate := f.Caller.Namespace()
+	if ofTemplate || f.Environments == nil {
+		return
+	}
+
+	hasNoScope := func(o core.Output) bool {
+		h, _ := applier.ReadHandle(o) // An unreadable entry names no cluster.
+		return strings.EqualFold(h.Scope.Extension, applier.ProviderKubernetes) && h.Scope.Type == ""
+	}
+	for _, id := range f.Environments.OfResources {
+		stored, _, err := s.o.Store.Get(ctx, id)
+		if err != nil {
+			continue
+		}
+		env, _ := recipe.ReadEnvironment(ctx, stored, recipe.NoPacks) // The runs of its resources report an unreadable one.
+		if env.Cluster != "" && !core.SameCluster(env.Cluster, s.o.Base.Cluster) && slices.ContainsFunc(journal, hasNoScope) {
+			job.Log(fmt.Sprintf("warning: environment %s provisions in cluster %q, but the Kubernetes objects without a scope are in the "+
+				"server's cluster, and may not reach its resources (docs/reference/scopes.md)", id.Name(), env.Cluster))
+		}
+	}
 }
 
 // keptIn implements [applier.Settings].KeptIn. It does not name the objects of others, whom the caller may not be allowed to see.

@@ -117,6 +117,7 @@ func (s *Service) runStack(ctx context.Context, job *worker.Job) (worker.Outcome
 		if _, f.Environments.OfResources, err = s.managedBy(ctx, session.Journal()); err != nil {
 			return worker.Outcome{}, err
 		}
+		s.warnOfSplit(ctx, job, f.spec, session.Journal())
 	}
 	out, err := s.finishStack(ctx, job, f, outcome)
 	if err != nil {

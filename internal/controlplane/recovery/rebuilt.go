@@ -20,7 +20,7 @@ func (r *run) followRebuild(ctx context.Context) error {
 	last := r.known[0]
 	rebuilt := r.rebuiltSites(ctx, last)
 	var lost []string
-	var secrets []ref
+	var withData []place
 	for _, at := range last.expectedClaims() {
 		if !slices.Contains(rebuilt, at.place) {
 			continue
@@ -32,7 +32,7 @@ func (r *run) followRebuild(ctx context.Context) error {
 		if restored == nil {
 			lost = append(lost, at.String())
 		} else {
-			secrets = append(secrets, last.secretsOf(at)...)
+			withData = append(withData, at.place)
 		}
 	}
 
@@ -40,7 +40,7 @@ func (r *run) followRebuild(ctx context.Context) error {
 		r.lostInRebuild = fmt.Sprintf("cluster %q was rebuilt, and the data of claim %s did not come back, so it starts empty: "+
 			"restore it from a backup", rebuilt[0].Cluster, core.Truncate(strings.Join(lost, ", "), 300))
 	}
-	return r.restoreMissingPasswords(ctx, last, secrets)
+	return r.restoreMissingPasswords(ctx, last, withData)
 }
 
 // rebuiltSites returns the namespaces of a record whose cluster has another fingerprint now. One that does not answer is not among them.
@@ -73,15 +73,15 @@ func (r *record) expectedClaims() (all []ref) {
 	return all
 }
 
-func (r *run) restoreMissingPasswords(ctx context.Context, from *record, secrets []ref) error {
-	if len(secrets) == 0 {
+func (r *run) restoreMissingPasswords(ctx context.Context, from *record, in []place) error {
+	if len(in) == 0 {
 		return nil
 	}
 	c, err := r.open(from)
 	r.warn("use the passwords of the restored claims", err)
 
 	for _, m := range c.Secrets {
-		if !slices.Contains(secrets, m.ref) || core.StringAt(m.Object, "metadata", "annotations", dataloss.KeepKey) == "" {
+		if !slices.Contains(in, m.place) || core.StringAt(m.Object, "metadata", "annotations", dataloss.KeepKey) == "" {
 			continue
 		}
 		restored, err := r.clusters.open[m.Cluster].find(ctx, secretResource, m.ref)
