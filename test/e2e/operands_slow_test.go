@@ -38,6 +38,12 @@ func (s site) operate(group string, volumes int, objects ...string) {
 	}
 }
 
+func (s site) requestOperand() {
+	recipe := "{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, spec: {environment: " + s.name + ", type: " + extenders + "}}"
+	s.i.kubectl(s.T, recipe, "-n", s.name, "create", "-f", "-")
+	s.i.awaitReady(s.T, s.name, "db")
+}
+
 func (s site) awaitKept(volumes int) {
 	wait.For(s.T, "the volumes are released", func() error {
 		kept := s.entries(1)[0].Volumes
@@ -94,13 +100,26 @@ func TestUndeletionFollowsOwnership(t *testing.T) {
 		s.wantData(1, want)
 	})
 
+	t.Run("a returning Recipe gets only the primary", func(t *testing.T) {
+		const group = "postgresql.cnpg.io"
+		s := i.newOperandSite(t, "returning", group)
+		i.mustRun(t, "env", "update", s.name, "--recovery-undelete", "Always")
+		s.requestOperand()
+		s.operate(group, 2, fmt.Sprintf(secret, "pg-app"), fmt.Sprintf(claim, 1), fmt.Sprintf(claim, 2))
+		s.kubectl("patch", "clusters."+group, "pg", "--type=merge", "-p", `{"status": {"currentPrimary": "pg-1", "targetPrimary": "pg-1"}}`)
+		want := s.write(2, "rows")
+		delete(want, "pg-2")
+
+		s.kubectl("delete", "recipe", "db")
+		s.requestOperand()
+		s.wantData(1, want)
+	})
+
 	t.Run("a plan names the volumes, and promises nothing after the namespace", func(t *testing.T) {
 		const group = "postgresql.cnpg.io"
 		s := i.newOperandSite(t, "planned", group)
 		i.mustRun(t, "env", "update", s.name, "--approval", "Destructive")
-		recipe := "{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, spec: {environment: planned, type: " + extenders + "}}"
-		i.kubectl(t, recipe, "-n", s.name, "create", "-f", "-")
-		i.awaitReady(t, s.name, "db")
+		s.requestOperand()
 		s.operate(group, 1, fmt.Sprintf(claim, 1))
 
 		s.kubectl("delete", "recipe", "db", "--wait=false")

@@ -43,7 +43,7 @@ func TestCloudNativePGComesBackWithEveryRowOnARealNode(t *testing.T) {
 	l.follow(operatorGuide, "Change it")
 	l.want("sql 'SHOW max_connections'", "200")
 	l.refuseChanges()
-	l.do("radial resource rotate-password ledger -n shop --yes; remember_url")
+	l.do("radial resource rotate-password ledger --yes; remember_url")
 
 	t.Log("The old primary never rejoins, and a session writes during the deletion.")
 	l.do("fail_over; add failover; delete_while_writing; allow_pods; await_entry 4")
@@ -52,24 +52,28 @@ func TestCloudNativePGComesBackWithEveryRowOnARealNode(t *testing.T) {
 	l.want("kept_volumes", "2")
 
 	t.Log("A replaced instance becomes the primary while Radial is down, and the second deletion gets a successor.")
-	primary := l.do("radial recovery purge --all --yes >&2; replace_replica")
-	l.do("without_radial 'fail_over; add unseen; k delete cluster --all'; allow_pods; await_entry 6")
+	primary := l.do("replace_replica")
+	l.do("without_radial 'fail_over; add unseen; k delete cluster --all'; allow_pods; await_entry 8")
 	l.do("radial resource reconcile ledger")
 	l.want("! radial recovery undelete ledger 2>&1", "has not seen the deletion")
-	l.do("radial recovery undelete ledger --volume " + primary)
+	entry := l.do("kubectl get pv " + primary + ` -o 'jsonpath={.metadata.labels.radapp\.io/recovery-record}'`)
+	l.do("radial recovery undelete " + entry + " --volume " + primary)
 	l.want("rows", "init,failover,deletion,unseen")
-	l.want("kept_volumes", "8")
+	l.want("kept_volumes", "10")
 }
 
 // refuseChanges checks that a change which the recipe or the operator refuses gets no plan, and that one which deletes a volume does.
 func (l ledger) refuseChanges() {
-	l.do("radial env update default --approval Destructive")
+	l.do("radial env update default --approval Destructive; allow_growth false")
 	for _, c := range []struct{ change, message string }{
 		{`{"database": "other"}`, "cannot change its database"},
 		{`{"database": null, "storage": "1Gi"}`, "shrink"},
+		{`{"storage": "9Gi"}`, "cannot grow"},
 	} {
 		l.want(fmt.Sprintf("change '%s' '%s'", c.change, c.message), "ProvisioningFailed")
 	}
 	l.want(`change '{"storage": null, "replicas": 1}' PersistentVolumeClaim`, "WaitingForApproval")
-	l.do(`change '{"replicas": 2}' 'is provisioned'; end_approval`)
+	l.do(`allow_growth true; change '{"replicas": 2, "storage": "9Gi"}' 'is provisioned'`)
+	l.want("k get pvc -l cnpg.io/pvcRole=PG_DATA -o 'jsonpath={..status.capacity.storage}'", "9Gi 9Gi")
+	l.do(`end_approval; sed -i 's/replicas: 2/&, storage: 9Gi, settings: {max_connections: 200}/' ledger.yaml`)
 }

@@ -115,12 +115,21 @@ func (r *record) selectFor(o operand, available, wanted []placedVolume) selectio
 // offer lists the volumes of an operand that a user can choose from.
 func (r *record) offer(o operand, volumes []placedVolume) string {
 	var choices []string
-	for _, v := range volumes {
+	byClaim := func(a, b placedVolume) int {
+		return cmp.Or(strings.Compare(a.Claim.Name, b.Claim.Name), a.Created.Compare(b.Created))
+	}
+	for _, v := range slices.SortedFunc(slices.Values(volumes), byClaim) {
+		if c := r.claimOf(v); c.Instance != "" && c.Instance != c.UID { // It returns with the main volume of its instance.
+			continue
+		}
 		facts := "claim " + v.Claim.Name + ", created " + v.Created.Format(time.RFC3339)
 		if o.Primary != "" && r.claimOf(v).Instance == o.Primary {
 			facts += ", the last known primary"
 		}
 		choices = append(choices, v.Name+" ("+facts+")")
+	}
+	if len(choices) == 0 {
+		return "See `radial recovery list`"
 	}
 	return fmt.Sprintf("To choose the data yourself, run `radial recovery undelete %s --volume NAME`, which leaves the other volumes "+
 		"untouched: %s", r.name, strings.Join(choices, ", "))

@@ -33,6 +33,8 @@ change() {
   condition
 }
 
+allow_growth() { kubectl patch storageclass devcluster -p "{\"allowVolumeExpansion\": $1}"; }
+
 end_approval() {
   radial env update default --approval None &
   eventually 'radial plan approve $(radial plan list | awk "/Waiting/ {print \$1}")'

@@ -31,7 +31,11 @@ together, with the request and the passwords that belong to them.`,
 }
 
 // filter has the flags that select entries. An entry does not record its application.
-type filter struct{ resolve.Filter }
+type filter struct {
+	resolve.Filter
+	// skipsSpares lets the name of a resource mean its other entry, if an earlier undeletion has left one with only replicas.
+	skipsSpares bool
+}
 
 func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.GroupFlag(c, &s.Group, "resource group (default: all groups)")
@@ -112,6 +116,9 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	if ref.ID.IsZero() {
 		found, err = cp.Names.PreferCurrent(s.Filter, "deleted resource", found)
 	}
+	if s.skipsSpares {
+		found = withoutSpares(found, byName)
+	}
 	switch {
 	case err != nil:
 		return none, err
@@ -127,6 +134,20 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 			r.Name, r.ParsedID.Group(), ui.FormatTime(byName[r.Name].CreateTime), ui.FormatTime(byName[r.Name].DeleteTime)))
 	}
 	return none, exit.Usagef("%q has several entries: name one of %s", ref.Name, strings.Join(choices, ", "))
+}
+
+// withoutSpares leaves out each entry that has only the volumes of replicas, if another may have the primary that they belonged to.
+// The entry of an empty successor does not count, so that repeating an undeletion does not bring that back.
+func withoutSpares(found []resolve.Resource, byName map[string]arm.DeletedResource) []resolve.Resource {
+	hasMore := func(r resolve.Resource) bool {
+		return slices.ContainsFunc(byName[r.Name].Volumes, func(v arm.DeletedVolume) bool { return !v.Spare })
+	}
+	return slices.DeleteFunc(slices.Clone(found), func(r resolve.Resource) bool {
+		continues := func(other resolve.Resource) bool {
+			return other.ParsedID.Equal(r.ParsedID) && hasMore(other) && !byName[other.Name].CreateTime.After(byName[r.Name].DeleteTime)
+		}
+		return !hasMore(r) && slices.ContainsFunc(found, continues)
+	})
 }
 
 func completeEntries(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
@@ -226,6 +247,7 @@ volumes an operator needs, it lists them for you to choose with --volume.`,
 		Example: "  radial recovery undelete db", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			in.skipsSpares = len(volumes) == 0
 			e, err := in.find(ctx, cp, args)
 			if err == nil && e.Exists && f.Term.Interactive { // It loses nothing, so a script needs no flag.
 				err = f.Term.Confirm(yes, resourceOf(e)+" exists. Restart it with the recovered data?")
