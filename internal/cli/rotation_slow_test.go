@@ -180,6 +180,7 @@ func TestPasswordOfADatabaseComesFromASecret(t *testing.T) {
 	c.k(`patch recipe db --type merge -p {"spec":{"parametersFrom":null}}`)
 	c.run("wait recipe/db -n billing --kubeconfig root")
 	c.awaitPassword("the-second-one")
+	version := c.serverVersion()
 	p := c.start(rotateAsAnn)
 	c.endStep(p, "prepare", "succeed")
 	c.endStep(p, "apply", "fail")
@@ -188,8 +189,10 @@ func TestPasswordOfADatabaseComesFromASecret(t *testing.T) {
 	p.exits(1)
 	p.err.await("The clients keep their password")
 	c.awaitPassword("the-second-one")
+	if c.serverVersion() != version {
+		t.Error("a rotation that was undone has restarted the server")
+	}
 
-	version := c.serverVersion()
 	c.k("patch secret " + c.server() + ` -p {"stringData":{"password":"edited-by-hand"}}`)
 	c.awaitPassword("edited-by-hand")
 	if c.serverVersion() == version {

@@ -11,13 +11,15 @@ functions:
           value: >-
             [concat('v-', take(replace(guid(parameters('data').internalKey, base64ToString(parameters('data').password)), '-', ''), 13))]
       # version returns the annotations of the pods. They change with a password that no rotation has given to the running servers,
-      # which then restart and apply it. recorded has the annotations of the record of the last run.
+      # which then restart and apply it. recorded has the annotations of the record of the last run. After a rotation that was undone,
+      # that has the hash of nextPassword.
       version:
         parameters: [{name: data, type: object}, {name: recorded, type: object, nullable: true}]
         output:
           type: object
           value: >-
-            [if(or(contains(parameters('data'), 'previousPassword'), contains(createArray('', password.hash(parameters('data'))),
+            [if(or(contains(parameters('data'), 'previousPassword'), contains(createArray('', password.hash(parameters('data')),
+            password.hash(union(parameters('data'), createObject('password', coalesce(tryGet(parameters('data'), 'nextPassword'), ''))))),
             coalesce(tryGet(parameters('recorded'), 'radapp.io/password-hash'), ''))),
             if(empty(tryGet(parameters('recorded'), 'radapp.io/password-version')), createObject(),
             createObject('radapp.io/password-version', parameters('recorded')['radapp.io/password-version'])),

@@ -151,7 +151,11 @@ func (r *Rotation) Run(ctx context.Context, abandoned []string) error {
 	if err := r.changePassword(ctx); err != nil {
 		return err
 	}
+	// Kubernetes reports the end of a Job seconds late, in which the clients would be locked out. So they start to move at once.
 	if err := r.deliver(ctx); err != nil {
+		return err
+	}
+	if err := r.awaitServer(ctx); err != nil {
 		return err
 	}
 	if err := r.moveClients(ctx, abandoned); err != nil {
@@ -171,23 +175,27 @@ func (r *Rotation) Run(ctx context.Context, abandoned []string) error {
 // changePassword gives the new password to the Secret and the server. The Job that applies it is created first, and waits for the Secret.
 // One write thus changes both or neither, wherever the command is killed.
 func (r *Rotation) changePassword(ctx context.Context) error {
-	if !r.Changed() {
-		previous, next := r.passwords()
-		next = cmp.Or(next, rand.Text()+strings.ToLower(rand.Text()))
-		if err := r.update(ctx, map[string]string{keyNext: next}); err != nil {
-			return err
-		}
-		if err := r.run(ctx, Prepare); err != nil {
-			return err
-		}
-		if _, err := r.startJob(ctx, Apply); err != nil {
-			return err
-		}
-		if err := r.update(ctx, map[string]string{r.Key: next, keyPrevious: previous, keyNext: ""}); err != nil {
-			return err
-		}
+	if r.Changed() {
+		_, err := r.startJob(ctx, Apply)
+		return err
 	}
 
+	previous, next := r.passwords()
+	next = cmp.Or(next, rand.Text()+strings.ToLower(rand.Text()))
+	if err := r.update(ctx, map[string]string{keyNext: next}); err != nil {
+		return err
+	}
+	if err := r.run(ctx, Prepare); err != nil {
+		return err
+	}
+	if _, err := r.startJob(ctx, Apply); err != nil {
+		return err
+	}
+	return r.update(ctx, map[string]string{r.Key: next, keyPrevious: previous, keyNext: ""})
+}
+
+// awaitServer waits until the server accepts the new password.
+func (r *Rotation) awaitServer(ctx context.Context) error {
 	// The first Job counts as failed if its pod was there before the Secret's change.
 	if r.run(ctx, Apply) == nil {
 		return nil

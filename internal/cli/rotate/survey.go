@@ -47,6 +47,18 @@ func (r *Rotation) Clients(ctx context.Context) ([]Client, error) {
 	return clients, err
 }
 
+// SettledClients is like [Rotation.Clients], but gives the obstacles of all except the named clients some time to pass. A Recipe and its
+// workloads are not ready for a moment after each run.
+func (r *Rotation) SettledClients(ctx context.Context, except []string) (clients []Client, err error) {
+	deadline := time.Now().Add(controllerTimeout)
+	err = r.until(ctx, []string{r.state.Namespace}, func() (bool, error) {
+		clients, err = r.Clients(ctx)
+		blocked := slices.ContainsFunc(clients, func(c Client) bool { return c.Obstacle != "" && !slices.Contains(except, c.Name) })
+		return !blocked || time.Now().After(deadline), err
+	})
+	return clients, err
+}
+
 // survey returns the clients, and the namespaces in which it has looked for them.
 func (r *Rotation) survey(ctx context.Context) (clients []Client, searched []string, _ error) {
 	known, err := r.cp.API.Rotation(ctx, r.id)

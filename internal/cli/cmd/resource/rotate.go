@@ -95,7 +95,7 @@ func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 		if err := r.Approve(ctx); err != nil {
 			return err
 		}
-		if r, abandoned, err = o.recheck(ctx, cp, found.ParsedID); err != nil {
+		if r, abandoned, err = o.recheck(ctx, cp, found.ParsedID, abandoned); err != nil {
 			return err
 		}
 	}
@@ -111,7 +111,9 @@ func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 }
 
 // recheck reads the resource and its clients again, because an approval can take hours.
-func (o *rotateOptions) recheck(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID) (*rotate.Rotation, []string, error) {
+func (o *rotateOptions) recheck(
+	ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, before []string,
+) (*rotate.Rotation, []string, error) {
 	r, err := rotate.Open(ctx, cp, o.connect, id)
 	if err != nil {
 		return nil, nil, err
@@ -122,7 +124,7 @@ func (o *rotateOptions) recheck(ctx context.Context, cp *cmdutil.ControlPlane, i
 		}
 	}
 
-	clients, err := r.Clients(ctx)
+	clients, err := r.SettledClients(ctx, before)
 	if err != nil {
 		return nil, nil, err
 	}
