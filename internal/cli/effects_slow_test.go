@@ -187,7 +187,8 @@ func TestNoCommandChangesAnotherEnvironment(t *testing.T) {
 		cli.AResource: {"db", "solodb"}, cli.AnApplication: {"app/shop", "app/solo"}, cli.AStack: {"stack/shop", "stack/solo"},
 		cli.AnEnvironment: {"east"},
 	}
-	west, east, effective := n.state("west"), n.state("east"), map[string]bool{}
+	west, east := n.state("west"), n.state("east")
+	effective := map[string]bool{}
 
 	for _, use := range cli.Uses {
 		own, foreign := names[use.Subject][0], names[use.Subject][1]

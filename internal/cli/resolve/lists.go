@@ -194,7 +194,8 @@ func (res *Resolver) EnvironmentsByID(ctx context.Context) func(id string) strin
 	environments, _ := res.ListKind(ctx, Environment, AnyGroup) // As in EnvironmentsOf.
 	missing := map[string]bool{}
 	return func(id string) string {
-		if res.located[id] == "" && !missing[id] {
+		isDeployment := strings.Contains(strings.ToLower(id), "/microsoft.resources/deployments/")
+		if res.located[id] == "" && !missing[id] && !isDeployment {
 			r, err := res.get(ctx, id)
 			missing[id] = err != nil
 			res.located[id] = res.EnvironmentsOf(ctx, r)[r.ID]

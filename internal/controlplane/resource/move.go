@@ -166,7 +166,7 @@ func (req Request) refuseMove(id core.ID, m move) error {
 	switch {
 	case m.changesLocation():
 		advice = "To keep them, restore the namespace of its environment or application. To move them, use " + flag +
-			", or run `radial resource reconcile " + id.Name() + " --move`"
+			", or run `radial resource reconcile " + id.Name() + " -g " + id.Group() + " --move`"
 	case req.leader != nil:
 		advice = "Correct the recipe that contains it, or write the recipe's resource with " + flag
 	case m.from.environment.Equal(m.to.environment):
