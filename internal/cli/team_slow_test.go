@@ -55,7 +55,10 @@ func newCompany(t *testing.T, people ...string) company {
 	c.run("env create production --from default --kubeconfig root")
 
 	c.write("token", c.mustKubectl("root", "", "create token radial-controller -n radial-system --audience radial"))
-	command := exec.Command(proctest.Program(t, "radial-controller"), "--kubeconfig", "root", "--server", url,
+	// Admission lets only this account release a rollout.
+	account := strings.TrimSpace(c.mustKubectl("root", "", "create token radial-controller -n radial-system"))
+	clustertest.WriteKubeconfig(t, filepath.Join(c.dir, "controller"), clustertest.WithToken(c.cluster.Config, account))
+	command := exec.Command(proctest.Program(t, "radial-controller"), "--kubeconfig", "controller", "--server", url,
 		"--server-ca-file", "tls/ca.crt", "--server-token-file", "token", "--health-listen", "0", "--metrics-listen", "0")
 	command.Dir = c.dir
 	controller, err := proctest.Start(command, filepath.Join(c.dir, "controller.log"))

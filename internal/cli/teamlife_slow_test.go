@@ -69,7 +69,7 @@ func TestTeamOperatesOnlyWhatIsItsOwn(t *testing.T) {
 	c.refuses(1, "team delete billing --yes --kubeconfig ann --context ann", "has no role")
 
 	entry := c.uninstall("money", "production-billing")
-	c.refuses(1, "recovery undelete "+entry+" --yes --context bob", entry)
+	c.refuses(4, "recovery undelete "+entry+" --yes --context bob", entry)
 	c.run("recovery undelete " + entry + " --yes --context ann")
 	c.install("money")
 	entry = c.uninstall("money", "production-billing")
@@ -81,7 +81,7 @@ func TestTeamOperatesOnlyWhatIsItsOwn(t *testing.T) {
 		t.Errorf("the deleted team has left %s", got)
 	}
 	c.run(strings.Replace(create, ":ann", ":cyd", 1))
-	c.refuses(1, "recovery undelete "+entry+" --yes --context cyd", entry)
+	c.refuses(4, "recovery undelete "+entry+" --yes --context cyd", entry)
 	c.prints("recovery list", entry)
 
 	c.run(createTeam("search", "ann") + " --own-environment")

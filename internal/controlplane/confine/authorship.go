@@ -61,11 +61,8 @@ func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resour
 // checkTeamAuthor refuses a team with a role that its author could not assign. It sees the whole team, also after a patch.
 func (p *Policy) checkTeamAuthor(ctx context.Context, identity *auth.Identity, r core.Resource) error {
 	t, err := team.Read(r)
-	if err != nil {
+	if err != nil || identity == nil { // Only a dry run has no identity here, because [RecipeAccess] lets no recipe write a team.
 		return err
-	}
-	if identity == nil {
-		return forbidden("a recipe cannot write team %s", r.ID.Name())
 	}
 
 	for _, role := range t.Roles() {

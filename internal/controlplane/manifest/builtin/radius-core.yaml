@@ -50,7 +50,7 @@ types:
                 Containers run only in the environment's own namespace and in those listed here without *.
               items:
                 type: string
-                pattern: '^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?|[a-z0-9]([-a-z0-9.]*[a-z0-9])?/(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?))$'
+                pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?([a-z0-9]([-a-z0-9]*[a-z0-9])?|([a-z0-9][-a-z0-9]*)?\*)$'
             allowedRoles:
               type: array
               description: >-
