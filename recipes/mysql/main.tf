@@ -50,7 +50,7 @@ locals {
   last_minor  = { 5 = 7, 8 = 4 }
   images = {
     official = "docker.io/library/mysql:${local.mysql_version}"
-    pin      = contains(["8.0", "8.4"], local.mysql_version) ? "-oraclelinux9" : ""
+    pin      = "" # MySQL has its own collations, so its data does not depend on the distribution.
   }
   opened = {
     oldest = local.series < 801 ? 50700 : local.major == 8 ? 80000 : local.major == 9 ? 80400 : 90700

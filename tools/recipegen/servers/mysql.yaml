@@ -8,7 +8,7 @@ variables:
   product: mysql
   release: "[coalesce(tryGet(variables('properties'), 'version'), '8.4')]"
   officialImage: "[concat('docker.io/library/mysql:', variables('release'))]"
-  pin: "[if(contains(createArray('8.0', '8.4'), variables('release')), '-oraclelinux9', '')]"
+  pin: "" # MySQL has its own collations, so its data does not depend on the distribution.
   unprivileged: "[parameters('unprivilegedOwner')]"
   port: 3306
   memory: {S: 512Mi}
