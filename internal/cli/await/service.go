@@ -41,7 +41,8 @@ func Service(ctx context.Context, f *cmdutil.Factory, project, name string, wait
 
 // waitService is [Service] for radial wait. As for an application, a pod that keeps failing ends the wait.
 func waitService(ctx context.Context, f *cmdutil.Factory, o *Options, name string) (waitResult, error) {
-	id, err := cmdutil.ServiceID(o.Project, name)
+	project := f.Project(o.Project)
+	id, err := cmdutil.ServiceID(project, name)
 	if err != nil {
 		return waitResult{}, err
 	}
@@ -49,7 +50,7 @@ func waitService(ctx context.Context, f *cmdutil.Factory, o *Options, name strin
 	defer fail(nil)
 
 	var p patience
-	v, err := Service(ctx, f, o.Project, name, func(v ui.Service) {
+	v, err := Service(ctx, f, project, name, func(v ui.Service) {
 		f.Term.ReportWaiting(v.Summary())
 		p.observe(v.Summary(), settleWithin(ctx, o.Settle), func() {
 			if v.IsDegraded() && hasFailingPod(ctx, f.Connection, id) {

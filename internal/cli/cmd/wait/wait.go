@@ -54,7 +54,6 @@ waiting is printed to standard error. The default --timeout is 15 minutes.`,
 			return c.Root().PersistentPreRunE(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			o.Project = f.Project(o.Project)
 			return await.Run(c.Context(), f, &o, args)
 		},
 	}
