@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -91,10 +92,28 @@ func newWorld(t *testing.T) *world {
 	w := &world{Server: armtest.Start(t), t: t, ctx: t.Context(), journal: map[string]core.Output{}, onSave: func() {}}
 	w.record.ID = core.GroupID("default").Resource(stack.Type, "shop")
 	w.clouds = cloudauthtest.Fixed(cloudauth.Azure{
-		Credential: w.Credential(), Cloud: w.Cloud(), Transport: w.Client(), TenantID: armtest.Tenant, ClientID: armtest.Application,
+		Credential: w.Credential(), Cloud: w.Cloud(), Transport: orderly{w.Client()},
+		TenantID: armtest.Tenant, ClientID: armtest.Application,
 	})
 	w.engine = deploy.New(authoritytest.InClouds(w.clouds), deploy.EngineOptions{Resolver: scope.NewResolver(nil)})
 	return w
+}
+
+// orderly lets Azure handle a request before its killed run ends, and then loses the response. In a test the next run begins within a
+// millisecond, and would otherwise overtake that request.
+type orderly struct{ *http.Client }
+
+func (o orderly) Do(r *http.Request) (*http.Response, error) {
+	ctx := r.Context()
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	response, err := o.Client.Do(r.WithContext(context.WithoutCancel(ctx)))
+	if err == nil && ctx.Err() != nil {
+		response.Body.Close()
+		return nil, ctx.Err()
+	}
+	return response, err
 }
 
 func (w *world) Context() context.Context { return w.ctx }
