@@ -92,7 +92,8 @@ var giveWayCases = []giveWayCase{
 	{name: "the key of a bucket", reason: "it is injected from the provider's Secret",
 		old: []corev1.Container{container("a", "app:1"), container("b", "app:1")},
 		object: []corev1.Container{
-			container("a", "", ref(newSecret, "A"), bucketKey("CONNECTION_B", "")), container("b", "app:1", bucketKey("CONNECTION_B", "custom")),
+			container("a", "", ref(newSecret, "A"), bucketKey("CONNECTION_B_ACCOUNTKEY", "")),
+			container("b", "app:1", bucketKey("CONNECTION_B_ACCOUNTKEY", "custom")),
 		}},
 	{name: "the key of a bucket under another name", reason: "the user wrote that reference", refused: true,
 		old:    []corev1.Container{container("web", "app:1")},

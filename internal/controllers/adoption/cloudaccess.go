@@ -46,7 +46,17 @@ func providerReferences(recipes []recipeView) map[string]corev1.SecretKeySelecto
 	return references
 }
 
-// isProviderReference reports whether a variable is one of the [providerReferences].
+// isProviderReference reports whether a variable is one of the [providerReferences]. Users may refer to the same Secret.
 func isProviderReference(e corev1.EnvVar) bool {
-	return strings.HasPrefix(e.Name, "CONNECTION_") && v1alpha1.IsRecipeStorageSecret(secretRef(e).Name)
+	ref := secretRef(e)
+	name, ok := strings.CutPrefix(e.Name, "CONNECTION_")
+	if !ok || !v1alpha1.IsRecipeStorageSecret(ref.Name) {
+		return false
+	}
+	for property, entry := range pairing.CloudAccessEntries {
+		if ref.Key == entry && strings.HasSuffix(name, "_"+strings.ToUpper(property)) {
+			return true
+		}
+	}
+	return false
 }
