@@ -18,6 +18,7 @@ func TestServiceIsVisibleToItsOwnerAlone(t *testing.T) {
 
 	p.expect(true, "ann wait service/reports -p shop", "is ready")
 	p.expect(false, "ann wait service/broken -p shop", "crashes with exit code")
+	p.expect(false, "ann wait broken -p shop", "crashes with exit code")
 	p.expect(false, "ann why service/broken -p shop", "crashes with exit code")
 	p.expect(true, "radial logs service/reports -p shop", "starting")
 	p.expect(true, "ann graph", "reports")
@@ -28,6 +29,8 @@ func TestServiceIsVisibleToItsOwnerAlone(t *testing.T) {
 		"logs service/reports -p shop":                 "starting",
 		"logs service/broken -p shop --previous":       "[broken-",
 		"logs service/reports --project shop --tail 1": "[reports-",
+		"logs service reports -p shop":                 "starting",
+		"wait reports -p shop":                         "is ready",
 		"graph -p shop":                                "buckets",
 		"graph service/reports --project shop":         "reports",
 	} {

@@ -19,8 +19,8 @@ type target struct {
 }
 
 // parseTargets rejects invalid arguments before the wait begins. Two words are one target if the first is a kind or a type, and no
-// application has it as its name.
-func parseTargets(ctx context.Context, f *cmdutil.Factory, args []string) (targets []target, _ error) {
+// application has it as its name. With --project, a plain name is that of a service.
+func (o *Options) parseTargets(ctx context.Context, f *cmdutil.Factory, args []string) (targets []target, _ error) {
 	if len(args) == 2 && !strings.Contains(args[1], "/") && isTypeWord(ctx, f, args[0]) {
 		args = []string{args[0] + "/" + args[1]}
 	}
@@ -32,6 +32,9 @@ func parseTargets(ctx context.Context, f *cmdutil.Factory, args []string) (targe
 		if ref.Object.Kind == "Pod" {
 			return nil, exit.Usagef("%q is not one of %s/NAME, recipe/NAME, app/NAME, service/NAME, TYPE/NAME, operation/ID or an id",
 				arg, strings.Join(workload.Singulars(), "/NAME, "))
+		}
+		if o.Project != "" && !strings.Contains(arg, "/") {
+			ref.Kind = resolve.Service
 		}
 		targets = append(targets, target{Ref: ref, text: arg})
 	}

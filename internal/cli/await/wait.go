@@ -41,7 +41,7 @@ func Run(ctx context.Context, f *cmdutil.Factory, o *Options, args []string) err
 	if o.Settle < 0 {
 		return exit.Usagef("--settle %s is negative", o.Settle)
 	}
-	targets, err := parseTargets(ctx, f, args)
+	targets, err := o.parseTargets(ctx, f, args)
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package logs
 
 import (
 	"io"
-	"slices"
 	"strconv"
 	"time"
 
@@ -40,9 +39,20 @@ func (n *occurrences) Set(text string) error {
 	return err
 }
 
-func isService(arg string) bool {
-	ref, err := resolve.Parse(arg)
-	return err == nil && ref.Kind == resolve.Service
+// cutProject separates a service from the project before or after it, which a boolean -p has left among the arguments.
+func cutProject(args []string, previous occurrences) (project string, rest []string) {
+	isService := func(words []string) bool {
+		ref, err := resolve.Parse(words...)
+		return err == nil && ref.Kind == resolve.Service
+	}
+	switch last := len(args) - 1; {
+	case previous == 0, last < 1:
+	case isService(args[:last]):
+		return args[last], args[:last]
+	case isService(args[1:]):
+		return args[0], args[1:]
+	}
+	return "", args
 }
 
 // NewCommand returns radial logs.
@@ -52,7 +62,11 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var lines format
 	var previous occurrences
 	c := &cobra.Command{
-		Use: "logs " + subject.Usage, Args: cobra.RangeArgs(1, 2),
+		Use: "logs " + subject.Usage,
+		Args: func(c *cobra.Command, args []string) error {
+			_, rest := cutProject(args, previous)
+			return cobra.RangeArgs(1, 2)(c, rest)
+		},
 		Short: "Print or follow the logs of an application, a workload or a resource",
 		Long: `Print the logs of all pods of an application, a workload or a provisioned resource, merged by time.
 With --follow, go on with new lines, new pods and restarted containers until interrupted.
@@ -70,8 +84,8 @@ of each container. With service/NAME, -p PROJECT selects the project, as in othe
   radial logs deployment/web -n shop --previous
   radial logs recipe/db -n shop --since 10m --tail 50`,
 		RunE: func(c *cobra.Command, args []string) error {
-			if i := slices.IndexFunc(args, isService); i >= 0 && len(args) == 2 && previous > 0 && selector.Project == "" {
-				selector.Project, args = args[1-i], args[i:i+1]
+			if project, rest := cutProject(args, previous); project != "" && selector.Project == "" {
+				selector.Project, args = project, rest
 				previous--
 			}
 			o.Previous = previous > 0
