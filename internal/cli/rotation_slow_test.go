@@ -100,7 +100,7 @@ func TestTeamMemberRotatesWithOneApprovalAndSurvivesKills(t *testing.T) {
 
 	id := strings.TrimSpace(c.run("resource show db -o name"))
 	c.refuses(1, "resource rotate-password "+id+" --yes --context bob --kubeconfig bob", "no role")
-	c.refuses(1, rotateAsAnn, "would lock out Deployment billing/copier:")
+	c.refuses(1, rotateAsAnn, `would lock out Deployment billing/copier \(it reads a copy of the password in Secret copy\):`)
 	before := c.k("get secret " + server + " -o jsonpath={.data}")
 	p := c.start(rotateAsAnn + " --force")
 	p.err.await("approval")

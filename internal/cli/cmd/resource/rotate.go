@@ -134,9 +134,11 @@ func (o *rotateOptions) recheck(
 
 // abandoned returns the clients that --force leaves behind. Without that flag, they keep a rotation from beginning.
 func (o *rotateOptions) abandoned(r *rotate.Rotation, clients []rotate.Client) (names []string, _ error) {
+	var causes []string
 	for _, c := range clients {
 		if c.Obstacle != "" {
 			names = append(names, c.Name)
+			causes = append(causes, c.Name+" ("+c.Obstacle+")")
 		}
 	}
 
@@ -146,8 +148,8 @@ func (o *rotateOptions) abandoned(r *rotate.Rotation, clients []rotate.Client) (
 	case len(names) == 0 || r.Changed():
 		return nil, nil
 	}
-	return nil, core.Errorf(core.CodeConflict, "nothing was changed, because a new password would lock out %s: "+
-		"remove the cause, or use --force", strings.Join(names, ", "))
+	return nil, core.Errorf(core.CodeConflict, "the password was not changed, because a new one would lock out %s: "+
+		"remove the cause, or use --force", strings.Join(causes, ", "))
 }
 
 func describeRotation(term *ui.Terminal, r *rotate.Rotation, clients []rotate.Client) {
