@@ -67,7 +67,7 @@ func (s *Service) warnOfSplit(ctx context.Context, job *worker.Job, f spec, jour
 // keptIn implements [applier.Settings].KeptIn. It does not name the objects of others, whom the caller may not be allowed to see.
 func (s *Service) keptIn(ctx context.Context, stack, cluster core.ID, configID string) (names []string, _ error) {
 	isElsewhere := func(o core.Output) bool {
-		if !o.Managed || o.State != core.OutputCreated || !strings.EqualFold(o.ID.Plane.Type, "kubernetes") {
+		if !isManagedObject(o) || o.State != core.OutputCreated {
 			return true
 		}
 		h, _ := applier.ReadHandle(o) // An unreadable entry names no cluster.
@@ -77,14 +77,18 @@ func (s *Service) keptIn(ctx context.Context, stack, cluster core.ID, configID s
 
 	var own []core.Output
 	others := 0
-	all := store.Query{Limit: inventoryPage}
-	err := store.VisitAll(ctx, s.o.Store, all, func(r core.Resource, outputs []core.Output) error {
-		if inside := slices.DeleteFunc(slices.Clone(outputs), isElsewhere); r.ID.Equal(stack) {
+	all := store.Query{Fields: store.ShownFields, Limit: inventoryPage}
+	err := store.VisitAll(ctx, s.o.Store, all, func(r core.Resource, shown []core.Output) error {
+		if !slices.ContainsFunc(shown, isManagedObject) {
+			return nil
+		}
+		outputs, err := s.o.Store.Outputs(ctx, r.ID) // A list has neither their states nor their handles.
+		if inside := slices.DeleteFunc(outputs, isElsewhere); r.ID.Equal(stack) {
 			own = inside
 		} else {
 			others += len(inside)
 		}
-		return nil
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -97,22 +101,32 @@ func (s *Service) keptIn(ctx context.Context, stack, cluster core.ID, configID s
 	return names, err
 }
 
-// declaredAsKept names the objects that a stack has last applied with a policy that keeps or protects them.
+func isManagedObject(o core.Output) bool {
+	return o.Managed && strings.EqualFold(o.ID.Plane.Type, "kubernetes")
+}
+
+// declaredAsKept names the objects that a stack has last applied with a policy that keeps or protects them, or may have.
 func (s *Service) declaredAsKept(ctx context.Context, stack core.ID, objects []core.Output) (names []string, _ error) {
 	stored, _, err := s.o.Store.Get(ctx, stack)
 	if err != nil {
 		return nil, err
 	}
 	applied, err := baseline.Load(ctx, seal.Attachments{Sealer: s.o.Sealer, Store: s.o.Store, Resource: stack}, baseline.StateOf(stored))
-	if applied == nil {
+	if err != nil {
 		return nil, err
 	}
 
 	for _, o := range objects {
+		name := fmt.Sprintf("%s %q", applier.KindName(o.ID.Type()), o.ID.Name())
+		if applied == nil || applied.Objects[o.ID.Key()].Properties == nil {
+			names = append(names, "the possibly kept "+name)
+			continue
+		}
+
 		u := unstructured.Unstructured{Object: applied.Objects[o.ID.Key()].Properties}
 		retained := core.StringAt(u.Object, "spec", "deletionPolicy") == radapp.DeletionPolicyRetain
 		if retained || deletion.KeptBy(u.GetAnnotations()) != "" || u.GetAnnotations()[radapp.AnnotationProtect] == "true" {
-			names = append(names, fmt.Sprintf("the kept %s %q", applier.KindName(o.ID.Type()), o.ID.Name()))
+			names = append(names, "the kept "+name)
 		}
 	}
 	return names, nil

@@ -28,8 +28,8 @@ func (s *aksStory) cutOff(powerState string) {
 func TestStoppedClusterGoesWithItsStackOnlyOnRequest(t *testing.T) {
 	s := newAKSStory(t)
 	s.apply("shop", s.body(aksPlatform+fmt.Sprintf(aksShop, "'a'")), "succeeded")
-	s.apply("guest", s.body("resource aks "+bicepCluster+" existing = { name: 'prod' }\n"+
-		"module guest 'shop.bicep' = { name: 'guest', params: { cluster: aks, names: ['b'] } }"), "succeeded")
+	s.apply("guest", s.body("extension kubernetes with { scope: { type: 'AzureResourceManager', id: '"+s.aks.ID()+"' }, namespace: '"+
+		s.remote.namespace+"' }\nresource b 'core/ConfigMap@v1' = { metadata: { name: 'b' } }"), "succeeded")
 	refused := func(query, reason string) {
 		t.Helper()
 		if end := s.remove("shop", query, ""); end.body["status"] != "Failed" || !strings.Contains(end.raw, reason) {
@@ -67,7 +67,7 @@ func TestStoppedClusterOutlivesAKeptObject(t *testing.T) {
 	s.cutOff("Stopped")
 
 	for range 2 { // The first failure must not lose what was applied.
-		if end := s.remove("shop", withStopped, ""); !strings.Contains(end.raw, "the kept ConfigMap") {
+		if end := s.remove("shop", withStopped, ""); !strings.Contains(end.raw, "the kept configmap") {
 			t.Errorf("want a refusal that names the object, got %s", end.raw)
 		}
 		s.want(true, "a")
