@@ -163,7 +163,8 @@ func TestPasswordOfADatabaseComesFromASecret(t *testing.T) {
 	if strings.Contains(shown, "the-first-one") || strings.Contains(shown, "no-secure-parameter") {
 		t.Errorf("a value of the Secret is shown:\n%s", shown)
 	}
-	c.refuses(1, rotateAsAnn, "cannot rotate the password of db: .*parametersFrom")
+	c.refuses(1, rotateAsAnn+" -n billing", "cannot rotate the password of db: .*parametersFrom")
+	c.refuses(1, rotateAsAnn+" -n shop", "runs in namespace billing, not in shop")
 
 	c.k("delete secret login")
 	awaitReason("ValuesUnavailable")

@@ -43,13 +43,14 @@ a client cannot open new connections until its rollout has replaced it.
 
 It runs Jobs and restarts clients with your own Kubernetes credentials. If it is interrupted, run it again.`,
 		Example: `  radial resource rotate-password orders --dry-run
-  radial resource rotate-password orders --yes`,
+  radial resource rotate-password orders -n shop --yes`,
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		PreRunE:           resolve.CheckArgs,
 		RunE:              f.Connected(o.run),
 	}
 	o.kubernetes.Add(f, c)
+	o.kubernetes.AddNamespace(f, c, "namespace in which to look up the name")
 	f.FilterFlags(c, &o.filter)
 	cmdutil.ConfirmFlag(c, &o.yes)
 	c.Flags().BoolVar(&o.force, "force", false, "rotate although clients cannot follow, and lock those out")
@@ -63,6 +64,7 @@ func (o *rotateOptions) connect() (*kube.Clients, error) {
 }
 
 func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+	o.filter.Namespace = o.kubernetes.Namespace
 	found, err := cp.Names.Lookup(ctx, o.filter, args, resolve.Member)
 	if err != nil {
 		return err
