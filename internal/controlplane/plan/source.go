@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 )
 
 // Request is the HTTP request that applies a plan. It contains secrets.
@@ -18,6 +19,8 @@ type Request struct {
 	Query    url.Values `json:"query"`
 	OwnerUID string     `json:"ownerUid,omitempty"`
 	Body     []byte     `json:"body,omitempty"`
+	// Boundary has the environment that the author chose.
+	Boundary boundary.Boundary `json:"boundary,omitzero"`
 }
 
 // Source is the HTTP request from which a [Proposal] comes. It is zero for a change that the server makes by itself.
@@ -46,6 +49,7 @@ func (s Source) request() *Request {
 		return nil
 	}
 	r := &Request{Method: s.Method, Segments: s.Segments, Query: url.Values{}, OwnerUID: s.HTTP.Header.Get(arm.HeaderOwnerUID)}
+	r.Boundary = boundary.From(s.HTTP.Context())
 	if r.Method == "" {
 		r.Method, r.Segments = s.HTTP.Method, s.HTTP.Segments
 	}
@@ -65,11 +69,17 @@ func (s Source) request() *Request {
 	return r
 }
 
-// build returns the request that applies the named plan. It has the connection and the caller of another request.
+// build returns the request that applies the named plan. It has the connection and the caller of another request, and that
+// request's boundary if there is one.
 func (r *Request) build(from *http.Request, plan string) *http.Request {
+	ctx := from.Context()
+	if boundary.From(ctx).IsZero() {
+		ctx = boundary.With(ctx, r.Boundary)
+	}
+
 	r.Query.Set("plan", plan)
 	to := &url.URL{Path: "/" + strings.Join(r.Segments, "/"), RawQuery: r.Query.Encode()}
-	out, _ := http.NewRequestWithContext(from.Context(), r.Method, to.String(), strings.NewReader(string(r.Body))) // Both were valid before.
+	out, _ := http.NewRequestWithContext(ctx, r.Method, to.String(), strings.NewReader(string(r.Body))) // Both were valid before.
 	out.Host, out.RemoteAddr, out.TLS = from.Host, from.RemoteAddr, from.TLS
 	out.Header.Set(arm.HeaderRequestKey, from.Header.Get(arm.HeaderRequestKey))
 	if r.OwnerUID != "" {

@@ -107,7 +107,16 @@ func show(f *cmdutil.Factory) *cobra.Command {
 }
 
 func apply(f *cmdutil.Factory) *cobra.Command {
+	var environment string
 	c := named(f, "apply", "Make exactly the changes of a plan", func(ctx context.Context, cp *cmdutil.ControlPlane, name string) error {
+		if environment != "" {
+			chosen, err := cp.Names.FindEnvironment(ctx, resolve.AnyGroup, environment)
+			if err != nil {
+				return err
+			}
+			cp.Names.Choose(chosen.ID)
+		}
+
 		p, err := cp.API.ApplyPlan(ctx, name)
 		switch {
 		case err != nil:
@@ -126,6 +135,7 @@ func apply(f *cmdutil.Factory) *cobra.Command {
 	c.Long = `Make exactly the changes of a plan. The server previews the plan's request again, and refuses if
 anything has moved. Only its author can apply a plan, and only once. If the plan waits for approval,
 so does this command.`
+	f.EnvironmentFlag(c, &environment, "refuse changes outside this environment (default: the one that the plan was made for)")
 	c.Flags().BoolVar(&f.NoWait, "no-wait", false, "return without waiting for the approval or the operation")
 	return c
 }
