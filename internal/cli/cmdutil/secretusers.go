@@ -13,18 +13,27 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
-// WarnOfSecretUsers names what refers to a secret among resources that are about to be deleted, and is not deleted with it. Such a
-// reference is no connection, so the graph lacks it.
+// WarnOfSecretUsers prints the result of [ControlPlane.SecretsInUse].
 func (cp *ControlPlane) WarnOfSecretUsers(ctx context.Context, deleted []arm.Resource) {
+	uses := cp.SecretsInUse(ctx, deleted)
+	for _, r := range deleted {
+		cp.Term.WarnOfUsers(uses[r.ID])
+	}
+}
+
+// SecretsInUse returns, by id, the secrets among resources that may be deleted to which other resources refer. Most such references are
+// no connections, so the graph lacks them.
+func (cp *ControlPlane) SecretsInUse(ctx context.Context, deleted []arm.Resource) map[string]ui.InUse {
 	secrets := slices.DeleteFunc(slices.Clone(deleted), func(r arm.Resource) bool { return !recipeconfig.IsSecret(r.Type) })
 	if len(secrets) == 0 {
-		return
+		return nil
 	}
 
 	others, err := cp.resourcesExcept(ctx, deleted)
 	if err != nil {
 		cp.Term.PrintLine(fmt.Sprintf("Warning: cannot tell what uses %s: %v", ui.NameAndType(secrets[0].ID), err))
 	}
+	uses := map[string]ui.InUse{}
 	for _, secret := range secrets {
 		use := ui.InUse{What: ui.NameAndType(secret.ID), Consequence: "Without it, their recipes and workloads can fail, even in a deletion."}
 		for _, r := range others {
@@ -32,8 +41,11 @@ func (cp *ControlPlane) WarnOfSecretUsers(ctx context.Context, deleted []arm.Res
 				use.Users = append(use.Users, ui.Describe(r.ID, ui.GroupFromID(secret.ID))+", in "+strings.Join(paths, " and "))
 			}
 		}
-		cp.Term.WarnOfUsers(use)
+		if len(use.Users) > 0 {
+			uses[secret.ID] = use
+		}
 	}
+	return uses
 }
 
 // resourcesExcept returns the other resources that the user may read, with their properties.
@@ -80,7 +92,7 @@ func referencesTo(secret string, r arm.Resource) (paths []string) {
 	}
 
 	for name, v := range r.Properties {
-		if name != "status" && name != "connections" {
+		if name != "status" {
 			walk(name, v)
 		}
 	}

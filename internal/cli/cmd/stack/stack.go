@@ -266,6 +266,11 @@ func stackApply(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if remote, ok := backend.(remoteStacks); ok && in.unmanage != stack.Detach {
+				if err := remote.confirmPrunedSecrets(ctx, args[0], in, o.yes); err != nil {
+					return err
+				}
+			}
 			if err := in.inputs.CreateApplication(ctx, f); err != nil {
 				return err
 			}
@@ -280,6 +285,7 @@ func stackApply(f *cmdutil.Factory) *cobra.Command {
 		},
 	}
 	f.PlanFlag(c, &o.plan)
+	cmdutil.ConfirmFlag(c, &o.yes)
 	o.addInputFlags(f, c)
 	return c
 }
