@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/cli"
+	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -40,6 +41,9 @@ resource db 'Applications.Datastores/redisCaches@2023-10-01-preview' = {
   properties: { environment: environment, application: app.id, recipe: { name: 'marker', parameters: { a: size } } }
 }
 resource packed 'Applications.Core/extenders@2023-10-01-preview' = { name: '${name}-packed', properties: { environment: environment } }
+`
+	thingsManifest = `namespace: Example.Things
+types: {things: {apiVersions: {"2025-01-01": {schema: {type: object, properties: {environment: {type: string}}}}}}}
 `
 	markerRecipe = `param context object
 param a string = 'a'
@@ -130,7 +134,7 @@ func (n neighbors) state(name string) map[string]string {
 	for _, line := range []string{
 		"env show %s -o json", "recipe list -e %s -o json", "resource list extenders -e %s -o json", "resource list redisCaches -e %s -o json",
 		"app list -e %s -o json", "stack list -e %s -o json", "operation list -g %s -o name", "plan list --all -g %s -o json",
-		"recovery list -e %s -o name",
+		"recovery list -e %s -o name", "team list -e %s -o json",
 	} {
 		line = fmt.Sprintf(line, name)
 		state[line] = n.must(line)
@@ -216,5 +220,37 @@ func TestNoCommandChangesAnotherEnvironment(t *testing.T) {
 		if !effective["radial "+command] {
 			t.Errorf("radial %s has not changed east, so the comparison proves nothing about it", command)
 		}
+	}
+}
+
+func TestNoCommandWithoutNamesChangesAnotherEnvironment(t *testing.T) {
+	n := newNeighbors(t)
+	kubeconfig := " --kubeconfig " + filepath.Join(n.dir, "kubeconfig")
+	first := func(line string) string { return strings.Fields(n.must(line))[0] }
+	n.write("things.yaml", thingsManifest)
+	n.must("team create pay -e west -n pay-west --member user:ann" + kubeconfig)
+	n.must("env switch east")
+	words := strings.NewReplacer(
+		"FILE", filepath.Join(n.dir, "marker.json"), "MANIFEST", filepath.Join(n.dir, "things.yaml"),
+		"PLAN", first("stack what-if shop -f DIR/app.json --save-plan -o name -e east"),
+		"WESTERN", first("stack what-if shop -f DIR/app.json --save-plan -o name -e west"),
+		"OPERATION", first("operation list -g east -o name"))
+	west := n.state("west")
+
+	for _, line := range cli.OtherUses {
+		mustSucceed := strings.HasPrefix(line, "team") || line == "plan apply PLAN"
+		if (cli.Use{Line: line}).Command().Flag("kubeconfig") != nil {
+			line += kubeconfig
+		}
+		code, _, stderr := n.cli.radial("", strings.Fields(words.Replace(line))...)
+		if code == exit.Usage || mustSucceed && code != exit.OK {
+			t.Errorf("radial %s has failed, so the comparison proves nothing about it: %s", line, stderr)
+		}
+
+		after := n.state("west")
+		if !maps.Equal(west, after) {
+			t.Errorf("radial %s has changed west:\n%s", line, diff.Diff(west, after))
+		}
+		west = after
 	}
 }

@@ -16,7 +16,7 @@ import (
 var withoutNames = []string{
 	"audit", "bicep", "cluster", "context", "credential list", "credential show", "credential unregister", "dashboard", "dev", "group",
 	"init", "installation", "keyset", "login", "logout", "operation cancel", "operation logs", "operation retry", "operation show",
-	"organizations", "plan apply", "plan approve", "plan delete", "plan reject", "plan show", "projects", "resource-provider",
+	"organizations", "plan approve", "plan delete", "plan reject", "plan show", "projects", "resource-provider",
 	"recovery acknowledge", "resource-type", "server", "services", "store", "upgrade", "version",
 }
 
@@ -26,6 +26,7 @@ var withOwnFlags = map[string]string{
 	"doctor":         "--namespace is the namespace to examine",
 	"env create":     "they are settings of the new environment",
 	"env list":       "environments are in groups, but not in environments",
+	"plan apply":     "--environment limits the effects of the plan",
 	"recipe publish": "they are inherited, and cause a warning",
 	"recipe test":    "they are inherited, and refused",
 	"recipe-pack":    "packs are in groups, but not in environments",
@@ -145,6 +146,48 @@ var Uses = []Use{
 func (u Use) Command() *cobra.Command {
 	c, _, _ := newRoot().Find(strings.Fields(u.Line)) // An unknown one is the root, which the test of the list reports.
 	return c
+}
+
+// OtherUses calls the commands that [Uses] lacks, in an order in which they can take effect. The current environment is east, and PLAN and
+// OPERATION are its newest. WESTERN is a plan for west.
+var OtherUses = []string{
+	"adopt -n east --yes", "audit list", "doctor -n east", "installation", "upgrade check", "version",
+	"cluster register far", "cluster list", "cluster show far", "cluster remove far --yes",
+	"credential list", "credential show aws", "credential unregister aws --yes",
+	"env create north --from west", "env list", "init --skip-recipes",
+	"group create spare", "group list", "group show west", "group delete spare --yes",
+	"keyset list", "keyset new-key", "keyset rotate", "store diff", "store resume",
+	"operation cancel OPERATION", "operation logs OPERATION", "operation retry OPERATION", "operation show OPERATION",
+	"plan show PLAN", "plan approve PLAN", "plan reject PLAN", "plan apply PLAN", "plan apply WESTERN -e east", "plan delete PLAN",
+	"recipe-pack create spare --recipe extenders=file://FILE", "recipe-pack list", "recipe-pack show shared",
+	"recipe-pack delete shared --yes", "recovery acknowledge 5d41402abc4b",
+	"resource-provider create -f MANIFEST", "resource-provider list", "resource-provider show Example.Things",
+	"resource-type create -f MANIFEST", "resource-type list", "resource-type show extenders",
+	"resource-type delete Example.Things/things --yes", "resource-provider delete Example.Things --yes",
+	"role assign user:ann Reader -g east", "role list", "role revoke user:ann Reader -g east --yes",
+	"team create pay -n pay-east --member user:ann", "team list", "team show pay", "team export pay", "team delete pay --yes",
+}
+
+// withoutEnvironments are the commands that work on files, on processes of their own, or on services, which have no environment.
+var withoutEnvironments = []string{
+	"bicep", "context", "dashboard", "dev", "login", "logout", "organizations", "projects", "recipe publish", "recipe test",
+	"resource-type import", "resource-type init", "server", "services",
+}
+
+func TestEveryCommandIsRunBesideAnotherEnvironment(t *testing.T) {
+	used := map[string]bool{}
+	for _, u := range Uses {
+		used[u.Command().CommandPath()] = true
+	}
+	for _, line := range OtherUses {
+		used[Use{Line: line}.Command().CommandPath()] = true
+	}
+	visitCommands(newRoot(), func(c *cobra.Command) {
+		covers := func(path string) bool { return strings.HasPrefix(c.CommandPath()+" ", "radial "+path+" ") }
+		if !isGroup(c) && !used[c.CommandPath()] && !slices.ContainsFunc(withoutEnvironments, covers) {
+			t.Errorf("%s is in neither Uses nor OtherUses", c.CommandPath())
+		}
+	})
 }
 
 func TestEveryCommandIsListedWithItsNames(t *testing.T) {
