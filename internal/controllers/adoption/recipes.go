@@ -72,6 +72,9 @@ func (p *pass) findRecipes(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if v.recipe != nil && awaitsFirstRequest(v.recipe) && !v.id.Scope().Equal(p.containerID().Scope()) {
+			v.id = core.ID{} // The server refuses an id in another group until the resource exists.
+		}
 		p.recipes = append(p.recipes, v)
 	}
 	p.track()
@@ -158,6 +161,12 @@ func plainName(s string) bool {
 func recipeReady(r *radapp.Recipe) bool {
 	c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
 	return r.DeletionTimestamp == nil && c != nil && c.Status == metav1.ConditionTrue && r.Status.ObservedGeneration == r.Generation
+}
+
+// awaitsFirstRequest reports whether a Recipe has recorded the id of a resource that the server may not have yet.
+func awaitsFirstRequest(r *radapp.Recipe) bool {
+	applied := r.Status.Pairing != nil && r.Status.Pairing.AppliedHash != ""
+	return !applied && r.Status.Operation == nil && recipeReason(r) == radapp.ReasonProvisioning
 }
 
 // recipeETag returns the version of the resource that a Recipe's status describes, or "".

@@ -219,6 +219,7 @@ func TestRecipesCannotRequestPrivilegedTypes(t *testing.T) {
 		"Radial.Services/retiredNames", "Radial.Services/services",
 		"Radius.Compute/containers", "Radius.Core/applications", "Radius.Core/bicepSettings", "Radius.Core/environments",
 		"Radius.Core/recipePacks", "Radius.Core/terraformSettings", "System.Authorization/roleAssignments",
+		"System.Authorization/teams",
 	}
 	var got []string
 	for _, m := range manifest.Builtin() {

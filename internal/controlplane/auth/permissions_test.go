@@ -20,11 +20,11 @@ func TestPermissionsSayWhatTheRolesDeny(t *testing.T) {
 	const path = arm.PermissionsPath + "?api-version=2023-10-01-preview&id="
 	for _, tc := range []struct{ caller, id, denied string }{
 		{"root", "", ""},
-		{"nobody", shop + extenders + "db", "delete govern read write"},
-		{"reader", shop + extenders + "db", "delete govern write"},
+		{"nobody", shop + extenders + "db", "delete govern operate read write"},
+		{"reader", shop + extenders + "db", "delete govern operate write"},
 		{"dev", shop + extenders + "db", "govern"},
-		{"dev", shop + env + "e", "delete govern write"},
-		{"dev", bank + extenders + "db", "delete govern read write"},
+		{"dev", shop + env + "e", "delete govern operate write"},
+		{"dev", bank + extenders + "db", "delete govern operate read write"},
 	} {
 		var got arm.Permissions
 		if err := json.Unmarshal([]byte(as(tc.caller).want(200, "GET", path+tc.id, "").raw), &got); err != nil {
