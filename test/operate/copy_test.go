@@ -18,11 +18,11 @@ import (
 
 // asMember returns the flags of a user who has only the role edit in the namespace shop, and who may not call listSecrets.
 func (c *company) asMember() string {
-	address, err := dev.Dir(c.path("dev")).URL()
+	address, err := dev.Dir(c.run(`printf %s "$RADIAL_DIR"`)).URL()
 	c.must(err)
 	server, err := url.Parse(address)
 	c.must(err)
-	forward := httputil.NewSingleHostReverseProxy(server)
+	forward := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(server) }}
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/listSecrets") {
 			http.Error(w, `{"error": {"code": "AuthorizationFailed", "message": "denied"}}`, http.StatusForbidden)
