@@ -164,7 +164,7 @@ func TestPasswordOfADatabaseComesFromASecret(t *testing.T) {
 		t.Errorf("a value of the Secret is shown:\n%s", shown)
 	}
 	c.refuses(1, rotateAsAnn+" -n billing", "cannot rotate the password of db: .*parametersFrom")
-	c.refuses(1, rotateAsAnn+" -n shop", "runs in namespace billing, not in shop")
+	c.refuses(4, rotateAsAnn+" -n shop", "runs in namespace billing, not in shop")
 
 	c.k("delete secret login")
 	awaitReason("ValuesUnavailable")
