@@ -11,7 +11,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
 // maxOutsiders limits the warnings of [ControlPlane.warnOfConnections].
@@ -44,16 +43,14 @@ func (cp *ControlPlane) warnOfConnections(
 		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell whether other resources use %s: %v", what, err)))
 		return nil
 	}
-	deleted, isSecret := map[string]bool{}, map[string]bool{}
+	deleted := map[string]bool{}
 	for _, m := range members {
 		deleted[strings.ToLower(m.ID)] = true
-		isSecret[strings.ToLower(m.ID)] = recipeconfig.IsSecret(m.Type) // Its users have been named.
 	}
 	count := 0
 	for _, r := range g.Resources {
 		for _, c := range r.Connections {
-			used := strings.ToLower(c.ID)
-			if c.Direction != "Outbound" || deleted[strings.ToLower(r.ID)] || !deleted[used] || isSecret[used] || isParent(c.ID) {
+			if c.Direction != "Outbound" || deleted[strings.ToLower(r.ID)] || !deleted[strings.ToLower(c.ID)] || isParent(c.ID) {
 				continue
 			}
 			if count++; count <= maxOutsiders {

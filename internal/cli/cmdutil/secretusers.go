@@ -21,7 +21,7 @@ func (cp *ControlPlane) WarnOfSecretUsers(ctx context.Context, deleted []arm.Res
 	}
 }
 
-// SecretsInUse returns, by id, the secrets among resources that may be deleted to which other resources refer. Most such references are
+// SecretsInUse returns, by id, the secrets among resources that may be deleted to which other resources refer. Such references are
 // no connections, so the graph lacks them.
 func (cp *ControlPlane) SecretsInUse(ctx context.Context, deleted []arm.Resource) map[string]ui.InUse {
 	secrets := slices.DeleteFunc(slices.Clone(deleted), func(r arm.Resource) bool { return !recipeconfig.IsSecret(r.Type) })
@@ -92,7 +92,7 @@ func referencesTo(secret string, r arm.Resource) (paths []string) {
 	}
 
 	for name, v := range r.Properties {
-		if name != "status" {
+		if name != "status" && name != "connections" {
 			walk(name, v)
 		}
 	}
