@@ -151,8 +151,8 @@ func (u Use) Command() *cobra.Command {
 // OtherUses calls the commands that [Uses] lacks, in an order in which they can take effect. The current environment is east, and PLAN and
 // OPERATION are its newest. WESTERN is a plan for west.
 var OtherUses = []string{
-	"adopt -n east --yes", "audit list", "doctor -n east", "installation", "upgrade check", "version",
-	"cluster register far", "cluster list", "cluster show far", "cluster remove far --yes",
+	"adopt -n east", "audit list", "doctor -n east", "installation", "upgrade check", "version",
+	"cluster register far --url https://127.0.0.1:1", "cluster list", "cluster show far", "cluster remove far --yes",
 	"credential list", "credential show aws", "credential unregister aws --yes",
 	"env create north --from west", "env list", "init --skip-recipes",
 	"group create spare", "group list", "group show west", "group delete spare --yes",

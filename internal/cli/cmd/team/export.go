@@ -27,6 +27,14 @@ func teamExport(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(found) > 1 && s == (selection{}) {
+				if s.environment, err = cp.Names.CurrentEnvironment(); err != nil {
+					return err
+				}
+				if found, err = s.find(ctx, cp, args[0]); err != nil {
+					return err
+				}
+			}
 			if len(found) > 1 {
 				return exit.Usagef("team %q is in %d groups, and each needs a file: select one with --environment or --group", args[0], len(found))
 			}
