@@ -14,7 +14,7 @@ type TeamProperties struct {
 	// Namespace is NAME, or CLUSTER/NAME outside the local cluster.
 	Namespace string `json:"namespace"`
 	// Application is that of the namespace's Recipes and workloads. In a shared environment, it defaults to the namespace's name.
-	Application string `json:"application,omitempty"`
+	Application string `json:"applicationName,omitempty"`
 	// Members are written as user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME.
 	Members []string `json:"members"`
 	// OwnEnvironment makes the members Contributors of the team's group, which must be the environment's default group.

@@ -15,27 +15,11 @@ import (
 // Team is a team in one namespace.
 type Team struct {
 	ID          core.ID
-	Properties  Properties
+	Properties  arm.TeamProperties
 	Environment core.ID
 	Namespace   core.Namespace
 	// Since is the time before which deleted data is not the team's. It is zero if there is no such limit.
 	Since time.Time
-}
-
-// Properties are the properties of a team.
-type Properties struct {
-	// EnvironmentID is the environment that the team uses. The team is not among that environment's resources.
-	EnvironmentID string `json:"environmentId"`
-	// Namespace is NAME, or CLUSTER/NAME outside the local cluster.
-	Namespace string `json:"namespace"`
-	// Application is that of the namespace's Recipes and workloads. In a shared environment, it defaults to the namespace's name.
-	Application string `json:"applicationName,omitempty"`
-	// Members are written as user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME.
-	Members []string `json:"members"`
-	// OwnEnvironment makes the members Contributors of the team's group, which must be the environment's default group.
-	OwnEnvironment bool `json:"ownEnvironment,omitempty"`
-	// InheritsDeletedData lets the members recover what was deleted before the team was created.
-	InheritsDeletedData bool `json:"inheritsDeletedData,omitempty"`
 }
 
 // Role is a role that each member has.

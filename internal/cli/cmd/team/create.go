@@ -190,7 +190,7 @@ func (o *options) team(name string, source resolve.Resource, cluster string) (t 
 
 // resource returns the team as the server stores it.
 func (t *team) resource() teams.Team {
-	properties := teams.Properties{
+	properties := arm.TeamProperties{
 		EnvironmentID: t.environment.String(), Namespace: t.namespace.String(), Application: cmp.Or(t.application, t.namespace.Name),
 		Members: t.members, OwnEnvironment: t.own,
 	}

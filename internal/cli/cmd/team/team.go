@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -31,7 +32,7 @@ type summary struct {
 	ID    string `json:"id"`
 	Group string `json:"group"`
 	Role  string `json:"role"`
-	teams.Properties
+	arm.TeamProperties
 }
 
 // Argument implements [ui.Named].
