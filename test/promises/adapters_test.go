@@ -13,6 +13,8 @@ var repository = os.DirFS("../..")
 
 // withoutAdapter has the parts of the product that need no adapter, each with the reason.
 var withoutAdapter = map[string]string{
+	"Rotation":                            "The oracle expects a volume to keep its first password. Package cli tests rotations.",
+	"internal/engine/recipe/shareddb":     "The oracle reads no PostgreSQL server. The tests of the driver use a real one.",
 	"internal/engine/extension/contract":  "It is the protocol of third parties' extensions, which keep their own promises.",
 	"internal/engine/extension/local":     "It starts such an extension.",
 	"internal/engine/extension/remote":    "It calls such an extension.",
