@@ -16,6 +16,7 @@ import (
 )
 
 // layerScript prints a tar archive of the folders that it is given, with this machine's shell, tools and their libraries.
+// The folders move below /opt/programs, because a pod's volume may hide the path that they have on this machine.
 const layerScript = `set -eu
 mkdir -p etc usr/bin tmp
 ln -s usr/bin bin
@@ -27,8 +28,9 @@ done
 libraries=$(ldd usr/bin/* 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u)
 libc=$(dirname $(grep /libc.so <<<"$libraries"))
 cp -rL --parents $libraries "$libc"/lib{m.so.6,dl.so.2,pthread.so.0,rt.so.1,resolv.so.2} /usr/lib/locale/C.utf8 .
+for dir; do mkdir -p ".${dir%/*}" && ln -s "/opt/programs$dir" ".$dir"; done
 chmod -R a+rX . && chmod 1777 tmp
-tar -c --exclude=include --exclude='*.a' --exclude=doc --exclude=man . "$@"`
+tar -cP --transform='s|^/|opt/programs/|S' --exclude=include --exclude='*.a' --exclude=doc --exclude=man . "$@"`
 
 // PushImage pushes a stand-in for an image of Docker Hub, such as postgres:17, to a registry without TLS. A real node
 // that has this registry as its mirror then runs the real server, but not the official image. An alias is another repository
@@ -41,8 +43,14 @@ func PushImage(t testing.TB, registry, name string, aliases ...string) {
 		t.Fatal(err)
 	}
 	files := pack(t, dir, layerScript, image.installed...)
+	env := image.environment()
+	for i := range env {
+		for _, dir := range image.installed {
+			env[i] = strings.ReplaceAll(env[i], dir, "/opt/programs"+dir)
+		}
+	}
 	for _, reference := range append([]string{"library/" + name}, aliases...) {
-		push(t, registry+"/"+reference, files, image.environment())
+		push(t, registry+"/"+reference, files, env)
 	}
 }
 
