@@ -243,7 +243,7 @@ func TestNoCommandWithoutNamesChangesAnotherEnvironment(t *testing.T) {
 			line += kubeconfig
 		}
 		code, _, stderr := n.cli.radial("", strings.Fields(words.Replace(line))...)
-		if code == exit.Usage || mustSucceed && code != exit.OK {
+		if code == exit.Usage || (mustSucceed && code != exit.OK) {
 			t.Errorf("radial %s has failed, so the comparison proves nothing about it: %s", line, stderr)
 		}
 

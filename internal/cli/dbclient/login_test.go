@@ -8,7 +8,12 @@ import (
 
 func TestLoginsAreReadFromEveryFormOfConnectionData(t *testing.T) {
 	type values = map[string]string
-	const postgres, mysql, mongo, redis = "A.B/postgreSqlDatabases", "A.B/mySqlDatabases", "A.B/mongoDatabases", "A.B/redisCaches"
+	const (
+		postgres = "A.B/postgreSqlDatabases"
+		mysql    = "A.B/mySqlDatabases"
+		mongo    = "A.B/mongoDatabases"
+		redis    = "A.B/redisCaches"
+	)
 	for _, c := range []struct {
 		resourceType string
 		values       values

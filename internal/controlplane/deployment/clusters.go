@@ -83,7 +83,8 @@ func (s *Service) keptIn(ctx context.Context, stack, cluster core.ID, configID s
 			return nil
 		}
 		outputs, err := s.o.Store.Outputs(ctx, r.ID) // A list has neither their states nor their handles.
-		if inside := slices.DeleteFunc(outputs, isElsewhere); r.ID.Equal(stack) {
+		inside := slices.DeleteFunc(outputs, isElsewhere)
+		if r.ID.Equal(stack) {
 			own = inside
 		} else {
 			others += len(inside)

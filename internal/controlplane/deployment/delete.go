@@ -136,7 +136,9 @@ func (d *stackDeletion) readActions(ctx context.Context) (err error) {
 		return core.Errorf(core.CodeBadRequest, groups+" "+refusedGroupAction, d.request.Query(groups)).WithTarget(groups)
 	}
 
-	d.spec.Removal = &removal{Caller: caller(ctx), Withheld: len(d.credentials) > 0, Unmanage: action, DeleteStopped: deletesStopped(d.request)}
+	d.spec.Removal = &removal{
+		Caller: caller(ctx), Withheld: len(d.credentials) > 0, Unmanage: action, DeleteStopped: deletesStopped(d.request),
+	}
 	return nil
 }
 

@@ -26,7 +26,8 @@ func (r Requester) isInMember(server string) bool {
 // chooseHome returns the home that a resource has after a write. The requester becomes its home if a Recipe there could use the
 // environment too. A resource that has outputs keeps its place, because a move would lose its data.
 func (w *write) chooseHome(ctx context.Context) (core.Namespace, error) {
-	home, requester, environment := recipe.HomeOf(w.Stored), w.req.requester, w.subject.Placement.StoredEnvironment
+	home := recipe.HomeOf(w.Stored)
+	requester, environment := w.req.requester, w.subject.Placement.StoredEnvironment
 	if w.Stored.ID.IsZero() && !w.Undeletion.Record.IsZero() {
 		return w.Undeletion.Home, nil
 	}
