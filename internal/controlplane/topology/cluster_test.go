@@ -218,7 +218,9 @@ func TestUnreachableClusterAndMissingPermissionWarnAndHeal(t *testing.T) {
 
 // register makes a cluster available to the control plane through its agent.
 func (f *fixture) register(name string) {
-	_, err := f.options.Store.Accept(f.t.Context(), store.Write{Resource: core.Resource{ID: auth.ClusterID(name), Properties: []byte(`{}`)}})
+	// The test runs only the agent of the controller, so this takes the place of the heartbeats.
+	connected := []byte(`{"lastSeen": "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}`)
+	_, err := f.options.Store.Accept(f.t.Context(), store.Write{Resource: core.Resource{ID: auth.ClusterID(name), Properties: connected}})
 	f.must(err)
 	calls := relay.Relay{Store: f.options.Store, Feed: f.options.Feed, Sealer: f.options.Sealer, Now: time.Now, Watches: &relay.Watches{}}
 	f.resolver.Registered = func(_ context.Context, wanted string) (*kubernetes.Cluster, error) {
