@@ -297,6 +297,9 @@ func (r *viewedRun) storeWorkloads(database, clusterName string, n int) error {
 		}
 		next, now := all[0], time.Now().UTC()
 		all, next.State, next.APIVersion, next.ETag, next.Properties = all[1:], core.StateSucceeded, "2023-10-01-preview", `"1"`, []byte(`{}`)
+		if next.ID.Equal(auth.ClusterID("east")) { // Its agent runs without the heartbeats of a controller.
+			next.Properties = fmt.Appendf(nil, `{"lastSeen": %q}`, now.Add(time.Hour).Format(time.RFC3339))
+		}
 		next.SystemData = core.SystemData{CreatedAt: now, LastModifiedAt: now}
 		return store.Record{Resource: &store.ResourceRecord{Resource: next}}, nil
 	})
