@@ -26,5 +26,6 @@ locals {
 }
 
 locals {
-  image = coalesce(var.image, "docker.io/library/neo4j:5.26-community")
+  kept_scripts = { start = "", ready = "" }
+  image        = coalesce(var.image, "docker.io/library/neo4j:5.26-community")
 }

@@ -234,7 +234,7 @@ resource "kubernetes_stateful_set_v1" "server" {
         container {
           name        = local.server.product
           image       = local.image
-          command     = [local.shell, "-c", local.start_script]
+          command     = [local.shell, "-c", coalesce(local.kept_scripts.start, local.start_script)]
           working_dir = "/data"
           dynamic "env" {
             for_each = local.env
@@ -256,7 +256,7 @@ resource "kubernetes_stateful_set_v1" "server" {
             }
           }
           dynamic "env" {
-            for_each = local.has_peers ? ["REPLICAS", "UNPRIVILEGED"] : []
+            for_each = local.has_peers ? concat(["REPLICAS"], local.kept_scripts.start == "" ? ["UNPRIVILEGED"] : []) : []
             content {
               name = env.value
               value_from {
@@ -289,7 +289,7 @@ resource "kubernetes_stateful_set_v1" "server" {
           readiness_probe {
             dynamic "exec" {
               for_each = local.has_peers ? ["ready.sh"] : []
-              content { command = ["bash", "-c", file("${path.module}/${exec.value}")] }
+              content { command = ["bash", "-c", coalesce(local.kept_scripts.ready, file("${path.module}/${exec.value}"))] }
             }
             dynamic "tcp_socket" {
               for_each = local.has_peers ? [] : [local.server.port]

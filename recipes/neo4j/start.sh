@@ -12,10 +12,6 @@ initial.dbms.default_database=$DATABASE
 dbms.security.procedures.allowlist=apoc.export.cypher.*,apoc.text.*
 dbms.usage_report.enabled=false
 CONF
-# These are the entrypoint's defaults. Neo4j itself would size the cache by the node's memory.
-for setting in server.memory.pagecache.size=512M 'db.tx_log.rotation.retention_policy=100M size'; do
-  grep -q "^${setting%=*}=" "$NEO4J_CONF/neo4j.conf" || echo "$setting" >>"$NEO4J_CONF/neo4j.conf"
-done
 [[ -d databases/system ]] || neo4j-admin dbms set-initial-password -- "$PASSWORD"
 as_user() { NEO4J_USERNAME=$1 NEO4J_PASSWORD=$PASSWORD cypher-shell -a bolt://127.0.0.1:7687 -d system "$2" >/dev/null; }
 

@@ -34,5 +34,6 @@ locals {
 }
 
 locals {
-  image = coalesce(var.image, "docker.io/versity/versitygw:v1.8.0")
+  kept_scripts = { start = "", ready = "" }
+  image        = coalesce(var.image, "docker.io/versity/versitygw:v1.8.0")
 }

@@ -52,6 +52,14 @@ locals {
   image          = var.image != "" ? var.image : local.default_image
   default_image  = contains(local.earlier_images, local.images.official) ? local.images.official : local.pinned_image
 
+  # A server of version 0.3.0 or 0.4.0 has the variable REPLICAS, but not UNPRIVILEGED. It keeps its scripts, so that it does not restart.
+  earlier_env   = try(local.container.env[*].name, [])
+  keeps_scripts = contains(local.earlier_env, "REPLICAS") && !contains(local.earlier_env, "UNPRIVILEGED")
+  kept_scripts = {
+    start = local.keeps_scripts ? try(local.container.command[2], "") : ""
+    ready = local.keeps_scripts ? try(local.container.readinessProbe.exec.command[2], "") : ""
+  }
+
   # A tag without a distribution is not Alpine's.
   distributions = {
     for key, tag in local.tags :

@@ -194,16 +194,23 @@ resources:
             containers:
               - name: "[variables('product')]"
                 image: "[if(variables('hasPeers'), reference('peers').data.image, variables('image'))]"
-                command: ["[variables('shell')]", -c, "[variables('scripts').start]"]
+                command: >-
+                  [if(if(variables('hasPeers'), earlier.keepsScripts(reference('earlierServer')), false()),
+                  earlier.container(reference('earlierServer')).command, createArray(variables('shell'), '-c', variables('scripts').start))]
                 workingDir: /data
-                env: "[concat(variables('env'), if(variables('hasPeers'), variables('peersEnv'), createArray()))]"
+                env: >-
+                  [concat(variables('env'), if(not(variables('hasPeers')), createArray(),
+                  if(earlier.keepsScripts(reference('earlierServer')), take(variables('peersEnv'), 1), variables('peersEnv'))))]
                 ports: [{name: "[variables('product')]", containerPort: "[variables('port')]"}]
                 resources: "[if(empty(parameters('resources')), variables('defaultResources'), parameters('resources'))]"
                 startupProbe: # Copying the data to a new replica may take up to a day.
                   exec: {command: [sh, -c, "[variables('startedCommand')]"]}
                   periodSeconds: 1
                   failureThreshold: 86400
-                readinessProbe: "[if(variables('hasPeers'), variables('scriptProbe'), variables('portProbe'))]"
+                readinessProbe: >-
+                  [if(not(variables('hasPeers')), variables('portProbe'), if(earlier.keepsScripts(reference('earlierServer')),
+                  union(variables('scriptProbe'), createObject('exec', earlier.container(reference('earlierServer')).readinessProbe.exec)),
+                  variables('scriptProbe')))]
                 securityContext: "[variables('containerSecurity')]"
                 volumeMounts: "[concat(variables('dataMounts'), if(variables('sharedMemory'), variables('memoryMounts'), createArray()))]"
             volumes: >-

@@ -4,6 +4,21 @@
 # A version is the number MAJOR * 10000 + MINOR * 100 + PATCH. A part that the tag leaves out counts as 99, because such
 # a tag names the newest release. The version 0 is unknown.
 functions:
+  # A server of version 0.3.0 or 0.4.0 has the variable REPLICAS, but not UNPRIVILEGED. It keeps its scripts, so that it does not restart.
+  - namespace: earlier
+    members:
+      container:
+        parameters: [{name: server, type: object, nullable: true}]
+        output:
+          type: object
+          value: "[coalesce(tryGet(parameters('server'), 'spec', 'template', 'spec', 'containers', 0), createObject())]"
+      keepsScripts:
+        parameters: [{name: server, type: object, nullable: true}]
+        output:
+          type: bool
+          value: >-
+            [equals(createArray('REPLICAS'), intersection(createArray('REPLICAS', 'UNPRIVILEGED'),
+            map(coalesce(tryGet(earlier.container(parameters('server')), 'env'), createArray()), lambda('e', lambdaVariables('e').name))))]
   - namespace: text
     members:
       bytes:

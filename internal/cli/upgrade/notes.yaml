@@ -21,8 +21,8 @@
     - topic: workloads
       text: >-
         Raising `storage` now [grows a database's volumes](guides/bundled-recipes.md#grow-a-volume), also if that change had failed before.
-        Before you roll out the new bundled templates, add [their tags](reference/data-services.md#images) to your mirror. Developer mode
-        and `--recipes-dir` replace the templates' files, so there a database restarts at its next change. Do not return one that was
+        Before you roll out the new bundled templates, add [their tags](reference/data-services.md#images) to your mirror.
+        Existing servers keep their start scripts, so an existing MySQL gets no time zones. Do not return a database that was
         created with `unprivilegedOwner` to an earlier template. Version 0.4.0 cannot change or delete a database on a shared server.
     - topic: workloads
       text: >-
