@@ -281,11 +281,12 @@ BASE ?= main
 check-changed: $(BIN)/staticcheck ## Check what has changed since BASE (main), and run the quick tests of those packages
 	@$(TEST_ENV) tools/check-changed.sh '$(BASE)' $(SLOW_TAGS) $(BIN)/staticcheck
 
-GO_FILES = $(shell git ls-files -co --exclude-standard -- '*.go' | while read -r f; do [ -f "$$f" ] && echo "$$f"; done)
+# The names go through a pipe, because together they are too long for one command.
+list-go-files = git ls-files -co --exclude-standard -- '*.go' | while read -r f; do [ ! -f "$$f" ] || echo "$$f"; done
 
 .PHONY: check-format
 check-format: ## Check formatting with gofmt
-	@bad=$$(gofmt -l $(GO_FILES)); [ -z "$$bad" ] || { echo "not formatted (run gofmt -w):"; echo "$$bad"; exit 1; }
+	@bad=$$($(list-go-files) | xargs gofmt -l); [ -z "$$bad" ] || { echo "not formatted (run gofmt -w):"; echo "$$bad"; exit 1; }
 
 .PHONY: check-vet
 check-vet: ## Run go vet on the main module and devcluster
@@ -323,7 +324,7 @@ check-dashboard: web/node_modules/.package-lock.json ## Check the dashboard's ty
 
 .PHONY: check-scripts
 check-scripts: ## Check the syntax of shell scripts, and of the targets that CI does not run
-	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -n "$$f" || exit 1; done
+	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -O extglob -n "$$f" || exit 1; done
 	@$(MAKE) --dry-run --old-file=slow-programs long-main long-devcluster long-dashboard long-real-node race fault soak fuzz conformance compat bench test-flux test-realnode release publish cover vulncheck >/dev/null
 
 .PHONY: check-workflows
