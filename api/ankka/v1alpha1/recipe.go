@@ -10,7 +10,7 @@ const recipeInfix = "-recipe-"
 
 var recipeSubject = regexp.MustCompile(recipeInfix + `[0-9a-f]{8}$`)
 
-// RecipeSubjectName returns what stands for a Recipe in [Subject].Service: <resource>-recipe-<digest>. It takes the name of the Recipe's
+// RecipeSubjectName returns the name of a Recipe in [Subject].Service: <resource>-recipe-<digest>. It takes the name of the Recipe's
 // resource, which outlasts a rename. No service may have such a name, so neither can recover the bucket, the identity or the Secret that
 // the other has left.
 func RecipeSubjectName(resource string) string {

@@ -52,7 +52,7 @@ func (c *Copy) Verify(ctx context.Context) (Verification, error) {
 	}
 }
 
-// uncounted stands for the rows of an object that must only exist.
+// uncounted is the row count of an object that must only exist.
 const uncounted = -1
 
 // rows returns the numbers of rows in the report of the step count, by the names of their objects.

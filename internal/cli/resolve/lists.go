@@ -173,7 +173,7 @@ func (res *Resolver) Scope(ctx context.Context, f Filter) (core.ID, error) {
 	return core.GroupID(f.Group), nil
 }
 
-// NoEnvironment stands in a list for an environment that a row lacks, or that is not known.
+// NoEnvironment is shown in a list for an environment that a row lacks, or that is not known.
 const NoEnvironment = "-"
 
 // EnvironmentsOf returns the names of the environments of resources, by their ids. They are for display, so errors only leave gaps.

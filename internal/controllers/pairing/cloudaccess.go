@@ -29,7 +29,7 @@ type CloudAccess struct {
 	ReportedAt time.Time `json:"reportedAt"`
 }
 
-// CloudAccessEntries maps the properties that a [CloudAccess] stands for to the entries of its Secret.
+// CloudAccessEntries maps the properties that a [CloudAccess] replaces to the entries of its Secret.
 var CloudAccessEntries = map[string]string{"accountName": v1alpha1.EntryAccessKey, "accountKey": v1alpha1.EntrySecretKey}
 
 // ResolveCloudAccess replaces the reference among a Recipe's [Values] with the values of a bucket in the cluster, for use in a namespace.

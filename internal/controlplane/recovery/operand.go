@@ -239,7 +239,7 @@ func (v *survey) claimsOf(ctx context.Context, o operand) (owned []liveClaim, _ 
 	return owned, nil
 }
 
-// owns reports whether an operand is among some owners, or among theirs. The claim of a pod is scratch space, and does not count.
+// owns reports whether an operand is among some owners, or among their owners. A pod's claim is scratch space, and does not count.
 func (v *survey) owns(ctx context.Context, o operand, owners []metav1.OwnerReference, depth int) (bool, error) {
 	for _, owner := range owners {
 		if owner.UID == types.UID(o.UID) {

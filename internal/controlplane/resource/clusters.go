@@ -12,7 +12,7 @@ import (
 
 // This file decides the home of a resource that a member cluster requests through a template or through a recipe.
 
-// Requester is a namespace for which a stack or a recipe writes resources. The zero value stands for any other writer.
+// Requester is a namespace for which a stack or a recipe writes resources. The zero value means any other writer.
 type Requester struct {
 	core.Namespace
 	// Inventory is the stack or the resource whose outputs list those resources.
