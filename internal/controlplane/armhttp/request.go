@@ -108,6 +108,16 @@ func (r *Request) Query(name string) string {
 	return r.query.Get(strings.ToLower(name))
 }
 
+// QueryID returns the id in a query parameter. If it is malformed or not valid, the error says what the parameter must be.
+func (r *Request) QueryID(name, mustBe string, valid func(core.ID) bool) (core.ID, error) {
+	text := r.Query(name)
+	id, err := core.ParseID(text)
+	if err != nil || core.CheckIDLength(text) != nil || !valid(id) {
+		return core.ID{}, core.Errorf(core.CodeBadRequest, "invalid value %.200q for %s: must be %s", text, name, mustBe).WithTarget(name)
+	}
+	return id, nil
+}
+
 // ForceConflicts reports whether a write asks to take the fields of Kubernetes objects that other clients have changed.
 func (r *Request) ForceConflicts() bool { return strings.EqualFold(r.Query("forceConflicts"), "true") }
 

@@ -28,3 +28,31 @@ func TestParseLimitsPathLength(t *testing.T) {
 		}
 	}
 }
+
+func TestQueryIDRefusesWhatTheRouteCannotUse(t *testing.T) {
+	t.Parallel()
+	const group = "/planes/radius/local/resourceGroups/shop"
+	const cache = group + "/providers/Radius.Data/redisCaches/db"
+	for name, c := range map[string]struct {
+		text string
+		want core.Code
+	}{
+		"a resource": {cache, ""},
+		"a group":    {group, core.CodeBadRequest},
+		"a name":     {"db", core.CodeBadRequest},
+		"nothing":    {"", core.CodeBadRequest},
+		"too long":   {cache + strings.Repeat("/a/b", core.MaxIDBytes), core.CodeBadRequest},
+	} {
+		r, err := armhttp.Parse(httptest.NewRequest("GET", "/drift?id="+c.text, nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		id, err := r.QueryID("id", "the id of a resource", core.ID.IsResource)
+		if core.CodeOf(err) != c.want || err != nil && len(err.Error()) > 300 {
+			t.Errorf("%s: got %v, want code %q and a short message", name, err, c.want)
+		}
+		if err == nil && id.Name() != "db" {
+			t.Errorf("%s: got %s, want the id of db", name, id)
+		}
+	}
+}

@@ -59,10 +59,11 @@ func (s API) driftShower(ctx context.Context) func(core.ID, wire.DriftReport) (w
 
 // driftSubject returns the resource or the group in the query parameter id.
 func (s API) driftSubject(r *armhttp.Request) (core.ID, error) {
-	text := r.Query("id")
-	id, err := core.ParseID(text)
-	if err != nil || core.CheckIDLength(text) != nil || !id.IsResource() && (!id.IsScope() || id.Group() == "") {
-		return id, core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource or a stack", text).WithTarget("id")
+	id, err := r.QueryID("id", "the id of a resource or a stack", func(id core.ID) bool {
+		return id.IsResource() || id.IsScope() && id.Group() != ""
+	})
+	if err != nil {
+		return id, err
 	}
 	stored, _, err := s.o.Store.Get(r.Context(), s.o.Types.CanonicalID(id))
 	return stored.ID, err

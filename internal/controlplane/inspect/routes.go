@@ -54,10 +54,9 @@ func inspection[T any](read func(context.Context, *armhttp.Request) (T, error)) 
 
 // id returns the id of a resource or an object in a query parameter.
 func (api API) id(r *armhttp.Request, parameter string) (core.ID, error) {
-	text := r.Query(parameter)
-	id, err := core.ParseID(text)
-	if err != nil || !id.IsResource() || core.CheckIDLength(text) != nil {
-		return id, core.Errorf(core.CodeBadRequest, "invalid value %.200q for %s: must be a resource id", text, parameter).WithTarget(parameter)
+	id, err := r.QueryID(parameter, "a resource id", core.ID.IsResource)
+	if err != nil {
+		return id, err
 	}
 	return api.Types.CanonicalID(id), nil
 }

@@ -36,10 +36,9 @@ func (s API) Routes(add auth.AddRoute) {
 
 // subject returns the resource in the query parameter id, which must have a recipe.
 func (s API) subject(r *armhttp.Request) (member, error) {
-	text := r.Query("id")
-	id, err := core.ParseID(text)
-	if err != nil || core.CheckIDLength(text) != nil || !id.IsResource() {
-		return member{}, core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource", text).WithTarget("id")
+	id, err := r.QueryID("id", "the id of a resource", core.ID.IsResource)
+	if err != nil {
+		return member{}, err
 	}
 
 	id = s.Provider.CanonicalID(id)

@@ -44,13 +44,12 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 
 // queryID returns the id in the query parameter id, which is zero without the parameter.
 func (s *Service) queryID(r *armhttp.Request) (core.ID, error) {
-	text := r.Query("id")
-	if text == "" {
+	if r.Query("id") == "" {
 		return core.ID{}, nil
 	}
-	id, err := core.ParseID(text)
-	if err != nil || core.CheckIDLength(text) != nil || id.Group() == "" {
-		return id, core.Errorf(core.CodeBadRequest, "invalid value %.200q for id: must be the id of a resource or a group", text).WithTarget("id")
+	id, err := r.QueryID("id", "the id of a resource or a group", func(id core.ID) bool { return id.Group() != "" })
+	if err != nil {
+		return id, err
 	}
 	return s.o.Provider.CanonicalID(id), nil
 }
