@@ -50,16 +50,19 @@ func TestCloudNativePGComesBackWithEveryRowOnARealNode(t *testing.T) {
 	l.follow(operatorGuide, "Undelete it")
 	l.want("rows", "init,failover,deletion")
 	l.want("kept_volumes", "2")
+	l.want("radial recovery abandoned 2>&1", "No data is abandoned")
 
 	t.Log("A replaced instance becomes the primary while Radial is down, and the second deletion gets a successor.")
 	primary := l.do("replace_replica")
 	l.do("without_radial 'fail_over; add unseen; k delete cluster --all'; allow_pods; await_entry 8")
 	l.do("radial resource reconcile ledger")
+	l.want("radial recovery abandoned", "new, empty volumes")
 	l.want("! radial recovery undelete ledger 2>&1", "has not seen the deletion")
 	entry := l.do("kubectl get pv " + primary + ` -o 'jsonpath={.metadata.labels.radapp\.io/recovery-record}'`)
 	l.do("radial recovery undelete " + entry + " --volume " + primary)
 	l.want("rows", "init,failover,deletion,unseen")
 	l.want("kept_volumes", "10")
+	l.want("radial recovery abandoned 2>&1", "No data is abandoned")
 }
 
 // refuseChanges checks that a change which the recipe or the operator refuses gets no plan, and that one which deletes a volume does.

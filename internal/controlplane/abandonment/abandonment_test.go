@@ -134,6 +134,7 @@ func TestPredictions(t *testing.T) {
 		return change.Change{ID: core.KubernetesID("local", "shop", "", "PersistentVolumeClaim", "data"), Action: action}
 	}
 	created := claim(change.Create)
+	cluster := change.Change{ID: core.KubernetesID("local", "shop", "postgresql.cnpg.io", "Cluster", "db"), Action: change.Create}
 	remounted := change.Change{Action: change.Update, Paths: []string{"spec.template.spec.volumes[0].persistentVolumeClaim.claimName"}}
 
 	for name, c := range map[string]struct {
@@ -146,6 +147,7 @@ func TestPredictions(t *testing.T) {
 		"a claim is replaced":      {changes: []change.Change{claim(change.Replace)}, want: true},
 		"the old one is retained":  {changes: []change.Change{created, claim(change.Retain)}, want: true},
 		"the old one is unmounted": {changes: []change.Change{created, remounted}, want: true},
+		"an operator takes over":   {changes: []change.Change{cluster, claim(change.Retain)}, want: true},
 		"a server is left":         {state: State{Origin: &Origin{}}, changes: []change.Change{created}, want: true},
 		"its claim exists already": {state: State{Origin: &Origin{}}, changes: []change.Change{claim(change.None)}},
 	} {

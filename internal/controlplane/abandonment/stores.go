@@ -9,11 +9,13 @@ import (
 	"github.com/radial-project/radial/internal/engine/change"
 )
 
-// Store is a claim, or all claims of one template of a StatefulSet. Those count as replicas: the data lasts while one of them does.
+// Store is a claim, or all claims of one template of a StatefulSet or of a CloudNativePG Cluster. Those count as replicas: the data
+// lasts while one of them does.
 type Store struct {
 	// Name has the form "namespace/claim", without the ordinal of a pod.
 	Name string `json:"name"`
 	// Members holds the UIDs of the claims and the names of their volumes. It is empty while a StatefulSet has no claims.
+	// A Cluster is a member itself, because its operator replaces every claim in time, and never with an empty one.
 	Members []string `json:"members,omitempty"`
 	// Filled means that a claim had data before the resource began to use it.
 	Filled bool `json:"-"`
@@ -29,10 +31,13 @@ func (s Store) isIn(others []Store) bool {
 	})
 }
 
-// MayHaveVolumes reports whether an id is that of a claim or a StatefulSet.
+// MayHaveVolumes reports whether an id is that of a claim, a StatefulSet or a CloudNativePG Cluster.
 func MayHaveVolumes(id core.ID) bool {
-	kind := strings.ToLower(id.Type())
-	return strings.EqualFold(id.Plane.Type, "kubernetes") && (kind == "core/persistentvolumeclaim" || kind == "apps/statefulset")
+	switch strings.ToLower(id.Type()) {
+	case "core/persistentvolumeclaim", "apps/statefulset", "postgresql.cnpg.io/cluster":
+		return strings.EqualFold(id.Plane.Type, "kubernetes")
+	}
+	return false
 }
 
 // Observe compares the stores that a resource uses now with those that it had. It ends the moves that are undone, and adds one if

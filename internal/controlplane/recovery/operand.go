@@ -77,6 +77,8 @@ type liveOperand struct {
 	// claims includes those that are being deleted, and secrets those of its resource that it uses.
 	claims  []liveClaim
 	secrets []object
+	// startsWithData means that its operator fills it from a backup or from another server.
+	startsWithData bool
 }
 
 func (c *cluster) clientFor(ctx context.Context, o operand) (dynamic.ResourceInterface, error) {
@@ -150,6 +152,7 @@ func (v *survey) examine(ctx context.Context, at ref, u *unstructured.Unstructur
 	}
 	if cluster := cloudnativepg.Of(u); cluster != nil {
 		o.findPrimary(cluster)
+		o.startsWithData = cluster.StartsWithData()
 	}
 	if len(o.claims) == 0 && !o.hasPrimary() {
 		return o, nil

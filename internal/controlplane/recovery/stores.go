@@ -19,16 +19,16 @@ import (
 
 // This file shows package abandonment the claims of a resource: after each run, and when a claim appears between runs.
 
-// isStale reports whether a claim or a StatefulSet is in the inventory although the recipe no longer declares it.
-func isStale(stale resource.Stale, at ref) bool {
+// isStale reports whether an object is in the inventory although the recipe no longer declares it.
+func isStale(stale resource.Stale, object core.ID) bool {
 	return slices.ContainsFunc(slices.Concat(stale.ReplacedOutputs, stale.RetainedOutputs), func(text string) bool {
 		id, err := core.ParseID(text)
-		return err == nil && abandonment.MayHaveVolumes(id) && refOf(id) == at
+		return err == nil && id.Equal(object)
 	})
 }
 
 // storesOf groups claims into stores, and leaves out the stale ones.
-func storesOf(sets []set, claims []claim, stale resource.Stale) (stores []abandonment.Store) {
+func storesOf(sets []set, operands []operand, claims []claim, stale resource.Stale) (stores []abandonment.Store) {
 	for _, s := range sets {
 		for _, template := range s.Templates {
 			store := abandonment.Store{Name: s.Namespace + "/" + template + "-" + s.Name}
@@ -37,14 +37,27 @@ func storesOf(sets []set, claims []claim, stale resource.Stale) (stores []abando
 					store.Members = append(store.Members, c.members()...)
 				}
 			}
-			if !isStale(stale, s.ref) {
+			if !isStale(stale, setID(s.ref)) {
 				stores = append(stores, store)
 			}
 		}
 	}
 
+	for _, o := range operands {
+		if !o.hasPrimary() || isStale(stale, o.id()) {
+			continue
+		}
+		store := abandonment.Store{Name: o.ref.String(), Members: []string{o.UID}}
+		for _, c := range claims {
+			if c.Operand == o.UID {
+				store.Members = append(store.Members, c.members()...)
+			}
+		}
+		stores = append(stores, store)
+	}
+
 	for _, c := range claims {
-		if c.Set == "" && c.Operand == "" && !isStale(stale, c.ref) {
+		if c.Set == "" && c.Operand == "" && !isStale(stale, claimID(c.ref)) {
 			stores = append(stores, abandonment.Store{Name: c.String(), Members: c.members()})
 		}
 	}
@@ -69,13 +82,19 @@ func (v *survey) stores(before, now resource.Stale) []abandonment.Store {
 	var claims []claim
 	filled := map[string]bool{}
 	for _, c := range v.current() {
-		if isMounted(c) || !mountsAny {
+		if isMounted(c) || !mountsAny || c.Operand != "" {
 			claims = append(claims, c.claim)
 			filled[c.UID] = v.cameWithData(c, before)
 		}
 	}
 
-	stores := storesOf(v.sets, claims, now)
+	var operands []operand
+	for _, o := range v.operands {
+		operands = append(operands, o.operand)
+		filled[o.UID] = o.startsWithData || isStale(before, o.id())
+	}
+
+	stores := storesOf(v.sets, operands, claims, now)
 	for i, s := range stores {
 		stores[i].Filled = slices.ContainsFunc(s.Members, func(uid string) bool { return filled[uid] })
 	}
@@ -92,8 +111,8 @@ func (v *survey) cameWithData(c liveClaim, stale resource.Stale) bool {
 	restored := isRestored(c.live) || slices.ContainsFunc(c.live.GetManagedFields(),
 		func(m metav1.ManagedFieldsEntry) bool { return m.Subresource == "status" && m.Time.Before(&created) })
 
-	usedBefore := isStale(stale, c.ref) || slices.ContainsFunc(v.workloads, func(w object) bool {
-		return string(w.GetUID()) == c.Set && (isStale(stale, w.ref) || w.GetCreationTimestamp().After(created.Time))
+	usedBefore := isStale(stale, claimID(c.ref)) || slices.ContainsFunc(v.workloads, func(w object) bool {
+		return string(w.GetUID()) == c.Set && (isStale(stale, setID(w.ref)) || w.GetCreationTimestamp().After(created.Time))
 	})
 	return undeleted || cloned || restored || usedBefore
 }
@@ -138,7 +157,7 @@ func (r *run) recordedStores(ctx context.Context, known []*record, before resour
 			continue
 		}
 		if provisioned {
-			return storesOf(earlier.Sets, earlier.Claims, before.Stale), nil
+			return storesOf(earlier.Sets, earlier.Operands, earlier.Claims, before.Stale), nil
 		}
 
 		same, err := r.sameTenant(ctx, earlier, r.resource)
@@ -149,7 +168,7 @@ func (r *run) recordedStores(ctx context.Context, known []*record, before resour
 			continue
 		}
 		if remains, _ := r.clusters.needs(ctx, earlier, nil); remains { // Without an answer, it may remain.
-			return storesOf(earlier.Sets, earlier.Claims, resource.Stale{}), nil
+			return storesOf(earlier.Sets, earlier.Operands, earlier.Claims, resource.Stale{}), nil
 		}
 	}
 	return nil, nil
@@ -201,7 +220,7 @@ func (k *keeper) observeClaimsOf(ctx context.Context, r *record, uid string) (do
 	case data.Stores == nil && stored.State != core.StateSucceeded: // Its first successful run looks at the claims.
 		return true, nil
 	case data.Stores == nil:
-		data.Stores = storesOf(r.Sets, r.Claims, status.Stale)
+		data.Stores = storesOf(r.Sets, r.Operands, r.Claims, status.Stale)
 	}
 
 	outputs, err := k.o.Store.Outputs(ctx, stored.ID)

@@ -35,10 +35,10 @@ var kinds = map[string]schema.GroupVersionResource{
 // maxOrdinals limits the claims that are looked up by name for one StatefulSet, whose replicas may be any number.
 const maxOrdinals = 200
 
-// declaresVolumes reports whether an output is a claim or a StatefulSet of its resource.
+// declaresVolumes reports whether an output is a claim, a StatefulSet or a CloudNativePG Cluster of its resource.
 func declaresVolumes(o core.Output) bool { return o.Managed && abandonment.MayHaveVolumes(o.ID) }
 
-// hasVolumes also counts an operand.
+// hasVolumes also counts any other operand.
 func hasVolumes(o core.Output) bool { return declaresVolumes(o) || (o.Managed && isOperand(o.ID)) }
 
 // refOf returns the name of the object that a [core.KubernetesID] stands for.
@@ -51,6 +51,10 @@ func refOf(id core.ID) (r ref) {
 
 func claimID(c ref) core.ID {
 	return core.KubernetesID(c.Cluster, c.Namespace, "", claimKind, c.Name)
+}
+
+func setID(s ref) core.ID {
+	return core.KubernetesID(s.Cluster, s.Namespace, setResource.Group, "StatefulSet", s.Name)
 }
 
 // object is a live object.

@@ -52,6 +52,16 @@ func (c Cluster) Primary() (instance, since string) {
 	return current, c.text("status", "currentPrimaryTimestamp")
 }
 
+// StartsWithData reports whether the cluster is bootstrapped from a backup or from another server.
+func (c Cluster) StartsWithData() bool {
+	for _, method := range [][]string{{"recovery"}, {"pg_basebackup"}, {"initdb", "import"}} {
+		if value, _, _ := unstructured.NestedFieldNoCopy(c, append([]string{"spec", "bootstrap"}, method...)...); value != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // ApplicationSecret names the Secret that dictates the password of the database's owner.
 func (c Cluster) ApplicationSecret() string {
 	for _, method := range []string{"initdb", "recovery", "pg_basebackup"} {

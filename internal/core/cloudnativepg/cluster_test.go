@@ -42,3 +42,21 @@ func TestAChangeIsAppliedWhenThePartsShowIt(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAClusterWithASourceStartsWithData(t *testing.T) {
+	type fields = map[string]any
+	for _, c := range []struct {
+		bootstrap fields
+		want      bool
+	}{
+		{nil, false},
+		{fields{"initdb": fields{"database": "app"}}, false},
+		{fields{"initdb": fields{"import": fields{"type": "microservice"}}}, true},
+		{fields{"recovery": fields{"source": "old"}}, true},
+		{fields{"pg_basebackup": fields{"source": "old"}}, true},
+	} {
+		if got := (Cluster{"spec": fields{"bootstrap": c.bootstrap}}).StartsWithData(); got != c.want {
+			t.Errorf("%v: got %t, want %t", c.bootstrap, got, c.want)
+		}
+	}
+}
