@@ -165,7 +165,7 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	c.helm.addFlags(f)
 	f.DurationVar(&c.operationRetention, "keep-operations", store.DefaultOperationRetention, "how long to retain finished operations")
 	f.Func("recovery-window", "`time` for which environments that set none keep the volumes of deleted resources, such as 7d, or off "+
-		"(default: 7d, and off in a store that an earlier release created)", func(text string) error {
+		"(default: 7d, and off in a store that an earlier version created)", func(text string) error {
 		d, err := recoverywindow.Parse(text)
 		c.recoveryWindow = &d
 		return err

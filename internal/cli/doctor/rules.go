@@ -18,7 +18,7 @@ func (e *examination) checkRules(ctx context.Context) error {
 	}
 	for _, t := range report.InactiveTypes {
 		f := Finding{Severity: Warning, Reason: "RulesInactive", Object: Object{Kind: "Type", Name: t.Type + "@" + t.APIVersion},
-			Cause:    "its x-kubernetes-validations only warn, because an earlier release of Radial stored them without effect",
+			Cause:    "its x-kubernetes-validations only warn, because an earlier version of Radial stored them without effect",
 			NextStep: "to enforce them, register the type again with radial resource-type create"}
 		if t.Problem != "" {
 			f.Cause += ", and some cannot run: " + t.Problem

@@ -18,7 +18,7 @@ func (e *examination) checkValues(ctx context.Context) error {
 	for _, r := range report.Resources {
 		f := Finding{Severity: Warning, Reason: "ValuesWillChange", Object: Object{Kind: "Resource", Name: r.ID},
 			Cause: "its next write or change of its recipe merges the registered values in " + strings.Join(r.Names, ", ") +
-				", which an earlier release has replaced as a whole",
+				", which an earlier version has replaced as a whole",
 			NextStep: "compare them with radial recipe show, and set those that the resource must not get in its own parameters"}
 		e.addForOwner(f, r.Owner)
 	}

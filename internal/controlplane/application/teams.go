@@ -117,7 +117,7 @@ func (r *Rules) describeUsers(ctx context.Context, w resource.Revision, loses fu
 	}
 
 	for _, n := range slices.Sorted(maps.Keys(users)) {
-		warnings = append(warnings, fmt.Sprintf("namespace %s may no longer use the environment, so its next release is refused (it has %s)",
+		warnings = append(warnings, fmt.Sprintf("namespace %s may no longer use the environment, so its next deployment is refused (it has %s)",
 			n, strings.Join(users[n], ", ")))
 	}
 	return warnings, nil

@@ -118,7 +118,7 @@ func (in *inspection) open(ctx context.Context, hasObjects bool) (err error) {
 		in.derive(ctx)
 	}
 	if in.record == nil {
-		in.skipped = append(in.skipped, "changed fields: an earlier release applied the objects, so the next run must record them")
+		in.skipped = append(in.skipped, "changed fields: an earlier version applied the objects, so the next run must record them")
 	}
 	switch {
 	case deployment.IsStack(o.ID):

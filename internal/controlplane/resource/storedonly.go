@@ -73,5 +73,5 @@ func (p *Provider) warningOf(r core.Resource, tv *manifest.TypeVersion, props ma
 	case recipe.IsDapr(tv.Type):
 		return NoComponent + ": deploy the resource again with the properties type, version and metadata"
 	}
-	return NoRoute + ": deploy it again, because an earlier release of Radial only stored it"
+	return NoRoute + ": deploy it again, because an earlier version of Radial only stored it"
 }

@@ -28,7 +28,7 @@ func confirmLostAccess(ctx context.Context, cp *cmdutil.ControlPlane, yes bool, 
 	}
 	return cp.Term.ConfirmRemoval(yes, ui.InUse{
 		What: fmt.Sprintf("this access to environment %q", env.Name), Users: users,
-		Consequence: "Their pods and their data stay, but their next release is refused.",
+		Consequence: "Their pods and their data stay, but their next deployment is refused.",
 	})
 }
 

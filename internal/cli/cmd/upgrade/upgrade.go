@@ -50,7 +50,7 @@ this command. Run the new radial against the old server, as an Owner of the plan
 			return f.Term.Show(ui.View{Data: report, Text: report.Text()})
 		}),
 	}
-	c.Flags().StringVar(&from, "from", "", "the release that you come from: "+versions+" (default: that of the server)")
+	c.Flags().StringVar(&from, "from", "", "the version that you come from: "+versions+" (default: that of the server)")
 	c.Flags().StringSliceVar(&with, "with", nil, "also list the notes on what the server does not show: "+hidden)
 	f.CompleteFlag(c, "from", cmdutil.OneOf(upgrade.Versions()...))
 	f.CompleteFlag(c, "with", cmdutil.OneOf(upgrade.HiddenTopics()...))

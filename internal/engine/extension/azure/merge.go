@@ -46,7 +46,7 @@ func (w *write) merge(live map[string]any) error {
 	case len(w.ignored) > 0:
 		w.state.Note = "it keeps the ignored values that another client has set: " + enumerate(w.ignored)
 	case len(w.undeclared) > 0 && w.r.Recorded.Applied != "" && w.r.Recorded.Fields == "":
-		w.state.Note = "it keeps its " + enumerate(w.undeclared) + ", because an earlier release did not record who made them: " +
+		w.state.Note = "it keeps its " + enumerate(w.undeclared) + ", because an earlier version did not record who made them: " +
 			"delete in Azure those that have left the template"
 	}
 	return nil
