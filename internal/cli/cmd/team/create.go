@@ -22,10 +22,10 @@ import (
 	teams "github.com/radial-project/radial/internal/core/team"
 )
 
-// teamKey names the team for which radial team create has made something. That command never uses it for another team.
+// teamKey names the team for which `radial team create` has made something. That command never uses it for another team.
 //
-//radial:label on namespaces; by radial team create
-//radial:tag on resource groups and environments; by radial team create
+//radial:label on namespaces; by `radial team create`
+//radial:tag on resource groups and environments; by `radial team create`
 const teamKey = "radapp.io/team"
 
 const createHelp = `Give a team a namespace, a resource group, access to an environment, and roles in Radial and in
