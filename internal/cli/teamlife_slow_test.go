@@ -112,7 +112,10 @@ func TestTeamsAndEnvironmentsAreKeptInFiles(t *testing.T) {
 	c.run("role assign serviceAccount:bob/default Owner -g production-billing")
 	c.run("role assign serviceAccount:bob/default Contributor -g default")
 	c.refuses(1, "stack apply team -f team.bicep -g production-billing --context bob", "may not assign")
-	c.run("stack apply team -f team.bicep -g production-billing")
+	c.prints("stack apply team -f team.bicep -g production-billing", "serviceaccounts:ann from team billing does not end.*radial doctor")
+	if got := c.mustKubectl("root", "", "get rolebinding radial-team -o yaml -n billing"); !strings.Contains(got, "radapp.io/team-members") {
+		t.Errorf("radial doctor would take this binding for one of 0.4.0:\n%s", got)
+	}
 	c.prints("team show billing", "Members: +group:system:serviceaccounts:bob\n")
 	c.refuses(1, "app list --context ann", "has no role")
 	c.run("role revoke group:system:serviceaccounts:bob Operator -g production-billing --yes")

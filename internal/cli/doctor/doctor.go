@@ -89,7 +89,8 @@ type examination struct {
 func Run(ctx context.Context, o Options) (Report, error) {
 	e := &examination{Options: o, clock: apitime.New(nil), report: Report{Namespace: o.Namespace, Skipped: []Skipped{}}}
 	e.start(ctx, "control plane", e.checkServer)
-	if e.checkCluster(ctx) && e.checkRadius(ctx) {
+	clusterUsable := e.checkCluster(ctx)
+	if clusterUsable && e.checkRadius(ctx) {
 		e.layout = e.findLayout(ctx)
 		e.start(ctx, "CRD", e.checkCRD)
 		e.start(ctx, "holding of rollouts", e.checkHolding)
@@ -112,6 +113,9 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.checkPlainSecrets(ctx)
 		e.checkSources(ctx)
 		e.recordError("recovery window", e.checkRecovery(ctx))
+	}
+	if e.serverUsable && clusterUsable {
+		e.recordError("teams", e.checkTeams(ctx))
 	}
 	e.report.Findings = fold(e.report.Findings)
 	slices.SortFunc(e.report.Skipped, func(a, b Skipped) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Check, b.Check)) })

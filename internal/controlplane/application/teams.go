@@ -60,7 +60,25 @@ func (r *Rules) reviewTeam(ctx context.Context, w resource.Revision) (warnings [
 	if err := MayUse(environment, t.Namespace); err != nil {
 		warnings = append(warnings, core.AsError(err).Message)
 	}
-	return warnings, nil
+	return append(warnings, describeLeavers(w.Stored, t)...), nil
+}
+
+// describeLeavers warns of members that a write takes from a team's namespace, whose RoleBindings the server may not change.
+func describeLeavers(stored core.Resource, next team.Team) []string {
+	before, err := team.Read(stored)
+	if err != nil {
+		return nil // The team is new.
+	}
+
+	leavers := slices.DeleteFunc(before.Properties.Members, func(member string) bool {
+		return next.Namespace.Contains(before.Namespace) && slices.Contains(next.Properties.Members, member)
+	})
+	if len(leavers) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("removing %s from team %s does not end their access to namespace %s and its Secrets: "+
+		"radial doctor -n %s names the RoleBindings to change",
+		strings.Join(leavers, ", "), next.ID.Name(), before.Namespace, before.Namespace.Name)}
 }
 
 // reviewEnvironment keeps the namespaces of teams when a file replaces an environment, and warns of others that are in use and lose it.

@@ -91,6 +91,7 @@ type team struct {
 	grants []access.Grant
 	// subjects are the members in Kubernetes.
 	subjects []rbacv1.Subject
+	aliases  access.Aliases
 }
 
 func (o *options) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, name string) error {
@@ -178,12 +179,16 @@ func (o *options) team(name string, source resolve.Resource, cluster string) (t 
 	if len(inKubernetes) == 0 {
 		inKubernetes = o.members
 	}
+	t.aliases = access.Aliases{}
 	for _, word := range inKubernetes {
 		kind, principal, err := parseMember(word)
 		if err != nil {
 			return t, err
 		}
 		t.subjects = union(t.subjects, subjectOf(kind, principal))
+		if len(o.kubeMembers) > 0 {
+			t.aliases[kind+":"+principal] = t.members
+		}
 	}
 	return t, nil
 }

@@ -82,7 +82,7 @@ func (o *deleteOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 		}
 		if err := o.unbind(ctx, f, cp, t); err != nil {
 			unbinding = errors.Join(unbinding, fmt.Errorf("the team is deleted, but its members may still have roles in namespace %s: %w. "+
-				"In that cluster, run: kubectl -n %s delete rolebinding %s %s", t.Namespace, err, t.Namespace.Name, roleName, editBinding))
+				"In that cluster, run: kubectl -n %s delete rolebinding %s %s", t.Namespace, err, t.Namespace.Name, roleName, access.EditBinding))
 		}
 	}
 	if unbinding != nil {
@@ -112,7 +112,7 @@ func (o *deleteOptions) unbind(ctx context.Context, f *cmdutil.Factory, cp *cmdu
 		return nil
 	}
 
-	for _, name := range []string{roleName, editBinding} {
+	for _, name := range []string{roleName, access.EditBinding} {
 		err := cluster.RbacV1().RoleBindings(namespace.Name).Delete(ctx, name, metav1.DeleteOptions{})
 		if err != nil && !apierrors.IsNotFound(err) {
 			return err

@@ -64,6 +64,7 @@ func bicepOf(t teams.Team) string {
 		b.WriteString("    inheritsDeletedData: true // Remove this before the file is used for another team.\n")
 	}
 
+	fmt.Fprintf(&b, "    // Remove a former member from the RoleBindings too: see radial doctor -n %s\n", t.Namespace.Name)
 	b.WriteString("    members: [\n")
 	for _, member := range p.Members {
 		fmt.Fprintf(&b, "      %s\n", syntax.Quote(member))

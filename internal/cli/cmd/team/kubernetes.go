@@ -13,15 +13,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/setup"
 )
 
 // roleName is the name of the Role for Radial's kinds, which Kubernetes' role edit does not cover.
-const roleName = "radial-team"
-
-// editBinding is the name of the RoleBinding for the role edit.
-const editBinding = roleName + "-edit"
+const roleName = access.KindsBinding
 
 // orNil turns the result of a Get into nil if the object does not exist.
 func orNil[T any](object *T, err error) (*T, error) {
@@ -112,7 +110,7 @@ func (p *planner) rbacSteps(ctx context.Context) ([]step, error) {
 	if err != nil {
 		return nil, err
 	}
-	edit, err := p.bindingStep(ctx, editBinding, rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "edit"})
+	edit, err := p.bindingStep(ctx, access.EditBinding, rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "edit"})
 	return []step{role, kinds, edit}, err
 }
 
@@ -148,16 +146,22 @@ func (p *planner) bindingStep(ctx context.Context, name string, to rbacv1.RoleRe
 	case stored == nil:
 		s.Action, s.run = create, func(ctx context.Context) error {
 			binding := &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Name: name}, RoleRef: to, Subjects: p.subjects}
+			access.RecordAliases(binding, p.aliases)
 			_, err := bindings.Create(ctx, binding, metav1.CreateOptions{})
 			return err
 		}
 	case stored.RoleRef != to:
 		return s, fmt.Errorf("the RoleBinding %s in namespace %s binds another role: delete it, and this command creates it again",
 			name, p.namespace)
-	case len(union(stored.Subjects, p.subjects...)) > len(stored.Subjects):
+	default:
+		next := stored.DeepCopy()
+		next.Subjects = union(next.Subjects, p.subjects...)
+		access.RecordAliases(next, p.aliases)
+		if reflect.DeepEqual(stored, next) {
+			return s, nil
+		}
 		s.Action, s.run = change, func(ctx context.Context) error {
-			stored.Subjects = union(stored.Subjects, p.subjects...)
-			_, err := bindings.Update(ctx, stored, metav1.UpdateOptions{})
+			_, err := bindings.Update(ctx, next, metav1.UpdateOptions{})
 			return err
 		}
 	}

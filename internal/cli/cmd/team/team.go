@@ -143,7 +143,8 @@ func teamShow(f *cmdutil.Factory) *cobra.Command {
 				}
 				paragraphs = append(paragraphs, ui.Fields("Team", t.ID.Name(), "Environment", t.Environment.Name(),
 					"Namespace", t.Namespace.String(), "Application", t.Application(), "Group", t.ID.Group(),
-					"Members", strings.Join(t.Properties.Members, ", "), "Roles", strings.Join(roles, ", ")))
+					"Members", strings.Join(t.Properties.Members, ", "), "Roles", strings.Join(roles, ", "),
+					"Kubernetes", "a removed member keeps the RoleBindings (see radial doctor -n "+t.Namespace.Name+")"))
 			}
 			return f.Term.Show(ui.View{Data: summarize(found), Text: strings.Join(paragraphs, "\n")})
 		}),

@@ -1,0 +1,78 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/internal/cli/access"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
+)
+
+// checkTeams warns of those who have left a team, but still have its roles in Kubernetes.
+func (e *examination) checkTeams(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout)
+	defer cancel()
+	teams, err := access.ListTeams(ctx, &resolve.Resolver{API: e.api})
+	if err != nil {
+		return err
+	}
+
+	for _, name := range []string{access.KindsBinding, access.EditBinding} {
+		list, err := e.kube.RbacV1().RoleBindings(e.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
+		if apierrors.IsForbidden(err) && len(teams) == 0 {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, binding := range list.Items {
+			e.checkTeamBinding(&binding, e.teamsIn(binding.Namespace, teams))
+		}
+	}
+	return nil
+}
+
+// teamsIn returns the teams of a namespace. Not every cluster tells its name, so that only decides between namesakes.
+func (e *examination) teamsIn(namespace string, all []team.Team) []team.Team {
+	named := slices.DeleteFunc(slices.Clone(all), func(t team.Team) bool { return t.Namespace.Name != namespace })
+	isHere := func(t team.Team) bool {
+		return core.SameCluster(t.Namespace.Cluster, cmp.Or(e.member, core.LocalCluster))
+	}
+	if e.member == "" && !slices.ContainsFunc(named, isHere) {
+		return named
+	}
+	return slices.DeleteFunc(named, func(t team.Team) bool { return !isHere(t) })
+}
+
+func (e *examination) checkTeamBinding(binding *rbacv1.RoleBinding, teams []team.Team) {
+	if len(teams) == 0 && binding.Annotations[access.MembersAnnotation] == "" {
+		return // A team of 0.4.0 is no resource.
+	}
+
+	var members []string
+	for _, t := range teams {
+		members = append(members, t.Properties.Members...)
+	}
+	outsiders := access.Outsiders(binding, members)
+	if len(outsiders) == 0 {
+		return
+	}
+
+	cause := "it gives access to the namespace to some who are not in its team"
+	if len(teams) == 0 {
+		cause = "its team is deleted, or you may not read it, but these have access to the namespace"
+	}
+	e.add(Finding{Severity: Warning, Reason: "FormerMemberBound",
+		Object: Object{Kind: "RoleBinding", Namespace: binding.Namespace, Name: binding.Name},
+		Cause:  cause + ": " + strings.Join(outsiders, ", "),
+		NextStep: fmt.Sprintf("remove them with kubectl -n %s edit rolebinding %s; if one is a member under another name, "+
+			"repeat radial team create with --kube-member", binding.Namespace, binding.Name)})
+}
