@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -33,6 +34,9 @@ func (p *pass) addSecretParameters(ctx context.Context, t client.Type) error {
 		if err != nil {
 			return err
 		}
+		if err := refuseEmpty(from, values); err != nil {
+			return err
+		}
 		maps.Copy(all, values)
 		p.desired.SecretsVersion += version
 	}
@@ -42,6 +46,18 @@ func (p *pass) addSecretParameters(ctx context.Context, t client.Type) error {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
 	p.desired.WithSecrets = &full
+	return nil
+}
+
+// refuseEmpty returns an error for an empty value. Recipes take that for none, and would keep or generate a password that the Secret lacks.
+func refuseEmpty(from radapp.ValuesSource, values map[string]any) error {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] == "" {
+			return &waitingError{reason: radapp.ReasonValuesUnavailable, failed: true, message: fmt.Sprintf(
+				"Secret %s has no value in key %q; provide one, or choose only the others with the field keys of spec.parametersFrom",
+				from.SecretName, cmp.Or(from.Keys[name], name))}
+		}
+	}
 	return nil
 }
 
