@@ -261,3 +261,13 @@ func TestAlpineVariantsThatCannotStartAreRefused(t *testing.T) {
 		checkVerdict(t, image, err, dir != "rabbitmq", "The Alpine images")
 	}
 }
+
+func TestStorageThatIsNoSizeIsRefused(t *testing.T) {
+	for storage, refused := range map[string]bool{
+		"lots": true, "10GB": true, "10gi": true, "10 Gi": true, "Gi": true, "-1Gi": true, " ": true,
+		"": false, "10Gi": false, "1.5T": false, ".5Gi": false, "1e10": false, "1000000000": false,
+	} {
+		_, err := podtest.NewRecipe(t, "redis", typeOf("redis"), "db").Try(nil, map[string]any{"storage": storage})
+		checkVerdict(t, storage, err, refused, "The parameter storage")
+	}
+}

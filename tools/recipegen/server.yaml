@@ -50,7 +50,14 @@ variables:
 
   properties: "[coalesce(tryGet(parameters('context').resource, 'properties'), createObject())]"
   replicated: "[greater(parameters('replicas'), 1)]"
+  # A quantity of Kubernetes is a number with a unit or an exponent. The cluster's own refusal of another text names no field.
+  storageWords: "[split(trim(parameters('storage')), split('0 1 2 3 4 5 6 7 8 9 . +', ' '))]"
+  storageUnits: ["", Ki, Mi, Gi, Ti, Pi, Ei, "n", u, m, k, M, G, T, P, E, e, E-, e-]
   storageProblems:
+    - >-
+      [if(or(empty(parameters('storage')), and(greater(length(variables('storageWords')), 1), empty(first(variables('storageWords'))),
+      contains(variables('storageUnits'), join(variables('storageWords'), '')))),
+      '', 'The parameter storage is not a size: set it to one such as 8Gi or 500Mi.')]
     - >-
       [if(and(empty(parameters('storage')), or(variables('replicated'), not(empty(parameters('storageClass'))))),
       'Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi.', '')]
