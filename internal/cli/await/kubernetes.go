@@ -23,7 +23,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
 // objectWait is the wait for one Kubernetes object.
@@ -157,7 +157,7 @@ func isRefused(ready *metav1.Condition) bool {
 	case radapp.ReasonProvisioningFailed:
 		code, _, _ := strings.Cut(ready.Message, ":")
 		return slices.Contains([]core.Code{core.CodeRecipeInvalid, core.CodeInvalidContent, core.CodeBadRequest}, core.Code(code)) ||
-			strings.Contains(ready.Message, extension.AdviceForForbidden)
+			kubernetes.ReportsRefusal(ready.Message)
 	}
 	return false
 }

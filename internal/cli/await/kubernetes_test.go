@@ -23,6 +23,9 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 	failedWith := func(reason, message string) *radapp.Recipe {
 		return recipe(metav1.Condition{Type: "Ready", Status: metav1.ConditionFalse, Reason: reason, Message: message})
 	}
+	undeployed := func(cause string) *radapp.Recipe {
+		return failedWith(radapp.ReasonProvisioningFailed, "RecipeDeploymentFailed: "+cause)
+	}
 	old := recipe(condition("Ready", metav1.ConditionTrue, "stale"))
 	old.Generation = 3
 	for name, c := range map[string]struct {
@@ -40,6 +43,11 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 		"a misspelt property": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeInvalid)+": no"), wantErr: ": no"},
 		"a missing permission": {r: failedWith(radapp.ReasonProvisioningFailed, "RecipeDeploymentFailed: "+extension.AdviceForForbidden),
 			wantErr: "grant that permission"},
+		"a smaller volume":         {r: undeployed("a volume cannot shrink from 2Gi to 1Gi"), wantErr: "cannot shrink"},
+		"a class that cannot grow": {r: undeployed("a claim grows only if its StorageClass has allowVolumeExpansion"), wantErr: "grows only"},
+		"another class":            {r: undeployed("Immutable fields can be set only at creation"), wantErr: "Immutable"},
+		"pods over a limit":        {r: undeployed("its namespace would refuse the new pods"), wantErr: "would refuse"},
+		"an unbound claim":         {r: undeployed("cannot resize the claims of db: the claim a has no volume yet"), reason: "no volume yet"},
 		"a registry that is down": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeDownload)+": later"),
 			reason: "later"},
 		"stalled": {r: recipe(condition("Ready", metav1.ConditionFalse, "x"),

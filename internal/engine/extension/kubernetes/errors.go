@@ -68,6 +68,8 @@ func (c *Cluster) apiError(ctx context.Context, err error, verb, what string) er
 		return refusal
 	case strings.HasPrefix(status.Message, typeMismatchPrefix):
 		return errorf(core.CodeInvalidTemplate, "refused it: %s", redactValues(status.Message))
+	case malformedQuantity().MatchString(status.Message):
+		return errorf(core.CodeInvalidTemplate, "refused it: %s: write sizes, requests and limits as numbers such as 8Gi or 500m", causeQuantity)
 	case apierrors.IsServiceUnavailable(err), apierrors.IsServerTimeout(err), apierrors.IsTimeout(err), apierrors.IsTooManyRequests(err):
 		return errorf(core.CodeTarget, "is temporarily unavailable: %s: try again", redactValues(status.Message))
 	}
@@ -80,6 +82,9 @@ const maxStatusBytes = 64 << 10
 
 // admissionRefusal matches the messages with status 403 that no permission would prevent.
 var admissionRefusal = lazyregexp.New(`(exceeded|failed) quota: |violates PodSecurity|denied (the )?request`)
+
+// malformedQuantity matches the message for a quantity that cannot be parsed, which the API server reports as an internal error.
+var malformedQuantity = lazyregexp.New(`failed to convert new object .*: (quantities must match|unable to parse .*quantity)`)
 
 // lacksPermission matches the message with which the cluster's authorization refuses a request.
 var lacksPermission = lazyregexp.New(` cannot \w+ resource `)
@@ -155,7 +160,7 @@ func (c *Cluster) describeCauses(s metav1.Status, what string) string {
 	}
 	text := strings.Join(parts, "; ")
 	if changesImmutableField(s) {
-		text += ". Immutable fields can be set only at creation: " + immutabilityAdvice(s.Details, what)
+		text += ". " + causeImmutable + ": " + immutabilityAdvice(s.Details, what)
 	}
 	return text
 }

@@ -7,6 +7,8 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 func TestOnlyAMissingPermissionAsksForOne(t *testing.T) {
@@ -53,5 +55,14 @@ func TestRejectedValuesAreRedacted(t *testing.T) {
 		if got := redactValues(c.text); strings.Contains(got, "s3cr3t") || got != c.want {
 			t.Errorf("%s\n got %s\nwant %s", c.text, got, c.want)
 		}
+	}
+}
+
+func TestAMalformedQuantityIsNoFailureOfTheCluster(t *testing.T) {
+	answer := apierrors.NewInternalError(errors.New("failed to convert new object (shop/db; apps/v1, Kind=StatefulSet) to proper version: " +
+		"unable to convert unstructured object to apps/v1, Kind=StatefulSet: quantities must match the regular expression"))
+	err := (&Cluster{name: "east"}).apiError(t.Context(), answer, "apply", "StatefulSet shop/db")
+	if !core.IsCode(err, core.CodeInvalidTemplate) || !strings.Contains(err.Error(), "such as 8Gi") {
+		t.Errorf("got %s: %v, want an invalid template and an example", core.CodeOf(err), err)
 	}
 }

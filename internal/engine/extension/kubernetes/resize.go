@@ -128,7 +128,7 @@ func (t *Target) checkResize(ctx context.Context, a objectHandle, live *unstruct
 		present := sizesOf(live)[template]
 		reached := slices.ContainsFunc(claims, func(c setClaim) bool { return c.template == template && !c.hasLess(present) })
 		if size.Sign() <= 0 || (size.Cmp(present) < 0 && reached) {
-			return resizeRefusal(a, "a volume cannot shrink from %s to %s: set the size to at least %[1]s, or copy the data into a new resource",
+			return resizeRefusal(a, causeShrinking+" from %s to %s: set the size to at least %[1]s, or copy the data into a new resource",
 				&present, &size)
 		}
 	}
@@ -157,7 +157,7 @@ func (t *Target) growClaims(ctx context.Context, a objectHandle, claims []setCla
 		case claim.Status.Phase != corev1.ClaimBound:
 			return resizeRefusal(a, "the claim %s has no volume yet: restore the previous size until it is bound", claim.Name)
 		case apierrors.IsForbidden(err) && !lacksPermission().MatchString(err.Error()):
-			return resizeRefusal(a, "%v: a claim grows only if its StorageClass has allowVolumeExpansion, and within the namespace's limits: "+
+			return resizeRefusal(a, "%v: "+causeNoExpansion+", and within the namespace's limits: "+
 				"change those, or restore the previous size", err)
 		default:
 			return t.c.apiError(ctx, err, "grow", describe(claimKind, claim.Namespace, claim.Name))
