@@ -173,12 +173,22 @@ func readReport(ctx context.Context, c client.Reader, k objectKey) (*operatorRep
 		if credential, ok := report.status["storageCredential"].(map[string]any); ok {
 			credential["requestedGeneration"] = o.Spec.CredentialGeneration()
 		}
+		if err == nil && o.Status.Lifecycle == v1alpha1.LifecycleReady && hasUnseenRotation(o) {
+			report.status["lifecycle"] = string(v1alpha1.LifecycleUpdateInProgress)
+			report.status["detail"] = "waiting for the operator to rotate the storage credential"
+		}
 	case *v1alpha1.AnkkaProject:
 		if report.status, err = observedStatus(withoutKeyName(o.Status)); err == nil {
 			report.storage, err = projectStorage(o)
 		}
 	}
 	return report, err
+}
+
+// hasUnseenRotation reports whether the status of a service is older than its request for a new storage credential.
+func hasUnseenRotation(s *v1alpha1.AnkkaService) bool {
+	credential := s.Status.StorageCredential
+	return credential != nil && credential.Generation < s.Spec.CredentialGeneration() && s.Status.ObservedGeneration < s.Generation
 }
 
 // syncObject updates the stored resources of one object. If a running operation prevents that, it returns the
