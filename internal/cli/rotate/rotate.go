@@ -89,7 +89,8 @@ func (r *Rotation) findSecret(ctx context.Context, candidates []arm.RotationSecr
 		s, err := r.typed.CoreV1().Secrets(c.Namespace).Get(ctx, c.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) || (err == nil && string(s.UID) != c.UID) {
 			err = fmt.Errorf("the cluster at %s does not have the Secret %s/%s that its recipe used: "+
-				"select another with --kube-context, or run radial resource reconcile %s", r.jobs.Host, c.Namespace, c.Name, r.id)
+				"select another with --kube-context, or have an Owner run radial resource reconcile %s",
+				r.jobs.Host, c.Namespace, c.Name, r.id)
 		}
 		if err != nil {
 			unread = cmp.Or(unread, err)
