@@ -17,16 +17,16 @@ const (
 	EditBinding  = "radial-team-edit"
 )
 
-// MembersAnnotation holds the members that each subject of --kube-member stands for, as a JSON object.
+// MembersAnnotation maps each subject of `--kube-member` to the members of the team that it represents, as a JSON object.
 //
-//radial:annotation on RoleBindings of teams; by radial team create
+//radial:annotation on RoleBindings of teams; by `radial team create`
 const MembersAnnotation = "radapp.io/team-members"
 
-// Aliases maps a principal of Kubernetes to the members that it stands for. All are written as KIND:NAME.
+// Aliases maps a principal of Kubernetes to the members that it represents. All are written as KIND:NAME.
 type Aliases map[string][]string
 
 func aliasesOf(binding *rbacv1.RoleBinding) (aliases Aliases) {
-	_ = json.Unmarshal([]byte(binding.Annotations[MembersAnnotation]), &aliases) // Without aliases, each subject stands for itself.
+	_ = json.Unmarshal([]byte(binding.Annotations[MembersAnnotation]), &aliases) // Without aliases, each subject represents itself.
 	return aliases
 }
 
@@ -39,7 +39,7 @@ func RecordAliases(binding *rbacv1.RoleBinding, added Aliases) {
 	metav1.SetMetaDataAnnotation(&binding.ObjectMeta, MembersAnnotation, string(text))
 }
 
-// Outsiders returns the subjects of a binding that are no members, and do not stand for members alone.
+// Outsiders returns the subjects of a binding that are not members, and do not represent only members.
 func Outsiders(binding *rbacv1.RoleBinding, members []string) (outsiders []string) {
 	aliases := aliasesOf(binding)
 	isOutside := func(principal string) bool { return !slices.Contains(members, principal) }

@@ -66,7 +66,7 @@ func (e *examination) checkTeamBinding(binding *rbacv1.RoleBinding, teams []team
 		return
 	}
 
-	cause := "it gives access to the namespace to some who are not in its team"
+	cause := "it gives access to the namespace to subjects that are not in its team"
 	if len(teams) == 0 {
 		cause = "its team is deleted, or you may not read it, but these have access to the namespace"
 	}

@@ -26,7 +26,7 @@ import (
 // A connection Secret is immutable and named by a hash of its content, so that an old revision, or a rollback
 // to it, still finds its data. retire.go decides how long it stays.
 
-// annotationRecipes lists the Recipes whose data the Secret holds, as namespace/name and separated by commas. What these
+// annotationRecipes lists the Recipes whose connection data the Secret holds, as namespace/name and separated by commas. What these
 // Recipes replace stays while a pod has their earlier data.
 //
 //radial:annotation on connection Secrets; by the controller
