@@ -149,7 +149,8 @@ func (n *namespace) workloadClient(w *workload.Workload) *Client {
 		c.Follows = "its next Job gets it"
 	case workload.Continuously:
 		rolledOut := w.Rollout.AllUpdated && w.Rollout.AllAvailable() && !w.Held()
-		c.Obstacle = cmp.Or(c.Obstacle, rolloutObstacle(w, !rolledOut && (problem || !n.changed)))
+		settled := rolledOut || (w.Rollout.State == workload.Ready && !w.Held()) // Pods that are terminating need no new password.
+		c.Obstacle = cmp.Or(c.Obstacle, rolloutObstacle(w, !settled && (problem || !n.changed)))
 		if use.needsRestart {
 			c.Follows = "this command restarts it"
 		}

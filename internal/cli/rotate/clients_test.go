@@ -54,6 +54,7 @@ func newNamespace(t *testing.T, changed bool, objects []string) *namespace {
 
 func TestClientsAreFoundByThePassword(t *testing.T) {
 	const job = "{apiVersion: batch/v1, kind: Job, metadata: {uid: job, %s}, spec: {template: {spec: %s}}}"
+	withTerminatingPod := strings.NewReplacer("StatefulSet", "Deployment", "status: {", "status: {terminatingReplicas: 1, ")
 	for object, want := range map[string]string{
 		set(reads("old-connection"), ""):                                   "Radial rolls it out",
 		set("{volumes: [{secret: {secretName: old-recipe}}]}", ""):         "this command restarts it",
@@ -64,6 +65,7 @@ func TestClientsAreFoundByThePassword(t *testing.T) {
 		fmt.Sprintf(job, "name: a", reads("old-recipe")):                   "it has not finished, and its pods keep their password",
 
 		strings.Replace(set(reads("old-connection"), ""), "replicas: 1", "replicas: 2", 1): "its rollout is not finished",
+		withTerminatingPod.Replace(set(reads("old-connection"), "")):                       "Radial rolls it out",
 
 		set(reads("missing"), ""): "",
 		set("{volumes: [{secret: {secretName: old-copy, items: [{key: host}]}}]}", ""):     "",
