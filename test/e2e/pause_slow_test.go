@@ -90,6 +90,7 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 		apply("former", "false"),
 		{"stack", "delete", "former", "-g", "stacks", "--yes"},
 		{"resource", "create", caches, "other", "-e", "shop"},
+		{"resource", "rotate-password", "db", "-e", "shop", "--dry-run", kubeconfig},
 		{"recovery", "purge", entry, "--yes"},
 		{"why", "recipe/db", "-n", "newer", kubeconfig},
 		{"doctor", "-A", kubeconfig},

@@ -24,6 +24,8 @@ type API struct {
 	Refreshes *refresh.Service
 	// Admit fails while a rotation waits for approval.
 	Admit func(ctx context.Context, target core.Resource, clients []core.Resource) error
+	// CheckPause fails while Radial is paused, when the store may not know all clients.
+	CheckPause func(context.Context) error
 }
 
 // Routes adds the routes of rotations.
@@ -46,6 +48,9 @@ func (s API) subject(r *armhttp.Request) (member, error) {
 		return member{}, core.Errorf(core.CodeNotFound, "%s does not exist", id)
 	}
 	if err := boundary.From(r.Context()).CheckStored(r.Context(), s.Store, id); err != nil {
+		return member{}, err
+	}
+	if err := s.CheckPause(r.Context()); err != nil {
 		return member{}, err
 	}
 
