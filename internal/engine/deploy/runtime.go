@@ -287,7 +287,7 @@ func (n *node) loadState(ctx context.Context) error {
 		e := n.Event("Read", "Succeeded", "")
 		e.Duration = r.e.opts.Now().Sub(start)
 		if n.res.NullIfNotFound() && core.IsCode(err, core.CodeNotFound) {
-			e.Text = n.Name() + " does not exist and reads as null"
+			e.Text = "continuing without " + n.Name() + ", which is optional and does not exist"
 		} else if err != nil {
 			e.State, e.Error = "Failed", core.AsError(redact.From(ctx).Error(err))
 		}
