@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -38,6 +39,14 @@ func newFixture(t *testing.T, c *clustertest.Cluster) fixture {
 	f.plane.Put(servertest.EnvironmentID("default"), servertest.APIVersion, `{"location": "global", "properties": {
 		"compute": {"kind": "kubernetes", "namespace": "default"}, "allowedNamespaces": ["*"],
 		"recipes": {"`+redis+`": {"default": {"templateKind": "template", "templatePath": "`+template+`"}}}}}`)
+	// The plane's recipes are scripted, and have no source. sources_test.go fetches real ones.
+	f.plane.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if !strings.HasSuffix(r.URL.Path, "/getMetadata") {
+			return false
+		}
+		_, _ = w.Write([]byte("{}"))
+		return true
+	})
 	api := client.New(f.plane.URL, client.Options{})
 	f.Cluster = func() (*rest.Config, error) { return c.Config, nil }
 	f.Server = func() (*client.Client, error) { return api, nil }
