@@ -23,7 +23,7 @@ func TestParseLimitsPathLength(t *testing.T) {
 		"far more":                  {strings.Repeat(longest, 30), core.CodeBadRequest},
 	} {
 		_, err := armhttp.Parse(httptest.NewRequest("GET", c.path, nil))
-		if core.CodeOf(err) != c.want || err != nil && len(err.Error()) > 300 {
+		if core.CodeOf(err) != c.want || (err != nil && len(err.Error()) > 300) {
 			t.Errorf("%s: got %v, want code %q and a short message", name, err, c.want)
 		}
 	}
@@ -48,7 +48,7 @@ func TestQueryIDRefusesWhatTheRouteCannotUse(t *testing.T) {
 			t.Fatal(err)
 		}
 		id, err := r.QueryID("id", "the id of a resource", core.ID.IsResource)
-		if core.CodeOf(err) != c.want || err != nil && len(err.Error()) > 300 {
+		if core.CodeOf(err) != c.want || (err != nil && len(err.Error()) > 300) {
 			t.Errorf("%s: got %v, want code %q and a short message", name, err, c.want)
 		}
 		if err == nil && id.Name() != "db" {

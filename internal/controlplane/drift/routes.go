@@ -60,7 +60,7 @@ func (s API) driftShower(ctx context.Context) func(core.ID, wire.DriftReport) (w
 // driftSubject returns the resource or the group in the query parameter id.
 func (s API) driftSubject(r *armhttp.Request) (core.ID, error) {
 	id, err := r.QueryID("id", "the id of a resource or a stack", func(id core.ID) bool {
-		return id.IsResource() || id.IsScope() && id.Group() != ""
+		return id.IsResource() || (id.IsScope() && id.Group() != "")
 	})
 	if err != nil {
 		return id, err
@@ -72,7 +72,8 @@ func (s API) driftSubject(r *armhttp.Request) (core.ID, error) {
 // listDrift serves [wire.DriftPath].
 func (s API) listDrift(w http.ResponseWriter, r *armhttp.Request) (err error) {
 	q := Question{Show: s.driftShower(r.Context()), After: r.Query("after"), Wait: r.Wait(), Stopping: s.Stopping}
-	if q.Unchecked = strings.EqualFold(r.Query("unchecked"), "true"); r.Query("id") != "" {
+	q.Unchecked = strings.EqualFold(r.Query("unchecked"), "true")
+	if r.Query("id") != "" {
 		if q.Subject, err = s.driftSubject(r); err != nil {
 			return err
 		}
