@@ -32,7 +32,7 @@ func TestAnInstallationLivesThroughItsManualOnARealNode(t *testing.T) {
 }
 
 func TestAnUpgradeFromTheLastReleaseHasAWayBackOnARealNode(t *testing.T) {
-	live(t, installLastRelease, addTeam, upgradeFromLastRelease, rollBackToLastRelease)
+	live(t, installLastRelease, addTeamWithLastRelease, upgradeFromLastRelease, rollBackToLastRelease)
 }
 
 // live runs the chapters of an installation's life, and checks its clients after each.
@@ -211,12 +211,25 @@ func installLastRelease(c *company) {
 	c.run("radial init --recipe-registry 10.244.7.1/recipes")
 }
 
+const createTeam = "radial team create billing -e production --member group:corp:billing"
+
+// addTeamWithLastRelease cannot follow today's guide, because in that release a Recipe had to name its environment.
+func addTeamWithLastRelease(c *company) {
+	c.run("radial env create production --from default")
+	c.run(createTeam)
+	c.save(teamPage, "2. Request a database", "db.yaml")
+	c.run(`sed -i 's/^spec: {/&environment: production, /' db.yaml && kubectl -n billing apply -f db.yaml`)
+	c.startClient("db")
+}
+
 func upgradeFromLastRelease(c *company) {
 	c.run("rm bin/radial")
 	c.env = append(c.env, "TAG=dev")
 	c.follow(upgradePage, "Prepare")
 	c.follow(upgradePage, "From 0.4.0 or earlier")
 	c.checkServer("dev")
+	c.run(createTeam) // The upgrade notes ask for this.
+	c.expect("radial team show billing", "group:corp:billing")
 	c.run("sed 's/name: db/name: newer/' db.yaml | kubectl -n billing apply -f -")
 	c.startClient("newer")
 }
