@@ -235,8 +235,10 @@ func upgradeFromLastRelease(c *company) {
 }
 
 func rollBackToLastRelease(c *company) {
+	c.run("radial team delete billing --yes")
 	c.run(`ln -s "$RELEASE/radial" bin/radial`)
 	c.follow(upgradePage, "Roll back")
+	c.run(createTeam)
 	c.checkServer("old")
 	c.expect("radial resource list -e production", "newer")
 	c.run("radial server restore --store sqlite:$PWD/old.db --from before-upgrade.backup")

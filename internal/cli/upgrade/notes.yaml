@@ -17,7 +17,8 @@
     - topic: roles
       text: >-
         Teams keep their roles. Repeat each `radial team create` unchanged to [store the team](reference/roles.md#teams), which replaces
-        its members' assignments and lets them undelete and repair. After a downgrade, repeat the command with 0.4.0.
+        its members' assignments and lets them undelete and repair. Before a downgrade, run `radial team delete`, and afterwards
+        create the team with 0.4.0.
     - topic: workloads
       text: >-
         Raising `storage` [grows a database's volumes](guides/bundled-recipes.md#grow-a-volume), even if that change failed before. Before
