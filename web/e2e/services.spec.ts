@@ -74,12 +74,17 @@ test.describe('with an operator and a provider', () => {
     await plane.signIn(page, 'member', `?page=services&id=${project}/reports`);
     const credential = page.getByRole('region', { name: 'Credential' });
     await expect(credential).toContainText(/Requested\s*Generation 1\s*In use\s*Generation 1/);
-    const patch = JSON.stringify({ spec: { storageCredentialGeneration: 2 } });
-    await stack.kubectl('-n', `ankka-${project}`, 'patch', 'ankkaservice', 'reports', '--type=merge', '-p', patch);
+    const rotate = (generation: number) => {
+      const patch = JSON.stringify({ spec: { storageCredentialGeneration: generation } });
+      return stack.kubectl('-n', `ankka-${project}`, 'patch', 'ankkaservice', 'reports', '--type=merge', '-p', patch);
+    };
+    await rotate(2);
     await expect(credential).toContainText(/Requested\s*Generation 2\s*In use\s*Generation 2/);
 
     await page.getByRole('link', { name: project }).click();
     await expect(page.getByRole('table', { name: 'Services' })).toContainText('credential generation 2');
-    await expect(page.getByText('This page may not update by itself')).toBeVisible();
+    await rotate(3);
+    await expect(page.getByRole('table', { name: 'Services' })).toContainText('credential generation 3');
+    await expect(page.getByText('This page may not update by itself')).toBeHidden();
   });
 });
