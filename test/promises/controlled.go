@@ -24,7 +24,10 @@ type watched struct {
 		DeletionTimestamp string
 		Annotations       map[string]string
 	}
-	Spec   struct{ Paused bool }
+	Spec struct {
+		Paused         bool
+		DeletionPolicy string
+	}
 	Status struct {
 		ObservedGeneration                                   int
 		Conditions                                           []condition
@@ -192,9 +195,14 @@ func (r *run) awaitReplacements(o *owner) {
 // deletion, so the person follows the advice to let the object go without its items.
 func (r *run) takeBackDeletion(o *owner, collection, name string, items ...item) {
 	w := r.watch(o.site, collection, name)
-	if w == nil || w.Metadata.DeletionTimestamp == "" || !strings.Contains(toJSON(w.Status.Conditions), "set spec.deletionPolicy to Retain") {
+	if w == nil || w.Metadata.DeletionTimestamp == "" {
 		return
 	}
+	retains := w.Spec.DeletionPolicy == "Retain" || o.site.retain
+	if !retains && !strings.Contains(toJSON(w.Status.Conditions), "set spec.deletionPolicy to Retain") {
+		return
+	}
+
 	for _, it := range items {
 		o.site.remains[it.name] = map[bool]oracle.Exception{true: oracle.Detached, false: oracle.Retained}[o.way.stacked]
 	}

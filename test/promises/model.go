@@ -158,6 +158,8 @@ type site struct {
 	// renames counts how often the Recipe of each item was continued under another name.
 	renames map[string]int
 	writes  oracle.Writes
+	// unused has the approvals whose plans were not yet applied at the last snapshot, by name.
+	unused map[string]approval
 }
 
 func (s *site) sortedOwners() (all []*owner) {
@@ -202,7 +204,7 @@ func newModel(prefix string) *model {
 		m.sites[letter] = &site{
 			name: prefix + letter, owners: map[string]*owner{}, used: map[string]*driver{}, approval: "None", drift: "report",
 			touched: map[string]bool{}, remains: oracle.Excuses{}, sources: map[string]string{}, recoverable: map[string]string{},
-			renames: map[string]int{}, writes: oracle.NewWrites(),
+			renames: map[string]int{}, writes: oracle.NewWrites(), unused: map[string]approval{},
 		}
 	}
 	return m

@@ -4,11 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/radial-project/radial/test/promises/oracle"
 )
 
-// approval is a plan that the current step has approved.
+// approval is a plan that a step has approved.
 type approval struct {
 	name    string
 	changes *oracle.Preview
@@ -41,6 +42,31 @@ func (r *run) approve(name string) {
 	r.approvals = append(r.approvals, approval{name, changes})
 }
 
+// planState returns the state of a plan, which is empty if it is gone.
+func (r *run) planState(name string) string {
+	var stored struct{ State string }
+	r.read(systemPath+"/plans/"+name, &stored)
+	return stored.State
+}
+
+// noteUsedApprovals credits the current step with the earlier approvals that it has used. The plan of an interrupted command can be
+// approved long before somebody repeats the command.
+func (r *run) noteUsedApprovals(s *site) {
+	for _, a := range r.approvals {
+		s.unused[a.name] = a
+	}
+
+	for name, a := range s.unused {
+		state := r.planState(name)
+		if state == "Applied" && !slices.Contains(r.approvals, a) {
+			r.approvals = append(r.approvals, a)
+		}
+		if state != "Approved" {
+			delete(s.unused, name)
+		}
+	}
+}
+
 // approvedPlans returns all that the current step has approved.
 func (r *run) approvedPlans() (plans oracle.Plans) {
 	for _, a := range r.approvals {
@@ -53,8 +79,7 @@ func (r *run) approvedPlans() (plans oracle.Plans) {
 func (r *run) checkPlans(s *site, before oracle.Snapshot, approvals []approval) {
 	var applied oracle.Plans
 	for _, a := range approvals {
-		var stored struct{ State string }
-		if r.read(systemPath+"/plans/"+a.name, &stored) && stored.State == "Applied" {
+		if r.planState(a.name) == "Applied" {
 			applied = append(applied, a.changes)
 		}
 	}

@@ -28,6 +28,7 @@ var remedies = []struct {
 	advice *regexp.Regexp
 	follow func(r *run, o *owner) bool
 }{
+	{regexp.MustCompile(`is scaled down .*take the change back`), (*run).keepReplicas},
 	{regexp.MustCompile(`DeletionRefused|Retain|retained`), (*run).detach},
 	{regexp.MustCompile(`still uses it: .*detach the resource`), (*run).detachUsed},
 	{regexp.MustCompile(`make a new plan`), (*run).replan},
@@ -53,6 +54,17 @@ func (r *run) recover(o *owner, out outcome) outcome {
 		o.retries++
 	}
 	return out
+}
+
+// keepReplicas takes back the scale-down of each database whose deletion policy could have refused it.
+func (r *run) keepReplicas(o *owner) (applies bool) {
+	for _, it := range o.design.items {
+		if it.driver.bundled != "" && it.has("small") && o.site.remains[it.name] != "" {
+			o.design = o.design.with(it.toggled("small"))
+			applies = true
+		}
+	}
+	return applies
 }
 
 // detach leaves in place what may not be deleted. It applies only if a deletion policy could have refused that.

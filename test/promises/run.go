@@ -274,6 +274,8 @@ func (s *site) restless() oracle.Exception {
 // It returns the previous snapshot of the site.
 func (r *run) judge(s *site, preview *oracle.Preview) (before oracle.Snapshot) {
 	before, s.seen = s.seen, r.snapshot(s)
+	r.noteUsedApprovals(s)
+
 	change := oracle.Change{
 		Before: before, After: s.seen, Preview: preview, Declared: oracle.Facts{}, Retained: oracle.Excuses{},
 		Unapproved: s.approval != "None" && len(r.approvals) == 0,

@@ -24,7 +24,12 @@ func planTeams(p place) bool {
 
 // createTeam sets a site up as the manual does for a team that deploys Bicep.
 func (r *run) createTeam(s *site) {
-	r.must(r.radial(Root, "team", "create", s.team, "-e", "base", "--own-environment", "--member", "serviceAccount:default/"+s.user))
+	command := []string{"team", "create", s.team, "-e", "base", "--own-environment", "--member", "serviceAccount:default/" + s.user}
+	if s.inAzure { // The role of a deleted namespace outlasts it, and the command asks whether the team may have that.
+		command = append(command, "--use-existing")
+	}
+	r.must(r.radial(Root, command...))
+
 	r.kubectl(s, "label", "roles,rolebindings", "--all", oracle.UserLabel+"=true")
 	r.mustWrite(http.MethodPatch, s.environment, object{"properties": object{
 		"providers": object{"azure": object{"scope": armtest.GroupID(s.name)}},
