@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
-	"strings"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // way is the adapter of a way in.
@@ -98,7 +100,7 @@ func (o *owner) resourceID(it item) string {
 
 // derivedGroup returns the id of the group that the controller creates for the site's Recipes.
 func (s *site) derivedGroup() string {
-	return groupID(when(s.cluster != "", s.cluster+"-") + s.environment[strings.LastIndex(s.environment, "/")+1:] + "-" + s.name)
+	return groupID(core.ImplicitGroup(s.cluster, path.Base(s.environment), s.name))
 }
 
 func (r *run) sendResources(o *owner) outcome {
