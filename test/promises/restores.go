@@ -73,8 +73,9 @@ func (r *run) resume(s *site) {
 // backedUp has the kinds that a backup tool restores, in its order.
 var backedUp = []schema.GroupVersionResource{
 	{Version: "v1", Resource: "persistentvolumeclaims"}, {Version: "v1", Resource: "secrets"}, {Version: "v1", Resource: "configmaps"},
-	{Version: "v1", Resource: "services"}, {Group: "apps", Version: "v1", Resource: "deployments"},
-	{Group: "apps", Version: "v1", Resource: "statefulsets"}, {Group: "radapp.io", Version: "v1", Resource: "recipes"},
+	{Version: "v1", Resource: "services"}, {Group: "apps", Version: "v1", Resource: "replicasets"},
+	{Group: "apps", Version: "v1", Resource: "deployments"}, {Group: "apps", Version: "v1", Resource: "statefulsets"},
+	{Group: "radapp.io", Version: "v1", Resource: "recipes"},
 }
 
 // restoreNamespace deletes a namespace, and restores it as Velero does: with new uids, copied volumes, and no statuses or owners.

@@ -103,7 +103,7 @@ func (p *pass) recordUnusedSecrets() {
 	}
 }
 
-// findOldSecrets returns the Secrets that the workload owns although its template no longer refers to them. The revisions
+// findOldSecrets returns the Secrets that the workload must retire, because its template no longer refers to them. The revisions
 // lead to those that an earlier process left.
 func (p *pass) findOldSecrets(ctx context.Context) ([]*corev1.Secret, error) {
 	names := slices.Clone(p.session.unusedSecrets)
@@ -112,9 +112,16 @@ func (p *pass) findOldSecrets(ctx context.Context) ([]*corev1.Secret, error) {
 		return nil, err
 	}
 	slices.Sort(names)
-	return p.ownedSecrets(ctx, slices.DeleteFunc(slices.Compact(names), func(name string) bool {
+	secrets, err := p.readSecrets(ctx, slices.DeleteFunc(slices.Compact(names), func(name string) bool {
 		return !connection.IsSecretName(p.key.Name, name) || slices.Contains(p.current.secrets, name)
 	}))
+	return slices.DeleteFunc(secrets, func(s *corev1.Secret) bool { return !p.current.owns(s) && !isOrphan(s) }), err
+}
+
+// isOrphan reports whether the controller made a Secret that nothing owns and nobody keeps. Backup tools restore Secrets without their
+// owners.
+func isOrphan(s *corev1.Secret) bool {
+	return len(s.OwnerReferences) == 0 && s.Labels[managedByLabel] == FieldManager && deletion.KeptBy(s.Annotations) == ""
 }
 
 // ownedSecrets reads those of the named Secrets that the workload owns.
