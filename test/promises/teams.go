@@ -36,6 +36,13 @@ func (r *run) createTeam(s *site) {
 	}})
 }
 
+// allowObjects lets a team's member declare Kubernetes objects, which only the Owners of a group may.
+func (r *run) allowObjects(s *site) {
+	if s.team != "" {
+		r.must(r.radial(Root, "role", "assign", "serviceAccount:default/"+s.user, "Owner", "-g", s.name))
+	}
+}
+
 // governor returns who changes the recipes of a site's environment, which a team may only read.
 func (s *site) governor() string {
 	if s.team != "" {

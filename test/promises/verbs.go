@@ -143,8 +143,11 @@ func optionNames() []string {
 }
 
 func (r *run) add(p place) {
-	if p.Arg == "azure" {
+	switch p.Arg {
+	case "azure":
 		r.allowAzure(p.site)
+	case "objects":
+		r.allowObjects(p.site)
 	}
 	r.release(p.owner)
 }
