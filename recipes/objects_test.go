@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
@@ -96,6 +97,13 @@ func (f *fixture) mask(text string) {
 var nameHash = regexp.MustCompile(`-[a-z0-9]{13}\b`)
 
 func (f *fixture) normalizedSnapshots() (normalized any) {
+	// Only the templates can rotate, and record the password's version for that. The one in the pod template is still compared.
+	for _, s := range f.snapshots {
+		for _, o := range s.Objects {
+			unstructured.RemoveNestedField(o, "metadata", "annotations", "radapp.io/password-version")
+		}
+	}
+
 	encoded, err := json.Marshal(f.snapshots)
 	f.must(err)
 	text := strings.NewReplacer(append(f.masked, f.namespace, "NAMESPACE")...).Replace(string(encoded))
