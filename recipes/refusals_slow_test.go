@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -101,7 +102,11 @@ func TestModulesRefuseWhatTemplatesRefuse(t *testing.T) {
 				f := newFixture(t, terraform, dir, typeOf(dir))
 				f.deploy(input{Parameters: map[string]any{"image": c.from}})
 				_, err := f.engine.Preview(t.Context(), f.request(input{Parameters: map[string]any{"image": c.to}}))
-				checkVerdict(t, "the change", err, c.refused, cannotOpen)
+				reason := cannotOpen
+				if strings.HasSuffix(c.to, "-alpine") { // There are two reasons, and a module checks this one first.
+					reason = "The Alpine images"
+				}
+				checkVerdict(t, "the change", err, c.refused, reason)
 				f.delete()
 			})
 		}
