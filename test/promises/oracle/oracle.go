@@ -32,6 +32,7 @@ const (
 	NoPreview       Exception = "No preview"
 	Unpredictable   Exception = "Unpredictable"
 	Transient       Exception = "Transient objects"
+	AzureChildren   Exception = "Children in Azure"
 	Retrying        Exception = "Retries"
 	ReadyButDrifted Exception = "Ready but drifted"
 	Scaled          Exception = "Scaled"

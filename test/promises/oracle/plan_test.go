@@ -31,3 +31,20 @@ func TestPlansAreComparedWithTheirOutcome(t *testing.T) {
 	want(t, Plans{creation}.CheckOutcome(before, after, false, nil), "Truth: Service/old was deleted, but the approved plan said unchanged")
 	want(t, Plans{deletion}.CheckOutcome(before, before, false, nil), "Truth: Service/old was unchanged, but the approved plan said deleted")
 }
+
+func TestARoleAssignmentMayGoWithItsScopeButDataMayNot(t *testing.T) {
+	const (
+		account   = "Azure/files"
+		role      = account + "/providers/Microsoft.Authorization/roleAssignments/1"
+		container = account + "/blobServices/default/containers/data"
+	)
+	before := snapshot(map[string]Object{account: {}, role: {}, container: {}})
+	deletion, modification := &Preview{Actions: map[string]Action{account: Deleted}}, &Preview{Actions: map[string]Action{account: Modified}}
+
+	want(t, Change{Before: before, Preview: deletion}.CheckData(), "Data: "+container+" was deleted although the preview did not list that")
+	want(t, deletion.CheckOutcome(before, Snapshot{}), "Truth: "+container+" was deleted, but the preview said unchanged")
+	want(t, Plans{deletion}.CheckLosses(before, Losses(before, Snapshot{})),
+		"Data: "+container+" was deleted although no approved plan listed that")
+	want(t, Plans{modification}.CheckLosses(before, map[string]Action{role: Deleted}),
+		"Data: "+role+" was deleted although no approved plan listed that")
+}

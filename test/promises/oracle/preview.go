@@ -108,7 +108,14 @@ func objectKey(id string) string {
 
 // destroys reports whether the preview allows that an object is lost.
 func (p *Preview) destroys(key string) bool {
-	return p.Actions[key] == Deleted || p.Actions[key] == Replaced || p.Unknown.Of(key) != ""
+	return p.Actions[key] == Deleted || p.Actions[key] == Replaced || p.Unknown.Of(key) != "" || p.deletesScopeOf(key)
+}
+
+// deletesScopeOf reports whether a key is that of an extension resource, such as a role assignment, of a cloud resource whose
+// deletion the preview lists. That is the exception [AzureChildren].
+func (p *Preview) deletesScopeOf(key string) bool {
+	scope, _, isExtension := strings.Cut(key, "/providers/")
+	return isExtension && p.Actions[scope] == Deleted
 }
 
 // CheckOutcome returns where the preview differs from what its request did when it succeeded.
@@ -126,6 +133,7 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 		case got == "" && want == Deleted && !existed:
 		case got == "" && want == Created && !existed && slices.Contains(p.hooks, key):
 		case got == Created && want == "" && after.Objects[key].Derived:
+		case got == Deleted && want == "" && p.deletesScopeOf(key):
 		case want == "" && p.changesList(cmp.Or(before.Objects[key].ListedIn, after.Objects[key].ListedIn), got):
 		default:
 			found = append(found, Violation{Truth, key, fmt.Sprintf("was %s, but the preview said %s", describe(got), describe(want))})
