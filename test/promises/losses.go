@@ -2,6 +2,7 @@ package promises
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -123,11 +124,14 @@ func (r *run) deleteNamespace(p place) {
 	}
 }
 
-// detachRefused sets the policy Retain on each DeploymentTemplate that may not delete a retained resource, as the manual advises.
+// refusedDeletion matches the conditions of a DeploymentTemplate that may not delete a retained resource, or one that is in use.
+var refusedDeletion = regexp.MustCompile(`DeletionRefused|still uses it: .*detach the resource`)
+
+// detachRefused sets the policy Retain on each DeploymentTemplate whose deletion is refused, as the manual advises.
 func (r *run) detachRefused(s *site) {
 	for _, o := range s.sortedOwners() {
 		w := r.watch(s, "deploymenttemplates", o.templateName())
-		if w != nil && !o.detaches && strings.Contains(toJSON(w.Status.Conditions), "DeletionRefused") {
+		if w != nil && !o.detaches && refusedDeletion.MatchString(toJSON(w.Status.Conditions)) {
 			o.design.detach = true
 			o.noteRequest()
 			r.setPolicy(o)
