@@ -198,6 +198,24 @@ func TestDeletionNamesTheInlineChildrenOfOthers(t *testing.T) {
 	w.want("note", w.record.Deleted[0].Note, "it is no longer declared; Azure also deletes securityrules/theirs")
 }
 
+func TestWarningOfAFoundChildSaysThatItGoesWithItsParent(t *testing.T) {
+	w := newWorld(t)
+	w.apply(firewall("a"))
+	found := firewallID + "/securityRules/theirs"
+	w.Put(found, map[string]any{})
+
+	target, r := w.impatientTarget(found, map[string]any{"properties": map[string]any{"access": "Deny"}})
+	s, err := target.Apply(t.Context(), r)
+	w.want("error", err, nil)
+	w.want("warning", s.Note, "it exists already, so Radial uses it and deletes it only together with its parent")
+
+	w.apply(firewall("a") + rule("theirs"))
+	w.apply(firewall("a"))
+	w.want("rules without the declaration", w.rules(), "[theirs]")
+	w.delete()
+	w.want("rules without the parent", w.rules(), "[]")
+}
+
 // addKeyModules returns a template that declares an account, then an identity that needs it, and then the account again with a key.
 func (w *world) addKeyModules() (first, again string) {
 	w.modules = map[string]string{"account.bicep": "param key string = 'none'\nparam tier string = 'Hot'\n" +

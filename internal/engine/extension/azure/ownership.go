@@ -247,9 +247,9 @@ func (w *write) claimUntagged(ctx context.Context, live map[string]any, o origin
 		return nil
 	case facts.has(alwaysExists | singleton), written && wasTakenForSetting(w.address):
 	case isUnreadable(live):
-		note = "Azure cannot show it, so Radial writes it each time and will not delete it"
+		note = "Azure cannot show it, so Radial writes it each time and deletes it only together with its parent"
 	case inOwn && (!w.isExtension() || written || w.hasCreatedAbove(w.address)), w.isShown(live):
-		note = "it exists already, so Radial uses it but will not delete it"
+		note = "it exists already, so Radial uses it and deletes it only together with its parent"
 	default:
 		return core.Errorf(core.CodeConflict, "%s exists with other values, and nothing shows that it was created for this stack or recipe, "+
 			"so it is not taken over: declare it as existing, or use another name", w.address).WithTarget(w.id)
