@@ -110,9 +110,8 @@ func mutateStatus(old, w *Snapshot) (ops []op) {
 			set("currentRevision", current)
 		}
 	case *batchv1.Job:
-		suspended := func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSuspended }
-		i := slices.IndexFunc(o.Status.Conditions, suspended)
-		if i >= 0 && !slices.ContainsFunc(old.object.(*batchv1.Job).Status.Conditions, suspended) {
+		i := slices.IndexFunc(o.Status.Conditions, isSuspension)
+		if i >= 0 && !old.jobWasSuspended() {
 			ops = append(ops, op{Op: "remove", Path: fieldPath{"status"}.pointer("conditions", i)})
 		}
 	}

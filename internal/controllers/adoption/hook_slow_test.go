@@ -3,9 +3,14 @@
 package adoption
 
 import (
+	"context"
+	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
@@ -25,26 +30,21 @@ func (s *system) checkHooks(t *testing.T, helm helmRelease) {
 	wantFailedHook := func(reason, text string, runs int) {
 		t.Helper()
 		job := await(t, s.user, jobKind.newList(), kube.ObjectKey{Namespace: s.ns, Name: "job"}, "a failure", jobFinished)
-		if c := job.Status.Conditions[0]; c.Reason != reason || !strings.Contains(c.Message, text) || len(started()) != runs {
+		c := job.Status.Conditions[len(job.Status.Conditions)-1]
+		if c.Type != batchv1.JobFailed || c.Reason != reason || !strings.Contains(c.Message, text) || len(started()) != runs {
 			t.Fatalf("got %+v and the pods %v, want %s with %q and %d pods", c, started(), reason, text, runs)
-		}
-	}
-	wantFailure := func(args ...string) {
-		t.Helper()
-		if out, err := helm.try(t, append(args, "--timeout=1m")...); err == nil || strings.Contains(out, "deadline exceeded") {
-			t.Fatalf("got %v, want a failure before the timeout:\n%s", err, out)
 		}
 	}
 	hook := strings.Replace(helmHook("pre-install,pre-upgrade,post-delete"), "name: job,", "name: job, labels: {release: app},", 1)
 
-	wantFailure(helm.upgrade(t, []string{hook, existingRecipe(1, "")})...)
+	helm.wantFailure(t, helm.upgrade(t, []string{hook, existingRecipe(1, "")})...)
 	wantFailedHook(radapp.ReasonHookCannotConnect, "creates Recipe db only after this hook", 0)
 
 	helm.run(t, append(helm.upgrade(t, []string{hook, existingRecipe(1, "")}), "--no-hooks")...)
 	hook = helmHook("pre-upgrade,post-delete")
 	helm.sync(t, []string{hook, existingRecipe(1, ", secretName: db")})
 
-	wantFailure(helm.upgrade(t, []string{hook, existingRecipe(2, "")})...)
+	helm.wantFailure(t, helm.upgrade(t, []string{hook, existingRecipe(2, "")})...)
 	wantFailedHook(radapp.ReasonHookCannotConnect, "at another database", 1)
 
 	s.stop()
@@ -53,8 +53,49 @@ func (s *system) checkHooks(t *testing.T, helm helmRelease) {
 	s.startControllers(t)
 	wantFailedHook(radapp.ReasonHookAbandoned, "Helm release app", 1)
 
-	wantFailure("uninstall", "app")
+	helm.wantFailure(t, "uninstall", "app")
 	wantFailedHook(radapp.ReasonHookCannotConnect, "post-delete", 1)
+}
+
+func (h helmRelease) wantFailure(t *testing.T, args ...string) {
+	t.Helper()
+	out, err := h.try(t, append(args, "--timeout=1m")...)
+	if err == nil || strings.Contains(out, "deadline exceeded") || strings.Contains(out, "timed out") {
+		t.Fatalf("got %v, want a failure before the timeout:\n%s", err, out)
+	}
+}
+
+// Kubernetes records the suspension as soon as the hold is gone. It comes first if the controller is slow or is killed at that point.
+func TestGitOpsRefusedHookFailsAfterKubernetesHasRecordedItsSuspension(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"Helm 3", "Helm 4"} {
+		t.Run(name, func(t *testing.T) {
+			s := prepare(t)
+			s.checkLateHookFailure(t, helmWaiters[name](t, s))
+		})
+	}
+}
+
+func (s *system) checkLateHookFailure(t *testing.T, helm helmRelease) {
+	key := kube.ObjectKey{Namespace: s.ns, Name: "job"}
+	s.onRequest = func(r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/jobs/job/status") {
+			_ = wait.PollUntilContextCancel(r.Context(), 50*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+				var job batchv1.Job
+				err := s.user.Get(ctx, key, &job)
+				return len(job.Status.Conditions) > 0, err
+			})
+		}
+	}
+	s.startControllers(t)
+
+	hook := strings.Replace(helmHook("pre-install"), "name: job,", "name: job, labels: {release: app},", 1)
+	helm.wantFailure(t, helm.upgrade(t, []string{hook, existingRecipe(1, "")})...)
+	conditions := await(t, s.user, jobKind.newList(), key, "a failure", jobFinished).Status.Conditions
+	first, last := conditions[0], conditions[len(conditions)-1]
+	if first.Type != batchv1.JobSuspended || last.Reason != radapp.ReasonHookCannotConnect || len(s.pods(t)) > 0 {
+		t.Errorf("got %+v and %d pods, want a suspension, then the refusal, and no pod", conditions, len(s.pods(t)))
+	}
 }
 
 func TestGitOpsRollbackOfAHeldChangeToRecreateRestoresTheRollingUpdate(t *testing.T) {

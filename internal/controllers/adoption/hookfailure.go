@@ -42,13 +42,19 @@ func (p *pass) recallHookFailure() bool {
 	return true
 }
 
-// jobStarted reports whether a Job has ever had a pod. One that is held by its parallelism has a start time without that.
+// jobStarted reports whether a Job counts a pod or has finished. One that is held by its parallelism has a start time without that.
 func (w *Snapshot) jobStarted() bool {
 	status := w.object.(*batchv1.Job).Status
 	hadPods := status.Active+status.Succeeded+status.Failed+ptr.Deref(status.Terminating, 0) > 0
-	suspendedByUser := slices.ContainsFunc(status.Conditions, func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSuspended })
-	return hadPods || w.finished || suspendedByUser
+	return hadPods || w.finished
 }
+
+// jobWasSuspended reports whether a Job has ever been suspended without a hold, which may have deleted its pods.
+func (w *Snapshot) jobWasSuspended() bool {
+	return slices.ContainsFunc(w.object.(*batchv1.Job).Status.Conditions, isSuspension)
+}
+
+func isSuspension(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSuspended }
 
 // checkHook refuses a hook whose data cannot come while its release waits for it.
 func (p *pass) checkHook(context.Context) error {
@@ -103,7 +109,7 @@ func (h hook) followsDeletion() bool {
 }
 
 // failHook carries out a refusal. The status annotation comes first, so that a new process completes it. Without its held annotation,
-// the Job stays suspended for good.
+// the Job stays suspended for good. Kubernetes may record that suspension before the failure is written.
 func (p *pass) failHook(ctx context.Context) error {
 	if p.hook.byArgo && p.report.stalled { // Argo CD gives up its sync, and leaves the Job behind.
 		p.refuseHook(radapp.ReasonHookCannotConnect, p.report.message)

@@ -80,7 +80,7 @@ func (p *pass) findHook(ctx context.Context) error {
 	w := p.current
 	byArgo := w.writtenBy("argocd")
 	byHelm := w.Annotations[annotationHelmHook] != "" && !w.writtenBy("kubectl") && !w.writtenBy("kustomize-controller")
-	if !w.held() || w.jobStarted() || (!byArgo && !byHelm) {
+	if !w.held() || w.jobStarted() || w.jobWasSuspended() || (!byArgo && !byHelm) {
 		return nil
 	}
 
