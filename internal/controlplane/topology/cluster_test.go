@@ -3,7 +3,6 @@
 package topology_test
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -27,7 +26,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -223,12 +221,7 @@ func (f *fixture) register(name string) {
 	_, err := f.options.Store.Accept(f.t.Context(), store.Write{Resource: core.Resource{ID: auth.ClusterID(name), Properties: connected}})
 	f.must(err)
 	calls := relay.Relay{Store: f.options.Store, Feed: f.options.Feed, Sealer: f.options.Sealer, Now: time.Now, Watches: &relay.Watches{}}
-	f.resolver.Registered = func(_ context.Context, wanted string) (*kubernetes.Cluster, error) {
-		if wanted != name {
-			return nil, nil
-		}
-		return kubernetes.New(name, calls.Config(name, wait.Timeout), kubernetes.Options{Relayed: true})
-	}
+	f.registered.Store(name, calls.Config(name, wait.Timeout))
 }
 
 func (f *fixture) startAgent(name string, account *rest.Config) {

@@ -54,11 +54,14 @@ type fixture struct {
 	t        *testing.T
 	options  server.Options
 	resolver *scope.Resolver
+	// registered has the *rest.Config of each cluster with an agent, by name. The running server reads it.
+	registered sync.Map
 }
 
 func start(t *testing.T) *fixture {
 	t.Parallel()
 	f := &fixture{t: t, resolver: scope.NewResolver(nil)}
+	f.resolver.Registered = f.connectRegistered
 	f.Plane = servertest.StartWith(t, func(o *server.Options) {
 		o.Deployments.Resolver = f.resolver
 		f.options = *o
@@ -68,6 +71,14 @@ func start(t *testing.T) *fixture {
 		f.Put(application, servertest.APIVersion, `{"properties":{"environment":"`+servertest.EnvironmentID("default")+`"}}`)
 	}
 	return f
+}
+
+func (f *fixture) connectRegistered(_ context.Context, name string) (*kubernetes.Cluster, error) {
+	config, ok := f.registered.Load(name)
+	if !ok {
+		return nil, nil
+	}
+	return kubernetes.New(name, rest.CopyConfig(config.(*rest.Config)), kubernetes.Options{Relayed: true})
 }
 
 func (f *fixture) must(err error) {
