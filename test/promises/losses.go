@@ -125,7 +125,7 @@ func (r *run) deleteNamespace(p place) {
 }
 
 // refusedDeletion matches the conditions of a DeploymentTemplate that may not delete a retained resource, or one that is in use.
-var refusedDeletion = regexp.MustCompile(`DeletionRefused|still uses it: .*detach the resource`)
+var refusedDeletion = regexp.MustCompile(`DeletionRefused|` + adviceToDetach)
 
 // detachRefused sets the policy Retain on each DeploymentTemplate whose deletion is refused, as the manual advises.
 func (r *run) detachRefused(s *site) {

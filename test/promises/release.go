@@ -23,6 +23,9 @@ func (r *run) release(o *owner) {
 	}
 }
 
+// adviceToDetach matches the refusal to delete a resource that is in use.
+const adviceToDetach = `still uses it: .*detach the resource`
+
 // remedies are the steps that errors and the manual name. Each is taken at most once for a request.
 var remedies = []struct {
 	advice *regexp.Regexp
@@ -30,7 +33,7 @@ var remedies = []struct {
 }{
 	{regexp.MustCompile(`is scaled down .*take the change back`), (*run).keepReplicas},
 	{regexp.MustCompile(`DeletionRefused|Retain|retained`), (*run).detach},
-	{regexp.MustCompile(`still uses it: .*detach the resource`), (*run).detachUsed},
+	{regexp.MustCompile(adviceToDetach), (*run).detachUsed},
 	{regexp.MustCompile(`make a new plan`), (*run).replan},
 	{regexp.MustCompile("run `radial plan delete .* to ask again"), (*run).askAgain},
 	{regexp.MustCompile(`pass the environment's id`), (*run).passEnvironment},

@@ -259,6 +259,11 @@ func (r *run) lookAt(s *site, everyKind bool) oracle.Snapshot {
 
 	now, err := reader.Read(r.t.Context(), s.name)
 	r.check(err)
+
+	for key, o := range now.Objects {
+		o.Unmanaged = s.remains.Of(key) != ""
+		now.Objects[key] = o
+	}
 	return now
 }
 

@@ -214,7 +214,7 @@ func (c Change) forbids(key string) string {
 		return "without approval"
 	case declared && (c.Preview == nil || strings.HasPrefix(key, "Azure/")): // No edit in a history replaces a cloud resource.
 		return "although it is still declared"
-	case c.Preview != nil && !c.Preview.destroys(key) && !c.Preview.changesList(c.Before.Objects[key].ListedIn, Deleted):
+	case c.Preview != nil && !c.Preview.destroys(key, c.Before.Objects[key]):
 		return "although the preview did not list that"
 	}
 	return ""

@@ -14,7 +14,7 @@ type Plans []*Preview
 // destroy reports whether a plan lists the loss of an object. Unlike in a preview, an unknown effect on its resource is not enough.
 func (plans Plans) destroy(key string, o Object) bool {
 	return slices.ContainsFunc(plans, func(p *Preview) bool {
-		return p.Actions[key].destroys() || p.Unknown[key] != "" || p.changesList(o.ListedIn, Deleted) || p.deletesScopeOf(key)
+		return p.Actions[key].destroys() || p.Unknown[key] != "" || p.coversChild(key, o, Deleted)
 	})
 }
 

@@ -32,13 +32,13 @@ func TestPlansAreComparedWithTheirOutcome(t *testing.T) {
 	want(t, Plans{deletion}.CheckOutcome(before, before, false, nil), "Truth: Service/old was unchanged, but the approved plan said deleted")
 }
 
-func TestARoleAssignmentMayGoWithItsScopeButDataMayNot(t *testing.T) {
+func TestOnlyAnUnmanagedRoleAssignmentMayGoUnlistedWithItsScope(t *testing.T) {
 	const (
 		account   = "Azure/files"
 		role      = account + "/providers/Microsoft.Authorization/roleAssignments/1"
 		container = account + "/blobServices/default/containers/data"
 	)
-	before := snapshot(map[string]Object{account: {}, role: {}, container: {}})
+	before := snapshot(map[string]Object{account: {}, role: {Unmanaged: true}, container: {Unmanaged: true}})
 	deletion, modification := &Preview{Actions: map[string]Action{account: Deleted}}, &Preview{Actions: map[string]Action{account: Modified}}
 
 	want(t, Change{Before: before, Preview: deletion}.CheckData(), "Data: "+container+" was deleted although the preview did not list that")
@@ -46,5 +46,11 @@ func TestARoleAssignmentMayGoWithItsScopeButDataMayNot(t *testing.T) {
 	want(t, Plans{deletion}.CheckLosses(before, Losses(before, Snapshot{})),
 		"Data: "+container+" was deleted although no approved plan listed that")
 	want(t, Plans{modification}.CheckLosses(before, map[string]Action{role: Deleted}),
+		"Data: "+role+" was deleted although no approved plan listed that")
+
+	managed := snapshot(map[string]Object{account: {}, role: {}})
+	want(t, Change{Before: managed, Preview: deletion}.CheckData(), "Data: "+role+" was deleted although the preview did not list that")
+	want(t, deletion.CheckOutcome(managed, Snapshot{}), "Truth: "+role+" was deleted, but the preview said unchanged")
+	want(t, Plans{deletion}.CheckLosses(managed, Losses(managed, Snapshot{})),
 		"Data: "+role+" was deleted although no approved plan listed that")
 }

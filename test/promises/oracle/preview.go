@@ -107,15 +107,8 @@ func objectKey(id string) string {
 }
 
 // destroys reports whether the preview allows that an object is lost.
-func (p *Preview) destroys(key string) bool {
-	return p.Actions[key] == Deleted || p.Actions[key] == Replaced || p.Unknown.Of(key) != "" || p.deletesScopeOf(key)
-}
-
-// deletesScopeOf reports whether a key is that of an extension resource, such as a role assignment, of a cloud resource whose
-// deletion the preview lists. That is the exception [AzureChildren].
-func (p *Preview) deletesScopeOf(key string) bool {
-	scope, _, isExtension := strings.Cut(key, "/providers/")
-	return isExtension && p.Actions[scope] == Deleted
+func (p *Preview) destroys(key string, o Object) bool {
+	return p.Actions[key].destroys() || p.Unknown.Of(key) != "" || p.coversChild(key, o, Deleted)
 }
 
 // CheckOutcome returns where the preview differs from what its request did when it succeeded.
@@ -125,7 +118,7 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		got, want := happened[key], p.Actions[key]
-		_, existed := before.Objects[key]
+		was, existed := before.Objects[key]
 		switch {
 		case got == want || p.Unknown.excuse(key) != "":
 		case got == "" && !existed && !observed(key):
@@ -133,8 +126,7 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 		case got == "" && want == Deleted && !existed:
 		case got == "" && want == Created && !existed && slices.Contains(p.hooks, key):
 		case got == Created && want == "" && after.Objects[key].Derived:
-		case got == Deleted && want == "" && p.deletesScopeOf(key):
-		case want == "" && p.changesList(cmp.Or(before.Objects[key].ListedIn, after.Objects[key].ListedIn), got):
+		case want == "" && (p.coversChild(key, was, got) || p.coversChild(key, after.Objects[key], got)):
 		default:
 			found = append(found, Violation{Truth, key, fmt.Sprintf("was %s, but the preview said %s", describe(got), describe(want))})
 		}
@@ -142,10 +134,18 @@ func (p *Preview) CheckOutcome(before, after Snapshot) (found []Violation) {
 	return found
 }
 
-// changesList reports whether the preview of a parent covers what has happened to a child that the parent lists.
-func (p *Preview) changesList(parent string, child Action) bool {
-	action := p.Actions[parent]
-	return parent != "" && (action == child || action == Modified && child != Deleted && child != Replaced || p.Unknown.Of(parent) != "")
+// coversChild reports whether the preview of a cloud resource covers what has happened to a child. It does if the parent lists the
+// child, or if an extension resource that nobody manages, such as a role assignment, goes with it ([AzureChildren]).
+func (p *Preview) coversChild(key string, child Object, happened Action) bool {
+	if scope, _, isExtension := strings.Cut(key, "/providers/"); isExtension {
+		return child.Unmanaged && happened == Deleted && p.Actions[scope] == Deleted
+	}
+	if child.ListedIn == "" {
+		return false
+	}
+
+	action := p.Actions[child.ListedIn]
+	return action == happened || action == Modified && !happened.destroys() || p.Unknown.Of(child.ListedIn) != ""
 }
 
 // observed reports whether all snapshots have objects of a key's kind.

@@ -27,6 +27,8 @@ type Object struct {
 	Content string
 	// Kept is set if an annotation or a tag, also that of a parent, asks Radial to leave the object.
 	Kept bool
+	// Unmanaged is set if the history may have left the object without an owner, for example by detaching it.
+	Unmanaged bool
 	// Derived is set for a claim that Kubernetes creates for a StatefulSet.
 	Derived bool
 	// ListedIn is the key of the cloud resource that has this one in a list of its properties.
