@@ -19,6 +19,9 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
+// defaultIntervals is for tests that wait for no recheck. Rechecking many or large requests every few seconds saturates a slow machine.
+func defaultIntervals(o *provider.Options) { o.Recheck, o.SyncInterval = 0, 0 }
+
 // A provider only reads requests, updates their status, and creates or patches Secrets.
 func TestProviderMakesOnlyPermittedCalls(t *testing.T) {
 	t.Parallel()
@@ -80,7 +83,7 @@ func TestProviderMakesOnlyPermittedCalls(t *testing.T) {
 // Without access to the scripted account, the suite passes and lists the steps that it skipped.
 func TestExternalRunReportsSkippedSteps(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, "")
+	w := newWorld(t, "", defaultIntervals)
 	s := w.Settings
 	vars := map[string]string{
 		"ANKKA_CLOUD_PROVIDER": s.Provider, "ANKKA_CLOUD_ACCOUNT": s.Account, "ANKKA_CLOUD_LOCATION": s.Location, "ANKKA_CLOUD_KMS_KEY": s.KMSKey,
@@ -184,7 +187,7 @@ func TestGracePeriodIgnoresClockSkew(t *testing.T) {
 // A Secret that exceeds either the 1 MiB Secret limit or the API server's request limit fails the request.
 func TestOversizedSecretFailsRequest(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, "")
+	w := newWorld(t, "", defaultIntervals)
 	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
 		p := x.project()
