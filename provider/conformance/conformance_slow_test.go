@@ -19,8 +19,8 @@ import (
 	"github.com/radial-project/radial/provider/scripted"
 )
 
-// defaultIntervals is for tests that wait for no recheck. Rechecking many or large requests every few seconds saturates a slow machine.
-func defaultIntervals(o *provider.Options) { o.Recheck, o.SyncInterval = 0, 0 }
+// defaultIntervals is for tests that wait for no recheck or retry. Repeating many or large requests all the time saturates a slow machine.
+func defaultIntervals(o *provider.Options) { o.Recheck, o.SyncInterval, o.RetryMin, o.RetryMax = 0, 0, 0, 0 }
 
 // A provider only reads requests, updates their status, and creates or patches Secrets.
 func TestProviderMakesOnlyPermittedCalls(t *testing.T) {
@@ -185,8 +185,8 @@ func TestGracePeriodIgnoresClockSkew(t *testing.T) {
 }
 
 // A Secret that exceeds either the 1 MiB Secret limit or the API server's request limit fails the request.
+// The test is not parallel: with the race detector, each attempt computes for seconds to redact the values, and cannot be interrupted.
 func TestOversizedSecretFailsRequest(t *testing.T) {
-	t.Parallel()
 	w := newWorld(t, "", defaultIntervals)
 	x := &T{World: w, ctx: t.Context()}
 	x.do(func(x *T) {
