@@ -21,7 +21,8 @@ import (
 
 // defaultIntervals is for tests that wait for no recheck or retry. Repeating many or large requests all the time saturates a slow machine.
 func defaultIntervals(o *provider.Options) {
-	o.Recheck, o.SyncInterval, o.RetryMin, o.RetryMax = 0, 0, 0, 0
+	o.Recheck, o.SyncInterval = 0, 0
+	o.RetryMin, o.RetryMax = 0, 0
 }
 
 // A provider only reads requests, updates their status, and creates or patches Secrets.

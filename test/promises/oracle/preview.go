@@ -145,7 +145,7 @@ func (p *Preview) coversChild(key string, child Object, happened Action) bool {
 	}
 
 	action := p.Actions[child.ListedIn]
-	return action == happened || action == Modified && !happened.destroys() || p.Unknown.Of(child.ListedIn) != ""
+	return action == happened || (action == Modified && !happened.destroys()) || p.Unknown.Of(child.ListedIn) != ""
 }
 
 // observed reports whether all snapshots have objects of a key's kind.
