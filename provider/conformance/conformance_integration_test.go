@@ -115,8 +115,8 @@ func startProvider(t *testing.T, lie string, change ...func(*provider.Options)) 
 		}}}, r
 }
 
+// The test is not parallel, because the provider of every other test would have to decode each recheck of its many requests.
 func TestScriptedProviderConforms(t *testing.T) {
-	t.Parallel()
 	w := newWorld(t, "")
 	results := Run(t.Context(), w, Scenarios())
 	text, err := Report(w, results)
