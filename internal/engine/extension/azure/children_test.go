@@ -216,6 +216,17 @@ func TestWarningOfAFoundChildSaysThatItGoesWithItsParent(t *testing.T) {
 	w.want("rules without the parent", w.rules(), "[]")
 }
 
+func TestWarningOfAnUnreadableChildSaysThatItGoesWithItsParent(t *testing.T) {
+	w := newWorld(t)
+	w.apply(ownThing)
+	w.Fail(armtest.Fault{Type: partType, Method: "GET", Status: 405, Code: "MethodNotAllowed"})
+
+	target, r := w.impatientTarget(thingID+"/parts/default", withProperties(map[string]any{"size": 1}))
+	s, err := target.Apply(t.Context(), r)
+	w.want("error", err, nil)
+	w.want("warning", s.Note, "Azure cannot show it, so Radial writes it each time and deletes it only together with its parent")
+}
+
 // addKeyModules returns a template that declares an account, then an identity that needs it, and then the account again with a key.
 func (w *world) addKeyModules() (first, again string) {
 	w.modules = map[string]string{"account.bicep": "param key string = 'none'\nparam tier string = 'Hot'\n" +
