@@ -35,7 +35,7 @@ func (s *system) checkHooks(t *testing.T, helm helmRelease) {
 			t.Fatalf("got %+v and the pods %v, want %s with %q and %d pods", c, started(), reason, text, runs)
 		}
 	}
-	hook := strings.Replace(helmHook("pre-install,pre-upgrade,post-delete"), "name: job,", "name: job, labels: {release: app},", 1)
+	hook := helmHookWithReleaseLabel("pre-install,pre-upgrade,post-delete")
 
 	helm.wantFailure(t, helm.upgrade(t, []string{hook, existingRecipe(1, "")})...)
 	wantFailedHook(radapp.ReasonHookCannotConnect, "creates Recipe db only after this hook", 0)
@@ -55,6 +55,10 @@ func (s *system) checkHooks(t *testing.T, helm helmRelease) {
 
 	helm.wantFailure(t, "uninstall", "app")
 	wantFailedHook(radapp.ReasonHookCannotConnect, "post-delete", 1)
+}
+
+func helmHookWithReleaseLabel(events string) string {
+	return strings.Replace(helmHook(events), "name: job,", "name: job, labels: {release: app},", 1)
 }
 
 func (h helmRelease) wantFailure(t *testing.T, args ...string) {
@@ -89,7 +93,7 @@ func (s *system) checkLateHookFailure(t *testing.T, helm helmRelease) {
 	}
 	s.startControllers(t)
 
-	hook := strings.Replace(helmHook("pre-install"), "name: job,", "name: job, labels: {release: app},", 1)
+	hook := helmHookWithReleaseLabel("pre-install")
 	helm.wantFailure(t, helm.upgrade(t, []string{hook, existingRecipe(1, "")})...)
 	conditions := await(t, s.user, jobKind.newList(), key, "a failure", jobFinished).Status.Conditions
 	first, last := conditions[0], conditions[len(conditions)-1]
