@@ -4,6 +4,7 @@ package adoption
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
@@ -14,6 +15,8 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/doctest"
 )
 
 func TestGitOpsHookRunsWithItsReleaseOrNever(t *testing.T) {
@@ -38,7 +41,7 @@ func (s *system) checkHooks(t *testing.T, helm helmRelease) {
 	hook := helmHookWithReleaseLabel("pre-install,pre-upgrade,post-delete")
 
 	helm.wantFailure(t, helm.upgrade(t, []string{hook, existingRecipe(1, "")})...)
-	wantFailedHook(radapp.ReasonHookCannotConnect, "creates Recipe db only after this hook", 0)
+	wantFailedHook(radapp.ReasonHookCannotConnect, "creates Recipe db only after this hook; release the Recipe's change on its own", 0)
 
 	helm.run(t, append(helm.upgrade(t, []string{hook, existingRecipe(1, "")}), "--no-hooks")...)
 	hook = helmHook("pre-upgrade,post-delete")
@@ -153,4 +156,42 @@ func TestGitOpsRecipeThatIsAHookKeepsItsDataThroughAnOutage(t *testing.T) {
 	}
 	helm.run(t, "rollback", "app", "--wait")
 	s.wantConnected(t, s.awaitWorkload(t, web, radapp.ReasonReady))
+}
+
+func TestGitOpsRecipeThatBecomesAHookAsTheGuideSaysKeepsItsResource(t *testing.T) {
+	t.Parallel()
+	tests := map[string]func(*testing.T, *system){}
+	for _, name := range []string{"Helm 3", "Helm 4 legacy"} {
+		tests[name] = func(t *testing.T, s *system) { s.checkRecipeBecomesAHook(t, helmWaiters[name](t, s)) }
+	}
+	group(t, "with", tests)
+}
+
+func (s *system) checkRecipeBecomesAHook(t *testing.T, helm helmRelease) {
+	const redis = "Applications.Datastores/redisCaches"
+	createdAt := func() time.Time {
+		t.Helper()
+		resource, _, err := s.api.Get(t.Context(), s.group().Resource(redis, "db"), containerVersion)
+		must(t, err)
+		var data core.SystemData
+		must(t, json.Unmarshal(resource.SystemData, &data))
+		return data.CreatedAt
+	}
+
+	_, example, _ := strings.Cut(doctest.Section(t, "docs/guides/migrations.md", "If the first pods need the schema"), "```yaml\n")
+	example, _, _ = strings.Cut(example, "```")
+	asHook := strings.Replace(example, "Radius.Data/postgreSqlDatabases", redis, 1)
+	_, spec, _ := strings.Cut(asHook, "spec:")
+	ordinary := "apiVersion: radapp.io/v1\nkind: Recipe\nmetadata: {name: db}\nspec:" + spec
+
+	helm.sync(t, []string{ordinary, deploymentKind.manifest("", podOfVersion(1))})
+	before := createdAt()
+
+	for version := 2; version <= 3; version++ {
+		helm.sync(t, []string{asHook, helmHook("pre-install,pre-upgrade"), deploymentKind.manifest("", podOfVersion(version))})
+		must(t, s.user.Get(t.Context(), kube.ObjectKey{Namespace: s.ns, Name: "db"}, &radapp.Recipe{}))
+		if after := createdAt(); after.IsZero() || !after.Equal(before) {
+			t.Fatalf("revision %d has a resource of %s, want that of %s", version, after, before)
+		}
+	}
 }

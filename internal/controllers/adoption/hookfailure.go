@@ -77,14 +77,15 @@ func (h hook) obstacle(v recipeView) string {
 	if !inRelease || !h.runsAt("pre") {
 		return ""
 	}
+
+	const remedy = "; release the Recipe's change on its own with --no-hooks, and then upgrade again"
 	if v.recipe == nil {
-		return "the release creates Recipe " + v.Recipe + " only after this hook; make the Recipe an earlier hook, or run the Job later"
+		return "the release creates Recipe " + v.Recipe + " only after this hook" + remedy + ", or run the Job later"
 	}
 	if !change.missingFrom(fieldsOf(v.recipe.Spec)) {
 		return ""
 	}
 
-	const remedy = "; release the Recipe's change on its own with --no-hooks, and then upgrade again"
 	current := digestOfRecipe(v.recipe)
 	if v.data.usable() {
 		current = v.data.Spec
