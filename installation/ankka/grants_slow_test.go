@@ -5,19 +5,17 @@ package ankka_test
 import (
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/testenv/ankkatest"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 // Every resource and verb is reviewed in a project's namespace and cluster-wide. In other namespaces a seeded
@@ -26,12 +24,7 @@ func TestAccessReviewsMatchGrants(t *testing.T) {
 	w := cluster(t)
 	all := discoverResources(t, w)
 	reviewed := 0
-	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
-	if err != nil {
-		seed = uint64(time.Now().UnixNano())
-	}
-	t.Logf("RADIAL_SEED=%d", seed)
-	rng := rand.New(rand.NewPCG(seed, 1))
+	rng := fuzztest.Rand(t)
 	for _, a := range []ankkatest.Account{providerUser, operatorUser, unprivileged} {
 		for _, ns := range namespaces() {
 			var candidates []grant

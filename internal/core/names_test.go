@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func TestImplicitGroupJoinsLowerCaseParts(t *testing.T) {
@@ -29,7 +31,7 @@ func TestImplicitGroupJoinsLowerCaseParts(t *testing.T) {
 
 func TestImplicitGroupsDoNotCollide(t *testing.T) {
 	name := rapid.StringMatching(`[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?`)
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		a := [3]string{name.Draw(t, "cluster"), name.Draw(t, "env"), name.Draw(t, "app")}
 		b := [3]string{name.Draw(t, "cluster2"), name.Draw(t, "env2"), name.Draw(t, "app2")}
 		if rapid.Bool().Draw(t, "shift") { // Move a dash across a boundary, which is the likeliest collision.

@@ -4,9 +4,7 @@ package conformance
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/provider/scripted"
 )
 
@@ -133,8 +132,7 @@ func (s *harness) issueAndRotate(t *testing.T) []string {
 // exhaustive reports whether to test every crash point instead of a sample.
 func exhaustive() bool { return os.Getenv("RADIAL_FAULT") == "all" }
 
-// sample picks n random points whose name starts with prefix, or all of them in an exhaustive run. The seed is
-// RADIAL_SEED or the time, and is logged.
+// sample picks n random points whose name starts with prefix, or all of them in an exhaustive run.
 func sample(t *testing.T, points []string, prefix string, n int) []int {
 	t.Helper()
 	var out []int
@@ -146,12 +144,8 @@ func sample(t *testing.T, points []string, prefix string, n int) []int {
 	if exhaustive() {
 		return out
 	}
-	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
-	if err != nil {
-		seed = uint64(time.Now().UnixNano())
-	}
-	t.Logf("RADIAL_SEED=%d selects %d of %d points; RADIAL_FAULT=all selects all", seed, min(n, len(out)), len(out))
-	rand.New(rand.NewPCG(seed, 1)).Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
+	t.Logf("sampling %d of %d points; RADIAL_FAULT=all selects all", min(n, len(out)), len(out))
+	fuzztest.Rand(t).Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
 	return out[:min(n, len(out))]
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/fault/plane"
 )
@@ -140,7 +141,7 @@ type crashFixture struct {
 }
 
 func (b *crashFixture) run(t *testing.T, scenarios []scenario) {
-	rnd := newRand(t)
+	rnd := fuzztest.Rand(t)
 	for i, p := range scenarios {
 		points := b.findCrashPoints(t, p, fmt.Sprintf("calm%d", i))
 		if !exhaustive() {

@@ -8,12 +8,9 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -36,17 +33,6 @@ func TestMain(m *testing.M) {
 }
 
 func exhaustive() bool { return os.Getenv("RADIAL_FAULT") == "all" }
-
-// newRand returns a generator seeded from RADIAL_SEED, or else from the time. It logs the seed so that the run
-// can be reproduced.
-func newRand(t *testing.T) *rand.Rand {
-	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
-	if err != nil {
-		seed = uint64(time.Now().UnixNano())
-	}
-	t.Logf("RADIAL_SEED=%d", seed)
-	return rand.New(rand.NewPCG(seed, 1))
-}
 
 // testStore is a store and its key file.
 type testStore struct {

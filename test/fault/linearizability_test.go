@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 	"github.com/radial-project/radial/test/fault/plane"
 )
@@ -305,7 +306,7 @@ func TestConcurrentRequestsAreLinearizable(t *testing.T) {
 	for _, k := range storeKinds() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
-			rnd := newRand(t)
+			rnd := fuzztest.Rand(t)
 			endpoints := startReplicas(t, k, nil)
 			n := historiesSampled
 			if exhaustive() {
@@ -344,7 +345,7 @@ func TestLinearizabilityCheckDetectsFaultyStores(t *testing.T) {
 		for _, k := range storeKinds() {
 			t.Run(name+" "+k.name, func(t *testing.T) {
 				t.Parallel()
-				rnd := newRand(t)
+				rnd := fuzztest.Rand(t)
 				endpoints := startReplicas(t, k, wrap)
 				for i := range histories {
 					history, err := record(wait.Context(t), fmt.Sprintf("h%d", i), rnd, endpoints)

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func definition(root string) []byte {
@@ -46,7 +47,7 @@ func structural(t *rapid.T, depth int) (schema map[string]any, value any) {
 }
 
 func TestADerivedTypeAcceptsWhatItsDefinitionAccepts(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		schema, value := structural(t, 3)
 		raw, _ := json.Marshal(schema)
 		crd, err := ReadCRD(definition(`{"properties": {"spec": {"type": "object", "properties": {"field": `+string(raw)+`}}}}`), "")

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -17,6 +15,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -65,12 +64,7 @@ func (s *killedSystem) await(t *testing.T, what string, all []strategy, want fun
 
 func TestNoPodStartsWithoutItsDataWhileTheControllerIsKilled(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("RADIAL_SEED=%d", seed)
-	s := &killedSystem{system: prepare(t), random: rand.New(rand.NewPCG(seed, 0))}
+	s := &killedSystem{system: prepare(t), random: fuzztest.Rand(t)}
 	started := s.watchPods(t)
 	s.restart(t)
 	running := append([]strategy{

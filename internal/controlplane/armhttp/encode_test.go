@@ -8,11 +8,12 @@ import (
 	"pgregory.net/rapid"
 
 	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func TestAppendJSONMatchesMarshal(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringMatching(`[a-z/"\\<>&\x00-\x7f]*`), rapid.Just(""), rapid.Just("\xff\u2028\u2029"))
 		node := wire.GraphResource{
 			ID: text.Draw(t, "id"), Name: text.Draw(t, "name"), Type: text.Draw(t, "type"), ProvisioningState: text.Draw(t, "state"),
@@ -53,7 +54,7 @@ func TestAppendResourceMatchesMarshal(t *testing.T) {
 	nested := rapid.Deferred(func() *rapid.Generator[any] { return value })
 	value = rapid.OneOf(text.AsAny(), rapid.MapOfN(text, nested, 0, 2).AsAny(), rapid.SliceOfN(nested, 0, 2).AsAny(),
 		rapid.SampledFrom([]any{nil, true, false, json.Number("1.50"), 7, []any(nil), map[string]any(nil), []string{"a"}}))
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		r := wire.Resource{ID: text.Draw(t, "id"), Name: text.Draw(t, "name"), Type: text.Draw(t, "type"), Location: text.Draw(t, "location")}
 		if rapid.Bool().Draw(t, "filled") {
 			r.Tags, r.Properties = rapid.MapOf(text, text).Draw(t, "tags"), rapid.MapOf(text, value).Draw(t, "properties")

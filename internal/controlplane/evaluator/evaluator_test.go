@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/runtime/budget"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -223,7 +224,7 @@ func TestRulesAreCompiledOnce(t *testing.T) {
 }
 
 func TestAFieldPathNamesWhatItSpells(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		names, path := rapid.SliceOfN(rapid.StringOf(rapid.RuneFrom([]rune(`a.[]'\ `))), 1, 4).Draw(t, "names"), ""
 		for _, name := range names {
 			path += "['" + replace(replace(name, `\`, `\\`), `'`, `\'`) + "']"

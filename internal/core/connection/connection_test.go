@@ -11,6 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func TestValuesMergesByPrecedence(t *testing.T) {
@@ -138,7 +140,7 @@ var envName = regexp.MustCompile(`^CONNECTION_[A-Z0-9_]*_[A-Z0-9_]*$`)
 // property is reported in a collision.
 func TestMergeAccountsForEveryProperty(t *testing.T) {
 	name := rapid.OneOf(rapid.SampledFrom([]string{"a", "A", "a_b", "a-b", "b", "b_c", "c", "", "ß", "ı", "ſ", "K"}), rapid.String())
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		connections := rapid.MapOfN(name, rapid.MapOfN(name, rapid.Just(any("v")), 0, 5), 0, 4).Draw(t, "connections")
 		for c, values := range connections {
 			for p := range values {
@@ -212,7 +214,7 @@ func TestHashDependsOnlyOnKeyScopeAndData(t *testing.T) {
 			t.Errorf("hash = %q, want 32 digits", h)
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		m := rapid.MapOf(rapid.String(), rapid.String()).Draw(t, "data")
 		if Hash(key, "s", m) != Hash(key, "s", maps.Clone(m)) {
 			t.Fatal("equal data has different hashes")

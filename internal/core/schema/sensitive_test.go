@@ -177,7 +177,7 @@ func marshal(t interface{ Fatal(...any) }, v any) string {
 
 // The test seals, opens, redacts and lists the secrets of values of every supported shape.
 func TestEverySensitiveValueIsSealedAndRedacted(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		s, value, canaries := generateSchema(t)
 		before := marshal(t, value)
 		sealed := map[string]any{} // Tickets simulate ciphertexts.
@@ -233,7 +233,7 @@ func findCanary(text string, canaries []string) string {
 }
 
 func TestValidationErrorsNeverContainSecrets(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		s, value, canaries := generateSchema(t)
 		broken := breakValue(t, value, 0).(map[string]any)
 		err := s.Validate(broken)
@@ -248,7 +248,7 @@ func TestValidationErrorsNeverContainSecrets(t *testing.T) {
 }
 
 func TestDefaultsAreIdempotentAndPreserveValidity(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		s, value, _ := generateSchema(t)
 		before := copyValue(value)
 		s.ApplyDefaults(value)

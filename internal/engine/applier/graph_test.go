@@ -8,12 +8,14 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 // For random graphs with random failures, each node runs after its dependencies, the parallelism limit is
 // respected, and exactly the direct and indirect dependents of failed nodes are skipped.
 func TestGraphRespectsDependenciesAndLimit(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 30).Draw(t, "n")
 		parallel := rapid.IntRange(1, 5).Draw(t, "parallel")
 		needs := make([][]int, n)

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func TestResourceIDDependsOnlyOnIdentity(t *testing.T) {
@@ -41,7 +42,7 @@ func TestResourceIDDependsOnlyOnIdentity(t *testing.T) {
 
 // The store must be able to parse the ID, however an extension names its types and resources.
 func TestResourceIDIsAlwaysParsable(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		identifiers, err := json.Marshal(map[string]any{rapid.String().Draw(t, "key"): rapid.String().Draw(t, "value")})
 		if err != nil {
 			t.Fatal(err)

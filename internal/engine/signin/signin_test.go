@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/testenv/armtest"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 const (
@@ -154,7 +155,7 @@ func isOneLine(reason string) bool {
 }
 
 func TestReasonIsOnePrintableLine(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		body, _ := json.Marshal(map[string]string{"error": "code", "error_description": rapid.String().Draw(t, "message")})
 		if reason := reasonIn(body); !strings.HasPrefix(reason, "code") || !isOneLine(reason) {
 			t.Fatalf("got %q", reason)

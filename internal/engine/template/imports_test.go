@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/radial-project/radial/internal/engine/extensionid"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 // scopedImportTemplate has an import with a scope and a namespace. The placeholder is the field that names the
@@ -152,7 +153,7 @@ func TestExtensionKeyFastPathMatchesParsing(t *testing.T) {
 	pieces := rapid.SampledFrom([]string{"Kubernetes", "type", "TYPE", "Type", "import.namespace", "properties.metadata.name",
 		"apps%2FDeployment", "core%2fConfigMap", "%41", "a", "B", "%C3%84", "%c3%84", "Ä",
 		"%", "%2", "%2F", "%25", "+", "$", "-._~", "", "x%20Y", "\u017f"})
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		segments := rapid.SliceOfN(pieces, 0, 9).Draw(t, "segments")
 		text := rapid.SampledFrom([]string{"/planes/", "/Planes/", "/plane/", "planes/"}).Draw(t, "prefix") + strings.Join(segments, "/")
 		got, ok := extensionid.Key(text)

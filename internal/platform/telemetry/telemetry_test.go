@@ -20,6 +20,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func TestExporterIsChosenFromTheEnvironment(t *testing.T) {
@@ -250,7 +251,7 @@ func TestEveryBuiltinNamespaceIsAClass(t *testing.T) {
 func TestLabelsAreBounded(t *testing.T) {
 	t.Parallel()
 	m := NewMetrics()
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		word := rapid.StringMatching(`[A-Za-z.]{1,12}`)
 		op := core.Operation{ResourceID: core.GroupID(word.Draw(t, "group")).Resource(word.Draw(t, "ns")+".x/"+word.Draw(t, "type"),
 			word.Draw(t, "name")),

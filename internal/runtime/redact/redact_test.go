@@ -11,9 +11,11 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/budget"
-	"pgregory.net/rapid"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func TestTextRedactsRegisteredValues(t *testing.T) {
@@ -73,7 +75,7 @@ func TestErrorRedactsEveryField(t *testing.T) {
 }
 
 func TestTextRedactsEveryEncoding(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		secret := rapid.StringN(minUnquotedLength, 40, -1).Filter(func(s string) bool {
 			return strings.TrimSpace(s) != "" && !strings.Contains(Mark, s)
 		}).
@@ -99,7 +101,7 @@ func TestTextRedactsEveryEncoding(t *testing.T) {
 }
 
 func TestNoPartOfAValueRemainsThatStartsOrEndsIt(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		var s Values
 		if rapid.Bool().Draw(t, "full") {
 			s.forms.storedBytes = maxExactBytes

@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func validEnv() map[string]string {
@@ -168,7 +170,7 @@ func TestLoadRejectsInvalidSettings(t *testing.T) {
 
 func TestInvalidDurationErrorNamesVariable(t *testing.T) {
 	cloudKeys := CloudKeys()
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		k := rapid.SampledFrom(cloudKeys[4:]).Draw(t, "key")
 		text := rapid.String().Draw(t, "value")
 		if d, err := time.ParseDuration(text); err == nil && d > 0 {

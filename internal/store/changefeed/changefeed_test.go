@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 func change(seq int64) store.Change { return store.Change{Seq: seq} }
@@ -130,7 +131,7 @@ func TestSlowReaderGetsReset(t *testing.T) {
 // A reader that reads at random times gets each change once and in order, or a reset if the ring overflowed.
 func TestSubscriptionMatchesModel(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		const size = 8
 		b := newBroker(size)
 		b.Publish([]store.Change{change(1)})

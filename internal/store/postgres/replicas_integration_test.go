@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -403,8 +402,8 @@ func TestReplicasLeaseEachOperationOnce(t *testing.T) {
 	for _, s := range replicas {
 		for range 2 {
 			wg.Go(func() {
-				for {
-					ls, err := s.Lease(t.Context(), store.Lease{Worker: "w", Max: 1 + rand.IntN(5), Now: crashTime, Until: crashTime.Add(time.Hour)})
+				for i := 0; ; i++ {
+					ls, err := s.Lease(t.Context(), store.Lease{Worker: "w", Max: 1 + i%5, Now: crashTime, Until: crashTime.Add(time.Hour)})
 					if err != nil {
 						t.Error(err)
 						return

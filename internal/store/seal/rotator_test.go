@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )
 
@@ -549,10 +549,8 @@ func TestRotationResumesAfterCrash(t *testing.T) {
 		kills = append(kills, kill{p, false}, kill{p, true})
 	}
 	if os.Getenv("RADIAL_FAULT") != "all" {
-		seed := uint64(time.Now().UnixNano())
-		t.Logf("seed %d; RADIAL_FAULT=all runs all %d crash points", seed, len(kills))
-		rnd := rand.New(rand.NewPCG(seed, 0))
-		rnd.Shuffle(len(kills), func(i, j int) { kills[i], kills[j] = kills[j], kills[i] })
+		t.Logf("RADIAL_FAULT=all runs all %d crash points", len(kills))
+		fuzztest.Rand(t).Shuffle(len(kills), func(i, j int) { kills[i], kills[j] = kills[j], kills[i] })
 		kills = kills[:map[bool]int{false: 8, true: 3}[pgtest.Selected()]]
 	}
 	for _, k := range kills {

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 var _ RotationStore = store.Store(nil)
@@ -302,7 +303,7 @@ func TestSealedArrayItemsOpenAfterReordering(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := openSealer(t, &memoryKeysets{}, testKey(t, 1))
-	rapid.Check(t, func(t *rapid.T) {
+	fuzztest.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOfN(rapid.StringMatching(`canary-[a-z]{8}`), 1, 4).Draw(t, "values")
 		var items []any
 		for _, v := range values {

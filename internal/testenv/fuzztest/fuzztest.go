@@ -1,4 +1,4 @@
-// Package fuzztest provides the checks that all fuzz targets share.
+// Package fuzztest provides the checks that all fuzz targets share, and the seed of random tests.
 package fuzztest
 
 import (

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 // Store tests start child processes by running their own binary with these environment variables.
@@ -143,8 +143,7 @@ type Crash struct {
 }
 
 // Run kills child processes before and during I/O effects and reopens the store. It checks that the store has
-// the state from before or after the interrupted call, and that its queue can be drained. The sampling seed is
-// logged and can be set with RADIAL_SEED.
+// the state from before or after the interrupted call, and that its queue can be drained. RADIAL_SEED selects another sample.
 func (c Crash) Run(t *testing.T) {
 	// Record the state after each step of a run without crashes.
 	steps := CrashSteps()
@@ -174,12 +173,8 @@ func (c Crash) Run(t *testing.T) {
 		points[i] = i
 	}
 	if os.Getenv("RADIAL_FAULT") != "all" {
-		seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64)
-		if err != nil {
-			seed = uint64(time.Now().UnixNano())
-		}
-		t.Logf("sampling from %d crash points, RADIAL_SEED=%d", len(points), seed)
-		rand.New(rand.NewPCG(seed, 0)).Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
+		t.Logf("sampling from %d crash points", len(points))
+		fuzztest.Rand(t).Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
 		points = points[:c.Sample]
 	}
 	for _, p := range points {

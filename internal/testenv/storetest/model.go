@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 )
 
 var modelCases = map[string]func(*fixture){
@@ -18,7 +19,7 @@ var modelCases = map[string]func(*fixture){
 		f.start(nil)
 		round := 0
 		// Opening a store costs more than a sequence, so all sequences share one store and use separate groups.
-		rapid.Check(f.T, func(t *rapid.T) {
+		fuzztest.Check(f.T, func(t *rapid.T) {
 			round++
 			m := &model{T: t, f: f, prefix: fmt.Sprintf("m%d", round), now: f.now, rows: map[string]*modelRow{}, ops: map[string]*modelOp{}}
 			defer func() {
