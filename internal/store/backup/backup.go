@@ -14,6 +14,7 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
@@ -169,12 +170,18 @@ func Restore(ctx context.Context, to Destination, from io.Reader, p Progress) (S
 		if err := ctx.Err(); err != nil {
 			return store.Record{}, err
 		}
-		rec, err := r.next()
+		rec, err := r.readRecord()
+		r.end = err
 		if err == nil {
 			p.report(r.done, total)
 		}
 		return rec, err
 	})
+
+	// The checksum is at the end, so a destination meets a damaged record first, and may refuse it for what it seems to say.
+	if err != nil && ctx.Err() == nil && r.done > 0 {
+		err = cmp.Or(r.findDamage(ctx), err)
+	}
 	return Summary{Header: r.header, SHA256: r.digest}, err
 }
 
@@ -203,6 +210,8 @@ type reader struct {
 	header Header
 	done   int
 	digest string
+	// end is io.EOF or the damage at which reading has stopped, and nil before that.
+	end error
 }
 
 func damagedError(reason string, args ...any) *core.Error {
@@ -223,6 +232,9 @@ func newReader(from io.Reader) (*reader, error) {
 		return nil, core.Errorf(core.CodeInvalidContent, "not a Radial backup: invalid header")
 	}
 	if r.header.Version > version {
+		if _, err := io.Copy(io.Discard, r.lines); err != nil { // The damage may be in the number itself.
+			return nil, damagedError("it cannot be read to its end: %w", err)
+		}
 		return nil, core.Errorf(core.CodeInvalidContent, "the backup was written by a newer release (%s, format %d; "+
 			"this release reads up to %d): restore it with that release", r.header.Release, r.header.Version, version)
 	}
@@ -251,8 +263,20 @@ func (r *reader) readLine() ([]byte, error) {
 	}
 }
 
-// next returns the next record, or io.EOF once the trailer has been verified.
-func (r *reader) next() (store.Record, error) {
+// findDamage reads the rest of the file. It returns nil if the file is whole, or if ctx ends first.
+func (r *reader) findDamage(ctx context.Context) error {
+	for r.end == nil && ctx.Err() == nil {
+		_, r.end = r.readRecord()
+	}
+
+	if errors.Is(r.end, io.EOF) {
+		return nil
+	}
+	return r.end
+}
+
+// readRecord returns the next record, or io.EOF once the trailer has been verified.
+func (r *reader) readRecord() (store.Record, error) {
 	line, err := r.readLine()
 	if err != nil {
 		return store.Record{}, err

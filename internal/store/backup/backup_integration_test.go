@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/store/backup"
 	"github.com/radial-project/radial/internal/store/postgres"
 	"github.com/radial-project/radial/internal/store/sqlite"
+	"github.com/radial-project/radial/internal/testenv/fuzztest"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/internal/testenv/storetest"
 )
@@ -161,14 +162,23 @@ func decompress(file []byte) (string, error) {
 
 // A rejected restore leaves the store unchanged.
 func TestRestoreRejectsDamagedFilesAndNonEmptyStores(t *testing.T) {
-	source := backends["SQLite"](t)
-	populate(t, source, len(storetest.CrashSteps())/2)
-	file, _ := writeBackup(t, source)
+	// A new backup would differ from run to run, in its entity tags and times.
+	file, err := os.ReadFile("testdata/v2.backup")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, open := range backends {
+		t.Run(name, func(t *testing.T) { wantOnlyAWholeFileRestored(t, open, file) })
+	}
+}
 
+func wantOnlyAWholeFileRestored(t *testing.T, open func(*testing.T) store.Store, file []byte) {
+	source := open(t)
+	populate(t, source, 1)
 	if _, err := backup.Restore(t.Context(), source, bytes.NewReader(file), nil); !core.IsCode(err, core.CodeConflict) {
 		t.Errorf("Restore into a non-empty store = %v, want Conflict", err)
 	}
-	target := backends["SQLite"](t)
+	target := open(t)
 	empty := dump(t, target)
 	wantRejected := func(name string, file []byte, want string) {
 		t.Helper()
@@ -193,13 +203,19 @@ func TestRestoreRejectsDamagedFilesAndNonEmptyStores(t *testing.T) {
 	wantRejected("records swapped", zip(strings.Join([]string{lines[0], lines[1], lines[3], lines[2]}, "")+strings.Join(lines[4:], "")), "")
 	wantRejected("a value changed", zip(strings.Replace(text, "shop", "shap", 1)), "")
 	wantRejected("data after the trailer", zip(text+lines[1]), "trailing data")
+	for i := 1; i < len(lines)-2; i++ {
+		// The store refuses the copies before the checksum is read.
+		repeated := strings.Join(lines[:i], "") + strings.Repeat(lines[i], 2) + strings.Join(lines[i:], "")
+		wantRejected(fmt.Sprintf("record %d repeated", i), zip(repeated), "the backup is damaged")
+	}
 	for missing := 1; missing <= 8; missing++ {
 		wantRejected("without its last bytes", file[:len(file)-missing], "cut off")
 	}
-	for at := 20; at < len(file); at += len(file)/40 + 1 {
+	random := fuzztest.Rand(t)
+	for at := 20 + random.IntN(20); at < len(file); at += len(file)/40 + 1 {
 		wantRejected(fmt.Sprintf("cut off at %d", at), file[:at], "")
 		flipped := bytes.Clone(file)
-		flipped[at] ^= 0x10
+		flipped[at] ^= 1 << random.IntN(8)
 		if same, err := decompress(flipped); err == nil && same == text {
 			continue // The flipped bit redirects a back-reference to identical bytes.
 		}
