@@ -37,6 +37,9 @@ type Precondition struct {
 	ForceConflicts bool
 	// DeleteStoppedClusters lets a stack delete a stopped cluster that it has made, with the objects inside.
 	DeleteStoppedClusters bool
+	// ReplaceDefault lets a write with IfNoneMatch "*" replace the default environment of a new installation, if nobody has changed
+	// or used it. Servers up to 0.5.0 ignore it.
+	ReplaceDefault bool
 	// Plan names the saved plan whose changes the write must make.
 	Plan string
 	// Manager is the field manager that last changed the owner of the resource, for its history.
@@ -54,7 +57,7 @@ func writeQuery(apiVersion string, all []Precondition) url.Values {
 		}
 		for name, set := range map[string]bool{
 			"force": p.Force, "rerun": p.Rerun, "move": p.Move, "forceConflicts": p.ForceConflicts,
-			"deleteStoppedClusters": p.DeleteStoppedClusters,
+			"deleteStoppedClusters": p.DeleteStoppedClusters, "replaceDefault": p.ReplaceDefault,
 		} {
 			if set {
 				query.Set(name, "true")

@@ -103,7 +103,7 @@ func (s *Server) resourceAPI(manifests *resourcetype.Manifests) *resourceapi.API
 	return resourceapi.New(resourceapi.Options{
 		Store: s.store, Feed: o.Feed, Types: o.Types, Provider: s.provider, Recipes: o.Recipes, Plans: s.plans, Deployments: s.deployments,
 		Cascades: s.cascades, Topology: s.topology, SyncTypes: manifests.Sync, IsRecord: isRecord, ProjectType: project.TypeProject,
-		Metrics: o.Metrics, Now: o.Now, Stopping: s.stopping,
+		HasRecoverableData: s.recovery.HasDataOf, Metrics: o.Metrics, Now: o.Now, Stopping: s.stopping,
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 // The programs run with the chart's configuration and roles, in a cluster that has never had Radial.
@@ -49,6 +50,7 @@ func TestOnlyANewInstallationGetsTheDefaults(t *testing.T) {
 	s.run("radial doctor -A --strict", "No problems found.")
 	s.run("radial init", "environment default unchanged", "recipes unchanged")
 	s.run("radial env create staging --bundled-recipes; radial recipe list -e staging", "builtin:postgresql@sha256:")
+	s.replaceDefaultEnvironmentOnceItIsUnused()
 	s.run(`radial recipe register other --resource-type Radius.Data/redisCaches --template-path builtin:redis -e default
 		radial recipe show other --resource-type Radius.Data/redisCaches -e default`, "builtin:redis@sha256:")
 
@@ -59,4 +61,21 @@ func TestOnlyANewInstallationGetsTheDefaults(t *testing.T) {
 		t.Errorf("the successor of a lost store has a default environment:\n%s", environments)
 	}
 	s.run("radial init", "environment default created", "Radius.Data/redisCaches registered")
+}
+
+func (s terminal) replaceDefaultEnvironmentOnceItIsUnused() {
+	const create = "radial env create default --bundled-recipes --recovery-window off"
+	s.run("! "+create, "already exists")
+
+	s.run("kubectl delete -f example.yaml")
+	wait.Until(s.T, "only the deleted cache is left", func() bool {
+		return strings.Contains(s.run("radial recovery list"), " db ") && !strings.Contains(s.run("radial app list -o json"), "applications/")
+	})
+	s.run("! "+create, "already exists")
+
+	s.run("radial recovery purge --all -e default --yes")
+	wait.Until(s.T, "the environment is replaced", func() bool { return strings.Contains(s.run(create+" || true"), `"default" created`) })
+	if shown := s.run("radial env show default -o json"); !strings.Contains(shown, "builtin:") || strings.Contains(shown, `"*"`) {
+		s.Errorf("want the bundled recipes for only the environment's own namespace, got:\n%s", shown)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -30,7 +31,7 @@ func New(ctx context.Context, res *resolve.Resolver, source resolve.Resource, id
 
 // Create stores the environment, but neither its group nor its namespace. It fails if the environment exists.
 func (c *Copy) Create(ctx context.Context, cp *cmdutil.ControlPlane) error {
-	_, err := c.draft.Create(ctx, cp, &c.Resource)
+	_, err := c.draft.Create(ctx, cp, &c.Resource, client.Precondition{IfNoneMatch: "*"})
 	return err
 }
 

@@ -265,14 +265,16 @@ func (c *Draft) editRemedy(path string) string {
 	return fmt.Sprintf("radial env update %s --set %s=VALUE", c.ID.Name(), path)
 }
 
-// Create stores the copy with the given body, unless it exists.
-func (c *Draft) Create(ctx context.Context, cp *cmdutil.ControlPlane, env *arm.Resource) (_ *arm.Resource, err error) {
+// Create stores the copy with the given body, if the condition holds.
+func (c *Draft) Create(
+	ctx context.Context, cp *cmdutil.ControlPlane, env *arm.Resource, condition client.Precondition,
+) (_ *arm.Resource, err error) {
 	if c.signatureKeys != nil {
 		if env.Properties["bicepSettings"], err = writeSignatureKeys(ctx, cp, c); err != nil {
 			return nil, err
 		}
 	}
-	return cp.Write(ctx, c.ID, setup.EnvironmentVersion(c.ID), env, "creating the environment", client.Precondition{IfNoneMatch: "*"})
+	return cp.Write(ctx, c.ID, setup.EnvironmentVersion(c.ID), env, "creating the environment", condition)
 }
 
 // writeSignatureKeys gives a copy settings of its own, so that it checks the same signatures without sharing logins. It

@@ -281,6 +281,21 @@ func (s *Service) recordsOf(ctx context.Context, id core.ID) (all []*record, _ e
 	return all, err
 }
 
+// HasDataOf reports whether a record names an environment. Its data may be in use or deleted.
+func (s *Service) HasDataOf(ctx context.Context, environment core.ID) (bool, error) {
+	all, err := s.records.Get(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	for _, r := range all {
+		if r.Environment.ID.Equal(environment) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
 func (s *Service) open(r *record) (c content, _ error) {
 	text, err := s.table.Open(r.row, secretContent)
 	if err != nil || document.Unmarshal([]byte(text), &c) != nil {

@@ -34,6 +34,8 @@ type Options struct {
 	SyncTypes func(context.Context) error
 	// IsRecord reports whether a row is the record of a feature, which no list shows.
 	IsRecord func(core.ID) bool
+	// HasRecoverableData reports whether the recovery window keeps data of an environment.
+	HasRecoverableData func(ctx context.Context, environment core.ID) (bool, error)
 	// ProjectType is the type whose graph is that of its resource group.
 	ProjectType string
 	Metrics     *telemetry.Metrics

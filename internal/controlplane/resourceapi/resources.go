@@ -78,6 +78,12 @@ func (s *API) put(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 	req.Rerun = strings.EqualFold(r.Query("rerun"), "true")
+	if strings.EqualFold(r.Query("replaceDefault"), "true") {
+		if err := s.replaceUntouchedDefault(r.Context(), &req); err != nil {
+			return err
+		}
+	}
+
 	a, err := s.Provider.Put(forChange(r, body), req, body)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package env
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -35,6 +37,9 @@ const environmentCreateHelp = `Create an environment. With --from or --bundled-r
 
 Such a command takes several names, and you can repeat it: it creates what is missing, and never
 changes an existing environment. Other commands select one with -e, or use that of radial env switch.
+
+A new installation starts with the environment default. Until somebody changes or uses that one,
+creating default replaces it, and gives only what the flags ask for.
 
 Recipes create their objects in --namespace, unless the resource has its own namespace. Kubernetes
 objects of other namespaces may use the environment only if --allow-namespace lists them:
@@ -111,21 +116,42 @@ func (o *createOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 	return f.Term.Show(v)
 }
 
+// onlyCreate is the condition of the command's write. The untouched default environment of a new installation counts as missing.
+var onlyCreate = client.Precondition{IfNoneMatch: "*", ReplaceDefault: true}
+
+// mayBeUntouchedDefault reports whether an environment looks like the one that a new installation starts with. Only the server knows
+// whether it has been used.
+func mayBeUntouchedDefault(env arm.Resource) bool {
+	var written core.SystemData
+	if err := json.Unmarshal(env.SystemData, &written); err != nil {
+		return false
+	}
+
+	isDefault := strings.EqualFold(env.ID, setup.DefaultEnvironment.String()) && resolve.DefaultGroup(&env) == ""
+	return isDefault && written.CreatedBy == "" && written.LastModifiedAt.Equal(written.CreatedAt)
+}
+
 // createEmpty creates only the environment itself.
 func (o *createOptions) createEmpty(ctx context.Context, cp *cmdutil.ControlPlane, name string) error {
 	id := resolve.GroupOrDefault(o.group).Resource(setup.EnvironmentType, name)
-	if _, _, err := cp.API.Get(ctx, id, setup.CoreVersion); err == nil {
+	existing, _, err := cp.API.Get(ctx, id, setup.CoreVersion)
+	if err == nil && !mayBeUntouchedDefault(*existing) {
 		return alreadyExists(id)
-	} else if !core.IsCode(err, core.CodeNotFound) {
+	}
+	if err != nil && !core.IsCode(err, core.CodeNotFound) {
 		return err
 	}
+
 	body := arm.Resource{Type: id.Type(), Location: "global", Properties: map[string]any{"compute": map[string]any{"kind": "kubernetes"}}}
 	namespace, err := namespaceFor(o.namespace, name)
 	if err != nil {
 		return err
 	}
 	o.apply(&body, namespace, o.allow)
-	r, err := cp.Write(ctx, id, setup.CoreVersion, body, "creating the environment")
+	r, err := cp.Write(ctx, id, setup.CoreVersion, body, "creating the environment", onlyCreate)
+	if core.IsCode(err, core.CodePrecondition) {
+		return alreadyExists(id)
+	}
 	if err != nil {
 		return err
 	}
@@ -189,6 +215,10 @@ func (o *createOptions) createReady(
 	if err != nil {
 		return result, err
 	}
+	if draft.ID.Equal(setup.DefaultEnvironment) {
+		others = slices.DeleteFunc(others, mayBeUntouchedDefault)
+	}
+
 	if i := slices.IndexFunc(others, func(r arm.Resource) bool { return strings.EqualFold(r.ID, draft.ID.String()) }); i >= 0 {
 		result.Resource = &others[i]
 	} else if result.Resource, result.Created, err = o.write(ctx, f, cp, draft, others); err != nil {
@@ -273,7 +303,7 @@ func (o *createOptions) write(
 	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
 		return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
 	}
-	env, err = draft.Create(ctx, cp, env)
+	env, err = draft.Create(ctx, cp, env, onlyCreate)
 	if core.IsCode(err, core.CodePrecondition) {
 		env, _, err = cp.API.Get(ctx, id, version)
 		return env, false, err
