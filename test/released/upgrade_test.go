@@ -110,6 +110,11 @@ func upgrade(t *testing.T, old, now version) {
 		databases = d.populateFourth()
 	}
 
+	var market string
+	if old.sinceFifth() {
+		market = d.populateFifth()
+	}
+
 	responses, objects := storedData(t, old, now, url), d.objects()
 	wantUpgradeNotes(t, now, url, old.commit)
 	d.radial("dev", "stop")
@@ -152,6 +157,9 @@ func upgrade(t *testing.T, old, now version) {
 		}
 		if old.sinceFourth() {
 			d.useFourth(databases)
+		}
+		if old.sinceFifth() {
+			d.useFifth(market)
 		}
 		d.radial("stack", "delete", "settings", "--yes")
 		d.kubectl("delete", "-n", "team", "deployment/site", "recipe/cache")
@@ -201,6 +209,9 @@ func storedData(t *testing.T, release, client version, url string) map[string]st
 	}))
 	if release.sinceThird() {
 		maps.Copy(responses, storedThird(t, client, url))
+	}
+	if release.sinceFifth() {
+		maps.Copy(responses, storedFifth(t, client, url))
 	}
 	return responses
 }

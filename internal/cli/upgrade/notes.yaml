@@ -7,6 +7,14 @@
 #   critical  marks a note on data that can be lost, on a restart, or on a secret to rotate.
 #   text      is Markdown. Links are relative to docs/.
 
+- commit: "0cceae87"
+  name: "0.5.0"
+  notes:
+    - topic: all
+      text: >-
+        `radial env create default` replaces [the environment that the chart made](operate/chart.md#the-default-environment) if nobody has
+        changed or used it. If a script ignores that command's failure and relies on the bundled recipes, remove the command.
+
 - commit: "02c46e28"
   name: "0.4.0"
   notes:
@@ -103,8 +111,8 @@
         `-o wide`.
     - topic: scripts
       text: >-
-        A new installation [has a default environment](operate/chart.md#the-default-environment). If a script creates that environment,
-        set `defaultEnvironment.enabled=false`.
+        A new installation [has a default environment](operate/chart.md#the-default-environment). `radial env create default` replaces it
+        while it is unused. If a template or an earlier `radial` creates that environment, set `defaultEnvironment.enabled=false`.
     - topic: scripts
       text: >-
         Unless you pass `--skip-recipes`, `radial init` gives a default environment without recipes the server's bundled recipes, which

@@ -118,6 +118,7 @@ func TestServerIsRecognizedByItsReleaseOrElseByItsRoutes(t *testing.T) {
 		{"", "permissions plans", "6c02c775"},
 		{"", "permissions plans recovery", "02c46e28"},
 		{"0.4.0", "", "02c46e28"},
+		{"0.5.0", "permissions plans recovery", "0cceae87"},
 		{"99.0.0", "permissions plans recovery", ""},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
