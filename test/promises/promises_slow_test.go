@@ -82,7 +82,7 @@ func TestKnownFailuresStillHappen(t *testing.T) {
 	})
 }
 
-// Each file in the folder histories has once broken a promise.
+// Each file in the folder histories has once broken a promise, or has a rough step, which the calm histories lack.
 func TestMendedHistoriesKeepThePromises(t *testing.T) {
 	files, err := filepath.Glob("histories/*.txt")
 	if err != nil || len(files) == 0 {
