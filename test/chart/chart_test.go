@@ -27,7 +27,7 @@ import (
 
 const chartDir = "../../charts/radial"
 
-func TestMain(m *testing.M) { clustertest.Main(m) }
+func TestMain(m *testing.M) { clustertest.Controllers.Main(m) }
 
 // helm runs the helm binary with an isolated configuration.
 func helm(ctx context.Context, t *testing.T, args ...string) (out, errOut string, err error) {

@@ -71,7 +71,7 @@ func TestEveryKindSurvivesAQuotaAndADeletedSecret(t *testing.T) {
 
 // The test is not parallel, because it changes the webhook's configuration.
 func TestEveryKindSurvivesAWebhookOutage(t *testing.T) {
-	if !clustertest.OlderSelected() {
+	if !clustertest.Start(t).NeedsWebhook(t) {
 		t.Skip("needs the webhook; set RADIAL_TEST_CLUSTER=older")
 	}
 	s := start(t)

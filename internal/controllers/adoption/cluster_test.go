@@ -74,7 +74,7 @@ func cluster(t *testing.T) *testCluster {
 	c := clustertest.Start(t)
 	w := &testCluster{Cluster: c, user: connectAs(t, c.Config)}
 	installed.Do(func() {
-		if clustertest.OlderSelected() {
+		if c.NeedsWebhook(t) {
 			w.installWithWebhook(t)
 			return
 		}

@@ -5,13 +5,16 @@ package recipe
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -55,6 +58,25 @@ var install struct {
 	token string
 }
 
+// manifests returns those of the installation without the policies that change workloads, which no test here needs. An older cluster
+// would get the webhook in their place, and so lose the address at which the tests of adoption serve it.
+func manifests(t *testing.T) fs.FS {
+	files := fstest.MapFS{}
+	names, _ := fs.Glob(installation.Files, "*.yaml") // The pattern is valid.
+	for _, name := range names {
+		text, err := installation.Files.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		documents := slices.DeleteFunc(strings.Split(string(text), "\n---\n"), func(document string) bool {
+			return strings.Contains(document, "\nkind: MutatingAdmissionPolicy")
+		})
+		files[name] = &fstest.MapFile{Data: []byte(strings.Join(documents, "\n---\n"))}
+	}
+	return files
+}
+
 func testScheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	_ = scheme.AddToScheme(s)
@@ -82,7 +104,7 @@ func setupCluster(t *testing.T) *fixture {
 	t.Parallel()
 	c := clustertest.Start(t)
 	install.once.Do(func() {
-		if _, install.err = setup.Install(context.Background(), c.Config, installation.Files); install.err != nil {
+		if _, install.err = setup.Install(context.Background(), c.Config, manifests(t)); install.err != nil {
 			return
 		}
 		clients, err := kubernetes.NewForConfig(c.Config)

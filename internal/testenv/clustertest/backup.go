@@ -19,7 +19,7 @@ func Backup(tb testing.TB) (restore func()) {
 	c, saved := Start(tb), tb.TempDir()
 	data := filepath.Join(c.Dir, "etcd")
 	var flags []string
-	if OlderSelected() {
+	if olderSelected() {
 		flags = olderFlags()
 	}
 	copyWhileStopped := func(to, from string) {

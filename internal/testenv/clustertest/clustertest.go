@@ -84,7 +84,7 @@ func Stop() error {
 // Start returns the package's cluster, starting it on the first call.
 func Start(tb testing.TB) *Cluster {
 	tb.Helper()
-	if OlderSelected() {
+	if olderSelected() {
 		return older.get(tb)
 	}
 	return first.get(tb)

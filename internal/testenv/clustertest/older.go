@@ -3,8 +3,12 @@ package clustertest
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/tier"
@@ -20,8 +24,18 @@ func Older(tb testing.TB) *Cluster {
 	return older.get(tb)
 }
 
-// OlderSelected reports whether RADIAL_TEST_CLUSTER=older makes [Start] return the cluster of [Older].
-func OlderSelected() bool { return os.Getenv("RADIAL_TEST_CLUSTER") == "older" }
+// olderSelected reports whether RADIAL_TEST_CLUSTER=older makes [Start] return the cluster of [Older].
+func olderSelected() bool { return os.Getenv("RADIAL_TEST_CLUSTER") == "older" }
+
+// NeedsWebhook reports whether the cluster lacks MutatingAdmissionPolicy, as that of [Older] does and a ready-made Kubernetes may.
+func (c *Cluster) NeedsWebhook(tb testing.TB) bool {
+	tb.Helper()
+	served, err := kubernetes.NewForConfigOrDie(c.Config).Discovery().ServerResourcesForGroupVersion("admissionregistration.k8s.io/v1")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return !slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Kind == "MutatingAdmissionPolicy" })
+}
 
 // olderFlags returns the flags of devcluster up for [Older].
 func olderFlags() []string {
