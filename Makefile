@@ -16,9 +16,10 @@ TOOLS         := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $
 # All targets share the same build flags, so that each package is compiled only once. VCS stamping is disabled
 # because it fails in an exported tree. The version is set through -ldflags instead. The tag leaves out gRPC's debug pages.
 # Their templates would make the linker keep every exported method, and each program at least a quarter larger.
+# Debug information would cost an eighth of the compiler's time. Stack traces and profiles do not need it.
 export CGO_ENABLED := 0
 TAGS               := grpcnotrace
-export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false -tags=$(TAGS)
+export GOFLAGS     := $(shell go env GOFLAGS) -trimpath -buildvcs=false -gcflags=all=-dwarf=false -tags=$(TAGS)
 BUILD := go build
 STAMP := -X github.com/radial-project/radial/internal/core.Version=$(VERSION)
 

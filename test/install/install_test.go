@@ -139,7 +139,7 @@ func isolateModuleCache(t *testing.T) {
 	t.Setenv("GOMODCACHE", own)
 	t.Setenv("GONOSUMDB", module)
 	t.Setenv("CGO_ENABLED", "0") // make race turns it on, for which every dependency would be compiled again.
-	t.Setenv("GOFLAGS", "-trimpath -modcacherw '"+proctest.QuickCompile+"'")
+	t.Setenv("GOFLAGS", "-trimpath -gcflags=all=-dwarf=false -modcacherw '"+proctest.QuickCompile+"'")
 }
 
 // run returns the standard output of a program that must succeed.

@@ -11,7 +11,7 @@ import (
 
 // buildEnvironment overrides the settings of the user's Go environment that change the compiled code.
 var buildEnvironment = []string{
-	"CGO_ENABLED=0", "GOFLAGS=-trimpath -buildvcs=false -tags=grpcnotrace",
+	"CGO_ENABLED=0", "GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false -tags=grpcnotrace",
 	"GOAMD64=v1", "GOARM64=v8.0", "GOFIPS140=off", "GOWORK=off",
 }
 
