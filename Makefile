@@ -324,8 +324,9 @@ check-dashboard: web/node_modules/.package-lock.json ## Check the dashboard's ty
 	tools/check-dashboard.sh
 
 .PHONY: check-scripts
-check-scripts: ## Check the syntax of shell scripts, and of the targets that CI does not run
-	@git ls-files -co --exclude-standard -- '*.sh' .ci/run | while read -r f; do [ ! -f "$$f" ] || bash -O extglob -n "$$f" || exit 1; done
+check-scripts: ## Check new shell scripts with ShellCheck, and the syntax of the others and of the targets that CI does not run
+	@tools/conda-package.sh $(BIN)/shellcheck shellcheck 0.11.0
+	@tools/check-scripts.sh $(BIN)/shellcheck/bin/shellcheck
 	@$(MAKE) --dry-run --old-file=slow-programs long-main long-devcluster long-dashboard long-real-node race fault soak fuzz conformance compat bench test-flux test-realnode release publish cover vulncheck >/dev/null
 
 .PHONY: check-workflows
