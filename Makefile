@@ -303,7 +303,7 @@ check-lint: $(BIN)/staticcheck ## Run staticcheck on the main module and devclus
 
 .PHONY: check-architecture
 check-architecture: ## Check the layers, the style of new lines, the links of the docs, and that the server has no bare go statement
-	go test -vet=off ./test/architecture
+	go test -vet=off -count=1 ./test/architecture
 
 .PHONY: check-modules
 check-modules: ## Check that go.mod and go.sum are tidy, and verify module checksums

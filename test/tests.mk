@@ -7,9 +7,9 @@ SLOW_TAGS := $(GATE_TAGS),slow
 RELEASES  := $(notdir $(wildcard cmd/radial-server/testdata/released/*))
 
 # TEST_TIMEOUT ends a package that hangs. The slow tests of test/e2e start whole installations, which takes over half an hour
-# beside the other packages. So do the tests of test/operate.
+# beside the other packages. So do the tests of test/operate, and test/released grows with each release.
 TEST_ENV     := RADIAL_BIN=$(BIN)
-TEST_TIMEOUT ?= $(if $(filter race fault long-main long-real-node test-realnode,$@),90m,25m)
+TEST_TIMEOUT ?= $(if $(filter race fault ci-main long-main long-real-node test-realnode,$@),90m,25m)
 FUZZTIME     ?= 30s
 SOAKTIME     ?= 20m
 PROMISESTIME ?= 10m
@@ -19,8 +19,8 @@ HISTORIES    ?= 100
 # The linker, the tests and the programs that they start are short-lived, so they trade memory for speed.
 TEST_JOBS    ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 TEST_GOGC    := 400
-GO_TEST_FLAGS = -vet=off -p=$(TEST_JOBS) -timeout=$(TEST_TIMEOUT)
-TESTRUN       = $(TEST_ENV) GOGC=$(TEST_GOGC) $(BIN)/testrun $(SKIPS)
+GO_TEST_FLAGS = -vet=off -timeout=$(TEST_TIMEOUT)
+TESTRUN       = $(TEST_ENV) GOGC=$(TEST_GOGC) $(BIN)/testrun -jobs=$(TEST_JOBS) $(SKIPS)
 
 RETRY := -flaky=$(CURDIR)/test/flaky.txt
 
@@ -30,7 +30,10 @@ SKIPS = $(if $(filter 1,$(CHECK_SKIPS)),-skips=$(CURDIR)/test/skips.txt -without
 
 # part NAME runs one part of a tier. Its arguments follow: flags of testrun, packages, --, and flags of go test.
 RESULTS = $(BIN)/test-results
-part    = $(TESTRUN) -results=$(RESULTS) -part=$(1)
+part    = $(TESTRUN) -results=$(RESULTS) -part=$(1) $(if $(filter 1,$(CHECKED)),-except=./test/architecture -skip='$(SURFACE_TESTS)')
+
+# `make check` runs test/architecture and these tests. With CHECKED=1, as in .ci/run, they do not run again.
+SURFACE_TESTS := TestReleasedInterfacesStillExist TestReleasedConfigurationKeysStillExist TestReleasedRoutesStillExist
 
 # run-parts JOBS TARGETS runs all parts, also after a failure. summary ends a recipe that began with start.
 start     = rm -rf $(RESULTS); mkdir -p $(RESULTS); failed=
@@ -56,24 +59,30 @@ cover: ## Report how much of PACKAGES (./...) their own quick tests run, and wri
 	@go tool cover -func=$(BIN)/coverage.out | awk 'END {print "The tests ran " $$NF " of the statements."}'
 
 .PHONY: test
-test: test-programs ## Run the gate: also PostgreSQL, clusters, the walkthrough and a browser
+test: demo-programs testrun ## Run the quick tests, and adoption, Recipes, the chart and the walkthrough with the programs of the demo
+	@$(start); $(call run-parts,1,gate-quick gate-main-job); $(summary)
+
+# A ready-made Kubernetes may lack the admission policies, so the gate compiles its own.
+.PHONY: test-integration
+test-integration: COMPILE := 1
+test-integration: test-programs test ## Run the gate: make test, and all other tests with PostgreSQL, clusters and a browser
 	@$(start); $(call run-parts,1,gate-main); $(call run-parts,2,gate-browser gate-dashboard gate-devcluster); $(summary)
 
 .PHONY: test-all
-test-all: ## Run make test and make test-slow
-	@$(MAKE) --no-print-directory -k -j1 test test-slow
+test-all: ## Run make test-integration and make test-slow
+	@$(MAKE) --no-print-directory -k -j1 test-integration test-slow
 
 .PHONY: test-slow
-test-slow: ## Run the tests that make test leaves out: make test-ci and make test-long
+test-slow: ## Run the tests that the gate leaves out: make test-ci and make test-long
 	@$(MAKE) --no-print-directory -k -j1 test-ci test-long
 
 .PHONY: test-ci
-test-ci: ci-programs ## Run the slow tests of test/ci.txt, which guard data, tenants and released versions
-	@$(start); $(call run-parts,1,ci-main); $(call run-parts,2,ci-postgresql ci-dashboard); $(summary)
+test-ci: ci-programs ## Run all slow tests except those of test/long.txt
+	@$(start); $(call run-parts,1,ci-main); $(call run-parts,2,ci-webhook ci-postgresql ci-dashboard); $(summary)
 
 # The real node runs alone, because it changes the machine's network.
 .PHONY: test-long
-test-long: slow-programs ## Run the other slow tests; as root this changes the network while it runs
+test-long: slow-programs ## Run the slow tests that CI leaves out; as root this changes the network while it runs
 	@$(start); $(call run-parts,1,long-main); \
 	$(call run-parts,2,long-older-kubernetes long-dashboard long-devcluster); \
 	$(call run-parts,1,long-real-node); \
@@ -88,11 +97,11 @@ test-programs: ## Build and install what tests with the tag integration need
 	@tools/install.sh bash-completion
 
 .PHONY: ci-programs
-ci-programs: test-programs programs opentofu released
+ci-programs: test-programs programs opentofu helm3 older-kubernetes databases released
 	@tools/install.sh pgbouncer
 
 .PHONY: slow-programs
-slow-programs: ci-programs tools $(BIN)/prebuilt/devcluster databases
+slow-programs: ci-programs tools $(BIN)/prebuilt/devcluster
 slow-programs: $(if $(filter 1,$(CONTAINERS)),real-node-programs) ## Build and install what tests with the tag slow need
 
 .PHONY: browser
@@ -104,14 +113,20 @@ browser:
 released:
 	@for commit in $(RELEASES); do tools/build-release.sh $$commit $(BIN)/released/$$commit || exit 1; done
 
-# go test starts packages in the order of its arguments. The longest start first, so that none runs alone at the end.
-LONGEST_GATE := ./internal/cli ./internal/controllers/adoption ./internal/controlplane/deployment ./provider/conformance ./test/e2e \
-	./test/promises
-LONGEST_SLOW := ./recipes ./test/chart ./internal/controllers/adoption ./test/e2e ./test/released ./test/release ./test/install \
-	./test/promises ./cmd/radial-server ./providers/s3 ./test/why ./test/fault
+# These packages test Radial's main job. Their tests with the tag integration may need only the programs of the demo.
+MAIN_JOB := ./internal/controllers/adoption ./test/e2e ./internal/controllers/recipe ./test/chart
 
-# These adoption tests run a second time on OLDER_KUBERNETES.
-OLDER_TESTS ?= MatchesModel|MatchesMutate|EveryKindIsHeld|HoldReleases|RollsOutOnce|ServerSideApply|GitOps|QueueStays|EveryKindSurvives|RecoveryFrom|FirstPods|OfHelm|WithoutReplicas|OptingOut|UndoIs
+# Packages start in the order of the arguments. The longest start first, so that none runs alone at the end.
+LONGEST_GATE := ./internal/cli ./internal/controlplane/deployment ./provider/conformance ./test/promises
+LONGEST_SLOW := ./test/released ./internal/controllers/adoption ./test/promises ./test/e2e ./recipes ./test/chart ./test/release \
+	./test/install ./cmd/radial-server ./test/promises/twin ./internal/cli ./providers/s3 ./test/fault
+
+# These adoption tests run a second time on OLDER_KUBERNETES, where the webhook holds rollouts. CI has those of WEBHOOK_TESTS.
+WEBHOOK_TESTS := MatchesMutate|EveryKindIsHeld|HoldReleases|EveryKindSurvives
+OLDER_TESTS   ?= MatchesModel|RollsOutOnce|ServerSideApply|GitOps|QueueStays|RecoveryFrom|FirstPods|OfHelm|WithoutReplicas|OptingOut|UndoIs
+
+on-older-kubernetes = RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) -tags=$(SLOW_TAGS) ./internal/controllers/adoption \
+	-- $(GO_TEST_FLAGS) $(1) $(TESTFLAGS)
 
 # These packages run a second time on PostgreSQL.
 EITHER_STORE := ./internal/server ./internal/store/seal
@@ -120,9 +135,15 @@ EITHER_STORE := ./internal/server ./internal/store/seal
 in-browser = if $(HAS_NODE); then cd web && export $(TEST_ENV) GOGC=$(TEST_GOGC) && $(1); \
 	else echo "NOT TESTED: the dashboard, which needs a newer Node.js or micromamba."; fi
 
-.PHONY: gate-main gate-devcluster gate-dashboard gate-browser
+.PHONY: gate-quick gate-main-job gate-main gate-devcluster gate-dashboard gate-browser
+gate-quick:
+	@$(call part,quick) -tags=$(TAGS) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+gate-main-job: TEST_ENV := RADIAL_BIN=$(BIN)/demo
+gate-main-job:
+	@$(call part,main) -shared-cluster=controllers -tags=$(GATE_TAGS) -only=integration $(MAIN_JOB) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 gate-main:
-	@$(call part,main) -shared-clusters -tags=$(GATE_TAGS) $(LONGEST_GATE) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+	@$(call part,main) -shared-cluster=engine -shared-cluster=controllers -tags=$(GATE_TAGS) -only=integration -except='$(MAIN_JOB)' \
+	  $(LONGEST_GATE) ./... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 gate-devcluster:
 	@cd devcluster && $(call part,devcluster) -tags=$(GATE_TAGS) ./internal/... -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 gate-dashboard:
@@ -130,16 +151,18 @@ gate-dashboard:
 gate-browser:
 	@$(call in-browser,npx playwright test --grep @gate)
 
-# slow-tests FLAGS runs either the slow tests of the main module that test/ci.txt lists, or the others.
-slow-tests = $(call part,main) $(RETRY) -tags=$(SLOW_TAGS) -only=slow -selection=test/ci.txt $(1) $(LONGEST_SLOW) ./... \
+# slow-tests FLAGS runs the slow tests of the main module without those of test/long.txt, or only those.
+slow-tests = $(call part,main) $(RETRY) -tags=$(SLOW_TAGS) -only=slow -long=test/long.txt $(1) $(LONGEST_SLOW) ./... \
 	-- $(GO_TEST_FLAGS) $(TESTFLAGS)
 
 # These browser tests check what the dashboard shows to whom.
 CI_BROWSER_TESTS := access.spec
 
-.PHONY: ci-main ci-postgresql ci-dashboard
+.PHONY: ci-main ci-webhook ci-postgresql ci-dashboard
 ci-main:
 	@$(call slow-tests)
+ci-webhook:
+	@$(call on-older-kubernetes,-run='$(WEBHOOK_TESTS)')
 ci-postgresql:
 	@RADIAL_TEST_STORE=postgres $(call part,postgresql) $(RETRY) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 ci-dashboard:
@@ -147,10 +170,9 @@ ci-dashboard:
 
 .PHONY: long-main long-older-kubernetes long-devcluster long-dashboard long-real-node
 long-main:
-	@$(call slow-tests,-invert)
+	@$(call slow-tests,-only-long)
 long-older-kubernetes:
-	@RADIAL_TEST_CLUSTER=older $(call part,older-kubernetes) $(RETRY) -tags=$(SLOW_TAGS) ./internal/controllers/adoption \
-	  -- $(GO_TEST_FLAGS) -run='$(OLDER_TESTS)' $(TESTFLAGS)
+	@$(call on-older-kubernetes,-run='$(OLDER_TESTS)')
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.
 long-devcluster: TEST_GOGC :=
 long-devcluster:
@@ -162,8 +184,8 @@ long-real-node:
 	else echo "NOT TESTED: the real node: $$reason."; fi
 
 # A machine can run only one real node, so the packages run one after another.
-REAL_NODE_FLAGS = $(GO_TEST_FLAGS) -p=1 -count=1 -run=RealNode $(TESTFLAGS)
-REAL_NODE_TESTS = -tags=$(SLOW_TAGS) ./test/images ./test/operate ./internal/cli -- $(REAL_NODE_FLAGS)
+REAL_NODE_FLAGS = $(GO_TEST_FLAGS) -run=RealNode $(TESTFLAGS)
+REAL_NODE_TESTS = -jobs=1 -tags=$(SLOW_TAGS) ./test/images ./test/operate ./internal/cli -- $(REAL_NODE_FLAGS)
 
 # test/operate runs make push without a network, so its programs are compiled first.
 .PHONY: real-node-programs
@@ -180,7 +202,7 @@ test-flux: core-programs $(BIN)/helm postgresql
 test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
 	@tools/install.sh iproute2
 	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/controllers/adoption ./internal/controllers/deploymenttemplate ./test/promises/twin -- \
-	  $(GO_TEST_FLAGS) -count=1 -run='^TestFlux$$' $(TESTFLAGS)
+	  $(GO_TEST_FLAGS) -run='^TestFlux$$' $(TESTFLAGS)
 
 .PHONY: test-dashboard
 test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in Chromium
@@ -206,7 +228,7 @@ race: slow-programs ## Run the Go tests of all tiers with the race detector
 .PHONY: compat
 compat: build $(BIN)/registry opentofu
 compat: testrun ## Replay Radius client requests (RADIUS_CHECKOUT and others; see docs/development/comparisons.md)
-	$(TESTRUN) -tags=$(SLOW_TAGS) ./test/compat -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
+	$(TESTRUN) -tags=$(SLOW_TAGS) ./test/compat -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 
 .PHONY: conformance
 conformance: real-bicep ## Compare the Bicep compiler with Microsoft's (BICEP_CHECKOUT and others; see docs/development/comparisons.md)
@@ -219,8 +241,8 @@ FAULT_PACKAGES = $(shell git grep -lwE 'RADIAL_FAULT|storetest\.Run' -- '*_test.
 
 .PHONY: fault
 fault: slow-programs ## Run the crash and race tests at every fault injection point
-	RADIAL_FAULT=all $(TESTRUN) -tags=$(SLOW_TAGS) $(FAULT_PACKAGES) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
-	RADIAL_FAULT=all RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) -count=1 $(TESTFLAGS)
+	RADIAL_FAULT=all $(TESTRUN) -tags=$(SLOW_TAGS) $(FAULT_PACKAGES) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+	RADIAL_FAULT=all RADIAL_TEST_STORE=postgres $(TESTRUN) -tags=$(SLOW_TAGS) $(EITHER_STORE) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
 
 # PROGRAMS_DIR is a directory with the programs of another version. If it is named after a commit, the manifests are that commit's too.
 PROMISES_ENV = RADIAL_PROMISES=$(PROMISESTIME) RADIAL_PROGRAMS=$(abspath $(PROGRAMS_DIR)) RADIAL_HISTORY=$(abspath $(HISTORY)) \

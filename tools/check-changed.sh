@@ -52,6 +52,6 @@ for module in $(cut -d ' ' -f 1 <<<"$changed" | sort -u); do
     go vet -tags="$tags" $packages
     # As in make check-lint, the tag prebuilt spares the analysis of Kubernetes.
     "$staticcheck" -tags="$tags,prebuilt" $packages
-    [ -z "$quick" ] || go test -vet=off $quick
+    [ -z "$quick" ] || go test -vet=off -count=1 $quick
   )
 done

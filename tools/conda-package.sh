@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # conda-package.sh DIR PACKAGE VERSION [PACKAGE VERSION]... installs packages from conda-forge into DIR, unless they are
-# there. If it cannot, it says so and succeeds, because `make test` then reports what it could not test.
+# there. If it cannot, it says so and succeeds, because the tests then report what they could not test.
 set -euo pipefail
 dir=$1 packages=() missing=
 shift

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 )
 
 // retriablePackages are the only packages whose tests may be listed as flaky. None of them tests data, tenants, kills or upgrades,
@@ -51,6 +52,50 @@ func readFlaky(file string) (map[string]string, error) {
 		causes[name] = cause
 	}
 	return causes, nil
+}
+
+// longTests holds the slow tests and subtests that CI leaves out, by the directories of their packages.
+type longTests map[string][]string
+
+// readLong reads a list of long tests. The head of test/long.txt describes the file.
+func readLong(file string) (longTests, error) {
+	lines, err := readList(file)
+	if err != nil {
+		return nil, err
+	}
+
+	long, reason := longTests{}, ""
+	for _, line := range lines {
+		if strings.HasPrefix(line, "[") {
+			reason = strings.Trim(line, "[ ]")
+			continue
+		}
+
+		fields := strings.Fields(line)
+		if len(fields) != 3 {
+			return nil, fmt.Errorf("%s: %q is not of the form PACKAGE TEST DURATION", file, line)
+		}
+		if _, err := time.ParseDuration(fields[2]); err != nil && fields[2] != "unmeasured" {
+			return nil, fmt.Errorf("%s: %q does not end in a duration, such as 90s", file, line)
+		}
+		if reason == "" {
+			return nil, fmt.Errorf("%s: %q has no [REASON] above it", file, line)
+		}
+		long[fields[0]] = append(long[fields[0]], fields[1])
+	}
+	return long, nil
+}
+
+// checkAgainst fails if the list names a test that is not among the existing ones.
+func (l longTests) checkAgainst(existing map[string][]string) error {
+	for dir, names := range l {
+		for _, name := range names {
+			if test, _, _ := strings.Cut(name, "/"); !slices.Contains(existing[dir], test) {
+				return fmt.Errorf("the list of long tests has %s %s, which is no slow test", dir, name)
+			}
+		}
+	}
+	return nil
 }
 
 // readSkips returns the texts of the skips that are expected on a machine that lacks some things. The head of test/skips.txt

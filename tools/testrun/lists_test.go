@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -75,6 +76,32 @@ func TestSkipIsExpectedOnlyWhereTheListSaysSo(t *testing.T) {
 		unexpected := unexpectedSkips([]result{{Package: "p", Test: "TestA", Outcome: skip, Output: c.output}}, expected)
 		if got := len(unexpected) == 0; got != c.expected {
 			t.Errorf("%s: the skip is expected: %v, want %v", name, got, c.expected)
+		}
+	}
+}
+
+func TestLongTestsNeedAReasonADurationAndToExist(t *testing.T) {
+	for text, want := range map[string]string{
+		"[Why]\na TestA 90s\r\na TestA/part 2m # A comment": "<nil>",
+		"a TestA 90s":              "no [REASON]",
+		"[]\na TestA 90s":          "no [REASON]",
+		"[Why]\na TestA":           "PACKAGE TEST DURATION",
+		"[Why]\na 90s":             "PACKAGE TEST DURATION",
+		"[Why]\na TestA long":      "does not end in a duration",
+		"[Why]\na TestRenamed 90s": "a TestRenamed, which is no slow test",
+		"[Why]\nb TestA 90s":       "b TestA, which is no slow test",
+	} {
+		file := filepath.Join(t.TempDir(), "long.txt")
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		long, err := readLong(file)
+		if err == nil {
+			err = long.checkAgainst(map[string][]string{"a": {"TestA"}})
+		}
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%q gives %v, want %q", text, err, want)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -26,7 +27,7 @@ var errFailed = errors.New("tests failed")
 type options struct {
 	results, part   string
 	report          bool
-	sharedCluster   bool
+	sharedClusters  []clustertest.Shared
 	skipList, lacks string
 	suite
 }
@@ -36,11 +37,26 @@ func main() {
 	flag.StringVar(&o.results, "results", "", "the directory of the saved results; without it, the summary is printed at once")
 	flag.StringVar(&o.part, "part", "main", "the name of this part of the tier")
 	flag.BoolVar(&o.report, "report", false, "print the summary of the saved results instead of running tests")
-	flag.BoolVar(&o.sharedCluster, "shared-clusters", false, "start the clusters that packages share")
+	flag.Func("shared-cluster", "start the shared cluster of this `name` (may be repeated)", func(name string) error {
+		o.sharedClusters = append(o.sharedClusters, clustertest.Shared(name))
+		return nil
+	})
+	flag.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "the number of packages that run at once")
 	flag.StringVar(&o.tags, "tags", "", "the build tags")
 	flag.StringVar(&o.onlyTag, "only", "", "run only the tests in files that need this tag")
-	flag.StringVar(&o.selection, "selection", "", "with -only, run just the tests that this file lists")
-	flag.BoolVar(&o.invert, "invert", false, "run the tests that -selection does not list")
+	flag.Func("except", "leave out these `packages`, separated by spaces", func(list string) error {
+		o.except = append(o.except, strings.Fields(list)...)
+		return nil
+	})
+	flag.Func("skip", "leave out these `tests`, separated by spaces", func(list string) error {
+		o.skip = strings.Fields(list)
+		return nil
+	})
+	flag.Func("long", "with -only, leave out the tests that this `file` lists", func(file string) (err error) {
+		o.long, err = readLong(file)
+		return err
+	})
+	flag.BoolVar(&o.onlyLong, "only-long", false, "run the tests of -long, and no others")
 	flag.Func("flaky", "run a failed test once more, alone, if this `file` lists it", func(file string) (err error) {
 		o.flaky, err = readFlaky(file)
 		return err
@@ -69,18 +85,26 @@ func run(o options) (err error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if err := o.prepare(ctx); err != nil {
+
+	if o.jobs < 1 {
+		return errors.New("-jobs must be at least 1")
+	}
+	selected, err := o.selectTests(ctx)
+	if err != nil {
 		return err
 	}
-	if o.sharedCluster {
-		env, stop, err := clustertest.StartShared()
-		if err != nil {
-			return err
-		}
-		defer stop()
-		o.env = env
+	if err := o.compile(ctx, selected); err != nil {
+		return err
 	}
-	results, err := o.run(ctx)
+
+	env, stopClusters, err := clustertest.StartShared(o.sharedClusters...)
+	if err != nil {
+		return err
+	}
+	defer stopClusters()
+	o.env = env
+
+	results, err := o.run(ctx, selected)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"go/token"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -19,12 +20,18 @@ type listedPackage struct {
 	ImportPath, Dir           string
 	Module                    struct{ Path string }
 	TestGoFiles, XTestGoFiles []string
+	TestImports, XTestImports []string
 }
 
 func (p listedPackage) testFiles() []string { return slices.Concat(p.TestGoFiles, p.XTestGoFiles) }
 
+// relativeDir returns the package's directory, relative to the module's root.
+func (p listedPackage) relativeDir() string {
+	return path.Join(".", strings.TrimPrefix(p.ImportPath, p.Module.Path))
+}
+
 func (s suite) list(ctx context.Context) (packages []listedPackage, err error) {
-	flags := []string{"-e", "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles"}
+	flags := []string{"-e", "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles,TestImports,XTestImports"}
 	out, err := s.command(ctx, "list", append(flags, s.packages...)...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("list the packages: %w", err)
@@ -39,61 +46,95 @@ func (s suite) list(ctx context.Context) (packages []listedPackage, err error) {
 	return packages, nil
 }
 
-// test is a top-level test function. dir is its package's directory, relative to the module's root.
-type test struct{ importPath, dir, name string }
-
-// selectTests narrows the suite to the tests that need onlyTag, and then to those in or not in the selection.
-func (s *suite) selectTests(ctx context.Context) error {
-	tests, err := s.testsThatNeed(ctx, s.onlyTag)
-	if err != nil {
-		return err
-	}
-	if s.selection != "" {
-		if tests, err = filterByList(tests, filepath.Join(s.dir, s.selection), !s.invert); err != nil {
-			return err
-		}
-	}
-	if len(tests) == 0 {
-		return fmt.Errorf("no test with the tag %s is selected", s.onlyTag)
-	}
-	var names []string
-	s.packages = nil
-	for _, t := range tests {
-		names, s.packages = append(names, t.name), append(s.packages, t.importPath)
-	}
-	s.packages = slices.Compact(s.packages)
-	s.flags = append([]string{"-run=^(" + strings.Join(names, "|") + ")$"}, s.flags...)
-	return nil
+// selection is what a suite runs.
+type selection struct {
+	// cacheable packages run whole and in one go test, which may report their earlier results.
+	cacheable []string
+	// fresh packages always run, each in its own go test.
+	fresh []packageRun
 }
 
-// filterByList returns the tests that are in a list, or those that are not. A line of the list is a package's directory,
-// optionally followed by one of its tests, and # begins a comment. A line that matches no test is an error.
-func filterByList(tests []test, list string, wantListed bool) ([]test, error) {
-	entries, err := readList(list)
-	if err != nil {
-		return nil, err
-	}
-	listed := map[test]bool{}
-	for _, entry := range entries {
-		matched := false
-		for _, t := range tests {
-			if entry == t.dir || entry == t.dir+" "+t.name {
-				listed[t], matched = true, true
-			}
-		}
-		if !matched {
-			return nil, fmt.Errorf("%s lists %q, which is no slow test and no package with one", list, entry)
-		}
-	}
-	return slices.DeleteFunc(tests, func(t test) bool { return listed[t] != wantListed }), nil
+// packageRun is a package with its own lists of tests, because packages have tests of the same name. An empty run means all.
+type packageRun struct {
+	importPath string
+	run, skip  []string
 }
 
-// testsThatNeed returns the tests that exist only with a build tag, in the order of their packages.
-func (s suite) testsThatNeed(ctx context.Context, tag string) (tests []test, err error) {
-	with, err := s.list(ctx)
-	if err != nil {
-		return nil, err
+func (s selection) packages() []string {
+	all := slices.Clone(s.cacheable)
+	for _, p := range s.fresh {
+		all = append(all, p.importPath)
 	}
+	return all
+}
+
+// selectTests finds the tests of the suite, in the order of its packages.
+func (s suite) selectTests(ctx context.Context) (selection, error) {
+	packages, err := s.list(ctx)
+	if err != nil {
+		return selection{}, err
+	}
+	packages = slices.DeleteFunc(packages, func(p listedPackage) bool { return slices.Contains(s.except, "./"+p.relativeDir()) })
+
+	if s.onlyTag == "" {
+		return s.selectWhole(packages), nil
+	}
+	return s.selectTagged(ctx, packages)
+}
+
+// selectWhole selects all tests of the packages. Go's cache knows only the files that a test's own process has read, and not the
+// templates that Helm reads for it. So a package whose tests can start other programs is never cached.
+func (s suite) selectWhole(packages []listedPackage) (selected selection) {
+	usesPrograms := slices.Contains(strings.Split(s.tags, ","), "integration")
+	for _, p := range packages {
+		mayStartPrograms := usesPrograms || slices.Contains(slices.Concat(p.TestImports, p.XTestImports), "os/exec")
+		if mayStartPrograms && len(p.testFiles()) > 0 {
+			selected.fresh = append(selected.fresh, packageRun{importPath: p.ImportPath})
+		} else {
+			selected.cacheable = append(selected.cacheable, p.ImportPath)
+		}
+	}
+	return selected
+}
+
+// selectTagged selects the tests that need onlyTag, and either leaves out the long ones or all others.
+func (s suite) selectTagged(ctx context.Context, packages []listedPackage) (selected selection, _ error) {
+	tests, err := s.testsThatNeed(ctx, packages, s.onlyTag)
+	if err != nil {
+		return selected, err
+	}
+	if err := s.long.checkAgainst(tests); err != nil {
+		return selected, err
+	}
+
+	for _, p := range packages {
+		run, skip := tests[p.relativeDir()], s.long[p.relativeDir()]
+		if s.onlyLong {
+			run, skip = skip, nil
+		}
+		run = slices.DeleteFunc(slices.Clone(run), func(name string) bool { return slices.Contains(skip, name) })
+		if len(run) > 0 {
+			selected.fresh = append(selected.fresh, packageRun{p.ImportPath, run, skip})
+		}
+	}
+
+	if len(selected.fresh) == 0 {
+		return selected, fmt.Errorf("no test with the tag %s is selected", s.onlyTag)
+	}
+	return selected, nil
+}
+
+// pattern returns the value of -run or -skip that matches exactly the given tests and subtests.
+func pattern(names []string) string {
+	var alternatives []string
+	for _, name := range names {
+		alternatives = append(alternatives, "^"+strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^")+"$")
+	}
+	return strings.Join(alternatives, "|")
+}
+
+// testsThatNeed returns the tests that exist only with a build tag, by the directories of their packages.
+func (s suite) testsThatNeed(ctx context.Context, packages []listedPackage, tag string) (map[string][]string, error) {
 	s.tags = strings.Join(slices.DeleteFunc(strings.Split(s.tags, ","), func(t string) bool { return t == tag }), ",")
 	without, err := s.list(ctx)
 	if err != nil {
@@ -103,7 +144,12 @@ func (s suite) testsThatNeed(ctx context.Context, tag string) (tests []test, err
 	for _, p := range without {
 		always[p.ImportPath] = p.testFiles()
 	}
-	for _, p := range with {
+
+	tests := map[string][]string{}
+	for _, p := range packages {
+		if p.Dir == "" {
+			return nil, fmt.Errorf("the package %s does not exist", p.ImportPath)
+		}
 		for _, file := range p.testFiles() {
 			if slices.Contains(always[p.ImportPath], file) {
 				continue
@@ -112,9 +158,7 @@ func (s suite) testsThatNeed(ctx context.Context, tag string) (tests []test, err
 			if err != nil {
 				return nil, err
 			}
-			for _, name := range names {
-				tests = append(tests, test{p.ImportPath, path.Join(".", strings.TrimPrefix(p.ImportPath, p.Module.Path)), name})
-			}
+			tests[p.relativeDir()] = append(tests[p.relativeDir()], names...)
 		}
 	}
 	return tests, nil

@@ -7,20 +7,24 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
+
+	"golang.org/x/sync/errgroup"
 )
 
-// suite is one invocation of go test.
+// suite is one part of a tier.
 type suite struct {
 	dir             string // empty means the working directory
 	packages, flags []string
 	env             []string
 	tags, onlyTag   string
-	selection       string            // the file that lists the tests to run; empty means all
-	invert          bool              // run the unlisted tests instead
+	except          []string // the packages to leave out, as ./DIR
+	skip            []string // the tests to leave out of every package
+	long            longTests
+	onlyLong        bool              // run the long tests instead of leaving them out
+	jobs            int               // the number of packages that run at once
 	flaky           map[string]string // the cause of each test that may be retried, by its name
 	out             io.Writer
 }
@@ -32,29 +36,34 @@ func (s *suite) command(ctx context.Context, verb string, args ...string) *exec.
 	return cmd
 }
 
-// prepare selects the tests and compiles them, so that no test competes with the compiler for its time.
-func (s *suite) prepare(ctx context.Context) error {
-	if s.onlyTag != "" {
-		if err := s.selectTests(ctx); err != nil {
-			return err
-		}
-	}
+// compile compiles the tests before the first one runs, so that no test competes with the compiler for its time.
+func (s *suite) compile(ctx context.Context, selected selection) error {
 	flags := []string{"-test", "-export"}
 	if slices.Contains(s.flags, "-race") {
 		flags = append(flags, "-race")
 	}
-	if err := s.command(ctx, "list", append(flags, s.packages...)...).Run(); err != nil {
+	if err := s.command(ctx, "list", append(flags, selected.packages()...)...).Run(); err != nil {
 		return fmt.Errorf("compile the tests: %w", err)
 	}
 	return nil
 }
 
 // run runs the tests, and retries the failed ones that are listed as flaky.
-func (s *suite) run(ctx context.Context) ([]result, error) {
-	results, err := s.goTest(ctx, slices.Concat(s.packages, s.flags))
+func (s *suite) run(ctx context.Context, selected selection) ([]result, error) {
+	results, err := s.runFresh(ctx, selected.fresh)
 	if err != nil {
-		return results, err
+		return nil, err
 	}
+
+	if len(selected.cacheable) > 0 {
+		flags := []string{fmt.Sprint("-p=", s.jobs), "-skip=" + pattern(s.skip)}
+		more, err := s.goTest(ctx, slices.Concat(selected.cacheable, flags, s.flags))
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, more...)
+	}
+
 	for i := range results {
 		if pkg := &results[i]; pkg.Test == "" && pkg.failed() && pkg.Complete {
 			if err := s.retryPackage(ctx, pkg, results); err != nil {
@@ -63,6 +72,23 @@ func (s *suite) run(ctx context.Context) ([]result, error) {
 		}
 	}
 	return results, nil
+}
+
+// runFresh runs packages without Go's cache of results. They start in their order.
+func (s *suite) runFresh(ctx context.Context, packages []packageRun) ([]result, error) {
+	results := make([][]result, len(packages))
+	var running errgroup.Group
+	running.SetLimit(s.jobs)
+	for i, p := range packages {
+		running.Go(func() (err error) {
+			args := []string{p.importPath, "-count=1", "-run=" + pattern(p.run), "-skip=" + pattern(slices.Concat(p.skip, s.skip))}
+			results[i], err = s.goTest(ctx, append(args, s.flags...))
+			return err
+		})
+	}
+
+	err := running.Wait()
+	return slices.Concat(results...), err
 }
 
 // retryPackage runs each failed and listed test of a package once more. The package passes if all its failed tests then pass.
@@ -82,7 +108,7 @@ func (s *suite) retryPackage(ctx context.Context, pkg *result, results []result)
 
 		fmt.Fprintf(s.out, "running %s again, alone\n", test.name())
 		again, err := s.goTest(ctx, slices.Concat([]string{test.Package}, s.flags,
-			[]string{"-count=1", "-run=^" + regexp.QuoteMeta(test.Test) + "$"}))
+			[]string{"-count=1", "-run=" + pattern([]string{test.Test})}))
 		if err != nil {
 			return err
 		}

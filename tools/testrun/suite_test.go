@@ -3,6 +3,8 @@
 package main
 
 import (
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,6 +36,9 @@ import "testing"
 
 func TestSlow(t *testing.T) { t.Skip("from the slow file") }
 func TestLong(t *testing.T) { t.Skip("from the list") }
+func TestParts(t *testing.T) {
+	for _, name := range []string{"a.b", "a-b"} { t.Run(name, func(t *testing.T) { t.Skip("a part") }) }
+}
 `
 
 func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
@@ -41,6 +46,7 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 	for _, name := range []string{"Fails", "FailsOnce", "PartIsFlaky", "PanicsOnce", "ExitsOnce", "Hangs"} {
 		listed["sample Test"+name] = "a known cause"
 	}
+	long := longTests{".": {"TestLong", "TestParts/a.b"}}
 
 	for name, c := range map[string]struct {
 		suite         suite
@@ -78,29 +84,31 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 			suite: suite{flags: []string{"-run=Hangs|Passes", "-timeout=1s"}, flaky: listed}, fails: true, want: "time.Sleep", wantNot: "again",
 		},
 		"only the tests of one tag run": {
-			suite: suite{tags: "other,slow", onlyTag: "slow"}, want: "sample TestSlow\n\n0 passed, 0 failed, 2 skipped\n", wantNot: "CHECKOUT",
+			suite: suite{tags: "other,slow", onlyTag: "slow"}, want: "sample TestSlow\n\n1 passed, 0 failed, 4 skipped\n", wantNot: "CHECKOUT",
 		},
 		"the listed tests are left out": {
-			suite: suite{tags: "slow", onlyTag: "slow", selection: "long.txt", invert: true},
+			suite: suite{tags: "slow", onlyTag: "slow", long: long},
 			want:  "sample TestSlow\n", wantNot: "TestLong",
 		},
 		"the listed tests run by themselves": {
-			suite: suite{tags: "slow", onlyTag: "slow", selection: "long.txt"}, want: "sample TestLong\n", wantNot: "TestSlow",
+			suite: suite{tags: "slow", onlyTag: "slow", long: long, onlyLong: true}, want: "sample TestLong\n", wantNot: "TestSlow",
+		},
+		"a listed subtest is left out": {
+			suite: suite{tags: "slow", onlyTag: "slow", long: long}, want: "TestParts/a-b", wantNot: "TestParts/a.b",
+		},
+		"a listed subtest runs by itself": {
+			suite: suite{tags: "slow", onlyTag: "slow", long: long, onlyLong: true}, want: "TestParts/a.b", wantNot: "TestParts/a-b",
+		},
+		"a test that has already run is left out": {
+			suite: suite{tags: "slow", onlyTag: "slow", skip: []string{"TestSlow"}}, want: "TestLong", wantNot: "TestSlow",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out strings.Builder
 			o := options{suite: c.suite, results: t.TempDir(), part: "main"}
-			o.dir, o.packages, o.out = t.TempDir(), []string{"./..."}, &out
-			o.flags = append(o.flags, "-vet=off", "-count=1")
-			for file, text := range map[string]string{
-				"go.mod": "module sample\ngo 1.26\n", "a_test.go": sample, "slow_test.go": slowSample, "long.txt": "# Why\n. TestLong\n",
-			} {
-				if err := os.WriteFile(filepath.Join(o.dir, file), []byte(text), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
+			o.useModule(t, &out, map[string]string{"a_test.go": sample, "slow_test.go": slowSample})
+			o.flags = append(o.flags, "-count=1")
 			runErr := run(o)
 			o.report = true
 			if reportErr := run(o); (runErr != nil) != c.fails || (reportErr != nil) != c.fails {
@@ -113,14 +121,47 @@ func TestSummaryAndExitStatusFollowGoTest(t *testing.T) {
 	}
 }
 
-func TestSelectionCannotGoStale(t *testing.T) {
-	list := filepath.Join(t.TempDir(), "long.txt")
-	if err := os.WriteFile(list, []byte("a\nb TestRenamed\n"), 0o600); err != nil {
-		t.Fatal(err)
+// useModule points a suite at a new module with the given files.
+func (s *suite) useModule(t *testing.T, out io.Writer, files map[string]string) {
+	s.dir, s.out = t.TempDir(), out
+	s.packages, s.jobs = []string{"./..."}, 1
+	s.flags = append(s.flags, "-vet=off")
+
+	files["go.mod"] = "module sample\ngo 1.26\n"
+	for name, text := range files {
+		file := filepath.Join(s.dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
 	}
-	_, err := filterByList([]test{{dir: "a", name: "TestA"}, {dir: "b", name: "TestB"}}, list, true)
-	if err == nil || !strings.Contains(err.Error(), `"b TestRenamed"`) {
-		t.Errorf("got %v, want an error that names the line", err)
+}
+
+func TestListLeavesOutNoNamesakeInAnotherPackage(t *testing.T) {
+	var out strings.Builder
+	o := options{suite: suite{tags: "slow", onlyTag: "slow", long: longTests{"a": {"TestLong"}}}}
+	o.useModule(t, &out, map[string]string{"a/slow_test.go": slowSample, "b/slow_test.go": slowSample})
+
+	if err := run(o); err != nil || !strings.Contains(out.String(), "b TestLong") || strings.Contains(out.String(), "a TestLong") {
+		t.Errorf("got %v, want only the TestLong of b in:\n%s", err, &out)
+	}
+}
+
+func TestChangeThatOnlyAnotherProgramReadsFailsTheNextRun(t *testing.T) {
+	var out strings.Builder
+	var o options
+	o.useModule(t, &out, map[string]string{
+		"chart/template": "whole",
+		"chart/a_test.go": `package chart
+			import ("os/exec"; "testing")
+			func TestRenders(t *testing.T) { if exec.Command("grep", "whole", "template").Run() != nil { t.Error("it is broken") } }`,
+		"pure/a_test.go": `package pure; import "testing"; func TestPure(*testing.T) {}`,
+	})
+	if err := errors.Join(run(o), os.WriteFile(filepath.Join(o.dir, "chart/template"), nil, 0o600)); err != nil {
+		t.Fatalf("%v\n%s", err, &out)
+	}
+
+	if err := run(o); err == nil || !strings.Contains(out.String(), "sample/pure\t(cached)") {
+		t.Errorf("got %v, want a failure of chart and a cached pass of pure:\n%s", err, &out)
 	}
 }
 

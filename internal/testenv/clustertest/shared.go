@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Shared names a cluster that `make test` starts once, and that several packages use at the same time. Their tests stay
+// Shared names a cluster that tools/testrun starts once, and that several packages use at the same time. Their tests stay
 // in their own namespaces and give every other object a unique name. A test that changes the whole cluster needs the
 // tag slow, because in that tier each package has its own.
 type Shared string
@@ -29,9 +29,8 @@ func (s Shared) Main(m *testing.M) {
 	Main(m)
 }
 
-// StartShared starts the shared clusters, and returns the environment variables with which tests find them.
-func StartShared() (env []string, stop func(), err error) {
-	all := []Shared{Engine, Controllers}
+// StartShared starts shared clusters, and returns the environment variables with which tests find them.
+func StartShared(all ...Shared) (env []string, stop func(), err error) {
 	clusters, stop, err := startAll(len(all), func(int) (*Cluster, error) { return start(firstTemplate) })
 	if err != nil {
 		return nil, nil, fmt.Errorf("start the shared clusters: %w", err)

@@ -3,7 +3,7 @@
 // benchmarks. Otherwise the shared server runs with fsync off, which is safe when processes are killed as long
 // as the machine keeps running.
 //
-// The binaries come from the PATH or from Debian's package, which `make test` installs. PostgreSQL refuses to run as
+// The binaries come from the PATH or from Debian's package, which `make postgresql` installs. PostgreSQL refuses to run as
 // root, so under root it runs as the user postgres or nobody.
 package pgtest
 

@@ -1,7 +1,7 @@
 // Package tier says which tier of tests a test binary was built for, and keeps each test within its tier.
 //
 // A test without a build tag starts no cluster, no database and no built program. A test in a file with the tag
-// integration may, and `make test` runs it. A test that also has the tag slow may use everything that `make test-all`
+// integration may, and `make test-integration` runs it. A test that also has the tag slow may use everything that `make test-all`
 // prepares.
 package tier
 
