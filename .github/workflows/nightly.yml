@@ -10,9 +10,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [race, promises, vulncheck]
+        target: [test, test-all, test-flux, race, promises, vulncheck]
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
+    # Random tests have fixed seeds everywhere else. A failure prints the seed that repeats it.
+    env:
+      RADIAL_SEED: ${{ github.run_id }}
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init

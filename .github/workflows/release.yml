@@ -7,8 +7,22 @@ permissions:
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
+  long:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      # BuildKit and the real node would be containers within a container.
+      - run: make test-long test-flux CONTAINERS=0
   release:
-    needs: ci
+    needs: [ci, long]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     permissions:
