@@ -244,8 +244,12 @@ func listSecrets(t *testing.T, url string, resources map[string]string) map[stri
 // request returns the body of the response for a path that starts with a resource group.
 func request(t *testing.T, method, url, path string) string {
 	t.Helper()
+	version := "2023-10-01-preview"
+	if strings.Contains(path, "/Radius.Data/") {
+		version = "2025-08-01-preview"
+	}
 	req, err := http.NewRequestWithContext(t.Context(), method,
-		url+"/planes/radius/local/resourceGroups/"+path+"?api-version=2023-10-01-preview", strings.NewReader("{}"))
+		url+"/planes/radius/local/resourceGroups/"+path+"?api-version="+version, strings.NewReader("{}"))
 	check(t, err)
 	req.Header.Set("Content-Type", "application/json")
 	resp, err := http.DefaultClient.Do(req)
