@@ -9,6 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
@@ -75,7 +77,7 @@ func TestCreatingTheDefaultEnvironmentReplacesNobodysWork(t *testing.T) {
 			s.run(c.command)
 			before := s.defaultEnvironment()
 
-			for _, flags := range []string{"", "--bundled-recipes"} {
+			for _, flags := range []string{"", "--bundled-recipes", "--default-group other"} {
 				p := s.start("env create default " + flags)
 				p.exits(1)
 				if !strings.Contains(p.err.String(), "already exists") {
@@ -85,6 +87,27 @@ func TestCreatingTheDefaultEnvironmentReplacesNobodysWork(t *testing.T) {
 			if diff := cmp.Diff(before, s.defaultEnvironment()); diff != "" {
 				t.Errorf("the environment has changed:\n%s", diff)
 			}
+			if groups := s.run("group list"); strings.Contains(groups, "other") {
+				t.Errorf("a refused command has left its group:\n%s", groups)
+			}
 		})
+	}
+}
+
+func TestTeamKeepsTheDefaultEnvironmentFromBeingReplaced(t *testing.T) {
+	t.Parallel()
+	s := newInstallation(t, true)
+	s.run("group create default-shop")
+	team := arm.Resource{Properties: map[string]any{
+		"environmentId": servertest.EnvironmentID("default"), "namespace": "shop", "members": []string{"user:ann"},
+	}}
+	id := core.GroupID("default-shop").Resource(arm.TeamType, "shop")
+	if _, err := client.New(s.url, client.Options{}).Put(t.Context(), id, arm.TeamAPIVersion, team); err != nil {
+		t.Fatal(err)
+	}
+
+	s.start("env create default").exits(1)
+	if s.defaultEnvironment()["recipes"] == nil {
+		t.Error("the team's environment has lost its recipes")
 	}
 }

@@ -3,6 +3,7 @@ package resourceapi
 import (
 	"context"
 
+	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -52,7 +53,11 @@ func (s *API) isUntouchedDefault(ctx context.Context, environment core.Resource)
 	if err != nil {
 		return false, err
 	}
-	if dependents.Count > 0 {
+	teams, err := application.Teams(ctx, s.Store, environment.ID) // A team is no dependent of its environment.
+	if err != nil {
+		return false, err
+	}
+	if dependents.Count > 0 || len(teams) > 0 {
 		return false, nil
 	}
 

@@ -38,7 +38,7 @@ const environmentCreateHelp = `Create an environment. With --from or --bundled-r
 Such a command takes several names, and you can repeat it: it creates what is missing, and never
 changes an existing environment. Other commands select one with -e, or use that of radial env switch.
 
-A new installation starts with the environment default. Until somebody changes or uses that one,
+A new installation starts with the environment default. While that one is unchanged and unused,
 creating default replaces it, and gives only what the flags ask for.
 
 Recipes create their objects in --namespace, unless the resource has its own namespace. Kubernetes
@@ -228,10 +228,10 @@ func (o *createOptions) createReady(
 		if err := o.checkExisting(draft.ID, result.Resource); err != nil {
 			return result, err
 		}
-		if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(result.Resource)); err != nil {
-			return result, err
-		}
 		draft.Omitted = slices.DeleteFunc(draft.Omitted, func(o envcopy.Omission) bool { return o.IsSet(result.Properties) })
+	}
+	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(result.Resource)); err != nil {
+		return result, err
 	}
 	result.Omitted = ui.OrEmpty(draft.Omitted)
 	if result.Namespace, err = o.ensureNamespace(ctx, f, cp, result.Resource); err != nil {
@@ -300,9 +300,14 @@ func (o *createOptions) write(
 			return nil, false, err
 		}
 	}
-	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
-		return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
+
+	// The server may refuse to replace the default environment, and that must leave no group behind.
+	if !id.Equal(setup.DefaultEnvironment) {
+		if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
+			return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
+		}
 	}
+
 	env, err = draft.Create(ctx, cp, env, onlyCreate)
 	if core.IsCode(err, core.CodePrecondition) {
 		env, _, err = cp.API.Get(ctx, id, version)
