@@ -17,6 +17,9 @@ import (
 
 func TestBypassLabelEndsTheHoldOfEveryKindAndKeepsItsVariables(t *testing.T) {
 	t.Parallel()
+	if cluster(t).NeedsWebhook(t) {
+		t.Skip("on this Kubernetes, the label skips the webhook and so ends no earlier hold: run `make test COMPILE=1`")
+	}
 	s := start(t)
 	s.create(t, s.recipe("db"))
 	cases := []strategy{
@@ -65,6 +68,9 @@ func TestBypassLabelEndsTheHoldOfEveryKindAndKeepsItsVariables(t *testing.T) {
 
 func TestHoldThatKubectlBeginsIsPausedUntilHelmOrTheControllerWrites(t *testing.T) {
 	t.Parallel()
+	if cluster(t).NeedsWebhook(t) {
+		t.Skip("on this Kubernetes, the webhook stops with the controller and so begins no hold without it: run `make test COMPILE=1`")
+	}
 	s := start(t)
 	d := s.deployment(inHelmRelease()...)
 	s.create(t, s.recipe("db"), d)

@@ -45,6 +45,9 @@ func mutation(patch string) string {
 
 func TestMutatorMayCompleteSecretReferences(t *testing.T) {
 	t.Parallel()
+	if cluster(t).NeedsWebhook(t) {
+		t.Skip("this Kubernetes has no policy that could act as the other mutator: run `make test COMPILE=1`")
+	}
 	s := start(t)
 	defer s.installPolicy(t, "Mutating", "deployments",
 		mutation(`op: 'add', path: '/spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/optional', value: false`))()
