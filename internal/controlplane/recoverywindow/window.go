@@ -39,7 +39,14 @@ type Settings struct {
 	MaxBytes int64
 	// AlwaysUndelete gives every Recipe that is created again its data back, and not only those of Flux.
 	AlwaysUndelete bool
+	// KeepData is the switch of the rule that no edit destroys data.
+	KeepData bool
+	// KindsWithoutData lists further types of cloud resources that hold no data.
+	KindsWithoutData []string
 }
+
+// KeepsRemovedData reports whether what an edit removes is kept, and returns when the edit is undone.
+func (s Settings) KeepsRemovedData() bool { return s.KeepData && s.Window > 0 }
 
 // Parse reads a window such as 7d, 36h or off.
 func Parse(text string) (time.Duration, error) {
@@ -103,5 +110,11 @@ func read(recovery map[string]any, fallback time.Duration) (s Settings, err erro
 		return s, invalid("undelete", undelete, "must be "+UndeleteFlux+" or "+UndeleteAlways)
 	}
 	s.AlwaysUndelete = undelete == UndeleteAlways
+
+	s.KeepData = recovery["keepData"] == true
+	kinds, _ := recovery["kindsWithoutData"].([]any)
+	for _, kind := range kinds {
+		s.KindsWithoutData = append(s.KindsWithoutData, fmt.Sprint(kind))
+	}
 	return s, nil
 }

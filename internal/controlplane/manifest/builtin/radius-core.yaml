@@ -112,6 +112,12 @@ types:
                 window: {type: string, description: "A time such as 7d or 36h, or off. The default is that of the installation."}
                 maxSize: {type: string, description: "The capacity of the kept volumes, such as 500Gi, beyond which Radial warns."}
                 undelete: {type: string, description: "Which Recipes get their data back when they return: Flux (the default) or Always."}
+                keepData: {type: boolean, description: "No edit destroys data, and undoing an edit brings it back. Only false ends this rule."}
+                kindsWithoutData:
+                  type: array
+                  maxItems: 100
+                  items: {type: string, minLength: 1, maxLength: 200}
+                  description: Further types of Terraform or Azure whose resources hold no data, and so are destroyed without consent.
             drift:
               type: object
               description: What happens when the objects of a resource are changed or deleted by others.
