@@ -3,6 +3,7 @@ package plan
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
@@ -36,10 +37,8 @@ func (s *Service) weakenedSetting(ctx context.Context, stored, next core.Resourc
 		return ""
 	case retains(stored) && !retains(next):
 		return "deletion policy"
-	case s.weakensWindow(ctx, stored, next):
-		return "recovery window"
 	}
-	return ""
+	return s.weakenedRecovery(ctx, stored, next)
 }
 
 // retains reports whether an environment has the deletion policy Retain.
@@ -49,14 +48,23 @@ func retains(environment core.Resource) bool {
 	return core.StringAt(properties, "deletionPolicy") == radapp.DeletionPolicyRetain
 }
 
-// weakensWindow reports whether the write of an environment may shorten its recovery window, turn it off, or undelete fewer Recipes.
-func (s *Service) weakensWindow(ctx context.Context, stored, next core.Resource) bool {
+// weakenedRecovery names the recovery setting of an environment that a write may weaken, or returns "".
+func (s *Service) weakenedRecovery(ctx context.Context, stored, next core.Resource) string {
 	fallback, unknown := s.o.DefaultWindow(ctx)
 	before, _ := recoverywindow.Read(stored.Properties, fallback) // An invalid window counts as off.
 	after, _ := recoverywindow.Read(next.Properties, fallback)
 
 	incomparable := unknown != nil && before.Inherited != after.Inherited
-	return incomparable || after.Window < before.Window || (before.AlwaysUndelete && !after.AlwaysUndelete)
+	isAdded := func(kind string) bool { return !slices.Contains(before.KindsWithoutData, kind) }
+	switch {
+	case before.KeepData && !after.KeepData:
+		return "protection of data (keepData)"
+	case slices.ContainsFunc(after.KindsWithoutData, isAdded):
+		return "protection of data (kindsWithoutData)"
+	case incomparable, after.Window < before.Window, before.AlwaysUndelete && !after.AlwaysUndelete:
+		return "recovery window"
+	}
+	return ""
 }
 
 // abandonsData reports whether a recipe stops using an object that may hold data, and that only a policy keeps from being deleted.

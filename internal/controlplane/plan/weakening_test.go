@@ -55,3 +55,31 @@ func TestRemovingAProtectionNeedsApproval(t *testing.T) {
 		})
 	}
 }
+
+func TestWeakeningTheRuleForDataNeedsApproval(t *testing.T) {
+	environment := func(recovery string) string {
+		return `{"properties":{"compute":{"kind":"kubernetes"},"approval":"Destructive","recovery":{` + recovery + `}}}`
+	}
+
+	for recovery, want := range map[string]string{
+		``:                             "",
+		`"kindsWithoutData":["b"]`:     "",
+		`"kindsWithoutData":["b","c"]`: "(kindsWithoutData)",
+		`"keepData":false`:             "(keepData)",
+	} {
+		t.Run(recovery, func(t *testing.T) {
+			t.Parallel()
+			p := &plane{T: t, Plane: servertest.Start(t)}
+			p.succeed("PUT", prod, environment(`"keepData":true,"kindsWithoutData":["a","b"]`))
+
+			if want != "" {
+				plan := p.wait("PUT", prod, environment(recovery))
+				if !strings.Contains(plan.Reason, want) {
+					t.Errorf("got the reason %q, want it to name %s", plan.Reason, want)
+				}
+				p.succeed("POST", at(plan, "/approve"), "")
+			}
+			p.succeed("PUT", prod, environment(recovery))
+		})
+	}
+}
