@@ -13,6 +13,10 @@ image:
 # Name of this cluster in resource IDs and environments.
 cluster: local
 
+# Turn on the rule that no edit destroys data (docs/guides/keep-data.md) in each new environment that does not say otherwise, including
+# "default". Existing environments stay as they are: use radial env update NAME --keep-data.
+keepData: false
+
 # The environment "default", which offers the bundled recipes to every namespace. It is created only with a new store, and not if
 # the cluster shows an earlier one. Changing this value later has no effect.
 defaultEnvironment:

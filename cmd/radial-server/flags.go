@@ -39,6 +39,7 @@ type options struct {
 	kubeconfig         string
 	cluster            string
 	defaultEnvironment bool
+	keepData           bool
 	members            []string
 	clusterTimeout     time.Duration
 	azureScopes        []string
@@ -137,6 +138,8 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "`name` of that cluster in resource IDs")
 	f.BoolVar(&c.defaultEnvironment, "default-environment", false,
 		"give a new store the default environment with the bundled recipes, unless --store-mark shows an earlier store")
+	f.BoolVar(&c.keepData, "keep-data", false,
+		"turn on the rule that no edit destroys data in each new environment that does not say otherwise")
 	f.StringSliceVar(&c.members, "member-cluster", nil,
 		"additional cluster that templates may target, as `name=file` with its kubeconfig; may be repeated")
 	f.DurationVar(&c.clusterTimeout, "cluster-timeout", relay.DefaultTimeout,

@@ -107,6 +107,8 @@ type Options struct {
 	OperationRetention, AuditRetention time.Duration
 	// RecoveryWindow is [recovery.Options].Window.
 	RecoveryWindow *time.Duration
+	// KeepData is [application.Rules].KeepData.
+	KeepData bool
 	// StoreMark is [pause.Options].Mark.
 	StoreMark string
 	// Defaults gives a new installation the default environment. If it is nil, a new store stays empty.
@@ -225,6 +227,7 @@ func New(ctx context.Context, o Options) (*Server, error) {
 func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *resource.Provider {
 	o := s.o
 	rules := application.New(resources, o.Types)
+	rules.KeepData = o.KeepData
 	kinds := rules.Kinds()
 	maps.Copy(kinds, container.New(resources, o.Deployments.Base.Cluster).Kinds())
 	maps.Copy(kinds, auth.Kinds())

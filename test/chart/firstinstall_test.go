@@ -37,3 +37,13 @@ func TestSecretOfTheDashboardsClientIsMounted(t *testing.T) {
 		}
 	}
 }
+
+func TestKeepDataReachesTheServerOnlyIfItIsSet(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]bool{"{}": false, "keepData: true": true} {
+		config := fmt.Sprint(find(t, render(t, "a", values), "ConfigMap", "radial-server").Object["data"])
+		if strings.Contains(config, "keepData: true") != want {
+			t.Errorf("with %s, the configuration is %s, want keepData: %t", values, config, want)
+		}
+	}
+}

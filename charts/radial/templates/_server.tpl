@@ -41,6 +41,7 @@
 {{- with .Values.server.azure.scopes }}{{ $_ := set $config "azureScopes" . }}{{ end -}}
 {{- with .Values.server.azure.endpoint }}{{ $_ := set $config "azureEndpoint" . }}{{ end -}}
 {{- with (.Values.recovery).window }}{{ $_ := set $config "recoveryWindow" . }}{{ end -}}
+{{- if .Values.keepData }}{{ $_ := set $config "keepData" true }}{{ end -}}
 {{- $_ := set $config "storeMark" "radial" -}}
 {{- if (.Values.defaultEnvironment).enabled }}{{ $_ := set $config "defaultEnvironment" true }}{{ end -}}
 {{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}

@@ -26,6 +26,9 @@ const (
 
 // Rules implements [resource.Membership] and provides the [resource.Kind] of applications and environments.
 type Rules struct {
+	// KeepData turns on recovery.keepData in each new environment that does not state it.
+	KeepData bool
+
 	store store.Reader
 	types *manifest.Registry
 }

@@ -21,6 +21,9 @@ import (
 // environmentProperties holds the environment properties that this package reads.
 type environmentProperties struct {
 	AllowedNamespaces []string `json:"allowedNamespaces"`
+	Recovery          struct {
+		KeepData *bool `json:"keepData"`
+	} `json:"recovery"`
 }
 
 func decodeEnvironment(environment core.Resource) (environmentProperties, error) {
@@ -133,6 +136,39 @@ func (r *Rules) checkApplication(ctx context.Context, s resource.Subject) error 
 	}
 	if err := MayUse(environment, core.Namespace{Cluster: core.ClusterFor("", env.Cluster, s.Cluster), Name: name}); err != nil {
 		return core.AsError(err).WithTarget("properties.extensions")
+	}
+	return nil
+}
+
+// reviewEnvironment completes the write of an environment with what an omission must not take from it.
+func (r *Rules) reviewEnvironment(ctx context.Context, w resource.Revision) (warnings []string, _ error) {
+	if err := r.completeKeepData(w); err != nil {
+		return nil, err
+	}
+	return r.reviewNamespaces(ctx, w)
+}
+
+// completeKeepData gives a write that omits recovery.keepData the stored value, so that no older file or client ends the rule. A new
+// environment gets the installation's.
+func (r *Rules) completeKeepData(w resource.Revision) error {
+	recovery, _ := w.Properties["recovery"].(map[string]any)
+	if recovery["keepData"] != nil {
+		return nil
+	}
+
+	stored, err := decodeEnvironment(w.Stored)
+	if err != nil {
+		return err
+	}
+	keepData := stored.Recovery.KeepData
+	if w.Stored.ID.IsZero() && r.KeepData {
+		keepData = &r.KeepData
+	}
+
+	if keepData != nil {
+		recovery = jsonvalue.OrEmpty(recovery)
+		recovery["keepData"] = *keepData
+		w.Properties["recovery"] = recovery
 	}
 	return nil
 }

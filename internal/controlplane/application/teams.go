@@ -81,8 +81,8 @@ func describeLeavers(stored core.Resource, next team.Team) []string {
 		strings.Join(leavers, ", "), next.ID.Name(), before.Namespace, before.Namespace.Name)}
 }
 
-// reviewEnvironment keeps the namespaces of teams when a file replaces an environment, and warns of others that are in use and lose it.
-func (r *Rules) reviewEnvironment(ctx context.Context, w resource.Revision) (warnings []string, _ error) {
+// reviewNamespaces keeps the namespaces of teams when a file replaces an environment, and warns of others that are in use and lose it.
+func (r *Rules) reviewNamespaces(ctx context.Context, w resource.Revision) (warnings []string, _ error) {
 	before, _ := AllowedNamespaces(w.Stored) // An unreadable environment has none to keep.
 	listed, _ := w.Properties["allowedNamespaces"].([]any)
 	after := entriesOf(listed)
