@@ -56,6 +56,8 @@ type Report struct {
 	// Findings are the root causes, errors first.
 	Findings []*Finding `json:"findings"`
 	Skipped  []Skipped  `json:"skipped"`
+	// Notes are advice. They are no problems, and so never fail the command.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // Skipped is a check that could not run.
@@ -113,6 +115,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.checkPlainSecrets(ctx)
 		e.checkSources(ctx)
 		e.recordError("recovery window", e.checkRecovery(ctx))
+		e.noteKeepData()
 	}
 	if e.serverUsable && clusterUsable {
 		e.recordError("teams", e.checkTeams(ctx))

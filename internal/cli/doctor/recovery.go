@@ -3,9 +3,11 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -40,6 +42,29 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// noteKeepData names the switch for the environments without the rule that no edit destroys data.
+func (e *examination) noteKeepData() {
+	const maxNamed = 10
+
+	var names []string
+	for _, env := range e.environments {
+		if on, _ := envsettings.KeepsData(env); !on {
+			names = append(names, env.Name)
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+
+	slices.Sort(names)
+	count := ui.Pluralize(len(names), "environment")
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed], "...")
+	}
+	e.report.Notes = append(e.report.Notes, fmt.Sprintf("an edit can destroy data in %s (%s): run radial env update NAME --keep-data, "+
+		"and set the chart value keepData=true for new ones (docs/guides/keep-data.md)", count, strings.Join(names, ", ")))
 }
 
 // describeExcess says how much an environment keeps, and for whom.

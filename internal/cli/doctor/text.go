@@ -36,6 +36,9 @@ func (r Report) Text() string {
 			checks = nil
 		}
 	}
+	for _, note := range r.Notes {
+		fmt.Fprintf(&b, "\nnote: %s\n", note)
+	}
 	if len(r.Findings)+len(r.Skipped) == 0 {
 		b.WriteString("\nNo problems found.\n")
 	} else if len(r.Findings) == 0 {
