@@ -116,3 +116,9 @@ func ConnectionSecretsFlag(c *cobra.Command, setting **bool) {
 	c.Flags().VarPF(optionalBool{setting}, "connection-secrets", "",
 		"give the recipe the secret values of connections, not only references; the same source keeps its setting").NoOptDefVal = "true"
 }
+
+// KeepDataFlag adds the switch of the rule that no edit destroys data. Without the flag, the setting stays nil.
+func KeepDataFlag(c *cobra.Command, setting **bool) {
+	c.Flags().VarPF(optionalBool{setting}, "keep-data", "",
+		"let no edit destroy data, and bring it back when an edit is undone; only --keep-data=false ends that").NoOptDefVal = "true"
+}

@@ -30,6 +30,7 @@ var copiedPaths = []string{
 	"rules", "lockedParameters.*", "recipes.*.*.rules", "recipes.*.*.lockedParameters",
 	"recipes.*.*.secretParameters", "recipes.*.*.publicParameters", "recipes.*.*.connectionSecrets",
 	"drift.mode", "drift.interval", "drift.ignore", "recovery.window", "recovery.maxSize", "recovery.undelete",
+	"recovery.keepData", "recovery.kindsWithoutData",
 	"recipeConfig.bicep.signatureKeys", "recipeConfig.terraform.terraformrc.providerInstallation",
 }
 

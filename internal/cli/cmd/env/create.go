@@ -64,7 +64,7 @@ func environmentCreate(f *cmdutil.Factory, group *string) *cobra.Command {
 		Use: "create NAME...", Short: "Create environments", Long: environmentCreateHelp, Args: cobra.MinimumNArgs(1),
 		Annotations: cmdutil.Formats("name"),
 		Example: `  radial env create staging production --from default
-  radial env create test --bundled-recipes --deletion-policy Retain`,
+  radial env create test --bundled-recipes --keep-data`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			o.group = *group
 			return o.run(ctx, f, cp, args)
@@ -107,7 +107,7 @@ func (o *createOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 		if err != nil {
 			return err
 		}
-		all, texts = append(all, c), append(texts, o.text(c))
+		all, texts = append(all, c), append(texts, o.text(c, describeKeepData(ctx, cp.API, c.Resource)))
 	}
 	v := ui.View{Data: all, Text: strings.Join(texts, "\n") + "\nNext: radial stack apply NAME -f FILE -e " + all[0].Name}
 	if len(all) == 1 {
@@ -156,7 +156,8 @@ func (o *createOptions) createEmpty(ctx context.Context, cp *cmdutil.ControlPlan
 		return err
 	}
 	return cp.Term.ShowResult(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %[1]s.\n"+
-		"Only --from ENVIRONMENT or --bundled-recipes would also have given it recipes, a namespace and a group of its own.", name, id.Group())
+		"Only --from ENVIRONMENT or --bundled-recipes would also have given it recipes, a namespace and a group of its own.%[3]s",
+		name, id.Group(), describeKeepData(ctx, cp.API, r))
 }
 
 // notInNamespace matches the characters of a name in lower case that a namespace cannot have.
@@ -359,7 +360,7 @@ func (o *createOptions) addBundled(ctx context.Context, f *cmdutil.Factory, cp *
 	return ctx.Err()
 }
 
-func (o *createOptions) text(c creation) string {
+func (o *createOptions) text(c creation, rule string) string {
 	head := fmt.Sprintf("Environment %q created.", c.Name)
 	switch from := ui.NameFromID(o.from); {
 	case !c.Created && from != "":
@@ -377,7 +378,7 @@ func (o *createOptions) text(c creation) string {
 	if recipes == "0" && packs != "" {
 		recipes = "those of its packs"
 	}
-	text := head + "\n" + ui.Fields(
+	text := head + rule + "\n" + ui.Fields(
 		"Recipes", recipes, "Recipe packs", packs,
 		"Namespace", c.Namespace.text(), "Allowed namespaces", strings.Join(envsettings.AllowedNamespaces(*c.Resource), ", "),
 		"Default group", resolve.DefaultGroup(c.Resource)+" (it keeps this environment's resources apart from others of the same name)",

@@ -95,6 +95,8 @@ func showWithIdentity(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.R
 		return err
 	}
 	if !cp.Term.PrintsData() {
+		view.Text = strings.TrimRight(view.Text, "\n") + describeKeepData(ctx, cp.API, env)
+
 		identity, err := cp.API.CloudIdentity(ctx, r.ParsedID)
 		if core.IsCode(err, core.CodeUnavailable) || core.IsCode(err, core.CodeInternal) { // Older servers refuse the request.
 			fmt.Fprintf(cp.Term.Err, "Warning: cannot read the environment's cloud identity: %v\n", err)

@@ -1,25 +1,44 @@
 package env
 
 import (
+	"cmp"
+	"context"
+	"maps"
+	"strings"
+	"time"
+
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/envsettings"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
 // recoveryFlags set the property recovery of an environment.
-type recoveryFlags struct{ window, maxSize, undelete string }
+type recoveryFlags struct {
+	window, maxSize, undelete string
+	// keepData and kindsWithoutData are nil without their flags.
+	keepData         *bool
+	kindsWithoutData []string
+}
 
 // noLimit is the value of --recovery-max-size that removes the limit.
 const noLimit = "none"
 
 func (r *recoveryFlags) addTo(c *cobra.Command) {
+	cmdutil.KeepDataFlag(c, &r.keepData)
+	c.Flags().StringSliceVar(&r.kindsWithoutData, "kinds-without-data", nil,
+		"all further `types` of Terraform or Azure that --keep-data lets a run destroy, or \"\" for none")
 	c.Flags().StringVar(&r.window, "recovery-window", "", "how long the volumes of deleted resources are kept, such as 7d, or off")
 	c.Flags().StringVar(&r.maxSize, "recovery-max-size", "", "capacity of the kept volumes beyond which Radial warns, or "+noLimit)
 	c.Flags().StringVar(&r.undelete, "recovery-undelete", "", "which Recipes get their data back when they are created again: Flux or Always")
 }
 
-func (r recoveryFlags) given() bool { return r != recoveryFlags{} }
+func (r recoveryFlags) given() bool {
+	return r.window != "" || r.maxSize != "" || r.undelete != "" || r.keepData != nil || r.kindsWithoutData != nil
+}
 
 func (r recoveryFlags) apply(env *arm.Resource) {
 	if !r.given() {
@@ -40,17 +59,28 @@ func (r recoveryFlags) apply(env *arm.Resource) {
 	} else if r.maxSize != "" {
 		settings["maxSize"] = r.maxSize
 	}
+
+	if r.keepData != nil {
+		settings["keepData"] = *r.keepData
+	}
+	if len(r.kindsWithoutData) > 0 {
+		settings["kindsWithoutData"] = r.kindsWithoutData
+	} else if r.kindsWithoutData != nil {
+		delete(settings, "kindsWithoutData")
+	}
 	env.Properties["recovery"] = settings
 }
 
 // differs reports whether an environment has other settings than the flags ask for.
 func (r recoveryFlags) differs(env *arm.Resource) bool {
-	if r.undelete != "" && r.undelete != core.StringAt(env.Properties, "recovery", "undelete") {
-		return true
-	}
-	size := core.StringAt(env.Properties, "recovery", "maxSize")
-	return r.window != "" && r.window != core.StringAt(env.Properties, "recovery", "window") ||
-		r.maxSize != "" && r.maxSize != size && (r.maxSize != noLimit || size != "")
+	// An environment that does not state the switch has it off.
+	current := map[string]any{"keepData": false}
+	stated, _ := env.Properties["recovery"].(map[string]any)
+	maps.Copy(current, stated)
+
+	wanted := maps.Clone(current)
+	r.apply(&arm.Resource{Properties: map[string]any{"recovery": wanted}})
+	return !envsettings.SameValue(current, wanted)
 }
 
 func (r recoveryFlags) describe() (text string) {
@@ -63,5 +93,40 @@ func (r recoveryFlags) describe() (text string) {
 	if r.undelete != "" {
 		text += "; undeletion of returning Recipes: " + r.undelete
 	}
+	if r.kindsWithoutData != nil {
+		text += "; further kinds without data: " + cmp.Or(strings.Join(r.kindsWithoutData, ", "), "none")
+	}
 	return text
+}
+
+// describeKeepData returns a line that says what the switch of an environment means there, or "" if the environment does not state it.
+// The line begins with a line break.
+func describeKeepData(ctx context.Context, api *client.Client, env *arm.Resource) string {
+	on, stated := envsettings.KeepsData(*env)
+	if !stated {
+		return ""
+	}
+	if !on {
+		return "\nKeep data: off. An edit can destroy data."
+	}
+
+	switch off, err := isWindowOff(ctx, api, env); {
+	case err != nil:
+		return "\nKeep data: on. Deletions are final if the recovery window is off, which could not be checked."
+	case off:
+		return "\nKeep data: on, but deletions are final, because the recovery window is off."
+	}
+	return "\nKeep data: on. What you remove is kept for the recovery window, and returns when you undo the edit."
+}
+
+// isWindowOff reports whether the recovery window of an environment is off, which it may inherit from the installation.
+func isWindowOff(ctx context.Context, api *client.Client, env *arm.Resource) (bool, error) {
+	if own := core.StringAt(env.Properties, "recovery", "window"); own != "" {
+		return own == "off", nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // The server also asks its clusters, of which one may be down.
+	defer cancel()
+	settings, err := api.RecoverySettings(ctx)
+	return settings.DefaultSeconds == 0, err
 }

@@ -129,7 +129,12 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 			return err
 		}
 	}
-	return f.Term.ShowResult(after, "Environment %q: %s.", name, o.providers.describe()+o.describe(after, settings))
+
+	rule := ""
+	if o.recovery.given() {
+		rule = describeKeepData(ctx, cp.API, after)
+	}
+	return f.Term.ShowResult(after, "Environment %q: %s.%s", name, o.providers.describe()+o.describe(after, settings), rule)
 }
 
 // apply changes the properties of an environment, apart from its registries.
