@@ -229,7 +229,7 @@ IMAGES    := $(filter-out %-scripted,$(PROGRAMS))
 PLATFORMS ?= linux-$(shell go env GOARCH)
 REGISTRY  ?=
 
-INSTALL_COMMAND = helm install radial charts/radial --namespace radial-system --create-namespace --wait \
+INSTALL_COMMAND = helm install radial charts/radial --namespace radial-system --create-namespace --wait --set keepData=true \
 	--set-string image.registry=$(REGISTRY),image.tag=$(VERSION)
 
 # WORKER=0 leaves out the worker image. That is the default on a machine that lacks the programs to build it.

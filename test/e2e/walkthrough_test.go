@@ -53,6 +53,8 @@ func TestWalkthrough(t *testing.T) {
 }
 
 func (i installation) testStory(t *testing.T, charts string) {
+	defer i.mustRun(t, "env", "update", "default", "--keep-data=false") // The later tests share the environment.
+
 	var printed strings.Builder
 	w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "shop", Reporter: walkthrough.Log(func(args ...any) {
 		fmt.Fprintln(&printed, args...)

@@ -22,7 +22,7 @@ func Story() []Step {
 		{"Ask why the rollout waits", "", explainHold},
 		{"Correct the mistake", "Radial provisions Redis, injects its address and password, and releases the rollout.", correctSize},
 		{"See the application", "", showConnectedGraph},
-		{"Delete the database by mistake, and bring it back", "", recoverDatabase},
+		{"Remove the database by mistake, and undo that", "With --keep-data, no edit destroys data.", recoverDatabase},
 		{"Uninstall", "", uninstallStory},
 	}
 }
@@ -138,22 +138,26 @@ func correctSize(ctx context.Context, w *Walk) error {
 	return nil
 }
 
-// recoverDatabase installs the chart again after its deletion, and replaces the new, empty Redis with the old one.
+// recoverDatabase uninstalls the chart and installs it again, which brings the volume of its Redis back.
 func recoverDatabase(ctx context.Context, w *Walk) error {
 	lost, err := w.volumes(ctx)
 	if err != nil || len(lost) == 0 { // The stub for real pods stores nothing.
 		return err
 	}
-	if err := w.briefly(ctx, uninstallChart, installFinalChart); err != nil {
+
+	if _, err := w.command(ctx, "radial", "env", "update", "default", "--keep-data"); err != nil {
 		return err
 	}
-	group := "default-" + w.Namespace
-	if err := w.radialCommand(ctx, "recovery", "list", "-g", group); err != nil {
+	if err := w.briefly(ctx, uninstallChart); err != nil {
 		return err
 	}
-	if err := w.radialCommand(ctx, "recovery", "undelete", "db", "-g", group); err != nil {
+	if err := w.radialCommand(ctx, "recovery", "list", "-g", "default-"+w.Namespace); err != nil {
 		return err
 	}
+	if err := w.briefly(ctx, installFinalChart); err != nil {
+		return err
+	}
+
 	if now, err := w.volumes(ctx); err != nil || !slices.Equal(now, lost) {
 		return cmp.Or(err, checkFailed("Redis has the volumes %v, want %v", now, lost))
 	}
