@@ -3,6 +3,7 @@ package cli_test
 import (
 	"context"
 	"encoding/json"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -109,5 +110,26 @@ func TestTeamKeepsTheDefaultEnvironmentFromBeingReplaced(t *testing.T) {
 	s.start("env create default").exits(1)
 	if s.defaultEnvironment()["recipes"] == nil {
 		t.Error("the team's environment has lost its recipes")
+	}
+}
+
+func TestTheDefaultEnvironmentStaysIfItsGroupCannotBeCreated(t *testing.T) {
+	t.Parallel()
+	plane := servertest.StartWith(t, func(o *server.Options) {
+		o.Defaults = &server.DefaultsOptions{HasStorageClass: func(context.Context) (bool, error) { return true, nil }}
+	})
+	plane.Reset()
+	plane.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		refused := r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/apps")
+		if refused {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		return refused
+	})
+	s := &session{t: t, dir: t.TempDir(), url: plane.URL}
+
+	s.start("env create default --default-group apps").exits(1)
+	if s.defaultEnvironment()["recipes"] == nil {
+		t.Error("the failed command has replaced the environment")
 	}
 }

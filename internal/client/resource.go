@@ -85,6 +85,21 @@ func (c *Client) Get(ctx context.Context, id core.ID, apiVersion string) (*arm.R
 	return r, a.Header.Get("ETag"), err
 }
 
+// ExistingEnvironment returns an environment, or nil if it is missing or a write with [Precondition].ReplaceDefault would replace it.
+func (c *Client) ExistingEnvironment(ctx context.Context, id core.ID, apiVersion string) (*arm.Resource, error) {
+	query := versionQuery(apiVersion)
+	query.Set("replaceDefault", "true")
+
+	a, err := c.call(ctx, http.MethodGet, id.String(), query, nil, nil)
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return decodeResource(a.body)
+}
+
 // Put creates or updates a resource. The body is an arm.Put, an arm.Resource, or a json.RawMessage, which is
 // sent unchanged.
 func (c *Client) Put(ctx context.Context, id core.ID, apiVersion string, body any, p ...Precondition) (*WriteResult, error) {

@@ -2,6 +2,7 @@ package resourceapi
 
 import (
 	"context"
+	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
@@ -10,30 +11,27 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// replaceUntouchedDefault lets a request that may only create a resource replace the environment that a new installation starts
-// with, if nobody has changed or used that. Installations up to 0.4.0 started without it, so their scripts create it.
-func (s *API) replaceUntouchedDefault(ctx context.Context, req *resource.Request) error {
-	onlyCreates := req.Preconditions == armhttp.Preconditions{IfNoneMatch: "*"}
-	if !onlyCreates || !core.IsEnvironment(req.ID.Type()) {
-		return nil
+// untouchedDefault returns the entity tag of the environment that a new installation starts with, if the request lets that count as
+// missing and nobody has changed or used it. Otherwise it returns "". Installations up to 0.4.0 started without that environment, so
+// their scripts create it.
+func (s *API) untouchedDefault(r *armhttp.Request, id core.ID) (etag string, _ error) {
+	if !core.IsEnvironment(id.Type()) || !strings.EqualFold(r.Query("replaceDefault"), "true") {
+		return "", nil
 	}
 
-	stored, _, err := s.Store.Get(ctx, req.ID)
+	stored, _, err := s.Store.Get(r.Context(), id)
 	if core.IsCode(err, core.CodeNotFound) {
-		return nil
+		return "", nil
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
 
-	untouched, err := s.isUntouchedDefault(ctx, stored)
-	if err != nil {
-		return err
+	untouched, err := s.isUntouchedDefault(r.Context(), stored)
+	if err != nil || !untouched {
+		return "", err
 	}
-	if untouched {
-		req.Preconditions = armhttp.Preconditions{IfMatch: stored.ETag}
-	}
-	return nil
+	return stored.ETag, nil
 }
 
 func (s *API) isUntouchedDefault(ctx context.Context, environment core.Resource) (bool, error) {

@@ -46,6 +46,15 @@ func (s *API) get(w http.ResponseWriter, r *armhttp.Request) error {
 	if id.IsCollection() {
 		return s.list(w, r, id)
 	}
+
+	untouched, err := s.untouchedDefault(r, id)
+	if err != nil {
+		return err
+	}
+	if untouched != "" {
+		return core.Errorf(core.CodeNotFound, "%s counts as missing, because nobody has changed or used it", id).WithTarget(id.String())
+	}
+
 	a, err := s.Provider.Get(r.UncanceledContext(), resource.Request{ID: id, APIVersion: r.APIVersion})
 	if err != nil {
 		return err
@@ -78,10 +87,13 @@ func (s *API) put(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 	req.Rerun = strings.EqualFold(r.Query("rerun"), "true")
-	if strings.EqualFold(r.Query("replaceDefault"), "true") {
-		if err := s.replaceUntouchedDefault(r.Context(), &req); err != nil {
-			return err
-		}
+
+	untouched, err := s.untouchedDefault(r, req.ID)
+	if err != nil {
+		return err
+	}
+	if untouched != "" && req.Preconditions == (armhttp.Preconditions{IfNoneMatch: "*"}) {
+		req.Preconditions = armhttp.Preconditions{IfMatch: untouched}
 	}
 
 	a, err := s.Provider.Put(forChange(r, body), req, body)

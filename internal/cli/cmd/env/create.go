@@ -3,7 +3,6 @@ package env
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -119,27 +118,15 @@ func (o *createOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 // onlyCreate is the condition of the command's write. The untouched default environment of a new installation counts as missing.
 var onlyCreate = client.Precondition{IfNoneMatch: "*", ReplaceDefault: true}
 
-// mayBeUntouchedDefault reports whether an environment looks like the one that a new installation starts with. Only the server knows
-// whether it has been used.
-func mayBeUntouchedDefault(env arm.Resource) bool {
-	var written core.SystemData
-	if err := json.Unmarshal(env.SystemData, &written); err != nil {
-		return false
-	}
-
-	isDefault := strings.EqualFold(env.ID, setup.DefaultEnvironment.String()) && resolve.DefaultGroup(&env) == ""
-	return isDefault && written.CreatedBy == "" && written.LastModifiedAt.Equal(written.CreatedAt)
-}
-
 // createEmpty creates only the environment itself.
 func (o *createOptions) createEmpty(ctx context.Context, cp *cmdutil.ControlPlane, name string) error {
 	id := resolve.GroupOrDefault(o.group).Resource(setup.EnvironmentType, name)
-	existing, _, err := cp.API.Get(ctx, id, setup.CoreVersion)
-	if err == nil && !mayBeUntouchedDefault(*existing) {
-		return alreadyExists(id)
-	}
-	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+	existing, err := cp.API.ExistingEnvironment(ctx, id, setup.CoreVersion)
+	if err != nil {
 		return err
+	}
+	if existing != nil {
+		return alreadyExists(id)
 	}
 
 	body := arm.Resource{Type: id.Type(), Location: "global", Properties: map[string]any{"compute": map[string]any{"kind": "kubernetes"}}}
@@ -212,28 +199,25 @@ func (o *createOptions) createReady(
 	if err != nil {
 		return result, err
 	}
-	others, err := cp.Names.ListKind(ctx, resolve.Environment, resolve.AnyGroup)
+
+	result.Resource, err = cp.API.ExistingEnvironment(ctx, draft.ID, setup.EnvironmentVersion(draft.ID))
+	if err == nil && result.Resource == nil {
+		result.Resource, result.Created, err = o.write(ctx, f, cp, draft)
+	}
 	if err != nil {
 		return result, err
 	}
-	if draft.ID.Equal(setup.DefaultEnvironment) {
-		others = slices.DeleteFunc(others, mayBeUntouchedDefault)
-	}
 
-	if i := slices.IndexFunc(others, func(r arm.Resource) bool { return strings.EqualFold(r.ID, draft.ID.String()) }); i >= 0 {
-		result.Resource = &others[i]
-	} else if result.Resource, result.Created, err = o.write(ctx, f, cp, draft, others); err != nil {
-		return result, err
-	}
 	if !result.Created {
 		if err := o.checkExisting(draft.ID, result.Resource); err != nil {
 			return result, err
 		}
+		if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(result.Resource)); err != nil {
+			return result, err
+		}
 		draft.Omitted = slices.DeleteFunc(draft.Omitted, func(o envcopy.Omission) bool { return o.IsSet(result.Properties) })
 	}
-	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(result.Resource)); err != nil {
-		return result, err
-	}
+
 	result.Omitted = ui.OrEmpty(draft.Omitted)
 	if result.Namespace, err = o.ensureNamespace(ctx, f, cp, result.Resource); err != nil {
 		return result, err
@@ -283,7 +267,7 @@ func (o *createOptions) checkExisting(id core.ID, env *arm.Resource) error {
 
 // write creates the group and then the environment. If another client has just created that, it returns that one.
 func (o *createOptions) write(
-	ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, draft *envcopy.Draft, others []arm.Resource,
+	ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, draft *envcopy.Draft,
 ) (env *arm.Resource, created bool, err error) {
 	id, version := draft.ID, setup.EnvironmentVersion(draft.ID)
 	env = &arm.Resource{Type: id.Type(), Location: "global", Properties: draft.Properties}
@@ -293,7 +277,7 @@ func (o *createOptions) write(
 	}
 	o.apply(env, own.Name, append([]string{own.String()}, o.allow...))
 	env.Properties["defaultGroup"] = cmp.Or(o.defaultGroup, id.Name())
-	if err := o.checkCollisions(id, *env, others); err != nil {
+	if err := o.checkCollisions(ctx, cp.Names, id, *env); err != nil {
 		return nil, false, err
 	}
 	if o.bundled {
@@ -302,11 +286,8 @@ func (o *createOptions) write(
 		}
 	}
 
-	// The server may refuse to replace the default environment, and that must leave no group behind.
-	if !id.Equal(setup.DefaultEnvironment) {
-		if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
-			return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
-		}
+	if _, err := setup.EnsureGroup(ctx, cp.API, resolve.DefaultGroup(env)); err != nil {
+		return nil, false, fmt.Errorf("cannot create the group %q, and --default-group can name another: %w", resolve.DefaultGroup(env), err)
 	}
 
 	env, err = draft.Create(ctx, cp, env, onlyCreate)
@@ -318,10 +299,16 @@ func (o *createOptions) write(
 }
 
 // checkCollisions refuses what the new environment would share with another, unless a flag asks for it.
-func (o *createOptions) checkCollisions(id core.ID, env arm.Resource, others []arm.Resource) error {
+func (o *createOptions) checkCollisions(ctx context.Context, names *resolve.Resolver, id core.ID, env arm.Resource) error {
+	others, err := names.ListKind(ctx, resolve.Environment, resolve.AnyGroup)
+	if err != nil {
+		return err
+	}
+
 	for _, other := range others {
 		name, group := other.Name, ui.GroupFromID(other.ID)
 		switch {
+		case strings.EqualFold(other.ID, id.String()): // The write replaces this one, or is refused.
 		case strings.EqualFold(name, id.Name()) && (o.group == "" || strings.EqualFold(group, id.Group())):
 			return fmt.Errorf("environment %q already exists in group %q, and two of one name could not be told apart: choose another name",
 				name, group)
