@@ -115,8 +115,8 @@ func TestRecipePreservesOtherKeysOfExistingSecret(t *testing.T) {
 	if s == nil || s.UID != existing.UID {
 		t.Fatal("the user's Secret was deleted")
 	}
-	if got := keys(s); !slices.Equal(got, []string{"note"}) {
-		t.Errorf("keys after deleting the Recipe = %v, want only note", got)
+	if got := keys(s); !slices.Equal(got, []string{"host", "note", "url"}) {
+		t.Errorf("keys after deleting the Recipe = %v, want those that it had before", got)
 	}
 	if _, marked := s.Annotations[annotationRecipe]; marked {
 		t.Error("the Recipe annotation was not removed")

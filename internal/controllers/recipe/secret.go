@@ -3,7 +3,6 @@ package recipe
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -87,7 +86,7 @@ func leavesSecret(recipe *radapp.Recipe) bool {
 type secretPlan struct {
 	create bool
 	apply  bool
-	drop   []string // These owned keys are no longer in the connection data.
+	drop   []string // These held keys are no longer in the connection data.
 }
 
 // planSecret compares a Secret with the desired data. s is nil if the Secret does not exist.
@@ -102,13 +101,21 @@ func planSecret(s *corev1.Secret, recipe *radapp.Recipe, data map[string][]byte)
 			w.apply = true
 		}
 	}
-	for key := range owned {
+	for _, key := range heldKeys(s) {
 		if _, wanted := data[key]; !wanted {
 			w.drop = append(w.drop, key)
 		}
 	}
-	slices.Sort(w.drop)
 	return w
+}
+
+// heldKeys returns the keys of a Secret that the Recipe has yet to release, in order.
+func heldKeys(s *corev1.Secret) []string {
+	held := ownedKeys(s)
+	for key := range savedKeysOf(s) {
+		held[key] = true
+	}
+	return slices.Sorted(maps.Keys(held))
 }
 
 // applySecret writes the resource's connection data to the Secret. If the Secret's name changed, it then cleans
@@ -188,22 +195,11 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 			return apierrors.NewConflict(corev1.Resource("secrets"), name, err)
 		}
 	case len(w.drop) > 0 || w.apply:
-		if err := p.saveReplacedKeys(ctx, s, data); err != nil {
+		var saved savedKeys
+		if saved, err = p.saveReplacedKeys(ctx, s, data); err != nil {
 			return err
 		}
-
-		// The resourceVersion precondition ensures that when two Recipes race for a Secret, the second sees the
-		// first.
-		apply := corev1ac.Secret(name, p.recipe.Namespace).WithUID(s.UID).WithResourceVersion(version).
-			WithAnnotations(map[string]string{annotationRecipe: p.recipe.Name}).WithData(data)
-		err = p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(fieldManager))
-		version = ptr.Deref(apply.ResourceVersion, "")
-
-		// The old keys go last, so that a refusal of the new ones leaves the Secret as it was.
-		if err == nil && len(w.drop) > 0 {
-			s.ResourceVersion = version
-			version, err = p.removeKeys(ctx, s, w.drop, false)
-		}
+		version, err = p.updateSecret(ctx, s, data, saved, w.drop)
 	}
 	if err != nil {
 		return p.secretError(name, err)
@@ -213,6 +209,28 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 		history.written = p.r.Now()
 	}
 	return history.conflict(p.r.Now())
+}
+
+// updateSecret writes data to an existing Secret, and releases the keys in drop. It returns the new resourceVersion.
+func (p *pass) updateSecret(ctx context.Context, s *corev1.Secret, data map[string][]byte, saved savedKeys, drop []string) (string, error) {
+	annotations := map[string]string{annotationRecipe: p.recipe.Name}
+	if len(saved) > 0 {
+		annotations[annotationSavedKeys] = saved.String()
+	}
+
+	// The resourceVersion precondition ensures that when two Recipes race for a Secret, the second sees the first.
+	apply := corev1ac.Secret(s.Name, s.Namespace).WithUID(s.UID).WithResourceVersion(s.ResourceVersion).
+		WithAnnotations(annotations).WithData(data)
+	if err := p.r.cache.Apply(ctx, apply, kube.ForceOwnership, kube.FieldOwner(fieldManager)); err != nil {
+		return "", err
+	}
+	s.ResourceVersion, s.Annotations = ptr.Deref(apply.ResourceVersion, ""), apply.Annotations
+
+	// The old keys go last, so that a refusal of the new ones leaves the Secret as it was.
+	if len(drop) > 0 {
+		return p.releaseKeys(ctx, s, drop, false)
+	}
+	return s.ResourceVersion, nil
 }
 
 func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
@@ -251,7 +269,7 @@ func (p *pass) checkSecretConflict(ctx context.Context, s *corev1.Secret) error 
 		s.Name, name)}
 }
 
-// cleanUpSecret deletes a Secret that was created for the Recipe. From any other Secret it removes only the
+// cleanUpSecret deletes a Secret that was created for the Recipe. From any other Secret it releases only the
 // Recipe's keys. A Secret that is kept on purpose keeps them too.
 func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	s, err := p.getSecret(ctx, name)
@@ -278,7 +296,7 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	case candidate.Keep != "":
 		err = detachSecret(ctx, p.r.cache, s, p.recipe.UID)
 	default:
-		_, err = p.removeKeys(ctx, s, slices.Sorted(maps.Keys(ownedKeys(s))), true)
+		_, err = p.releaseKeys(ctx, s, heldKeys(s), true)
 	}
 	if err == nil {
 		p.reportVerdict(verdict, "Secret "+name)
@@ -318,26 +336,6 @@ func LeaveSecrets(ctx context.Context, c kube.Client, key kube.ObjectKey) error 
 		}
 	}
 	return nil
-}
-
-// removeKeys removes keys from a Secret, and optionally the Recipe annotation. It returns the new
-// resourceVersion.
-func (p *pass) removeKeys(ctx context.Context, s *corev1.Secret, keys []string, removeAnnotation bool) (string, error) {
-	data := map[string]any{}
-	for _, k := range keys {
-		data[k] = nil
-	}
-	metadata := map[string]any{"uid": string(s.UID), "resourceVersion": s.ResourceVersion}
-	if removeAnnotation {
-		metadata["annotations"] = map[string]any{annotationRecipe: nil}
-	}
-	raw, err := json.Marshal(map[string]any{"metadata": metadata, "data": data})
-	if err != nil {
-		return "", err
-	}
-	patched := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: s.Name, Namespace: s.Namespace}}
-	err = p.r.cache.Patch(ctx, patched, kube.RawPatch(types.MergePatchType, raw), kube.FieldOwner(fieldManager))
-	return patched.ResourceVersion, err
 }
 
 // getSecret reads a Secret from the API server. It returns nil if the Secret does not exist.

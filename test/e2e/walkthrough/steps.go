@@ -281,10 +281,10 @@ func uninstall(ctx context.Context, w *Walk) error {
 	if err != nil {
 		return err
 	}
-	if keys := secretKeys(s); !slices.Equal(keys, []string{"made-by"}) {
-		return checkFailed("Secret %s has the keys %v, want only made-by", manualSecret, keys)
+	if keys := secretKeys(s); !slices.Equal(keys, []string{"made-by", "url"}) || string(s.Data["url"]) != w.baseline.manualURL {
+		return checkFailed("Secret %s has the keys %v, want only made-by and the earlier url", manualSecret, keys)
 	}
-	w.reportCheck("the manually created Secret %s remains with its made-by key; the Recipe's keys were removed", manualSecret)
+	w.reportCheck("the manually created Secret %s has its earlier url again; the Recipe's other keys were removed", manualSecret)
 	return w.checkSavedURL(ctx)
 }
 
