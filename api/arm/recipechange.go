@@ -23,6 +23,8 @@ type RecipeChange struct {
 // RecipeWhatIf is the body of the action whatIfRecipe.
 type RecipeWhatIf struct {
 	RecipeChange
+	// WholeParameters lets the parameters replace the values of a chart too, as a registration does.
+	WholeParameters bool `json:"wholeParameters,omitempty"`
 	// Offset is the NextOffset of the previous page.
 	Offset int `json:"offset,omitempty"`
 }

@@ -14,10 +14,10 @@ const previewPageTimeout = 12 * time.Minute
 
 // PreviewRecipe predicts the effect of a change on every resource that uses a recipe of the environment or recipe pack id.
 func (c *Client) PreviewRecipe(
-	ctx context.Context, id core.ID, apiVersion string, change arm.RecipeChange,
+	ctx context.Context, id core.ID, apiVersion string, request arm.RecipeWhatIf,
 ) ([]arm.ResourceForecast, error) {
 	var all []arm.ResourceForecast
-	for request := (arm.RecipeWhatIf{RecipeChange: change}); ; {
+	for {
 		var page arm.RecipeForecast
 		limited, cancel := context.WithTimeoutCause(ctx, previewPageTimeout, errTimeout)
 		err := c.Action(limited, id, "whatIfRecipe", apiVersion, request, &page)

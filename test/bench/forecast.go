@@ -71,8 +71,11 @@ func (t tofuBench) previewLength(p *process, count int) error {
 	if err != nil {
 		return err
 	}
-	resources, err := client.New(p.Base, client.Options{}).PreviewRecipe(t.ctx, environment, setup.CoreVersion,
-		arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: "Applications.Core/extenders"}, Parameters: map[string]any{"length": 24}})
+	resources, err := client.New(p.Base, client.Options{}).PreviewRecipe(t.ctx, environment, setup.CoreVersion, arm.RecipeWhatIf{
+		RecipeChange: arm.RecipeChange{
+			RecipeRef: arm.RecipeRef{ResourceType: "Applications.Core/extenders"}, Parameters: map[string]any{"length": 24},
+		},
+	})
 	if err != nil {
 		return err
 	}

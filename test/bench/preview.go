@@ -57,8 +57,9 @@ func (b *bench) preview() error {
 	}
 	const image = "registry.example.com/redis:next"
 	start := time.Now()
-	resources, err := api.PreviewRecipe(b.ctx, environment, setup.CoreVersion,
-		arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: cacheType}, Parameters: map[string]any{"image": image}})
+	resources, err := api.PreviewRecipe(b.ctx, environment, setup.CoreVersion, arm.RecipeWhatIf{
+		RecipeChange: arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: cacheType}, Parameters: map[string]any{"image": image}},
+	})
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package recipeset
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
@@ -17,6 +18,11 @@ type Checked struct {
 	recipeSet core.ID
 	// recipes is nil if the server has not checked them.
 	recipes []arm.RecipeCheck
+}
+
+// AffectsResources reports whether the server has found resources that the registration would provision again.
+func (c Checked) AffectsResources() bool {
+	return slices.ContainsFunc(c.recipes, func(r arm.RecipeCheck) bool { return r.AffectedResources > 0 })
 }
 
 // Check has the server check recipes before they are written to an environment or a recipe pack, and prints its

@@ -39,6 +39,8 @@ type Proposal struct {
 	// Current is false if an earlier release has stored the proposal. It then replaces the values of a chart instead of merging
 	// them, and its new source gets the secret values of connections.
 	Current bool `json:"current,omitempty"`
+	// WholeParameters is as in [arm.RecipeWhatIf].
+	WholeParameters bool `json:"wholeParameters,omitempty"`
 	// Authorship is what the recipe set would record if the caller registered the change.
 	Authorship resource.Authorship `json:"authorship"`
 	// Empty means that the change equals the registration.
@@ -152,7 +154,7 @@ func (r entry) apply(p Proposal) (moved bool) {
 
 func (r entry) applyParameters(p Proposal) {
 	kind := ""
-	if p.Current {
+	if p.Current && !p.WholeParameters {
 		kind = r.text(r.kind, "recipeKind")
 	}
 	registered, had := r.fields["parameters"].(map[string]any)

@@ -171,6 +171,7 @@ func (s API) preview(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
+	proposal.WholeParameters = q.WholeParameters
 	page, err := previewPage(ctx, previewRequest{proposal, q.Offset})
 	if err != nil {
 		return err

@@ -3,7 +3,6 @@ package recipe
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,7 +39,9 @@ func (o *recipeOptions) registering(ctx context.Context, res *resolve.Resolver) 
 }
 
 // register checks a recipe in every environment, and only then adds it to each. It returns the lines of [recipeset.Affected].
-func register(ctx context.Context, cp *cmdutil.ControlPlane, environments []resolve.Resource, r setup.Registration) (string, error) {
+func register(
+	ctx context.Context, cp *cmdutil.ControlPlane, environments []resolve.Resource, r setup.Registration, yes bool,
+) (string, error) {
 	alone := &arm.Resource{Properties: map[string]any{}}
 	setup.Register(alone, r, true)
 	var all []recipeset.Checked
@@ -51,11 +52,16 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, environments []reso
 		}
 		all = append(all, checked)
 	}
+
+	if err := confirmLosses(ctx, cp, environments, all, r, yes); err != nil {
+		return "", err
+	}
+
 	affected := recipeset.Affected(ctx, cp.Names, all...)
 	for i, env := range environments {
 		var warnings []string
 		err := setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {
-			warnings = append(droppedParameters(env, r), keptResults(env, r)...)
+			warnings = keptResults(env, r)
 			changed := setup.Register(env, r, true)
 			warnings = append(warnings, remainingLocks(env, r)...)
 			return changed
@@ -72,19 +78,6 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, environments []reso
 		}
 	}
 	return affected, nil
-}
-
-// droppedParameters returns a warning if a registration replaces one that has parameters which it lacks.
-func droppedParameters(env *arm.Resource, r setup.Registration) []string {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(setup.TemplateOf(entryOf(env, r)).Parameters)), func(name string) bool {
-		_, kept := r.Parameters[setup.KeyOf(r.Parameters, name)]
-		return kept
-	})
-	if len(names) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("Warning: the recipe in environment %q no longer has the parameters %s, because a registration replaces "+
-		"them all. To keep one, register the recipe again with -p NAME=VALUE.", env.Name, strings.Join(names, ", "))}
 }
 
 // keptResults returns a note if a registration keeps results that it does not name.

@@ -281,7 +281,7 @@ func (o *changeOptions) preview(
 		return f, err
 	}
 	defer cli.Term.StartSpinner("previewing the resources")()
-	f.resources, err = cp.API.PreviewRecipe(ctx, f.recipe.in.ParsedID, f.recipe.in.APIVersion, f.change)
+	f.resources, err = cp.API.PreviewRecipe(ctx, f.recipe.in.ParsedID, f.recipe.in.APIVersion, arm.RecipeWhatIf{RecipeChange: f.change})
 	return f, err
 }
 
@@ -341,8 +341,7 @@ func (r selectedRecipe) leftOut() error {
 func (f changePreview) risk() error {
 	var risky []arm.ResourceForecast
 	for _, r := range f.resources {
-		inPlace := r.Effect == arm.EffectNone || r.Effect == arm.EffectUpdate || r.Effect == arm.EffectSkip
-		if !inPlace || withdraws(r) {
+		if isRisky(r) {
 			risky = append(risky, r)
 		}
 	}
@@ -350,6 +349,11 @@ func (f changePreview) risk() error {
 		return nil
 	}
 	return fmt.Errorf("the change is not safe for %s", countEffects(risky))
+}
+
+func isRisky(r arm.ResourceForecast) bool {
+	inPlace := r.Effect == arm.EffectNone || r.Effect == arm.EffectUpdate || r.Effect == arm.EffectSkip
+	return !inPlace || withdraws(r)
 }
 
 // withdraws reports whether workloads lose values of a resource, or of one that is refreshed after it.

@@ -189,6 +189,9 @@ it in several environments.
 The server first fetches the template. A parameter that the template refuses is an error, and a
 template that cannot be fetched is a warning.
 
+A registration replaces all parameters. Before it writes, the command names those that it drops and
+the resources that would lose data, and asks in a terminal.
+
 The template path is an OCI reference (host/repository:tag or host/repository@sha256:...), or a .bicep
 file or the folder of a Terraform module or a Helm chart. --publish pushes such a file or folder to a
 registry and registers it by its digest. Developer mode needs no registry: it reads the path, or a
@@ -249,6 +252,7 @@ func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	c.Flags().StringSliceVar(&r.unsetResults, "unset-result", nil, "`names` of registered results to remove, or * for all")
 	f.CompleteFlag(c, "unset-result", nil)
 	f.LockedFlag(c)
+	cmdutil.ConfirmFlag(c, &r.yes)
 	cmdutil.RequireFlags(c, "resource-type", "template-path")
 	return c
 }
@@ -261,7 +265,7 @@ type registerOptions struct {
 	parameters       parameterFlags
 	results          []string
 	unsetResults     []string
-	pin              bool
+	pin, yes         bool
 	constraints      constraintFlags
 }
 
@@ -293,7 +297,7 @@ func (o *registerOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdut
 	if err != nil {
 		return err
 	}
-	affected, err := register(ctx, cp, environments, r)
+	affected, err := register(ctx, cp, environments, r, o.yes)
 	if err != nil {
 		return err
 	}
