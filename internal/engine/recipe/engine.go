@@ -260,6 +260,7 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 		Resources:  r.Resources, RunID: r.RunID, Seed: r.Seed, Started: r.Started, Restored: r.Restored,
 		Request: &r,
 	}
+	run.Definition.Volume = r.chooseVolume(def, run.Parameters)
 	run.grantPlaceholders()
 	run.registerInputs(ctx)
 	return driver, run, nil
