@@ -23,6 +23,8 @@ type Explanation struct {
 	Drift []Cause `json:"drift,omitempty"`
 	// Abandoned has a cause for each [Abandonment] of the subject, of its members and of what it uses.
 	Abandoned []Cause `json:"abandoned,omitempty"`
+	// Warnings has a cause for each examined database that has no volume.
+	Warnings []Cause `json:"warnings,omitempty"`
 	// Skipped says what could not be examined, and why.
 	Skipped []string `json:"skipped,omitempty"`
 }

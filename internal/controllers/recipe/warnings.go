@@ -40,6 +40,13 @@ func (p *pass) reportAbandonment(ctx context.Context, live *arm.Resource) {
 	p.setWarning(ctx, radapp.ConditionDataAbandoned, radapp.ConditionDataAbandoned, strings.Join(messages, "; "))
 }
 
+// reportNoVolume does the same for the condition NoVolume.
+func (p *pass) reportNoVolume(ctx context.Context, live *arm.Resource) {
+	if live != nil {
+		p.setWarning(ctx, radapp.ConditionNoVolume, radapp.ConditionNoVolume, core.StringAt(live.Properties, "status", "noVolume"))
+	}
+}
+
 // setWarning sets a condition that does not affect Ready, with an event for each new reason. Without a message, it removes it.
 func (p *pass) setWarning(ctx context.Context, kind, reason, message string) {
 	conditions := &p.recipe.Status.Conditions

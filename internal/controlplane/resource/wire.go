@@ -137,6 +137,9 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 	if status.Warning != "" {
 		wire["warning"] = status.Warning
 	}
+	if warning := status.noVolumeWarning(); warning != "" {
+		wire["noVolume"] = warning
+	}
 	if len(status.RetainedOutputs) > 0 {
 		wire["retainedOutputs"] = status.RetainedOutputs
 	}

@@ -155,6 +155,7 @@ type inquiry struct {
 	reads     map[string]func() (any, error)
 	skipped   []string
 	abandoned []arm.Cause
+	warnings  []arm.Cause
 	// visits holds the examinations by key, and visited counts them.
 	visits  map[string][]*visit
 	visited int
@@ -197,6 +198,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	for _, fact := range cloudFacts(first.resource) {
 		out.Cloud = append(out.Cloud, boundCause(fact))
 	}
+	out.Warnings = q.warnings
 	slices.Sort(q.skipped)
 	out.Skipped = q.skipped
 	if more := len(out.Skipped) - maxSkipped; more > 0 {

@@ -69,6 +69,7 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 	}
 	l.ID, l.Kind, l.Name, l.resource = r.ID, r.Type, r.Name, r
 	q.noteAbandoned(abandonedBy(id, r))
+	q.noteWarnings(warningsOf(r))
 	state := core.State(core.StringAt(r.Properties, "provisioningState"))
 	if state != core.StateSucceeded && hasType(id, typeBucket, typeCredential) {
 		return q.examineStorage(ctx, p, l, id, r)

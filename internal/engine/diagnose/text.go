@@ -59,6 +59,9 @@ func Text(e arm.Explanation) string {
 	for _, c := range e.Abandoned {
 		fmt.Fprintf(&b, "  - %s\n", c.Message)
 	}
+	for _, c := range e.Warnings {
+		fmt.Fprintf(&b, "\nWarning: %s: %s\n", Describe(c), c.Message)
+	}
 	if len(e.Drift) > 0 {
 		b.WriteString("\nChanged outside Radial (see radial drift):\n")
 	}

@@ -291,6 +291,7 @@ export interface Explanation {
   cloud?: Cause[];
   drift?: Cause[];
   abandoned?: Cause[];
+  warnings?: Cause[];
   skipped?: string[];
 }
 

@@ -1,0 +1,35 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// maxWarnings limits the entries of [arm.Explanation.Warnings].
+const maxWarnings = 10
+
+// warningsOf returns what endangers the data of a resource, although it may be ready.
+func warningsOf(r *arm.Resource) []arm.Cause {
+	message := core.StringAt(r.Properties, "status", "noVolume")
+	if message == "" {
+		return nil
+	}
+	return []arm.Cause{{ID: r.ID, Kind: r.Type, Name: r.Name, Reason: radapp.ConditionNoVolume, Message: message}}
+}
+
+// noteWarnings collects the warnings of everything that is examined, because what is ready appears in no chain.
+func (q *inquiry) noteWarnings(causes []arm.Cause) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	for _, c := range causes {
+		q.warnings = append(q.warnings, boundCause(c))
+	}
+	slices.SortFunc(q.warnings, func(a, b arm.Cause) int { return cmp.Compare(a.ID, b.ID) })
+	q.warnings = slices.Compact(q.warnings)
+	q.warnings = q.warnings[:min(len(q.warnings), maxWarnings)]
+}
