@@ -90,6 +90,7 @@ func (s *Server) createDefaults(ctx context.Context, resources *resourceapi.API)
 	if err != nil {
 		return err
 	}
+	volumes = volumes || s.o.KeepData // Its databases then wait for a class.
 	if !volumes {
 		s.o.Log.Warn("the cluster has no default StorageClass, so the databases of the default environment get no volumes")
 	}

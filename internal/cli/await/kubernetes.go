@@ -35,6 +35,8 @@ type objectWait[T any] struct {
 	settle time.Duration
 	// report shows each reason for waiting.
 	report func(object *T, reason string)
+	// warning, if set, returns the warning for an object that is ready.
+	warning func(*T) string
 }
 
 // run watches the object until it is ready or has failed.
@@ -93,6 +95,8 @@ func (o objectWait[T]) watch(ctx context.Context, term *ui.Terminal, objects dyn
 		}
 		if w.Message = reason; !done {
 			o.report(object, title+": "+reason)
+		} else if o.warning != nil {
+			w.Warning = o.warning(object)
 		}
 		return done, nil
 	})
@@ -116,7 +120,7 @@ func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFl
 	log := waitReporter{factory: f}
 	defer log.stop()
 	return objectWait[radapp.Recipe]{
-		gvr: cmdutil.RecipesGVR, kind: "Recipe", name: name, check: recipeProgress, settle: settle,
+		gvr: cmdutil.RecipesGVR, kind: "Recipe", name: name, check: recipeProgress, settle: settle, warning: recipeWarning,
 		report: func(r *radapp.Recipe, reason string) {
 			operation := ""
 			if op := r.Status.Operation; op != nil {
@@ -125,6 +129,13 @@ func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFl
 			log.follow(ctx, reason, operation)
 		},
 	}.run(ctx, f.Term, k)
+}
+
+func recipeWarning(r *radapp.Recipe) string {
+	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionNoVolume); c != nil {
+		return c.Message
+	}
+	return ""
 }
 
 // recipeProgress reports whether a Recipe is ready, and why. It returns an error if the Recipe cannot become

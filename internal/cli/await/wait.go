@@ -26,6 +26,8 @@ type waitResult struct {
 	// State is Ready, or the provisioning state of a resource.
 	State   string `json:"state"`
 	Message string `json:"message,omitempty"`
+	// Warning is set for a Recipe or a resource whose database has no volume.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Options are the flags of radial wait.
@@ -58,6 +60,9 @@ func Run(ctx context.Context, f *cmdutil.Factory, o *Options, args []string) err
 			return err
 		}
 		f.Term.Progress = ""
+		if w.Warning != "" {
+			f.Term.PrintLine(ui.Printable("Warning: " + w.Name + ": " + w.Warning))
+		}
 		all = append(all, w)
 		verb := "is "
 		if w.State == string(core.StateSucceeded) {
@@ -127,6 +132,7 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resourc
 	if st := stateOf(last); st == core.StateFailed || st == core.StateCanceled {
 		return w, lastFailure(ctx, cp, id, st)
 	}
+	w.Warning = core.StringAt(last.Properties, "status", "noVolume")
 	if w.State == "" {
 		w.State = string(core.StateSucceeded)
 	}

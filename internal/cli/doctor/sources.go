@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/recipes"
@@ -39,7 +40,9 @@ func (e *examination) checkSources(ctx context.Context) {
 	for _, environment := range e.environments {
 		id, _ := core.ParseID(environment.ID) // The server has returned it.
 		inEffect := e.recipesOf(ctx, id)
-		e.checkVolumes(id, inEffect)
+		if keepsData, _ := envsettings.KeepsData(environment); !keepsData { // Under the rule, an empty storage is no default.
+			e.checkVolumes(id, inEffect)
+		}
 
 		for _, r := range inEffect {
 			a := &attempt{recipe: r}

@@ -17,8 +17,8 @@ import (
 )
 
 // NoVolumes is the warning for bundled recipes whose volumes [setup.FitStorage] has turned off.
-const NoVolumes = "the cluster has no default StorageClass, so these recipes use no volumes and lose their data " +
-	"with the pod: set storage and storageClass (docs/guides/bundled-recipes.md)"
+const NoVolumes = "the cluster has no default StorageClass. With --keep-data, new databases wait for one. Without it, they use no " +
+	"volumes and lose their data with the pod: set storage and storageClass (docs/guides/bundled-recipes.md)"
 
 // Bundled has the flags that say from where the control plane reads the bundled recipes.
 type Bundled struct {
