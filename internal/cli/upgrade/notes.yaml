@@ -14,6 +14,15 @@
       text: >-
         `radial env create default` replaces [the environment that the chart made](operate/chart.md#the-default-environment) if nobody has
         changed or used it. If a script ignores that command's failure and relies on the bundled recipes, remove the command.
+    - topic: all
+      text: >-
+        Existing environments [stay as they are](guides/without-keep-data.md) until you run `radial env update NAME --keep-data`. Set the
+        chart value `keepData=true` for new ones. If a registration has an empty `storage`, set `storage` in the Recipes that were
+        created under that rule before a downgrade to 0.5.0.
+    - topic: all
+      text: >-
+        `radial recipe register` previews the affected resources for up to a minute, and may ask at a terminal; `--yes` answers. Values
+        that 0.5.0 has saved in a Secret `NAME-saved-…` do not return by themselves when their Recipe is removed.
 
 - commit: "02c46e28"
   name: "0.4.0"
