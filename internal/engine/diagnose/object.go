@@ -195,6 +195,10 @@ func (q *inquiry) examineClaim(ctx context.Context, l link) *link {
 	if core.StringAt(l.object.Object, "spec", "volumeName") != "" {
 		return l.fails("ClaimPending", message, "check the volume that it names; if radial recovery list has that, run radial recovery undelete")
 	}
+	if _, named, _ := unstructured.NestedString(l.object.Object, "spec", "storageClassName"); !named {
+		return l.fails("ClaimPending", message, "it waits for a default StorageClass: have one that kubectl get storageclasses lists "+
+			"marked as the default, or create it again with a class")
+	}
 	return l.fails("ClaimPending", message, "request a class that kubectl get storageclasses lists, and check that its provisioner runs")
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -96,6 +97,9 @@ func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, repo
 	text := fmt.Sprintf("pod %s: %s", pod.GetName(), reason)
 	if message != "" && len(message) <= maxPodMessage {
 		text += ": " + message
+	}
+	if strings.Contains(message, "unbound immediate PersistentVolumeClaims") {
+		text += " (a claim that names no class waits for a default StorageClass)"
 	}
 	p.byPod[pod.GetName()] = text
 	if !p.reported[reason] && len(p.reported) < maxPodProblems {
