@@ -6,16 +6,17 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
 )
 
-// Store is a claim, or all claims of one template of a StatefulSet or of a CloudNativePG Cluster. Those count as replicas: the data
+// Store is a claim, or all claims of one template of a StatefulSet or of a known operator. Those count as replicas: the data
 // lasts while one of them does.
 type Store struct {
 	// Name has the form "namespace/claim", without the ordinal of a pod.
 	Name string `json:"name"`
 	// Members holds the UIDs of the claims and the names of their volumes. It is empty while a StatefulSet has no claims.
-	// A Cluster is a member itself, because its operator replaces every claim in time, and never with an empty one.
+	// A custom resource is a member itself, because its operator replaces every claim in time, and never with an empty one.
 	Members []string `json:"members,omitempty"`
 	// Filled means that a claim had data before the resource began to use it.
 	Filled bool `json:"-"`
@@ -29,15 +30,6 @@ func (s Store) isIn(others []Store) bool {
 		}
 		return slices.ContainsFunc(s.Members, func(member string) bool { return slices.Contains(other.Members, member) })
 	})
-}
-
-// MayHaveVolumes reports whether an id is that of a claim, a StatefulSet or a CloudNativePG Cluster.
-func MayHaveVolumes(id core.ID) bool {
-	switch strings.ToLower(id.Type()) {
-	case "core/persistentvolumeclaim", "apps/statefulset", "postgresql.cnpg.io/cluster":
-		return strings.EqualFold(id.Plane.Type, "kubernetes")
-	}
-	return false
 }
 
 // Observe compares the stores that a resource uses now with those that it had. It ends the moves that are undone, and adds one if
@@ -120,7 +112,7 @@ func (s *State) UseExisting() {
 // Created returns the stores that a run with some changes may create. A preview does not say whether a StatefulSet has claims.
 func Created(changes []change.Change) (stores []Store) {
 	for _, c := range changes {
-		if MayHaveVolumes(c.ID) && (c.Action == change.Create || c.Action == change.Replace) {
+		if dataloss.MayHaveVolumes(c.ID) && (c.Action == change.Create || c.Action == change.Replace) {
 			stores = append(stores, Store{Name: c.ID.Name()})
 		}
 	}
@@ -145,7 +137,7 @@ func leavesVolume(c change.Change) bool {
 	if c.Action == change.Update {
 		return slices.ContainsFunc(c.Paths, func(path string) bool { return strings.HasSuffix(path, "claimName") })
 	}
-	return MayHaveVolumes(c.ID) && (c.Action.Destroys() || c.Action == change.Retain)
+	return dataloss.MayHaveVolumes(c.ID) && (c.Action.Destroys() || c.Action == change.Retain)
 }
 
 func (o Origin) describe() string {

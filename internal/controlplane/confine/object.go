@@ -9,13 +9,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/json"
 	psa "k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -26,6 +27,7 @@ func isKind(a extension.Access, group, kind string) bool { return a.Group == gro
 // checkObject rejects an object that could be used to escape its namespace. privileged is true if the cluster's
 // administrator has allowed privileged pods there.
 func (p *Policy) checkObject(a extension.Access, privileged bool) error {
+	operator := dataloss.KindFor(schema.GroupKind{Group: a.Group, Kind: a.Kind}).Operator
 	switch {
 	case isKind(a, "", "Secret") && a.Object["type"] == string(corev1.SecretTypeServiceAccountToken):
 		return forbidden("only root may use Secrets of type %s: mount a projected token in the pod instead", corev1.SecretTypeServiceAccountToken)
@@ -37,8 +39,8 @@ func (p *Policy) checkObject(a extension.Access, privileged bool) error {
 		return forbidden("only root may write the operator's objects directly: use the API of projects and services")
 	case a.Group == rbacv1.GroupName && a.Object != nil && !privileged:
 		return needsPrivilege(a, "roles and bindings can give a pod permission to start privileged pods")
-	case isKind(a, cloudnativepg.Kind.Group, cloudnativepg.Kind.Kind) && a.Object != nil:
-		return p.checkDatabaseCluster(a, privileged)
+	case operator != nil && operator.Pods != nil && a.Object != nil:
+		return p.checkOperand(a, operator, privileged)
 	case isKind(a, "", "Service") && !privileged:
 		value, _, _ := unstructured.NestedFieldNoCopy(a.Object, "spec", "externalIPs")
 		if addresses, _ := value.([]any); len(addresses) > 0 {

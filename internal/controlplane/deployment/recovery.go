@@ -1,12 +1,12 @@
 package deployment
 
 import (
-	"bytes"
 	"net/http"
 
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/stack"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -17,8 +17,7 @@ func (a *request) isRecoverable() bool {
 	if a.stack == nil || a.spec.Withheld || !a.owner.IsZero() {
 		return false
 	}
-	text := bytes.ToLower(a.text)
-	return bytes.Contains(text, []byte("persistentvolumeclaim")) || bytes.Contains(text, []byte("statefulset"))
+	return dataloss.MayDeclareVolumes(a.text)
 }
 
 // RequestOf returns the body of the request that the running operation of a stack carries out, or nil if it was not stored.

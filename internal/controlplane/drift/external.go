@@ -70,7 +70,7 @@ func (in *inspection) inspectExternal(ctx context.Context, it item, applied base
 	f := modified(ctx, it.describe(arm.DriftModified), drifted)
 	if gone {
 		f = &finding{DriftedObject: it.describe(arm.DriftDeleted)}
-		f.HoldsData = dataloss.OfCloudResource(it.handle.Ref.Type).MayHoldData()
+		f.HoldsData = dataloss.OfCloudResource(it.handle.Ref.Type) != dataloss.Declared
 	}
 	switch {
 	case f == nil:

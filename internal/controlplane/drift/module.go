@@ -111,7 +111,7 @@ type moduleResource struct {
 // compareResource judges what a plan says about a resource of a module.
 func (in *inspection) compareResource(ctx context.Context, d recipe.Drifted) (m moduleResource, err error) {
 	object := arm.DriftedObject{ID: d.Address, Kind: d.Type, Name: strings.TrimPrefix(d.Address, d.Type+"."), Change: arm.DriftModified}
-	target, holdsData := driftpolicy.Target{Kind: object.Kind, Name: object.Name}, dataloss.OfCloudResource(d.Type).MayHoldData()
+	target, holdsData := driftpolicy.Target{Kind: object.Kind, Name: object.Name}, dataloss.OfCloudResource(d.Type) != dataloss.Declared
 	var live kubernetes.Live
 	it := formerItem(d.ID)
 	i := in.owner.indexOfObject(d.ID)

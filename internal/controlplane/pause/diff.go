@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/runtime/task"
@@ -40,15 +41,7 @@ const (
 
 var recipeResource = radapp.GroupVersion.WithResource("recipes")
 
-// outputKinds are the kinds that are compared with the inventories.
-var outputKinds = []struct {
-	resource  schema.GroupVersionResource
-	holdsData bool
-}{
-	{schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumeclaims"}, true},
-	{schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}, true},
-	{schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}, false},
-}
+var deploymentResource = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
 
 // knownResource is what a comparison needs of a stored resource or stack.
 type knownResource struct {
@@ -274,11 +267,15 @@ func (c *clusterDiff) compareRecipes(ctx context.Context) error {
 	return nil
 }
 
-func (c *clusterDiff) compareOutputs(ctx context.Context) (failure error) {
-	for _, kind := range outputKinds {
-		failure = cmp.Or(failure, c.each(ctx, kind.resource, radapp.AnnotationOwner, func(u *unstructured.Unstructured) {
-			c.compareOutput(u, kind.holdsData)
-		}))
+// compareOutputs compares the Deployments, and the objects that have volumes, with the inventories.
+func (c *clusterDiff) compareOutputs(ctx context.Context) error {
+	failure := c.each(ctx, deploymentResource, radapp.AnnotationOwner, func(u *unstructured.Unstructured) { c.compareOutput(u, false) })
+	for _, kind := range dataloss.WithVolumes() {
+		err := c.each(ctx, kind.Resource, radapp.AnnotationOwner, func(u *unstructured.Unstructured) { c.compareOutput(u, true) })
+		if kind.IsCustom() && apierrors.IsForbidden(err) { // The right is optional, and without it Radial has created none.
+			continue
+		}
+		failure = cmp.Or(failure, err)
 	}
 	return failure
 }

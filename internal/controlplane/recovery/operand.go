@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -17,7 +16,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -41,7 +40,7 @@ type operand struct {
 	// Secrets names those that it owns.
 	Secrets []string `json:"secrets,omitempty"`
 
-	// The remaining fields are set only for CloudNativePG. Primary is the [claim].Instance that has all rows, or empty if that is
+	// The remaining fields are set only for a known operator. Primary is the [claim].Instance that has all rows, or empty if that is
 	// not known. Term identifies its promotion. Final reports that they were seen at the deletion, so that no failover has followed.
 	Primary string `json:"primary,omitempty"`
 	Term    string `json:"term,omitempty"`
@@ -55,7 +54,9 @@ func (o operand) groupKind() schema.GroupKind {
 }
 
 // hasPrimary reports whether Radial knows which volumes its operator needs back.
-func (o operand) hasPrimary() bool { return o.groupKind() == cloudnativepg.Kind }
+func (o operand) hasPrimary() bool { return o.operator() != nil }
+
+func (o operand) operator() *dataloss.Operator { return dataloss.KindFor(o.groupKind()).Operator }
 
 func (o operand) id() core.ID {
 	return core.KubernetesID(o.Cluster, o.Namespace, o.groupKind().Group, o.Kind, o.Name)
@@ -150,9 +151,9 @@ func (v *survey) examine(ctx context.Context, at ref, u *unstructured.Unstructur
 	if o.claims, err = v.claimsOf(ctx, o.operand); err != nil {
 		return o, err
 	}
-	if cluster := cloudnativepg.Of(u); cluster != nil {
-		o.findPrimary(cluster)
-		o.startsWithData = cluster.StartsWithData()
+	if known := dataloss.OperandOf(u); known != nil {
+		o.findPrimary(known)
+		o.startsWithData = known.StartsWithData()
 	}
 	if len(o.claims) == 0 && !o.hasPrimary() {
 		return o, nil
@@ -172,16 +173,16 @@ func (v *survey) examine(ctx context.Context, at ref, u *unstructured.Unstructur
 	return o, nil
 }
 
-// findPrimary groups the claims of a Cluster into instances, and notes which of them is the primary.
-func (o *liveOperand) findPrimary(cluster cloudnativepg.Cluster) {
+// findPrimary groups the claims of the operand into instances, and notes which of them is the primary.
+func (o *liveOperand) findPrimary(known dataloss.Operand) {
 	uids := map[string]string{}
 	for _, c := range o.claims {
 		uids[c.Name] = c.UID
 	}
 	for i, c := range o.claims {
-		o.claims[i].Instance = uids[cmp.Or(c.live.GetLabels()[cloudnativepg.InstanceLabel], c.Name)]
+		o.claims[i].Instance = uids[known.MainClaimOf(c.live)]
 	}
-	if name, since := cluster.Primary(); name != "" {
+	if name, since := known.Primary(); name != "" {
 		o.Primary, o.Term = uids[name], name+" "+since
 	}
 }
@@ -248,7 +249,7 @@ func (v *survey) owns(ctx context.Context, o operand, owners []metav1.OwnerRefer
 		if owner.UID == types.UID(o.UID) {
 			return true, nil
 		}
-		if depth == 1 || owner.APIVersion == "v1" || o.hasPrimary() { // CloudNativePG has no objects in between.
+		if depth == 1 || owner.APIVersion == "v1" || o.hasPrimary() { // A known operator has no objects in between.
 			continue
 		}
 
@@ -307,8 +308,8 @@ func awaitsOwner(secret *unstructured.Unstructured, resource core.ID) bool {
 // secretNamesOf returns the names that the Secrets of an operand may have, because the server may not list Secrets: its own, and
 // those in its fields and in the pods that mount its claims.
 func (v *survey) secretNamesOf(ctx context.Context, o liveOperand, u *unstructured.Unstructured) ([]string, error) {
-	if cluster := cloudnativepg.Of(u); cluster != nil {
-		return cluster.PasswordSecrets(), nil
+	if known := dataloss.OperandOf(u); known != nil {
+		return known.PasswordSecrets(), nil
 	}
 
 	names := append(secretsNamedIn(u.Object, ""), o.Name, o.Name+"-app")

@@ -39,28 +39,20 @@ const (
 
 // mayHaveOperator reports whether an object is a custom resource that may stand for data. Owner references cannot tell, because
 // some operators delete their claims in a finalizer.
-func mayHaveOperator(id core.ID) bool {
-	group, kind, _ := strings.Cut(id.Type(), "/")
-	custom := strings.EqualFold(id.Plane.Type, "kubernetes") && strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io")
-	return custom && dataloss.Of(kind+"."+group, nil).MayHoldData()
-}
+func mayHaveOperator(id core.ID) bool { return dataloss.KindOf(id, "").IsCustom() }
 
 // undoOutside returns why the deletion of an object other than a claim or a StatefulSet cannot be undone, or nil if it holds no
 // data that is known. address is its name in a module.
 func undoOutside(id core.ID, address string) *arm.Undo {
-	onlySymbolicName := id.IsZero() && !strings.Contains(address, ".") // Nothing says where such an object is.
-
-	switch plane, kind := strings.ToLower(id.Plane.Type), strings.ToLower(id.Type()); {
-	case plane == "kubernetes" && (kind == "core/persistentvolume" || kind == "core/namespace"):
+	switch kind := strings.ToLower(id.Type()); {
+	case kind == "core/persistentvolume", kind == "core/namespace":
 		return &arm.Undo{Reason: notCovered}
 	case mayHaveOperator(id):
 		return &arm.Undo{Reason: byOperator}
-	case plane == "kubernetes", plane == "radius":
-		return nil
-	case onlySymbolicName:
-		return nil
+	case dataloss.DestroysOutside(id, address):
+		return &arm.Undo{Reason: outsideKubernetes}
 	}
-	return &arm.Undo{Reason: outsideKubernetes}
+	return nil
 }
 
 // undoOf says whether the deletion of some claims of an inspected resource can be undone. It returns nil if they have no volumes.
@@ -139,7 +131,7 @@ func (s *Service) Explain(ctx context.Context, owner core.ID, changes []change.C
 	var ofClaims []*change.Change
 	for i := range changes {
 		switch c := &changes[i]; {
-		case !c.LosesData(), c.Stateless, c.Undo != nil:
+		case !c.LosesData(), c.Undo != nil:
 		case hasVolumes(core.Output{ID: c.ID, Managed: true}):
 			ofClaims = append(ofClaims, c)
 		default:
@@ -237,13 +229,12 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 		o.Objects = append(o.Objects, arm.ObjectOutlook{ID: inAzure, Undo: &arm.Undo{Reason: outsideKubernetes}})
 	}
 	for _, output := range outputs {
-		undo := undoOutside(output.ID, "")
+		undo := undoOutside(output.ID, output.LocalID)
 		if hasVolumes(output) && !isReachable(output) {
 			undo = &arm.Undo{Reason: otherCluster}
 		}
 		switch {
 		case !output.Managed:
-		case undo != nil && !o.drivers.HoldsData(id, output):
 		case undo != nil:
 			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: azureid.PublicID(output.ID), Undo: undo})
 		case strings.EqualFold(output.ID.Plane.Type, "radius"):

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// This file decides which volumes of an operand return. CloudNativePG rewinds every volume to the one that it takes for the primary,
+// This file decides which volumes of an operand return. An operator rewinds every volume to the one that it takes for the primary,
 // so only one instance returns, and nothing is guessed.
 
 // selection is the part of an entry's volumes that an undeletion brings back.

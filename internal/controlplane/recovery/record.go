@@ -88,7 +88,7 @@ type set struct {
 	Templates []string          `json:"templates"`
 	Labels    map[string]string `json:"labels,omitempty"`
 	Secrets   []string          `json:"secrets,omitempty"`
-	// Image has written the data, if the recipe says so; see [versionSuffix].
+	// Image has written the data, if the recipe says so; see [dataloss.VersionSuffix].
 	Image string `json:"image,omitempty"`
 }
 

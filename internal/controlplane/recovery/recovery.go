@@ -14,7 +14,7 @@
 //   - A volume never loses the UID in its claimRef, so no claim can take it unless an undeletion has created that claim.
 //   - An undeletion is an operation of its resource. It deletes a claim only if that has no volume, or a protected one.
 //   - Without a request, data returns only to the namespace that it was in, by its UID, and displaces no other data.
-//   - Of a CloudNativePG cluster only one instance returns: the primary at its deletion, or the one that a user names.
+//   - Of the resource of a known operator, only one instance returns: the primary at its deletion, or the one that a user names.
 //   - Every step can be repeated, and every replica may take it. Writes to volumes and records have preconditions.
 package recovery
 

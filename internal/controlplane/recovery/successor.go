@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/radial-project/radial/internal/core/cloudnativepg"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 )
@@ -58,7 +57,7 @@ func (p *protection) checkOperands(ctx context.Context, from *record, e exchange
 		}
 		for _, u := range claims {
 			c := liveClaim{claim: claim{ref: ref{o.place, u.GetName()}}, live: &u}
-			adoptable := o.hasPrimary() && u.GetLabels()[cloudnativepg.ClusterLabel] == o.Name && len(u.GetOwnerReferences()) == 0
+			adoptable := o.hasPrimary() && u.GetLabels()[o.operator().OwnerLabel] == o.Name && len(u.GetOwnerReferences()) == 0
 			if adoptable && !e.isBack(c) {
 				return refused("%s would also take over claim %s, and rewind one of the volumes: delete that claim first", o, c.ref)
 			}

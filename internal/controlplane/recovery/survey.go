@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -35,8 +35,8 @@ var kinds = map[string]schema.GroupVersionResource{
 // maxOrdinals limits the claims that are looked up by name for one StatefulSet, whose replicas may be any number.
 const maxOrdinals = 200
 
-// declaresVolumes reports whether an output is a claim, a StatefulSet or a CloudNativePG Cluster of its resource.
-func declaresVolumes(o core.Output) bool { return o.Managed && abandonment.MayHaveVolumes(o.ID) }
+// declaresVolumes reports whether an output belongs to its resource, and has volumes that can return.
+func declaresVolumes(o core.Output) bool { return o.Managed && dataloss.MayHaveVolumes(o.ID) }
 
 // hasVolumes also counts any other operand.
 func hasVolumes(o core.Output) bool { return declaresVolumes(o) || (o.Managed && isOperand(o.ID)) }

@@ -10,21 +10,17 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
-// versionSuffix follows the name of a StatefulSet in that of the ConfigMap whose key versionKey has the image that wrote its data.
-// The bundled recipes read it to refuse an image that cannot open the data, so it must be exchanged with the volumes. Without
-// the StatefulSet, they trust it only while it has [radapp.AnnotationRecovered].
-const (
-	versionSuffix = "-version"
-	versionKey    = "image"
-)
+// This file brings back the ConfigMap of [dataloss.VersionSuffix] with the volumes. Without its StatefulSet, a recipe may trust it only
+// while it has [radapp.AnnotationRecovered].
 
 // maxImageBytes limits the name of an image in a record.
 const maxImageBytes = 1024
 
-func (s set) versionRef() ref { return ref{s.place, s.Name + versionSuffix} }
+func (s set) versionRef() ref { return ref{s.place, s.Name + dataloss.VersionSuffix} }
 
 // readVersions finds the images of the StatefulSets for which the inventory has such a ConfigMap.
 func (v *survey) readVersions(ctx context.Context, outputs []core.Output) error {
@@ -44,7 +40,7 @@ func (v *survey) readVersions(ctx context.Context, outputs []core.Output) error 
 			continue
 		}
 
-		image := core.StringAt(u.Object, "data", versionKey)
+		image := core.StringAt(u.Object, "data", dataloss.VersionKey)
 		if immutable := u.Object["immutable"] == true; !immutable && len(image) <= maxImageBytes {
 			v.sets[i].Image = image
 			v.versions[s.ref] = object{at, configMapResource, u}
@@ -90,7 +86,7 @@ func (r *run) restoreVersions(ctx context.Context, from *record) error {
 	return nil
 }
 
-func (s set) versionData() map[string]any { return map[string]any{versionKey: s.Image} }
+func (s set) versionData() map[string]any { return map[string]any{dataloss.VersionKey: s.Image} }
 
 // versionMetadata returns the patch that frees a ConfigMap from its claim, and sets the entry that it is from. nil removes that.
 func versionMetadata(o object, entry any) map[string]any {

@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
@@ -152,7 +153,7 @@ func (p *Provider) hasVolumes(ctx context.Context, r core.Resource, depth int) (
 	for _, o := range outputs {
 		switch {
 		case !o.Managed:
-		case stores == nil && abandonment.MayHaveVolumes(o.ID):
+		case stores == nil && dataloss.MayHaveVolumes(o.ID):
 			return true, nil
 		case o.ID.Plane == r.ID.Plane:
 			child, err := p.find(ctx, o.ID)

@@ -18,12 +18,6 @@ import (
 // A Cluster stays Ready until the operator begins a change, and its status has no observedGeneration. Only its parts show
 // whether a change has been applied.
 
-// Parts are the live objects of a cluster. Secret is that of [Cluster.ApplicationSecret], and may be nil.
-type Parts struct {
-	Pods, Claims []unstructured.Unstructured
-	Secret       *unstructured.Unstructured
-}
-
 // spec has the fields of a Cluster that its pods show.
 type spec struct {
 	Instances int64                       `json:"instances"`
@@ -40,7 +34,7 @@ func (c Cluster) Progress() (text string, failed bool) {
 
 // Unapplied names a part of the spec that the operator has not applied yet, or returns "". No object shows the parameters of
 // PostgreSQL, so a template must repeat them in spec.env to wait for them.
-func (c Cluster) Unapplied(p Parts) (string, error) {
+func (c Cluster) Unapplied(pods, claims []unstructured.Unstructured, secret *unstructured.Unstructured) (string, error) {
 	var want spec
 	fields, _ := c["spec"].(map[string]any)
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &want); err != nil {
@@ -50,22 +44,22 @@ func (c Cluster) Unapplied(p Parts) (string, error) {
 	if ready, reported, _ := unstructured.NestedInt64(c, "status", "readyInstances"); reported && ready != want.Instances {
 		return fmt.Sprintf("the number of ready instances is %d instead of %d", ready, want.Instances), nil
 	}
-	for _, pod := range p.Pods {
+	for _, pod := range pods {
 		if want.outdates(pod) {
 			return "pod " + pod.GetName() + " has not been replaced yet", nil
 		}
 	}
-	for _, claim := range p.Claims {
+	for _, claim := range claims {
 		if size := c.SizeOf(claim); size != "" && !hasGrown(claim, size) {
 			return "claim " + claim.GetName() + " has not grown to " + size + " yet", nil
 		}
 	}
 
-	if p.Secret != nil {
-		_, watched := p.Secret.GetLabels()["cnpg.io/reload"]
+	if secret != nil {
+		_, watched := secret.GetLabels()["cnpg.io/reload"]
 		taken := c.text("status", "secretsResourceVersion", "applicationSecretVersion")
-		if watched && taken != "" && taken != p.Secret.GetResourceVersion() {
-			return "the operator has not read Secret " + p.Secret.GetName() + " yet", nil
+		if watched && taken != "" && taken != secret.GetResourceVersion() {
+			return "the operator has not read Secret " + secret.GetName() + " yet", nil
 		}
 	}
 	return "", nil

@@ -4,6 +4,8 @@ package cloudnativepg
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -14,6 +16,9 @@ import (
 // Kind is the kind of a [Cluster].
 var Kind = schema.GroupKind{Group: "postgresql.cnpg.io", Kind: "Cluster"}
 
+// Resource is the resource of that kind.
+var Resource = schema.GroupVersionResource{Group: Kind.Group, Version: "v1", Resource: "clusters"}
+
 // The operator gives these labels to pods and claims. The main claim of an instance has the instance's name.
 const (
 	ClusterLabel  = "cnpg.io/cluster"
@@ -23,14 +28,6 @@ const (
 
 // Cluster is a PostgreSQL server with its replicas.
 type Cluster map[string]any
-
-// Of returns an object as a Cluster, or nil if it has another kind.
-func Of(o *unstructured.Unstructured) Cluster {
-	if o.GroupVersionKind().GroupKind() != Kind {
-		return nil
-	}
-	return o.Object
-}
 
 func (c Cluster) text(path ...string) string { return core.StringAt(map[string]any(c), path...) }
 
@@ -75,4 +72,43 @@ func (c Cluster) ApplicationSecret() string {
 // PasswordSecrets names the Secrets that may hold passwords. The operator generates its certificates again if they are missing.
 func (c Cluster) PasswordSecrets() []string {
 	return []string{c.ApplicationSecret(), cmp.Or(c.text("spec", "superuserSecret", "name"), c.text("metadata", "name")+"-superuser")}
+}
+
+// MainClaimOf returns the name of the instance to which a claim belongs.
+func (Cluster) MainClaimOf(claim *unstructured.Unstructured) string {
+	return cmp.Or(claim.GetLabels()[InstanceLabel], claim.GetName())
+}
+
+// InstancesField returns the JSON pointer of the number of instances.
+func (Cluster) InstancesField() string { return "/spec/instances" }
+
+// ClaimsBeyond returns the claims that the operator deletes if only so many instances stay.
+func (c Cluster) ClaimsBeyond(instances int) (claims []string) {
+	names := c.instances()
+	wal, _, _ := unstructured.NestedFieldNoCopy(c, "spec", "walStorage")
+	for _, name := range names[min(instances, len(names)):] {
+		claims = append(claims, name)
+		if wal != nil {
+			claims = append(claims, name+"-wal")
+		}
+	}
+	return claims
+}
+
+// instances returns the instances in the order in which the operator keeps them: the primary, the healthy replicas by their numbers,
+// and the others.
+func (c Cluster) instances() []string {
+	names, _, _ := unstructured.NestedStringSlice(c, "status", "instanceNames")
+	healthy, _, _ := unstructured.NestedStringSlice(c, "status", "instancesStatus", "healthy")
+	rank := func(name string) int {
+		switch {
+		case name == c.text("status", "currentPrimary"):
+			return 0
+		case slices.Contains(healthy, name):
+			return 1
+		}
+		return 2
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), len(a)-len(b), strings.Compare(a, b)) })
+	return names
 }

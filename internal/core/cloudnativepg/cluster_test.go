@@ -23,7 +23,7 @@ func TestAChangeIsAppliedWhenThePartsShowIt(t *testing.T) {
 		"env": [{"name": "A", "value": "one"}], "resources": {"requests": {"memory": "1Gi"}}}]}'}}}`)
 	claim := parse(t, `{metadata: {name: pg-1, labels: {cnpg.io/pvcRole: PG_DATA}}, status: {capacity: {storage: 2Gi}}}`)
 	secret := parse(t, `{metadata: {name: login, resourceVersion: "7", labels: {cnpg.io/reload: ""}}}`)
-	parts := Parts{Pods: []unstructured.Unstructured{pod}, Claims: []unstructured.Unstructured{claim}, Secret: &secret}
+	pods, claims := []unstructured.Unstructured{pod}, []unstructured.Unstructured{claim}
 
 	for _, c := range []struct{ from, to, want string }{
 		{"", "", ""},
@@ -36,7 +36,7 @@ func TestAChangeIsAppliedWhenThePartsShowIt(t *testing.T) {
 		{"2Gi", "3Gi, resizeInUseVolumes: false", ""},
 		{`"7"`, `"6"`, "Secret login"},
 	} {
-		got, err := Cluster(parse(t, strings.Replace(applied, c.from, c.to, 1)).Object).Unapplied(parts)
+		got, err := Cluster(parse(t, strings.Replace(applied, c.from, c.to, 1)).Object).Unapplied(pods, claims, &secret)
 		if err != nil || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("with %q: got %q and %v, want %q", c.to, got, err, c.want)
 		}

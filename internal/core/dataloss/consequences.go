@@ -1,7 +1,6 @@
 package dataloss
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -30,12 +29,12 @@ func Consequences(id core.ID, before, after map[string]any, unknown []string) []
 		return nil
 	}
 	u := update{before, after, unknown}
-	switch strings.ToLower(id.Type()) {
-	case "apps/statefulset":
+	switch kind := KindOf(id, ""); {
+	case kind == StatefulSet:
 		return u.claimsScaledAway(id)
-	case "postgresql.cnpg.io/cluster":
-		return u.instancesScaledAway(id)
-	case "core/persistentvolume":
+	case kind.Operator != nil:
+		return u.instancesScaledAway(id, kind)
+	case strings.EqualFold(id.Type(), "core/PersistentVolume"):
 		const policy = "/spec/persistentVolumeReclaimPolicy"
 		if text(before, "/status/phase") == "Released" && text(before, policy) != "Delete" && u.mayBecome(policy, "Delete") {
 			return []Consequence{{id, "it has no claim and gets the reclaim policy Delete", text(after, policy) == ""}}
@@ -105,41 +104,21 @@ func (u update) claimsScaledAway(set core.ID) (all []Consequence) {
 	return all
 }
 
-// instancesScaledAway returns the claims of the replicas that a Cluster of CloudNativePG no longer has after the update.
-func (u update) instancesScaledAway(cluster core.ID) (all []Consequence) {
-	const instances = "/spec/instances"
+// instancesScaledAway returns the claims of the replicas that a custom resource no longer has after the update.
+func (u update) instancesScaledAway(id core.ID, kind Kind) (all []Consequence) {
+	operand := kind.Operator.Open(u.before)
+	instances := operand.InstancesField()
 	kept := number(u.after, instances, 1)
 	if kept >= number(u.before, instances, 1) {
 		return nil
 	}
 
 	potential := u.isUnknown(instances) || text(u.after, instances) == ""
-	why := "Cluster " + cluster.Name() + " gets fewer instances"
-	names := instancesOf(u.before)
-	for _, name := range names[min(max(int(kept), 1), len(names)):] {
-		all = append(all, Consequence{claimBeside(cluster, name), why, potential})
-		if text(u.before, "/spec/walStorage") != "" {
-			all = append(all, Consequence{claimBeside(cluster, name+"-wal"), why, potential})
-		}
+	why := kind.GroupKind.Kind + " " + id.Name() + " gets fewer instances"
+	for _, name := range operand.ClaimsBeyond(max(int(kept), 1)) {
+		all = append(all, Consequence{claimBeside(id, name), why, potential})
 	}
 	return all
-}
-
-// instancesOf returns the instances of a Cluster in the order in which the operator keeps them: the primary, the healthy replicas by
-// their numbers, and the others.
-func instancesOf(cluster map[string]any) []string {
-	names, healthy := texts(cluster, "/status/instanceNames"), texts(cluster, "/status/instancesStatus/healthy")
-	rank := func(name string) int {
-		switch {
-		case name == text(cluster, "/status/currentPrimary"):
-			return 0
-		case slices.Contains(healthy, name):
-			return 1
-		}
-		return 2
-	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), len(a)-len(b), strings.Compare(a, b)) })
-	return names
 }
 
 // claimBeside returns the ID of a claim in the namespace of another object.
@@ -155,15 +134,6 @@ func text(object map[string]any, pointer string) string {
 		return fmt.Sprint(value)
 	}
 	return ""
-}
-
-func texts(object map[string]any, pointer string) (all []string) {
-	value, _, _ := core.LookupPointer(object, pointer)
-	items, _ := value.([]any)
-	for _, item := range items {
-		all = append(all, fmt.Sprint(item))
-	}
-	return all
 }
 
 func number(object map[string]any, pointer string, absent int64) int64 {

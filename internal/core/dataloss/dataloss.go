@@ -1,5 +1,5 @@
 // Package dataloss is the one rule for which objects hold data, and for what Kubernetes deletes because another object is updated.
-// Previews, approvals, rollouts, drift and the hooks of charts all ask it.
+// Every guard of data asks it: previews, approval, retention, drift, recovery, the reports of moves and the pause. See [Kinds].
 package dataloss
 
 import (
@@ -21,6 +21,8 @@ const (
 	Declared
 	// Spent means that the object has done its work, so that nothing is lost with it.
 	Spent
+	// Settings means that the object holds no data, but may come back with another identity or address.
+	Settings
 )
 
 // MayHoldData reports whether applying a deleted object again may fail to bring back what it held.
@@ -42,7 +44,7 @@ var declaredKinds = []string{
 // Of returns the content of an object. Its kind has the form "StatefulSet.apps". The object is nil if only its kind is known.
 func Of(kind string, object map[string]any) Content {
 	switch kind {
-	case "PersistentVolumeClaim", "PersistentVolume", "Namespace", "Cluster.postgresql.cnpg.io":
+	case "PersistentVolume", "Namespace":
 		return Storage
 	case "StatefulSet.apps":
 		if object == nil || len(claimTemplates(object)) > 0 {
@@ -58,6 +60,9 @@ func Of(kind string, object map[string]any) Content {
 			return Spent
 		}
 		return Opaque
+	}
+	if _, hasRow := rowFor(kind); hasRow {
+		return Storage
 	}
 	if _, group, _ := strings.Cut(kind, "."); slices.Contains(declaredKinds, kind) || slices.Contains(declaredKinds, "*."+group) {
 		return Declared

@@ -12,7 +12,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/core/dataloss"
 )
 
 // These are the values of [radapp.AnnotationReadyCondition] that Radial writes or knows. Any other is the type of a condition.
@@ -28,11 +28,11 @@ const (
 const Unanswered = "waiting for its operator to report it as ready (the annotation " + radapp.AnnotationReadyCondition +
 	" names the condition, and " + None + " skips this)"
 
-// Required returns what an object's annotation requires of its status, or "" if it has no annotation. The Cluster of
-// CloudNativePG needs none, although its definition does not declare its condition.
+// Required returns what an object's annotation requires of its status, or "" if it has no annotation. The resource of an
+// operator that Radial knows needs none, even if its definition does not declare its condition.
 func Required(o *unstructured.Unstructured) string {
 	required := strings.TrimSpace(core.StringAt(o.Object, "metadata", "annotations", radapp.AnnotationReadyCondition))
-	if cluster := cloudnativepg.Of(o); required == "" && cluster != nil && !cluster.Hibernates() {
+	if rollout := dataloss.RolloutOf(o); required == "" && rollout != nil && !rollout.Hibernates() {
 		return Ready
 	}
 	return required
@@ -52,7 +52,7 @@ func Of(o *unstructured.Unstructured) (*status.Result, error) {
 		return result, err
 	}
 	if result.Status != status.CurrentStatus {
-		return withProgress(result, cloudnativepg.Of(o)), nil
+		return withProgress(result, dataloss.RolloutOf(o)), nil
 	}
 
 	required := Required(o)
@@ -79,9 +79,13 @@ func Of(o *unstructured.Unstructured) (*status.Result, error) {
 	return &status.Result{Status: status.InProgressStatus, Message: Unanswered}, nil
 }
 
-// withProgress adds the phase of a Cluster that is not ready, because its condition gives no reason. cluster may be nil.
-func withProgress(result *status.Result, cluster cloudnativepg.Cluster) *status.Result {
-	text, failed := cluster.Progress()
+// withProgress adds the phase of a custom resource that is not ready, because its condition gives no reason. rollout may be nil.
+func withProgress(result *status.Result, rollout dataloss.Rollout) *status.Result {
+	if rollout == nil {
+		return result
+	}
+
+	text, failed := rollout.Progress()
 	switch {
 	case text == "", result.Status != status.InProgressStatus:
 		return result

@@ -120,8 +120,6 @@ type Change struct {
 	Owner string
 	// Spent reports that deleting the object loses nothing, as for a Job that has finished.
 	Spent bool
-	// Stateless reports that the driver of a destroyed object knows no data in it. Its deletion still needs approval.
-	Stateless bool
 	// Undo says whether the deletion of the object's data can be undone. A control plane sets it.
 	Undo *arm.Undo
 	// Removal reports that the template names the object in deletedResources.

@@ -44,9 +44,6 @@ type Driver interface {
 	SaveGenerated(ctx context.Context, state StateStore, outputs []core.Output) (map[string][]byte, error)
 	// RestoreGenerated makes the next run use the values that SaveGenerated has returned. The state may be empty, or have newer ones.
 	RestoreGenerated(ctx context.Context, state StateStore, values map[string][]byte) error
-	// HoldsData reports whether data may be lost with one of the driver's objects, which has an ID, an address as in
-	// [change.Change], or both. Package dataloss knows more about the objects of Kubernetes.
-	HoldsData(id core.ID, address string) bool
 }
 
 // Unsupported has the default methods for a [Driver] that knows nothing about a recipe before it runs. A driver embeds it and overrides the

@@ -86,7 +86,6 @@ func (e *Engine) previewWith(ctx context.Context, driver Driver, run Run) (Previ
 	var preview Preview
 	if err == nil {
 		preview, err = driver.Preview(ctx, run)
-		markStateless(driver, preview.Changes)
 		err = run.suggestProperty(ctx, driver, err)
 	}
 	if preview.Changes = append(preview.Changes, g.changes...); preview.Result != nil && g.Identity != nil {
@@ -181,7 +180,6 @@ func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Req
 		} else if err != nil {
 			return nil, err
 		}
-		markStateless(driver, more)
 		changes = append(changes, more...)
 	}
 	return changes, acceptChanges(ctx, changes)

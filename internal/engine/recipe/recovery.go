@@ -7,14 +7,12 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/change"
 )
 
 // GeneratedState is the name in a [StateStore] under which a driver keeps the passwords that it has generated.
 const GeneratedState = "generated"
 
-// DefaultRecovery has the methods of a [Driver] that keeps its generated values in [GeneratedState] or in Secrets, and all of whose
-// objects may hold data.
+// DefaultRecovery has the methods of a [Driver] that keeps its generated values in [GeneratedState] or in Secrets.
 type DefaultRecovery struct{}
 
 // SaveGenerated implements [Driver].
@@ -31,9 +29,6 @@ func (DefaultRecovery) RestoreGenerated(ctx context.Context, state StateStore, v
 	return state.Write(ctx, values)
 }
 
-// HoldsData implements [Driver].
-func (DefaultRecovery) HoldsData(core.ID, string) bool { return true }
-
 // Generated holds the values that each driver has saved, by the kind of its recipes.
 type Generated = map[string]map[string][]byte
 
@@ -41,7 +36,6 @@ type Generated = map[string]map[string][]byte
 type Recoverer interface {
 	SaveGenerated(ctx context.Context, owner core.ID, state StateStore, outputs []core.Output) (Generated, error)
 	RestoreGenerated(ctx context.Context, owner core.ID, state StateStore, saved Generated) error
-	HoldsData(owner core.ID, o core.Output) bool
 }
 
 // SaveGenerated returns the generated values of the drivers that have outputs in the inventory of a resource.
@@ -86,12 +80,6 @@ func (e *Engine) RestoreGenerated(ctx context.Context, owner core.ID, state Stat
 	return nil
 }
 
-// HoldsData reports whether data may be lost with an output of a resource. That is so unless its driver denies it.
-func (e *Engine) HoldsData(owner core.ID, o core.Output) bool {
-	driver, unknown := e.deleter(recordedKind(o), owner.Type())
-	return unknown != nil || driver.HoldsData(o.ID, o.LocalID)
-}
-
 // recordedKind returns the kind of the recipe that has created an output, or "".
 func recordedKind(o core.Output) string {
 	var h handle
@@ -99,11 +87,4 @@ func recordedKind(o core.Output) string {
 		return ""
 	}
 	return strings.ToLower(h.Kind)
-}
-
-// markStateless marks the changes that destroy an object in which its driver knows no data.
-func markStateless(driver Driver, changes []change.Change) {
-	for i, c := range changes {
-		changes[i].Stateless = c.Action.Destroys() && !driver.HoldsData(c.ID, c.Address)
-	}
 }

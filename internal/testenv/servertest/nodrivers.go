@@ -19,6 +19,3 @@ func (NoDrivers) SaveGenerated(context.Context, core.ID, recipe.StateStore, []co
 func (NoDrivers) RestoreGenerated(context.Context, core.ID, recipe.StateStore, recipe.Generated) error {
 	return nil
 }
-
-// HoldsData implements [recipe.Recoverer].
-func (NoDrivers) HoldsData(core.ID, core.Output) bool { return true }

@@ -178,9 +178,6 @@ func (s *state) uninstalled() {
 	*s = state{Generated: s.Generated, Placed: s.Placed, store: s.store, key: s.key, stored: s.stored}
 }
 
-// HoldsData implements [recipe.Driver]. A chart has only objects of Kubernetes.
-func (*Driver) HoldsData(core.ID, string) bool { return true }
-
 // SaveGenerated implements [recipe.Driver]. It returns the values that the templates of each release have generated.
 func (*Driver) SaveGenerated(ctx context.Context, store recipe.StateStore, outputs []core.Output) (map[string][]byte, error) {
 	all := map[string][]byte{}

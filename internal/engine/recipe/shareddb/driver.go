@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -24,9 +25,9 @@ const (
 	recipeDir = "postgresql-shared"
 	// nameParameter gives the template the name of the database and its owner. Without it, the template refuses to run.
 	nameParameter = "assignedName"
-	plane         = "postgresql"
+	plane         = dataloss.SharedPlane
 	// The address of a database in the inventory says whether its last run allowed its deletion.
-	keptAddress      = "keptDatabase"
+	keptAddress      = dataloss.KeptDatabase
 	deletableAddress = "database"
 )
 
@@ -171,12 +172,4 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 		delete(declared, nameParameter)
 	}
 	return declared, err
-}
-
-// HoldsData implements [recipe.Driver]. No data is lost with a database that stays on its server.
-func (d *Driver) HoldsData(id core.ID, address string) bool {
-	if id.Plane.Type == plane {
-		return address != keptAddress
-	}
-	return d.Driver.HoldsData(id, address)
 }

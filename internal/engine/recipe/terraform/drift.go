@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -41,7 +42,7 @@ func readDrift(raw []byte, cluster string) (all []recipe.Drifted) {
 		if d.Deleted = found.Change.After == nil; !d.Deleted {
 			found.compare(planned, &d)
 		}
-		if !d.Deleted || !disposable().MatchString(found.Type) {
+		if !d.Deleted || !dataloss.IsDisposable(found.Type) {
 			all = append(all, d)
 		}
 	}

@@ -154,7 +154,7 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 			return tfstate.Plan{}, core.Errorf(core.CodeRecipeDeployment, "the recipe would import %s and then destroy it, because it "+
 				"differs in %s: make the module or its parameters match the existing resource", c.Address, strings.Join(c.Paths, ", ")).
 				WithTarget(c.Address)
-		case retention == "" || !deletes || disposable().MatchString(r.Type):
+		case retention == "" || !deletes || dataloss.IsDisposable(r.Type):
 		case c.Action == change.Delete && !c.ID.IsZero(): // The proxy does not pass on the deletion.
 			c.Set(change.Retain, change.Kept, retention)
 		case c.Action == change.Delete || r.Reason != replacedAsTainted:

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -77,11 +78,8 @@ func (h handle) output() core.Output {
 
 // ID returns the ID of the output that represents the workspace.
 func (s *Session) ID() core.ID {
-	return core.ID{Plane: core.Segment{Type: recipeKind, Name: "local"}}.Resource(workspaceType, s.name)
+	return core.ID{Plane: core.Segment{Type: dataloss.WorkspacePlane, Name: "local"}}.Resource(workspaceType, s.name)
 }
-
-// IsWorkspace reports whether an output is the record of a module's state.
-func IsWorkspace(id core.ID) bool { return strings.EqualFold(id.Plane.Type, recipeKind) }
 
 func (s *Session) workspaceOutput() core.Output {
 	return handle{Handle: applier.Handle{Kind: recipeKind, Ref: extension.Ref{ID: s.ID()}}, Workspace: s.name, Token: s.token}.output()

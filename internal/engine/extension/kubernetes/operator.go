@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/readiness"
 )
 
@@ -20,9 +20,9 @@ func (t *Target) beside(a objectHandle, resource string) dynamic.ResourceInterfa
 	return t.c.dynamic.Resource(claimKind.GroupVersion().WithResource(resource)).Namespace(a.object.GetNamespace())
 }
 
-// partsOf lists the pods or the claims of a Cluster. Without the right to do so, it finds none.
+// partsOf lists the pods or the claims of a resource. Without the right to do so, it finds none.
 func (t *Target) partsOf(ctx context.Context, a objectHandle, resource string) ([]unstructured.Unstructured, error) {
-	list, err := t.beside(a, resource).List(ctx, metav1.ListOptions{LabelSelector: cloudnativepg.Of(a.object).Selector()})
+	list, err := t.beside(a, resource).List(ctx, metav1.ListOptions{LabelSelector: dataloss.RolloutOf(a.object).Selector()})
 	switch {
 	case apierrors.IsForbidden(err):
 		return nil, nil
@@ -32,58 +32,59 @@ func (t *Target) partsOf(ctx context.Context, a objectHandle, resource string) (
 	return list.Items, nil
 }
 
-// unapplied says what CloudNativePG has yet to do for a Cluster that it reports as ready, and returns the Cluster's present state,
+// unapplied says what an operator has yet to do for a resource that it reports as ready, and returns the resource's present state,
 // or nil if it is gone. For other kinds it sends no request.
 func (t *Target) unapplied(
 	ctx context.Context, a objectHandle, ready *unstructured.Unstructured,
 ) (what string, now *unstructured.Unstructured, err error) {
-	cluster := cloudnativepg.Of(ready)
-	if cluster == nil || !readiness.AwaitsOperator(ready) {
+	rollout := dataloss.RolloutOf(ready)
+	if rollout == nil || !readiness.AwaitsOperator(ready) {
 		return "", ready, nil
 	}
 
-	var parts cloudnativepg.Parts
-	if parts.Pods, err = t.partsOf(ctx, a, "pods"); err != nil {
+	pods, err := t.partsOf(ctx, a, "pods")
+	if err != nil {
 		return "", nil, err
 	}
-	if parts.Claims, err = t.partsOf(ctx, a, "persistentvolumeclaims"); err != nil {
+	claims, err := t.partsOf(ctx, a, "persistentvolumeclaims")
+	if err != nil {
 		return "", nil, err
 	}
-	parts.Secret, err = t.beside(a, "secrets").Get(ctx, cluster.ApplicationSecret(), metav1.GetOptions{})
+	secret, err := t.beside(a, "secrets").Get(ctx, rollout.ApplicationSecret(), metav1.GetOptions{})
 	if err != nil && !isNotFound(err) && !apierrors.IsForbidden(err) {
 		return "", nil, t.c.apiError(ctx, err, "read the Secret of", a.description)
 	}
 
-	// The operator changes the status before it deletes a pod, so the Cluster is read last.
+	// The operator changes the status before it deletes a pod, so the resource is read last.
 	if now, err = t.getLive(ctx, a); err != nil {
 		return "", nil, err
 	}
-	what, err = cluster.Unapplied(parts)
+	what, err = rollout.Unapplied(pods, claims, secret)
 	if what == "" && (now == nil || now.GetResourceVersion() != ready.GetResourceVersion()) {
 		what = "its operator is still at work"
 	}
 	return what, now, err
 }
 
-// checkOperatorCanGrow refuses a size for a Cluster that its claims cannot get. The operator would accept it, stop at the first claim,
+// checkOperatorCanGrow refuses a size for a resource that its claims cannot get. The operator would accept it, stop at the first claim,
 // and refuse the earlier size. For other kinds it sends no request.
 func (t *Target) checkOperatorCanGrow(ctx context.Context, a objectHandle) error {
-	cluster := cloudnativepg.Of(a.object)
-	if cluster == nil {
+	rollout := dataloss.RolloutOf(a.object)
+	if rollout == nil {
 		return nil
 	}
 
 	claims, err := t.partsOf(ctx, a, "persistentvolumeclaims")
 	for _, claim := range claims {
-		if !cluster.MustGrow(claim) {
+		if !rollout.MustGrow(claim) {
 			continue
 		}
-		patch := fmt.Appendf(nil, `{"spec":{"resources":{"requests":{"storage":%q}}}}`, cluster.SizeOf(claim))
+		patch := fmt.Appendf(nil, `{"spec":{"resources":{"requests":{"storage":%q}}}}`, rollout.SizeOf(claim))
 		_, refusal := t.beside(a, "persistentvolumeclaims").
 			Patch(ctx, claim.GetName(), types.MergePatchType, patch, metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
 		if apierrors.IsForbidden(refusal) && !lacksPermission().MatchString(refusal.Error()) {
 			return core.Errorf(core.CodeInvalidTemplate, "%s in cluster %q cannot grow to %s: %w: keep its size, or let the claim grow",
-				a.description, t.c.name, cluster.SizeOf(claim), refusal)
+				a.description, t.c.name, rollout.SizeOf(claim), refusal)
 		}
 	}
 	return err
