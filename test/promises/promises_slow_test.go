@@ -125,12 +125,10 @@ var previews = Profile{Steps: 12, Calm: true, Without: []string{
 
 // Edits of templates and registrations are previewed and then made, for every second seed as an approved plan.
 // Every third seed has plain deployments, and the others have stacks.
-// RADIAL_SEED selects one seed, and RADIAL_FAULT=all tries many.
+// RADIAL_SEED selects the first seed, and RADIAL_FAULT=all tries many.
 func TestPreviewsAgreeWithOutcomes(t *testing.T) {
 	s, count := Start(t, Options{}), 4
-	if os.Getenv("RADIAL_SEED") != "" {
-		count = 1
-	} else if os.Getenv("RADIAL_FAULT") == "all" {
+	if os.Getenv("RADIAL_FAULT") == "all" {
 		count = 30
 	}
 	inLanes(func(i int) bool { return i < count }, func(i int) {

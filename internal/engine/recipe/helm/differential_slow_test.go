@@ -58,7 +58,7 @@ type history struct {
 func TestHistoriesGiveTheObjectsAndHooksOfHelm(t *testing.T) {
 	seeds := []uint64{1, 2, 3, 9} // In 9, a hook fails after two that are deleted when they succeed.
 	if seed, err := strconv.ParseUint(os.Getenv("RADIAL_SEED"), 10, 64); err == nil {
-		seeds = []uint64{seed}
+		seeds = append(seeds, seed)
 	} else if everything() {
 		seeds = append(seeds, 4, 5, 6, 7, 8, 10, 11, 12)
 	}
