@@ -38,6 +38,10 @@ const (
 	CodeDeletionRefused Code = "DeletionRefused"
 	// CodeUndeletionRefused fails an operation that needs data from the recovery window, and cannot bring it back.
 	CodeUndeletionRefused Code = "UndeletionRefused"
+	// CodeDataLossRefused fails a run that would lose data for good, and to which nobody has consented.
+	CodeDataLossRefused Code = "DataLossRefused"
+	// CodePurgeInProgress means that the data is still being destroyed. Repeating the request waits for that.
+	CodePurgeInProgress Code = "PurgeInProgress"
 	// CodeMoveRefused means that a write would move a resource or a stack without asking for it.
 	CodeMoveRefused Code = "MoveRefused"
 	// CodeOutsideEnvironment means that a request would change something outside the environment that it was sent for.
@@ -85,6 +89,7 @@ var statuses = map[Code]int{
 	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400, CodeOutsideEnvironment: 409,
 	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400, CodeMoveRefused: 409, CodePaused: 409,
 	CodeApprovalRequired: 409, CodePlanRejected: 409, CodePlanStale: 409, CodePlanRefused: 409, CodeUndeletionRefused: 409,
+	CodeDataLossRefused: 409, CodePurgeInProgress: 409,
 }
 
 // Status returns the HTTP status for the code, which defaults to 500.

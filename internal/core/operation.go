@@ -18,7 +18,7 @@ const (
 // OperationKind says why an operation was started. It is stored, and selects the controller that runs the operation.
 type OperationKind string
 
-// These are the kinds of operations. Clients request writes, deletions and undeletions, and the server starts the others by itself.
+// These are the kinds of operations. Clients request writes, deletions, undeletions and purges, and the server starts the others.
 const (
 	// KindWrite carries out a PUT or a PATCH, and KindDelete a DELETE.
 	KindWrite  OperationKind = "Write"
@@ -35,6 +35,9 @@ const (
 	KindRepair OperationKind = "Repair"
 	// KindUndelete brings back the volumes of a stack on request, without deploying it.
 	KindUndelete OperationKind = "Undelete"
+	// KindPurge destroys kept data outside the cluster on request, and KindExpire at the end of its recovery window.
+	KindPurge  OperationKind = "Purge"
+	KindExpire OperationKind = "Expire"
 )
 
 // Recovery says what is done for the data of a resource before and after an operation.
@@ -60,6 +63,8 @@ var kinds = map[OperationKind]struct {
 	KindWrite:      {},
 	KindDelete:     {recovery: RecoveryProtectFirst},
 	KindUndelete:   {noPlanCheck: true, recovery: RecoveryNone},
+	KindPurge:      {exempt: true, noPlanCheck: true, recovery: RecoveryNone},
+	KindExpire:     {exempt: true, noPlanCheck: true, recovery: RecoveryNone},
 	KindRefresh:    {yields: true},
 	KindRetry:      {yields: true},
 	KindRevoke:     {exempt: true, yields: true},

@@ -27,7 +27,7 @@ var settingsOfModules = lazyregexp.New(`^(` + strings.Join([]string{
 	`aws_\w+_(subnet|parameter|option)_group`,
 	`aws_iam_\w+`,
 	`aws_s3_bucket_(\w+_configuration|versioning|logging|notification|ownership_controls|public_access_block)`,
-	`aws_(security_group|subnet|vpc|vpc_endpoint|route|route_table|route53_record)`,
+	`aws_(security_group|subnet|vpc|vpc_endpoint|route|route_table|route53_record|secretsmanager_secret_version)`,
 	`azurerm_(network_security_group|subnet|virtual_network|private_endpoint|user_assigned_identity|monitor_diagnostic_setting)`,
 	`azurerm_((private_)?dns_\w+_record|private_dns_zone_virtual_network_link|\w+_server_configuration)`,
 	`google_(compute_(firewall|network|subnetwork|route)|dns_record_set|service_account)`,
@@ -87,4 +87,10 @@ func OfCloudResource(resourceType string) Content {
 		return Settings
 	}
 	return Opaque
+}
+
+// IsInCluster reports whether the resource at an address of a module creates objects in Kubernetes.
+func IsInCluster(address string) bool {
+	provider, _, _ := strings.Cut(TypeOf(core.ID{}, address), "_")
+	return slices.Contains([]string{"kubernetes", "kubectl", "helm"}, provider)
 }

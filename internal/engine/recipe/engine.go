@@ -109,6 +109,7 @@ type Request struct {
 	Keep  map[string]deletion.Keep
 	// Retention explains why the resource's data must not be deleted. It is empty if the data may be deleted.
 	Retention string
+	Data      DataRule
 	// Recorded is the definition that the last successful run used, nil if
 	// there was none.
 	Recorded *Definition
@@ -182,7 +183,7 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	if res.Definition.Path != "" {
 		partial.Definition = res.Definition
 	}
-	partial.Identity = res.Identity
+	partial.Identity, partial.Emptied = res.Identity, redactAll(ctx, res.Emptied)
 	if err != nil {
 		return partial, run.explain(err)
 	}
@@ -206,11 +207,17 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 
 // executeWith runs a recipe once its workload has its roles, so that no pod starts without them.
 func (e *Engine) executeWith(ctx context.Context, driver Driver, run Run) (Result, error) {
+	emptied, err := e.checkVanished(ctx, driver, run)
+	if err != nil {
+		return Result{}, err
+	}
+
 	run, g, err := e.grant(ctx, driver, run, false)
 	if err != nil {
 		return Result{}, err
 	}
 	res, err := driver.Execute(ctx, run)
+	res.Emptied = append(res.Emptied, emptied...)
 	res.Outputs, res.Identity, res.Ungranted = append(res.Outputs, g.Outputs...), cmp.Or(g.Identity, res.Identity), g.Ungranted
 	return res, run.suggestProperty(ctx, driver, err)
 }
@@ -371,12 +378,15 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request, c
 		return err
 	}
 	for _, kind := range deletionOrder(groups) {
-		driver, err := e.deleter(kind, r.Resource.ID.Type())
-		if err != nil {
-			return err.WithTarget(r.Resource.ID.String())
+		driver, unknown := e.deleter(kind, r.Resource.ID.Type())
+		if unknown != nil {
+			return unknown.WithTarget(r.Resource.ID.String())
 		}
 		d := e.deletion(groups[kind], r)
 		d.Cause, d.Keep = cause, keep
+		if d.Outputs, err = deferOutsideData(ctx, driver, d); err != nil {
+			return err
+		}
 		if err := driver.Delete(ctx, d); err != nil {
 			return err
 		}

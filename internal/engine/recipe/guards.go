@@ -76,6 +76,7 @@ func (r *Result) accept(ctx context.Context, def Definition) error {
 		return err
 	}
 	r.StateLoss, r.Warnings = redact.Text(ctx, r.StateLoss), redactAll(ctx, r.Warnings)
+	r.Emptied = redactAll(ctx, r.Emptied)
 	return r.sealRevealing(ctx, def)
 }
 

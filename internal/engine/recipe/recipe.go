@@ -237,4 +237,9 @@ type Result struct {
 	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists, or that existing data has
 	// a new password. The driver has logged it, and the resource's status shows it.
 	StateLoss string
+	// Emptied names the objects outside the cluster that the run has made anew without their data, and without anybody's consent. It is
+	// also set if the run fails.
+	Emptied []string
+	// TookOver reports that the run has taken over data outside the cluster that existed before.
+	TookOver bool
 }

@@ -36,6 +36,8 @@ type Generated = map[string]map[string][]byte
 type Recoverer interface {
 	SaveGenerated(ctx context.Context, owner core.ID, state StateStore, outputs []core.Output) (Generated, error)
 	RestoreGenerated(ctx context.Context, owner core.ID, state StateStore, saved Generated) error
+	OutsideData(ctx context.Context, r Request) ([]OutsideData, error)
+	Continues(ctx context.Context, r Request, data OutsideData) (bool, error)
 }
 
 // SaveGenerated returns the generated values of the drivers that have outputs in the inventory of a resource.

@@ -19,3 +19,13 @@ func (NoDrivers) SaveGenerated(context.Context, core.ID, recipe.StateStore, []co
 func (NoDrivers) RestoreGenerated(context.Context, core.ID, recipe.StateStore, recipe.Generated) error {
 	return nil
 }
+
+// OutsideData implements [recipe.Recoverer].
+func (NoDrivers) OutsideData(context.Context, recipe.Request) ([]recipe.OutsideData, error) {
+	return nil, nil
+}
+
+// Continues implements [recipe.Recoverer].
+func (NoDrivers) Continues(context.Context, recipe.Request, recipe.OutsideData) (bool, error) {
+	return false, nil
+}

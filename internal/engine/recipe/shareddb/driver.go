@@ -117,7 +117,8 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if err := admin.check(); err != nil {
 		return recipe.Result{}, t.server.failure(core.CodeRecipeDeployment, t.database, err)
 	}
-	if admin.mark.Initialized && admin.exists && !t.database.established {
+	takesOver := admin.mark.Initialized && admin.exists && !t.database.established
+	if takesOver {
 		run.Progress("the resource gets the existing database " + t.database.name + " with its data")
 	}
 
@@ -133,7 +134,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 		return recipe.Result{}, core.Errorf(core.CodeRecipeDeployment, "cannot set up the database on the shared server: %w", err)
 	}
 	t.output.State = core.OutputCreated
-	result.Outputs = append(result.Outputs, t.output)
+	result.Outputs, result.TookOver = append(result.Outputs, t.output), takesOver
 	return result, run.Record(ctx, []core.Output{t.output}, nil)
 }
 

@@ -270,3 +270,33 @@ func TestNoDatabaseIsTakenOverOrReplaced(t *testing.T) {
 	s.sql("DROP DATABASE " + a.name + " WITH (FORCE)")
 	a.wantRefusal("does not replace it with an empty one")
 }
+
+func TestOnlyADatabaseThatWouldBeDroppedIsDeferred(t *testing.T) {
+	s := newSite(t)
+	var deferred []recipe.OutsideData
+	remove := func(a *tenant) {
+		request := a.request()
+		request.Data.Defer = func(_ context.Context, data recipe.OutsideData) error {
+			deferred = append(deferred, data)
+			return nil
+		}
+		s.must(s.engine().Delete(t.Context(), request))
+	}
+
+	remove(s.tenant("kept").deploy())
+	s.registered["deleteData"] = true
+	a := s.tenant("dropped").deploy()
+	remove(a)
+	if len(deferred) != 1 || len(a.inventory) > 0 {
+		t.Fatalf("got %v and the inventory %v, want only the second database to have left it", deferred, a.inventory)
+	}
+	s.want(a.url, "SELECT text FROM texts", "seeded")
+	if continues, err := s.engine().Continues(t.Context(), a.request(), deferred[0]); !continues {
+		t.Errorf("the next run does not go on with the database: %v", err)
+	}
+
+	expiry := a.request()
+	expiry.Previous = deferred[0].Outputs
+	s.must(s.engine().Delete(t.Context(), expiry))
+	s.want(a.url, "SELECT 1", "password authentication failed")
+}

@@ -182,7 +182,10 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (result recipe.Res
 	}
 	guard := newValueGuard(run, j)
 	j.conflicts.Values = guard
-	defer func() { guard.Report(run, guard.generation(), &result) }()
+	defer func() {
+		result.Emptied, result.TookOver = j.emptied, j.tookOver
+		guard.Report(run, guard.generation(), &result)
+	}()
 
 	var warnings []string
 	err = d.inWorkspace(ctx, j, func(w *workspace) error {
@@ -215,18 +218,25 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (result recipe.Res
 	return result, nil
 }
 
-// apply stores the configuration for a later destroy, and applies it. If the resource's data is retained, a saved plan limits the
-// operation, or the module imports resources, it first checks Terraform's plan, and then applies exactly that plan.
-func (w *workspace) apply(ctx context.Context, retention string, check plancheck.Checker) (err error) {
+// apply stores the configuration for a later destroy, and applies it. If there may be something to refuse, it first checks Terraform's
+// plan, and then applies exactly that plan.
+func (w *workspace) apply(ctx context.Context, run recipe.Run) (err error) {
+	check, rule := run.Execution.PlanCheck(), run.DataRule()
+	guarded := (retention(run) != "" || check != plancheck.None) && len(w.state.State()) > 0
+	mayLoseData := rule.Unrecorded || len(w.state.DataObjects(rule)) > 0
+
 	args := []string{"apply", "-auto-approve"}
-	if (retention != "" || check != plancheck.None) && len(w.state.State()) > 0 || len(w.module.Imports) > 0 {
+	if guarded || mayLoseData || len(w.module.Imports) > 0 {
 		plan, err := w.plan(ctx)
 		if err != nil {
 			return err
 		}
-		read, err := readPlan(plan, w.scope.Cluster, retention)
+		read, err := readPlan(plan, w.scope.Cluster, retention(run))
 		if err == nil {
 			err = checkDeletions(check, read.Changes)
+		}
+		if err == nil {
+			err = w.checkData(plan, rule)
 		}
 		if err != nil {
 			return err

@@ -103,7 +103,7 @@ func (g *valueGuard) settle(ctx context.Context) (again bool, _ error) {
 func (w *workspace) applyWithLiveValues(ctx context.Context, run recipe.Run, guard *valueGuard) error {
 	warnings := w.warnings
 	for round := 1; ; round++ {
-		failure := w.apply(ctx, retention(run), run.Execution.PlanCheck())
+		failure := w.apply(ctx, run)
 		if failure == nil || ctx.Err() != nil || round == recipe.MaxReadBacks {
 			return failure
 		}

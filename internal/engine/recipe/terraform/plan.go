@@ -54,6 +54,8 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	if err != nil {
 		return recipe.Preview{}, err
 	}
+	rule := run.DataRule()
+	noteLosses(preview.Changes, readDataChanges(raw, rule, j.state.DataObjects(rule), j.state.Generation()).losses, rule)
 	preview.Drift = readDrift(raw, run.Scope.Cluster)
 	if err = previewOutputs(&preview, raw, j.module, run.Definition); preview.Result != nil {
 		state, _ := tfstate.Parse(j.state.State()) // A resource that is not deployed yet has none.
@@ -115,6 +117,7 @@ func retention(run recipe.Run) string {
 type resourceChange struct {
 	Address, Mode, Type string
 	Reason              string `json:"action_reason"`
+	Moved               string `json:"previous_address"`
 	Change              struct {
 		Actions       []string
 		Before, After object
@@ -166,7 +169,7 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 			p.Uninstalls[release] = c.Action
 		}
 		writes := c.Action != change.None && r.Change.After != nil
-		p.CreatesUnnamed = p.CreatesUnnamed || writes && c.ID.IsZero() && clusterResource().MatchString(r.Type)
+		p.CreatesUnnamed = p.CreatesUnnamed || writes && c.ID.IsZero() && dataloss.IsInCluster(c.Address)
 		before, after := asManifest(r.Change.Before), asManifest(r.Change.After)
 		if err := dataloss.Refuse(dataloss.Consequences(c.ID, before, after, nil), retention); err != nil && c.Action == change.Update {
 			return tfstate.Plan{}, err
@@ -177,9 +180,6 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 }
 
 const replacedAsTainted = "replace_because_tainted"
-
-// clusterResource matches the resource types that create Kubernetes objects.
-var clusterResource = lazyregexp.New(`^(kubernetes|kubectl|helm)_`)
 
 func (r resourceChange) change(cluster string) change.Change {
 	action, known := actions[strings.Join(r.Change.Actions, ",")]

@@ -83,6 +83,10 @@ type job struct {
 	hashKey   []byte
 	// batch is shared by the plans of one change. It may be nil.
 	batch *extension.RunCache
+
+	// emptied and tookOver are as in [recipe.Result].
+	emptied  []string
+	tookOver bool
 }
 
 // workspace is the working directory and the loopback server of a job.

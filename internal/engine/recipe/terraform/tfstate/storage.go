@@ -37,6 +37,9 @@ type record struct {
 	Buffered bool `json:"buffered,omitempty"`
 	// Running means that a program has started, and that its last state is not known to be stored.
 	Running bool `json:"running,omitempty"`
+	// Losses counts the runs that have given up data outside the cluster, and LastLoss is the ID of the last one.
+	Losses   int    `json:"losses,omitempty"`
+	LastLoss string `json:"lastLoss,omitempty"`
 }
 
 func (r record) isRemote() bool { return r.Backend.Type != "" && !r.Buffered }

@@ -1,0 +1,116 @@
+package tfstate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"path"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+)
+
+// This file tells which resources of a state hold data outside the cluster.
+
+// WorkspaceOf returns the output whose state a run continues.
+func WorkspaceOf(run recipe.Run) core.ID { return (&Session{name: workspaceName(run)}).ID() }
+
+// ReadWorkspace is as in [recipe.WorkspaceDriver]. The addresses are those of the root module.
+func (m *Manager) ReadWorkspace(
+	ctx context.Context, d recipe.Deletion, workspace core.Output, rule recipe.DataRule,
+) (data recipe.OutsideData, err error) {
+	run := recipe.Run{Execution: d.Execution, Owner: d.Owner, Previous: d.Outputs, State: d.State, Request: d.Request}
+	s := m.newSession(workspace.ID.Name(), run)
+	if err := s.resetOnRequest(ctx, s.load(ctx, func() error { return s.reissue(ctx, d) })); err != nil {
+		return data, err
+	}
+
+	data.Outputs, data.Objects = []core.Output{workspace}, s.DataObjects(rule)
+	for _, o := range d.Outputs {
+		if s.objects[o.ID.Key()] != nil {
+			data.Outputs = append(data.Outputs, o)
+		}
+	}
+	if len(data.Objects) == 0 {
+		return data, nil
+	}
+
+	data.State = s.withoutVersions()
+	for _, key := range []string{s.recordKey(), s.configurationKey(), s.generatedKey(), s.restoredKey(), s.versionKey(s.record.Version)} {
+		if data.State[key], err = s.read(ctx, key); err != nil {
+			return data, err
+		}
+	}
+	return data, nil
+}
+
+// DataObjects returns the resources of the stored state that a rule covers.
+func (s *Session) DataObjects(rule recipe.DataRule) (all []recipe.DataObject) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, i := range instancesOf(s.state, cmp.Or(s.run.Scope.Cluster, s.record.Scope.Cluster)) {
+		if !rule.Covers(i.id, i.address) {
+			continue
+		}
+		o := recipe.DataObject{Output: s.ID(), Address: i.address, Instance: s.record.Lineage}
+		if id, global := i.identity(); id != "" {
+			o.Identity, o.Global = recipe.IdentityOf(id), global
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+// identity returns the id of a resource, and whether no other cloud or server has it too. It is empty for a file in the run's
+// directory, which no other run can reach.
+func (i instance) identity() (id string, global bool) {
+	var a struct {
+		cloudAttributes
+		Filename string
+	}
+	_ = json.Unmarshal(i.attributes, &a) // An attribute of another type is skipped.
+
+	switch inCloud := cloudID(i.resourceType, a.cloudAttributes); {
+	case !i.id.IsZero():
+		return i.id.String(), true
+	case inCloud != "":
+		return inCloud, true
+	case !strings.HasPrefix(i.resourceType, "local_"):
+		return i.resourceType + " " + cmp.Or(a.ID, a.Name, string(i.attributes)), false
+	case path.IsAbs(a.Filename):
+		return a.Filename, false
+	}
+	return "", false
+}
+
+// Generation counts the earlier runs that have given up data. It tells a resource from its replacement, which may have the same id.
+func (s *Session) Generation() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.record.LastLoss != "" && s.record.LastLoss == s.run.RunID {
+		return s.record.Losses - 1
+	}
+	return s.record.Losses
+}
+
+// CountLoss starts the next generation. [Session.Begin] stores that, so a consent is used up before anything is destroyed.
+func (s *Session) CountLoss() {
+	next := s.Generation() + 1
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.record.Losses, s.record.LastLoss = next, s.run.RunID
+}
+
+// CheckUnrecorded refuses to create data for a resource whose state a restored store lacks, unless the user has accepted that loss.
+func (s *Session) CheckUnrecorded(created []string) error {
+	if len(created) == 0 || s.resetRequested {
+		return nil
+	}
+	return core.Errorf(CodeMissing, "the resource was provisioned after the backup of the store, which therefore lacks its Terraform state. "+
+		"Nothing was changed, because the recipe would create an empty %s and replace the passwords. Restore a newer backup, or save the "+
+		"Secrets and use the existing server with valuesFrom. To start empty, run `radial resource reset-state %s --token %s`",
+		core.Truncate(strings.Join(created, ", "), 500), s.run.Owner, s.token).WithTarget(s.run.Owner.String())
+}
