@@ -39,6 +39,18 @@ type Put struct {
 	SecretParameters []string `json:"secretParameters,omitempty"`
 	// Existing takes the place of a recipe's result. It requires manual provisioning.
 	Existing *Existing `json:"existing,omitempty"`
+	// Usage is sent for a Recipe. It is no input of the recipe.
+	Usage *Usage `json:"usage,omitempty"`
+}
+
+// Usage is what the controller of a Recipe knows about the use of its data.
+type Usage struct {
+	// Release is the Helm release that declares the Recipe, if one does.
+	Release string `json:"release,omitempty"`
+	// ThroughSecret means that workloads may read its values without a connection.
+	ThroughSecret bool `json:"throughSecret,omitempty"`
+	// Provisioned means that the Recipe has been ready with a resource that the server lacks, or has in another version.
+	Provisioned bool `json:"provisioned,omitempty"`
 }
 
 // NoOwner is the value of [Put].Replaces with which an object takes over a detached resource.

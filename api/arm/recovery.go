@@ -7,7 +7,8 @@ import "time"
 //
 // POST DeletedPath/NAME/undelete starts the operation that brings an entry back, and responds with 202 and its headers.
 // Its query parameter volume, which may be repeated, chooses among the volumes of an operator.
-// POST DeletedPath/NAME/expunge deletes its volumes for good.
+// POST DeletedPath/NAME/expunge deletes its data for good. It fails with PurgeInProgress while a cloud is still at work.
+// POST DeletedPath/NAME/forget gives up its data outside the cluster without destroying it.
 const DeletedPath = "/planes/radius/local/providers/System.Resources/deletedResources"
 
 // RecoveryPath is the path of [RecoverySettings].
@@ -26,7 +27,7 @@ type DeletedList struct {
 	Unreachable []string `json:"unreachable,omitempty"`
 }
 
-// DeletedResource holds the volumes that a resource or a stack has lost together. It never contains a secret.
+// DeletedResource holds the data that a resource or a stack has lost together. It never contains a secret.
 type DeletedResource struct {
 	// Name identifies the entry. ResourceID is the resource or the stack that the data returns to.
 	Name        string `json:"name"`
@@ -42,12 +43,27 @@ type DeletedResource struct {
 	PurgeTime time.Time       `json:"purgeTime,omitzero"`
 	Bytes     int64           `json:"bytes"`
 	Volumes   []DeletedVolume `json:"volumes"`
+	// Outside is set, in the place of volumes, for data outside the cluster.
+	Outside *OutsideData `json:"outside,omitempty"`
+	// KeptBecause says why the entry does not expire at present, if it otherwise would.
+	KeptBecause string `json:"keptBecause,omitempty"`
+	// Displaced reports that the data has made way for an undeletion.
+	Displaced bool `json:"displaced,omitempty"`
 	// Exists reports that a resource has the id now. Its volumes enter the recovery window if the entry's replace them.
 	Exists bool `json:"exists,omitempty"`
 	// RecordLost reports that only the volumes are left. The entry cannot be undeleted, and its environment is not known.
 	RecordLost bool `json:"recordLost,omitempty"`
 	// CannotUndelete says why the caller cannot bring the entry back, if that is so.
 	CannotUndelete string `json:"cannotUndelete,omitempty"`
+}
+
+// OutsideData is what a deleted resource still has in a cloud or on a shared server. It runs, and costs money, until it is purged.
+type OutsideData struct {
+	Objects []string `json:"objects"`
+	// Forgotten means that Radial never destroys it. The entry only keeps its state and its passwords.
+	Forgotten bool `json:"forgotten,omitempty"`
+	// Failure says why the last attempt to destroy it has failed.
+	Failure string `json:"failure,omitempty"`
 }
 
 // DeletedVolume is a PersistentVolume whose claim was deleted.
@@ -68,6 +84,8 @@ type Undo struct {
 	// Seconds is how long after the deletion it can be undone. It is 0 if it cannot, and Reason then says why.
 	Seconds int64  `json:"seconds,omitempty"`
 	Reason  string `json:"reason,omitempty"`
+	// Running means that the object is destroyed only after that time, and costs money until then.
+	Running bool `json:"running,omitempty"`
 	// Limited reports that the size limit of the environment may end that time early. Only servers before 0.5.0 set it.
 	Limited bool `json:"limited,omitempty"`
 }
@@ -106,6 +124,8 @@ type EnvironmentRecovery struct {
 	Unpermitted []string `json:"unpermitted,omitempty"`
 	// OverLimit is set while the kept volumes exceed the size limit. Nothing is deleted because of that.
 	OverLimit *RecoveryExcess `json:"overLimit,omitempty"`
+	// Refused has the ids of the readable resources that stay as they are, because their next run would lose data.
+	Refused []string `json:"refused,omitempty"`
 }
 
 // RecoveryExcess is the condition of an environment whose kept volumes exceed its size limit.
@@ -129,4 +149,6 @@ type PlacementList struct {
 type Placement struct {
 	Environment string `json:"environment"`
 	Application string `json:"application"`
+	// ReturnsTo is the group of a deleted resource that gets its data back when it is written again.
+	ReturnsTo string `json:"returnsTo,omitempty"`
 }

@@ -223,8 +223,11 @@ func New(ctx context.Context, o Options) (*Server, error) {
 	return s, nil
 }
 
+// leavingFunc is [resource.Options].Leaving.
+type leavingFunc = func(context.Context, core.Resource, bool) error
+
 // newProvider returns the provider of the resources in a store, which is the server's own or a draft of it.
-func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *resource.Provider {
+func (s *Server) newProvider(resources resource.Store, gate admission.Gate, leaving leavingFunc) *resource.Provider {
 	o := s.o
 	rules := application.New(resources, o.Types)
 	rules.KeepData = o.KeepData
@@ -253,7 +256,9 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate) *res
 		},
 		Admits: application.MayUse, NamespaceNamed: auth.NamespaceNamed, ClusterRemoved: s.isClusterRemoved,
 		EnvironmentWarning: s.credentials().Warning,
-		ForDraft:           func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open) },
+		CheckUnneeded:      func(ctx context.Context, id core.ID) error { return s.recovery.CheckUnneeded(ctx, id) },
+		Leaving:            leaving,
+		ForDraft:           func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open, nil) },
 	})
 }
 
@@ -265,6 +270,8 @@ func (s *Server) createServices() (err error) {
 			return nil, err
 		}
 		return s.plans.Gate(ctx, c)
+	}, func(ctx context.Context, r core.Resource, forgets bool) error {
+		return s.recovery.Leaving(ctx, r, forgets)
 	})
 	s.resources = provision.NewController(s.provider, o.Recipes, o.Log)
 	s.resources.Resumed = s.pause.Resumed
@@ -287,7 +294,9 @@ func (s *Server) createServices() (err error) {
 		Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster, Auth: o.Auth, Confine: o.Deployments.Confine,
 		CheckCascade: func(ctx context.Context, id core.ID) error { return s.cascades.Check(ctx, id) },
 		Window:       o.RecoveryWindow, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+		Resources: s.resources, NoteRunning: s.pause.NoteRunningEntries,
 	})
+	s.resources.Deferrer = s.recovery.Deferrer
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
 		Log: o.Log, Stopping: s.stopping, Memory: s.memory,
@@ -306,6 +315,7 @@ func (s *Server) newWorkers() *worker.Pool {
 	controllers.Register(deployment.Type, s.deployments, core.KindWrite)
 	controllers.Register(stack.Type, s.deployments, core.KindWrite, core.KindDelete)
 	controllers.Register(stack.Type, worker.ControllerFunc(s.recovery.UndeleteInStack), core.KindUndelete)
+	controllers.Register(store.TypeDeferredDeletion, worker.ControllerFunc(s.recovery.Destroy), core.KindPurge, core.KindExpire)
 	s.projects.Register(controllers)
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,

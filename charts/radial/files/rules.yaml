@@ -111,6 +111,25 @@ groups:
         annotations:
           summary: A workload or a resource has moved from its data to empty volumes
           description: Run radial recovery abandoned. Undo each move before its recovery window ends, or acknowledge it.
+      - alert: RadialChangeRefused
+        expr: max(radial_refused_changes) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A resource stays as it is, because its registered recipe would lose its data
+          description: Run radial doctor for the resources. Take the registration back, or let their teams consent.
+      - alert: RadialDataExpiring
+        expr: max(radial_recovery_expiring_entries) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The data of a deleted resource outside the cluster is destroyed within a day
+          description: Run radial recovery list. Undelete or forget each entry that is still needed.
+      - alert: RadialDataNotDestroyed
+        expr: max(radial_recovery_stuck_entries) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The data of a deleted resource outside the cluster is not destroyed, and still costs money
+          description: Run radial recovery list for the reason. Remove it, or purge or forget the entry.
       - alert: RadialRecoveryOverLimit
         expr: max by (environment, resource) (radial_recovery_over_limit_bytes) > 0
         for: 15m

@@ -1,4 +1,4 @@
-// Package abandonment decides when a resource, or one of its connections, has moved from existing data to new and empty volumes, and
+// Package abandonment decides when a resource, or one of its connections, has moved from existing data to an empty database, and
 // when that move is undone. Its functions are pure, and their result is a part of the resource's status.
 //
 // A write finds the moves of connections, and notes the data that a first run would leave. A look at the claims, after a run or when
@@ -31,6 +31,19 @@ type State struct {
 	// CopiedFrom is the resource whose data was last copied into the present stores.
 	CopiedFrom core.ID `json:"copiedFrom,omitzero"`
 	Moves      []Move  `json:"moves,omitempty"`
+
+	// Since is when the resource first had data, and Release is as in [arm.Usage].
+	Since   time.Time `json:"since,omitzero"`
+	Release string    `json:"release,omitempty"`
+	// Unused means that the resource is that of a Recipe without a Secret, and that no workload has connected to it; see [State.IsUnused].
+	Unused bool `json:"unused,omitempty"`
+	// Replaces is the resource from which a move to this one was reported, by itself or by a workload.
+	Replaces core.ID `json:"replaces,omitzero"`
+	// TookOver means that the last run has taken over existing data outside the cluster.
+	TookOver bool `json:"tookOver,omitempty"`
+	// Addresses says how clients reach the data outside the cluster, by the keys of its outputs. It is nil, not empty, until a run has
+	// looked for such data.
+	Addresses map[string]Address `json:"addresses,omitzero"`
 }
 
 // Origin is another resource with its environment. The zero value is a server that Radial has not provisioned.
@@ -50,6 +63,11 @@ type Move struct {
 	Left []Store `json:"left,omitempty"`
 	// To names the new stores.
 	To []string `json:"to,omitempty"`
+	// Database is the name that clients had before, if only that has changed.
+	Database string `json:"database,omitempty"`
+	// Lost means that the earlier data no longer exists. Displaced means that it has made way for data that has returned.
+	Lost      bool `json:"lost,omitempty"`
+	Displaced bool `json:"displaced,omitempty"`
 }
 
 // maxMoves limits the size of a status. The first moves are kept, because they lead back to the original data.
@@ -120,8 +138,14 @@ func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
 }
 
 func (m Move) wayBack(owner core.Owner) string {
-	const undelete = "If `radial recovery list` then still has the earlier volumes, run `radial recovery undelete`"
+	const undelete = "If `radial recovery list` then still has the earlier data, run `radial recovery undelete`"
 	switch {
+	case m.Lost:
+		return "Its earlier data is gone: restore it from a backup"
+	case m.Displaced:
+		return "What was written in the meantime is kept: see `radial recovery list`"
+	case m.Database != "":
+		return "To go back, take back the change"
 	case len(m.Left) > 0:
 		return "Take back the change that caused this, if any. " + undelete
 	case m.From.IsZero():
@@ -129,7 +153,7 @@ func (m Move) wayBack(owner core.Owner) string {
 	case owner.IsZero():
 		return "To go back, take back the change. " + undelete
 	}
-	return "To go back, take back the change; a returning Recipe of Flux is undeleted by itself. " + undelete +
+	return "To go back, take back the change. " + undelete +
 		". A Recipe keeps its data under another name with spec.continues"
 }
 

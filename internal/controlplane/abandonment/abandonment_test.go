@@ -79,14 +79,14 @@ func TestAnAcknowledgementCoversOneMove(t *testing.T) {
 func TestMovesOfConnections(t *testing.T) {
 	younger := start.Add(time.Minute)
 	targets := map[string]Target{
-		"old":       {Created: start, HasVolumes: true},
+		"old":       {Created: start, HasOwnData: true},
 		"external":  {Created: start, External: true},
 		"plain":     {Created: start},
-		"new":       {Created: younger, HasVolumes: true},
-		"newer":     {Created: younger.Add(time.Minute), HasVolumes: true},
-		"shared":    {Created: younger, HasVolumes: true, InUse: true},
-		"undeleted": {Created: younger, HasVolumes: true, State: State{Reused: true}},
-		"successor": {Created: younger, HasVolumes: true, State: State{Predecessor: database("old"), Stores: stores("data=a")}},
+		"new":       {Created: younger, HasOwnData: true},
+		"newer":     {Created: younger.Add(time.Minute), HasOwnData: true},
+		"shared":    {Created: younger, HasOwnData: true, InUse: true},
+		"undeleted": {Created: younger, HasOwnData: true, State: State{Reused: true}},
+		"successor": {Created: younger, HasOwnData: true, State: State{Predecessor: database("old"), Stores: stores("data=a")}},
 	}
 
 	for history, want := range map[string]int{

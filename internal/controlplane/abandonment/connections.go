@@ -49,18 +49,18 @@ func sameType(a, b core.ID) bool { return strings.EqualFold(a.Type(), b.Type()) 
 type Target struct {
 	State
 	Created time.Time
-	// HasVolumes is false for an External resource, which represents a server that Radial has not provisioned.
-	HasVolumes, External bool
+	// HasOwnData is false for an External resource, which represents a server that Radial has not provisioned.
+	HasOwnData, External bool
 	// InUse means that it was there before the previous write of the switching resource, and that another one relies on it.
 	InUse bool
 }
 
 // HoldsData reports whether leaving the resource leaves data.
-func (t Target) HoldsData() bool { return t.HasVolumes || t.External }
+func (t Target) HoldsData() bool { return t.HasOwnData || t.External }
 
 // isEmptySince reports whether the resource was created with new volumes after a time. Radial never reads what a volume holds.
 func (t Target) isEmptySince(since time.Time) bool {
-	return t.HasVolumes && !t.Reused && !t.InUse && t.Created.After(since)
+	return t.HasOwnData && !t.Reused && !t.InUse && t.Created.After(since)
 }
 
 // Reconnect records a switch from one target to another.
@@ -87,9 +87,13 @@ func (s *State) Reconnect(c Switch, from, to Target, now time.Time) {
 	hadData := from.HoldsData() || (from.Created.IsZero() && sameType(c.Before.To, c.After.To))
 	targetReportsIt := to.Predecessor.Equal(c.Before.To) && len(to.Stores) > 0
 	if hadData && to.isEmptySince(from.Created) && !targetReportsIt && !to.CopiedFrom.Equal(c.Before.To) {
+		empty := "volumes"
+		if anyOutside(to.Stores) {
+			empty = "storage"
+		}
 		s.add(Move{Time: now, Connection: c.After.Name, From: c.Before.To, Summary: fmt.Sprintf(
-			"moves its connection %.63s from the data of %s to the new, empty volumes of %s",
-			c.After.Name, describe(c.Before.To), describe(c.After.To))})
+			"moves its connection %.63s from the data of %s to the new, empty %s of %s",
+			c.After.Name, describe(c.Before.To), empty, describe(c.After.To))})
 	}
 }
 

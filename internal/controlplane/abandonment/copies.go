@@ -11,8 +11,8 @@ import (
 func (s *State) ReceiveCopy(source core.ID, external bool) {
 	s.CopiedFrom = source
 	s.Moves = slices.DeleteFunc(s.Moves, func(m Move) bool {
-		leftServer := m.From.IsZero() && len(m.Left) == 0
-		return m.Connection == "" && (m.From.Equal(source) || (external && leftServer))
+		leftServer := m.From.IsZero() && (len(m.Left) == 0 || anyOutside(m.Left))
+		return m.Connection == "" && (m.Lost || m.From.Equal(source) || (external && leftServer))
 	})
 }
 

@@ -28,7 +28,7 @@ func TestACopyEndsOnlyTheMovesFromItsSource(t *testing.T) {
 
 func TestAConnectionThatFollowsACopyAbandonsNothing(t *testing.T) {
 	edge := func(to string) core.Edge { return core.Edge{Kind: core.EdgeConnection, Name: "db", To: database(to)} }
-	target := Target{State: State{Stores: stores("data=a")}, Created: start.Add(time.Hour), HasVolumes: true}
+	target := Target{State: State{Stores: stores("data=a")}, Created: start.Add(time.Hour), HasOwnData: true}
 	leave := func(name string) (s State) {
 		s.Reconnect(Switch{edge(name), edge("new")}, Target{Created: start, External: true}, target, start)
 		return s

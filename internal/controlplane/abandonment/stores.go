@@ -18,6 +18,8 @@ type Store struct {
 	// Members holds the UIDs of the claims and the names of their volumes. It is empty while a StatefulSet has no claims.
 	// A custom resource is a member itself, because its operator replaces every claim in time, and never with an empty one.
 	Members []string `json:"members,omitempty"`
+	// Outside marks an object outside the cluster, or all those of one module. Its only member is its id.
+	Outside bool `json:"outside,omitempty"`
 	// Filled means that a claim had data before the resource began to use it.
 	Filled bool `json:"-"`
 }
@@ -37,7 +39,7 @@ func (s Store) isIn(others []Store) bool {
 func (s *State) Observe(current []Store, now time.Time) {
 	current = s.withAwaitedClaims(current)
 
-	var empty []string
+	var empty []Store
 	var gotData bool
 	for _, store := range current {
 		returned := slices.ContainsFunc(s.Moves, func(m Move) bool { return store.isIn(m.Left) })
@@ -47,14 +49,14 @@ func (s *State) Observe(current []Store, now time.Time) {
 		case store.Filled, returned:
 			gotData = true
 		default:
-			empty = append(empty, store.Name)
+			empty = append(empty, store)
 		}
 	}
 
 	gone := slices.DeleteFunc(slices.Clone(s.Stores), func(store Store) bool { return len(store.Members) == 0 || store.isIn(current) })
 	s.Moves = slices.DeleteFunc(s.Moves, func(m Move) bool {
 		allBack := len(m.Left) > 0 && !slices.ContainsFunc(m.Left, func(left Store) bool { return !left.isIn(current) })
-		restored := gotData && len(empty) == 0 && m.ledOnlyTo(gone)
+		restored := gotData && len(empty) == 0 && !m.Displaced && m.ledOnlyTo(gone)
 		return allBack || restored
 	})
 
@@ -62,13 +64,13 @@ func (s *State) Observe(current []Store, now time.Time) {
 		s.CopiedFrom = core.ID{}
 	}
 
-	switch left := s.extendMoves(gone, empty); {
+	switch left := s.extendMoves(gone, namesOf(empty)); {
 	case len(empty) == 0:
 		s.Reused = s.Reused || gotData
 	case len(left) > 0:
-		s.add(Move{Time: now, Summary: summarize("the data of claim "+list(namesOf(left)), empty), Left: left, To: empty})
+		s.add(Move{Time: now, Summary: summarize(describeData(left), empty), Left: left, To: namesOf(empty)})
 	case s.Origin != nil:
-		s.add(Move{Time: now, Summary: summarize(s.Origin.describe(), empty), From: s.Origin.Resource, To: empty})
+		s.add(Move{Time: now, Summary: summarize(s.Origin.describe(), empty), From: s.Origin.Resource, To: namesOf(empty)})
 	}
 	s.Stores = current
 	s.Origin = nil
@@ -95,7 +97,7 @@ func (m Move) ledOnlyTo(stores []Store) bool {
 // extendMoves lets a move whose new stores are gone lead on to the next empty ones. It returns the gone stores that no move has led to.
 func (s *State) extendMoves(gone []Store, empty []string) []Store {
 	for i, m := range s.Moves {
-		if len(empty) > 0 && m.ledOnlyTo(gone) {
+		if len(empty) > 0 && !m.Displaced && m.ledOnlyTo(gone) {
 			gone = slices.DeleteFunc(gone, func(store Store) bool { return slices.Contains(m.To, store.Name) })
 			s.Moves[i].To = empty
 		}
@@ -114,6 +116,8 @@ func Created(changes []change.Change) (stores []Store) {
 	for _, c := range changes {
 		if dataloss.MayHaveVolumes(c.ID) && (c.Action == change.Create || c.Action == change.Replace) {
 			stores = append(stores, Store{Name: c.ID.Name()})
+		} else if c.Action == change.Create && dataloss.KindOf(c.ID, c.Address).Location == dataloss.Outside {
+			stores = append(stores, Store{Name: c.Address, Outside: true})
 		}
 	}
 	return stores
@@ -122,7 +126,7 @@ func Created(changes []change.Change) (stores []Store) {
 // Predict returns the summary of the move that a run with some changes would make, if it would make one.
 func (s State) Predict(changes []change.Change) []string {
 	hasNoVolumes := s.Stores != nil && len(s.Stores) == 0
-	switch created := namesOf(Created(changes)); {
+	switch created := Created(changes); {
 	case len(created) == 0:
 	case s.Origin != nil:
 		return []string{summarize(s.Origin.describe(), created)}
@@ -147,8 +151,22 @@ func (o Origin) describe() string {
 	return "the data of " + describe(o.Resource)
 }
 
-func summarize(from string, to []string) string {
-	return "moves from " + from + " to new, empty volumes (" + list(to) + ")"
+func summarize(from string, to []Store) string {
+	if anyOutside(to) {
+		return "moves from " + from + " to a new, empty " + list(namesOf(to))
+	}
+	return "moves from " + from + " to new, empty volumes (" + list(namesOf(to)) + ")"
+}
+
+func describeData(stores []Store) string {
+	if anyOutside(stores) {
+		return "the data of " + list(namesOf(stores))
+	}
+	return "the data of claim " + list(namesOf(stores))
+}
+
+func anyOutside(stores []Store) bool {
+	return slices.ContainsFunc(stores, func(s Store) bool { return s.Outside })
 }
 
 func namesOf(stores []Store) (names []string) {

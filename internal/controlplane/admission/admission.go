@@ -72,6 +72,8 @@ const (
 	Approval
 	// Inputs seals the template and the parameters into the row. It follows Approval, because a plan fixes their generated values.
 	Inputs
+	// Leave saves what must outlast a resource that is deleted, retained or forgotten.
+	Leave
 	// Commit uses up the plan, and stores the row and its operation in one transaction.
 	Commit
 

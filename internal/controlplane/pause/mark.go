@@ -1,15 +1,18 @@
 package pause
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/google/uuid"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/api/arm"
@@ -255,4 +258,31 @@ func (s *Service) endPause(ctx context.Context) error {
 		_, err = s.table.Put(admission.WithoutQuota(ctx), stored.Row, state{Mark: newMark(), Accepted: found.mark, Resumed: s.o.Now().UTC()})
 		return err
 	})
+}
+
+// NoteRunningEntries sets [radapp.AnnotationRunningEntries] on the mark, if there is one.
+func (s *Service) NoteRunningEntries(ctx context.Context, count int) error {
+	if s.o.Mark == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, markTimeout)
+	defer cancel()
+
+	cluster, err := s.o.Connect(ctx, s.o.Cluster)
+	if err != nil {
+		return err
+	}
+	object, err := cluster.Resource(markResource).Get(ctx, s.o.Mark, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+
+	text := strconv.Itoa(count)
+	if cmp.Or(object.GetAnnotations()[radapp.AnnotationRunningEntries], "0") != text {
+		object.SetAnnotations(labels.Merge(object.GetAnnotations(), labels.Set{radapp.AnnotationRunningEntries: text}))
+		_, err = cluster.Resource(markResource).Update(ctx, object, metav1.UpdateOptions{})
+	}
+	return err
 }

@@ -37,6 +37,8 @@ type Recipes interface {
 type Controller struct {
 	// Resumed, if set, returns when the control plane last resumed with a restored store.
 	Resumed func() time.Time
+	// Deferrer may be nil, which makes every deletion final.
+	Deferrer Deferrer
 
 	provider *resource.Provider
 	recipes  Recipes
@@ -57,6 +59,7 @@ func (c *Controller) Recipes() Recipes { return c.recipes }
 // ForDraft returns a controller like c that uses no other store than the given one.
 func (c *Controller) ForDraft(s resource.Store) *Controller {
 	draft := *c
+	draft.Deferrer = nil
 	draft.provider = c.provider.ForDraft(s)
 	return &draft
 }
@@ -206,21 +209,26 @@ func (c *Controller) runRecipe(
 	req.Record, req.Preserve, req.Retention, req.Applied = inventory.Record, stale.preserves, stale.Reason, applied.Add
 	result, err := runWithDeadline(ctx, c.provider.RecipeDeadline, core.CodeRecipeDeployment,
 		func(ctx context.Context) (recipe.Result, error) { return c.execute(ctx, job, req, &status) })
-	if errors.Is(err, recipe.ErrUnchanged) {
+	status.Data.NoteEmptied(result.Emptied, c.provider.Now().UTC())
+	switch {
+	case err == nil:
+	case errors.Is(err, recipe.ErrUnchanged):
 		job.Log(err.Error())
 		return c.finishUnchanged(ctx, job, req, status, stale)
-	}
-	if errors.Is(err, recipe.ErrWaiting) {
+	case errors.Is(err, recipe.ErrWaiting):
 		return worker.Outcome{Park: true}, nil
-	}
-	if err != nil {
-		if ctx.Err() != nil || core.IsCode(err, core.CodeFenced) {
-			return worker.Outcome{}, err
-		}
+	case ctx.Err() != nil, core.IsCode(err, core.CodeFenced):
+		return worker.Outcome{}, err
+	case core.IsCode(err, core.CodeDataLossRefused) && isUnedited(job, req, status):
+		return stayUnchanged(ctx, job, req, status, err)
+	default:
 		return fail(result, err)
 	}
 	if err := c.recordApplied(ctx, job, req, &applied, result, &status); err != nil {
 		return worker.Outcome{}, err
+	}
+	if slices.ContainsFunc(result.Outputs, recipe.MayHaveOutsideData) {
+		status.AppliedRequest = requestHash(req)
 	}
 	return c.finishRun(ctx, job, tv, props, inventory, status, stale, result)
 }
@@ -232,6 +240,8 @@ func (c *Controller) finishRun(
 ) (worker.Outcome, error) {
 	c.logWarnings(job, result)
 	status.Warning = cmp.Or(result.StateLoss, result.Unoffered, result.Ungranted)
+	status.Refused, status.Unrecorded = "", false
+	status.Data.TookOver = result.TookOver
 	if err := c.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err
 	}
@@ -265,6 +275,7 @@ func failureOutcome(job *worker.Job, status resource.Status, result recipe.Resul
 		status.Warning = "" // It said why an optional recipe was skipped.
 	}
 	status.RecipeStatus, status.RecipeError = recipeExecutionError, e.Code
+	status.Refused = ""
 	switch e.Code {
 	case core.CodeRecipeNotFound, core.CodeRecipeDownload, core.CodeRecipeInvalid, core.CodeInvalidTemplate,
 		core.CodeNotFound, core.CodeBadRequest, core.CodeInvalidContent:
@@ -353,10 +364,7 @@ func (c *Controller) deleteOutputs(
 	}
 	req.Seed, req.Cause, req.Keep = nil, cause, keep
 	req.Previous = slices.DeleteFunc(slices.Clone(job.Outputs), func(o core.Output) bool { return !o.Managed })
-	_, err = runWithDeadline(ctx, c.provider.RecipeDeadline, core.CodeRecipeDeletion, func(ctx context.Context) (struct{}, error) {
-		return struct{}{}, c.recipes.Delete(ctx, req)
-	})
-	return err
+	return c.Destroy(ctx, req)
 }
 
 // runWithDeadline calls run with a timeout of d and reports a timeout as an error with the given code.

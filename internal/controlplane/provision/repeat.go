@@ -69,6 +69,9 @@ func (c *Controller) PreviewLastRun(
 	if !ok || r == nil || err != nil {
 		return preview, authority.Record{}, cmp.Or(err, recipe.ErrNoPreview)
 	}
+	if r.Decoded.Refused != "" {
+		return preview, authority.Record{}, recipe.ErrOutdated
+	}
 	inputs, req, err := c.InputsWith(ctx, r, registration.New(c.provider).OpenFor(r.ID))
 	if err != nil {
 		return preview, authority.Record{}, err

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"context"
+	"slices"
 
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/registration"
@@ -57,11 +58,17 @@ func (c *Controller) BaseRequest(
 	if req.Resources, req.RunID, req.Seed, err = c.RecipeAPI(job); err != nil {
 		return req, err
 	}
-	err = c.addParents(ctx, &req, deleting)
+	if err := c.addParents(ctx, &req, deleting); err != nil {
+		return req, err
+	}
+
+	if req.Data.NeedsConsent && c.Deferrer != nil && slices.ContainsFunc(job.Outputs, recipe.MayHaveOutsideData) {
+		req.Data.Defer, err = c.Deferrer(ctx, job)
+	}
 	return req, err
 }
 
-// addParents adds the environment and the application to a request.
+// addParents adds the environment with its rule for data, and the application, to a request.
 func (c *Controller) addParents(ctx context.Context, req *recipe.Request, optional bool) error {
 	req.Load = func(ctx context.Context, id core.ID) (core.Resource, error) {
 		r, _, err := c.provider.Store.Get(ctx, id)
@@ -74,8 +81,10 @@ func (c *Controller) addParents(ctx context.Context, req *recipe.Request, option
 	if environment != nil {
 		req.Environment = *environment
 	}
-	req.Application, err = c.load(ctx, req.Resource.Application, optional)
-	return err
+	if req.Application, err = c.load(ctx, req.Resource.Application, optional); err != nil {
+		return err
+	}
+	return c.addDataRule(ctx, req)
 }
 
 // load reads an application or an environment. It returns nil for a zero id, and for a missing resource that is optional.

@@ -3,20 +3,17 @@ package recovery
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
-	"sync/atomic"
-	"time"
-
-	"golang.org/x/sync/singleflight"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
@@ -24,28 +21,46 @@ import (
 
 // This file lists the moves to empty volumes that the statuses of resources hold, and lets their writers acknowledge them.
 
-// abandonments holds the moves of the resources that have some, by the keys of their ids.
-type abandonments map[string][]arm.Abandonment
-
-func (all abandonments) add(r core.Resource) {
-	for _, a := range abandonment.Of(r).Shown(r) {
-		a.Application, a.Environment = r.Application.String(), r.Environment.String()
-		all[r.ID.Key()] = append(all[r.ID.Key()], a)
-	}
+// report is what the status of one resource says about its data.
+type report struct {
+	id, environment core.ID
+	moves           []abandonment.Move
+	shown           []arm.Abandonment
+	// refused means that its next run would lose data.
+	refused bool
 }
 
-// newAbandonments returns a cache that reads nothing until somebody asks.
-func (s *Service) newAbandonments() *changefeed.Cache[abandonments] {
-	return changefeed.NewCache(s.o.Feed, changefeed.Source[abandonments]{
+// reports holds the reports that are not empty, by the keys of their ids.
+type reports map[string]report
+
+func (all reports) add(r core.Resource) {
+	var status struct {
+		Data    abandonment.State
+		Refused string
+	}
+	if json.Unmarshal(r.Status, &status) != nil || resource.IsRetained(r) || (len(status.Data.Moves) == 0 && status.Refused == "") {
+		return
+	}
+
+	shown := status.Data.Shown(r)
+	for i := range shown {
+		shown[i].Application, shown[i].Environment = r.Application.String(), r.Environment.String()
+	}
+	all[r.ID.Key()] = report{r.ID, r.Environment, status.Data.Moves, shown, status.Refused != ""}
+}
+
+// newReports returns a cache that reads nothing until somebody asks.
+func (s *Service) newReports() *changefeed.Cache[reports] {
+	return changefeed.NewCache(s.o.Feed, changefeed.Source[reports]{
 		Concerns: func(c store.Change) bool { return c.ID.IsResource() && !auth.Governs(c.ID.Type()) },
-		Load: func(ctx context.Context) (abandonments, error) {
-			all := abandonments{}
+		Load: func(ctx context.Context) (reports, error) {
+			all := reports{}
 			return all, store.VisitAll(ctx, s.o.Store, store.Query{}, func(r core.Resource, _ []core.Output) error {
 				all.add(r)
 				return nil
 			})
 		},
-		Update: func(ctx context.Context, before abandonments, changed []core.ID) (abandonments, error) {
+		Update: func(ctx context.Context, before reports, changed []core.ID) (reports, error) {
 			all := maps.Clone(before)
 			for _, id := range changed {
 				r, err := s.get(ctx, id)
@@ -64,41 +79,14 @@ func (s *Service) newAbandonments() *changefeed.Cache[abandonments] {
 func (s *Service) Abandoned(ctx context.Context) ([]arm.Abandonment, error) {
 	all, err := s.abandoned.Get(ctx)
 	found, reads := []arm.Abandonment{}, auth.Viewer(ctx)
-	for _, moves := range all {
-		if id, err := core.ParseID(moves[0].ResourceID); err == nil && reads(id) {
-			found = append(found, moves...)
+	for _, r := range all {
+		if reads(r.id) {
+			found = append(found, r.shown...)
 		}
 	}
 
 	slices.SortFunc(found, func(a, b arm.Abandonment) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Name, b.Name)) })
 	return found, err
-}
-
-// scrapePatience is how long a scrape waits for the number of resources that have moves.
-const scrapePatience = 500 * time.Millisecond
-
-// abandonedCounter returns the function that counts those resources for a metric. While the store is slow or down, it returns the last
-// count, so that the alert stays and the other metrics arrive.
-func (s *Service) abandonedCounter() func() int64 {
-	var reading singleflight.Group
-	var last atomic.Int64
-	read := func() (any, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-		defer cancel()
-		all, err := s.abandoned.Get(ctx)
-		if err == nil {
-			last.Store(int64(len(all)))
-		}
-		return nil, err
-	}
-
-	return func() int64 {
-		select {
-		case <-reading.DoChan("", read):
-		case <-time.After(scrapePatience):
-		}
-		return last.Load()
-	}
 }
 
 func (s *Service) serveAbandoned(w http.ResponseWriter, r *armhttp.Request) error {
@@ -144,12 +132,70 @@ func (s *Service) Acknowledge(ctx context.Context, id core.ID, name string) erro
 
 // warnIfUnused says that an undeletion does not bring back those who have left the resource. They may be of another tenant.
 func (r *run) warnIfUnused(ctx context.Context) {
-	all, err := r.abandoned.Get(ctx)
+	left, err := r.isReported(ctx, &record{summary: summary{Resource: identityOf(r.resource)}}, nil)
 	r.warn("find out who has left this data", err)
-
-	leftIt := func(a arm.Abandonment) bool { return strings.EqualFold(a.From, r.resource.ID.String()) }
-	if slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(all))...), leftIt) {
+	if left {
 		r.job.Log(fmt.Sprintf("warning: the data of %s is back, but a workload or a Recipe has moved to another resource and stays there "+
 			"until that change is taken back: see `radial recovery abandoned`", r.resource.ID.Name()))
 	}
+}
+
+// isLeftBy reports whether a move has left the resource of a record.
+func (r *record) isLeftBy(m abandonment.Move) bool {
+	return !m.From.IsZero() && (m.From.Equal(r.Resource.ID) || m.From.Equal(r.Parent))
+}
+
+// isReported reports whether an open move has left the resource of a record, or data with one of some members.
+func (s *Service) isReported(ctx context.Context, entry *record, members []string) (bool, error) {
+	all, err := s.abandoned.Get(ctx)
+	for _, r := range all {
+		if slices.ContainsFunc(r.moves, func(m abandonment.Move) bool { return entry.isLeftBy(m) || m.HasLeft(members) }) {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
+// closeReports ends the moves that have left purged data, because nothing remains to go back to.
+func (s *Service) closeReports(ctx context.Context, purged *record, members []string) error {
+	remains, err := s.hasOtherData(ctx, purged)
+	if err == nil && !remains {
+		err = s.removeDeparture(ctx, purged.Resource)
+	}
+	if err != nil {
+		return err
+	}
+
+	ends := func(m abandonment.Move) bool { return m.HasLeft(members) || (!remains && purged.isLeftBy(m)) }
+	all, err := s.abandoned.Get(ctx)
+	for _, r := range all {
+		if slices.ContainsFunc(r.moves, ends) {
+			err = cmp.Or(err, s.endMoves(ctx, r.id, ends))
+		}
+	}
+	return err
+}
+
+// hasOtherData reports whether the resource of a purged entry still exists, or its id has another entry that is no newer.
+func (s *Service) hasOtherData(ctx context.Context, purged *record) (bool, error) {
+	_, exists, err := s.present(ctx, purged.Resource)
+	withVolumes, volumesErr := s.recordsOf(ctx, purged.Resource.ID)
+	deferred, deferredErr := s.deferredOf(ctx, purged.Resource.ID)
+	return exists || slices.ContainsFunc(slices.Concat(withVolumes, deferred), func(r *record) bool {
+		return r.name != purged.name && !r.Resource.Created.After(purged.Resource.Created)
+	}), cmp.Or(err, volumesErr, deferredErr)
+}
+
+// endMoves ends some moves of a resource. If an operation on it does not end soon, they stay until they are acknowledged.
+func (s *Service) endMoves(ctx context.Context, id core.ID, ends func(abandonment.Move) bool) error {
+	if _, live, _ := s.o.Store.Get(ctx, id); live != nil {
+		waiting, cancel := context.WithTimeout(ctx, releaseWait)
+		defer cancel()
+		_, _ = s.await(waiting, live.ID)
+	}
+
+	return ignoreRace(s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
+		data.Moves = slices.DeleteFunc(data.Moves, ends)
+		return nil
+	}))
 }

@@ -73,7 +73,7 @@ func (s *Service) roleReaches(ctx context.Context, cs *clusters, verb auth.Verb,
 	}
 	if t != nil && t.Since.After(r.Written) {
 		volumes, err := cs.volumesOf(ctx, r.name, r.clusterNames())
-		if err != nil || lostBefore(volumes, t.Since) {
+		if err != nil || r.Deferred != nil || lostBefore(volumes, t.Since) {
 			return false, err
 		}
 	}

@@ -11,14 +11,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/controlplane/application"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// A run undeletes without a request if a tool has deleted its Recipe and created it again, or has restored a claim that names a
-// kept volume. It never displaces other data for that, and no data passes to another tenant.
+// A run undeletes without a request if a tool has deleted its resource and created it again, has undone the edit that replaced its
+// volumes, or has restored a claim that names a kept volume. No data passes to another tenant.
 
 // returnWait is how long the run of a returning Recipe waits for the pods of its predecessor to release their volumes.
 const returnWait = time.Minute
@@ -27,10 +29,17 @@ const returnWait = time.Minute
 func (r *run) undeleteAutomatically(ctx context.Context) (*record, error) {
 	from, volumes, err := r.dataOfReturningRecipe(ctx)
 	if err == nil && len(volumes) == 0 {
+		from, volumes, err = r.dataOfRevertedEdit(ctx)
+	}
+	if err == nil && len(volumes) == 0 {
 		from, volumes, err = r.dataOfRestoredClaims(ctx)
 	}
 	if err != nil || len(volumes) == 0 {
 		return nil, err
+	}
+
+	if slices.ContainsFunc(volumes, from.isUntried) && r.settings.KeepsRemovedData() {
+		return nil, r.stall(from.name, "Radial does not know whether its operator takes the volumes back")
 	}
 
 	chosen, err := r.clusters.selectVolumes(ctx, from, volumes, nil, r.job.Operation.ID)
@@ -56,15 +65,22 @@ func (r *run) stall(entry, reason string) error {
 
 // dataOfReturningRecipe returns the volumes that the id of a new resource last had, if its Recipe or its environment asks for them.
 func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolume, error) {
-	if slices.ContainsFunc(r.outputs, resource.IsManaged) || resource.IsExisting(r.resource) {
+	if resource.IsExisting(r.resource) || !r.isNew() {
 		return nil, nil, nil
 	}
 	root, err := r.rootResource(ctx)
-	if err != nil || root.Owner.Kind != "Recipe" {
+	ofRecipe := root.Owner.Kind == "Recipe"
+	if err != nil || (!ofRecipe && len(r.known) == 0) {
 		return nil, nil, err
 	}
-	if err := r.readSettings(ctx); err != nil || !(r.settings.AlwaysUndelete || statusOf(root).Undelete) {
+	if err := r.readSettings(ctx); err != nil {
 		return nil, nil, err
+	}
+	if asked := ofRecipe && (r.settings.AlwaysUndelete || statusOf(root).Undelete); !asked && !r.settings.KeepsRemovedData() {
+		return nil, nil, nil
+	}
+	if !ofRecipe {
+		return r.dataOfReturningResource(ctx, root.Owner)
 	}
 
 	home := placeOf(root.Owner)
@@ -72,7 +88,7 @@ func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolum
 	if err := r.checkUnrecorded(ctx, home, last); err != nil {
 		return nil, nil, err
 	}
-	if last == nil || last.Superseded || last.Resource.is(r.resource) {
+	if last == nil || last.Superseded || last.Resource.is(r.resource) || r.hasOtherRecipe(ctx, last) {
 		return nil, nil, nil
 	}
 
@@ -97,11 +113,52 @@ func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolum
 	return last, volumes, r.checkSameSites(ctx, last)
 }
 
+// isNew reports whether no run has given the resource any objects that could have replaced its earlier volumes.
+func (r *run) isNew() bool {
+	onlyReturned := !isProvisioned(statusOf(r.resource)) && !slices.ContainsFunc(r.outputs, hasVolumes) &&
+		!deployment.IsStack(r.resource.ID) && slices.ContainsFunc(r.outputs, recipe.MayHaveOutsideData)
+	return onlyReturned || !slices.ContainsFunc(r.outputs, resource.IsManaged)
+}
+
+// dataOfReturningResource is [run.dataOfReturningRecipe] for what a template or a command requests again.
+func (r *run) dataOfReturningResource(ctx context.Context, owner core.Owner) (*record, []placedVolume, error) {
+	last := lastUsed(r.known, r.resource.Owner)
+	if last == nil || last.Superseded || last.Resource.is(r.resource) || r.hasOtherRecipe(ctx, last) {
+		return nil, nil, nil
+	}
+	if heir, err := r.isHeirOf(ctx, last, owner); !heir {
+		return nil, nil, err
+	}
+
+	volumes, err := r.unusedVolumes(ctx, last)
+	if err != nil || len(volumes) == 0 {
+		return nil, nil, err
+	}
+	return last, volumes, r.checkSameTeam(ctx, owner, last, volumes)
+}
+
+// isHeirOf reports whether the run has the namespaces of a record, and is for one of them or in the record's group.
+func (r *run) isHeirOf(ctx context.Context, from *record, owner core.Owner) (bool, error) {
+	for _, at := range from.Sites {
+		if same, _, err := r.clusters.isSame(ctx, at); !same && !errors.Is(err, extension.ErrUnknownCluster) {
+			return false, err
+		}
+	}
+
+	inOwnNamespace := !slices.ContainsFunc(from.Sites, func(at site) bool { return at.place != placeOf(owner) })
+	if inOwnNamespace && from.Environment.is(r.environment) {
+		return true, nil
+	}
+	return r.sameTenant(ctx, from, r.resource)
+}
+
 // checkSameTeam stalls the run if the team of an owner's namespace was created after the data had been deleted.
 func (r *run) checkSameTeam(ctx context.Context, owner core.Owner, from *record, volumes []placedVolume) error {
 	teams, err := application.Teams(ctx, r.o.Store, r.environment.ID)
 	teams = slices.DeleteFunc(teams, func(t team.Team) bool { return !t.Namespace.Contains(owner.ClusterNamespace()) })
-	hadData := func(t team.Team) bool { return !t.Since.After(from.Written) || !lostBefore(volumes, t.Since) }
+	hadData := func(t team.Team) bool {
+		return !t.Since.After(from.Written) || (from.Deferred == nil && !lostBefore(volumes, t.Since))
+	}
 	if len(teams) == 0 || slices.ContainsFunc(teams, hadData) {
 		return err
 	}
@@ -187,7 +244,7 @@ func (r *run) unusedVolumes(ctx context.Context, from *record) (unused []placedV
 	for _, o := range from.Operands {
 		own := from.volumesOfOperand(o.UID, volumes)
 		inUse := slices.ContainsFunc(own, func(v placedVolume) bool { return v.Bound && !v.isHeldBy(r.job.Operation.ID) })
-		if o.hasPrimary() && !inUse {
+		if (o.hasPrimary() || r.settings.KeepsRemovedData()) && !inUse {
 			candidates = append(candidates, own...)
 		}
 	}
@@ -210,6 +267,9 @@ func (r *run) isReplaced(ctx context.Context, from *record, v placedVolume) (boo
 	u, err := in.find(ctx, claimResource, at)
 	if u == nil || core.StringAt(u.Object, "spec", "volumeName") == v.Name {
 		return false, err
+	}
+	if r.reverts && !isRestored(u) && r.predecessor != nil && r.predecessor != from && r.predecessor.claimWith(string(u.GetUID())) != nil {
+		return false, nil // The edit has created it, and the run would replace it.
 	}
 	if isRestored(u) || isOwnedBy(u, r.resource.ID) || from.claimWith(string(u.GetUID())) != nil {
 		return true, nil

@@ -91,6 +91,7 @@ func (s *Service) changeData(ctx context.Context, id core.ID, change func(core.R
 		if live != nil {
 			return core.Errorf(core.CodeConflict, "an operation on %s is running: try again when it has ended", id)
 		}
+		defer s.o.Feed.Invalidate(id)
 		return s.o.Provider.SaveData(ctx, stored, data)
 	})
 }

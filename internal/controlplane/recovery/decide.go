@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
@@ -125,7 +126,8 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 		} else if !v.Protected() {
 			continue
 		}
-		if r == nil && v.Released && v.Marks.Lost.IsZero() { // The record may be so new that the feed has not reported it.
+		listed := m.byClaim[v.ClaimUID]
+		if r == nil && ((v.Released && v.Marks.Lost.IsZero()) || listed != nil) { // The feed may not have reported the record yet.
 			var err error
 			if r, err = k.read(ctx, v.Marks.Record); err != nil {
 				return nil, err
@@ -139,15 +141,19 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 		case r == nil && v.Marks.Hold != "": // Another installation in the same cluster may be undeleting it.
 		case v.Protected() && v.WithOrigin(configID) != v.Volume: // The write causes another pass.
 			d.add(v, v.WithOrigin(configID), "")
+		case v.Protected() && isMislabeled(v, r, listed):
+			next := v.Volume
+			next.Marks.Record = listed.name
+			d.add(v, next, "")
 		case v.Released:
 			d.usage.add(r, v, settings)
 			if settings.MaxBytes > 0 {
 				d.bytesByRecord[r] += v.Bytes
 			}
-			k.decideReleased(ctx, d, v, settings)
+			k.decideReleased(ctx, d, v, r, settings)
 		case r == nil:
 		case v.Protected():
-			d.add(v, keepBound(v.Volume, configID, r, m.byClaim[v.ClaimUID], settings), "")
+			d.add(v, keepBound(v.Volume, configID, r, listed, settings), "")
 		case settings.Window > 0:
 			k.decideUnprotected(ctx, d, v, r, cs, rejected)
 		}
@@ -156,6 +162,18 @@ func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes
 	d.purgeDue(volumes)
 	k.rejected = rejected
 	return d, nil
+}
+
+// isMislabeled reports whether a volume names another record than the one that lists its claim. Velero gives a restored volume the
+// labels of the saved one. named and listed may be nil.
+func isMislabeled(v placedVolume, named, listed *record) bool {
+	if listed == nil || v.Marks.Hold != "" || !strings.EqualFold(v.Marks.Resource, listed.Resource.ID.String()) {
+		return false
+	}
+	if named == nil { // A released one may be newer than a restored store, whose passwords would then be wrong.
+		return v.Bound || v.Marks.Lost.IsZero()
+	}
+	return named.claimWith(v.ClaimUID) == nil && listed.Written.After(named.Written)
 }
 
 // keepBound returns the state that a protected and bound volume should have. listed is the newest record that lists its claim, or nil.
@@ -171,10 +189,10 @@ func keepBound(v reclaim.Volume, configID string, named, listed *record, s recov
 }
 
 // decideReleased starts or ends the window of a volume.
-func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, s recoverywindow.Settings) {
+func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, r *record, s recoverywindow.Settings) {
 	d.count, d.bytes = d.count+1, d.bytes+v.Bytes
 	next := withDeadline(v.Volume, s, d.now)
-	held, err := k.isHeld(ctx, v.Volume)
+	held, err := k.isRunning(ctx, v.Marks.Hold)
 	switch {
 	case err != nil:
 		d.failure = cmp.Or(d.failure, err)
@@ -186,11 +204,35 @@ func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume
 	case v.Marks.Due && v.Expires():
 		d.due = append(d.due, v)
 	case !mayExpire(next, s):
+	case d.now.Before(reviewTime(v.Marks.Deadline, s.Window)):
+		d.next = earliest(d.next, reviewTime(v.Marks.Deadline, s.Window))
+	default:
+		k.decideExpiring(ctx, d, v, r, s)
+	}
+}
+
+// decideExpiring gives a volume another window while a report keeps it, and otherwise lets its window end.
+func (k *keeper) decideExpiring(ctx context.Context, d *decision, v placedVolume, r *record, s recoverywindow.Settings) {
+	switch kept, err := k.isKeptForReport(ctx, r, s, v); {
+	case err != nil:
+		d.failure = cmp.Or(d.failure, err)
+	case kept:
+		next := v.Volume
+		next.Marks.Deadline = time.Time{}
+		d.add(v, withDeadline(next, s, d.now), "")
 	case !d.now.Before(v.Marks.Deadline):
 		d.due = append(d.due, v)
 	default:
 		d.next = earliest(d.next, v.Marks.Deadline)
 	}
+}
+
+// isKeptForReport reports whether an open move keeps some volumes of a record, which may be nil, from expiring.
+func (s *Service) isKeptForReport(ctx context.Context, r *record, in recoverywindow.Settings, volumes ...placedVolume) (bool, error) {
+	if r == nil || !(in.KeepData || r.KeepData) {
+		return false, nil
+	}
+	return s.isReported(ctx, r, r.membersOf(volumes))
 }
 
 // purgeDue purges the due volumes whose storage no other volume needs, and marks the others as due.
@@ -215,12 +257,12 @@ func (d *decision) purgeDue(all []placedVolume) {
 	}
 }
 
-// isHeld reports whether a running operation brings a volume back.
-func (s *Service) isHeld(ctx context.Context, v reclaim.Volume) (bool, error) {
-	if v.Marks.Hold == "" {
+// isRunning reports whether an operation, whose ID may be empty, has not ended.
+func (s *Service) isRunning(ctx context.Context, operation string) (bool, error) {
+	if operation == "" {
 		return false, nil
 	}
-	op, err := s.o.Store.Operation(ctx, v.Marks.Hold)
+	op, err := s.o.Store.Operation(ctx, operation)
 	if core.IsCode(err, core.CodeNotFound) {
 		return false, nil
 	}

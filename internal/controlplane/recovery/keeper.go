@@ -83,6 +83,8 @@ func (s *Service) Run(ctx context.Context) {
 	k.running.Supervise(ctx, k.followStore)
 	k.running.Supervise(ctx, s.adoptAll)
 	k.running.Supervise(ctx, s.sweepDaily)
+	k.running.Supervise(ctx, s.expireDeferred)
+	k.running.Supervise(ctx, s.followDepartures)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for failures := 0; ; {
@@ -128,7 +130,7 @@ func (k *keeper) followStore(ctx context.Context) {
 			k.forgetSettings()
 		}
 		k.signal()
-		batch, err := changes.NextMatch(ctx, func(c store.Change) bool { return changesSettings(c) || IsRecord(c.ID) })
+		batch, err := changes.NextMatch(ctx, func(c store.Change) bool { return changesSettings(c) || c.ID.Type() == recordType })
 		if err != nil {
 			return
 		}

@@ -81,7 +81,7 @@ func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) 
 		defer db.Close()
 		s := New(nil, Options{
 			Store: db, Feed: feed, Sealer: must(seal.Open(ctx, db, must(seal.LoadOrCreateKey(filepath.Join(t.TempDir(), "key"))))),
-			Window: &week, Log: slog.New(slog.DiscardHandler), Now: time.Now,
+			Window: &week, Log: slog.New(slog.DiscardHandler), Now: time.Now, NoteRunning: func(context.Context, int) error { return nil },
 			Resolver: scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
 				return kubernetes.New(core.LocalCluster, &rest.Config{Host: "http://cluster.invalid", Transport: cluster}, kubernetes.Options{})
 			}}),

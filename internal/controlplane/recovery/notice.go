@@ -6,7 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // lifetime says when the volumes of an entry were created and lost, and when they expire. expires is zero if they never do.
@@ -62,9 +65,10 @@ func (r *run) notice(unused []lifetime) string {
 	case len(r.returned) > 0 && len(r.unusedClaims()) == len(r.returned):
 		return fmt.Sprintf("%s does not use its earlier data, because its recipe no longer declares the undeleted claim %s", name, r.returned[0])
 	case entry != "" && len(unused) == 0:
-		return fmt.Sprintf("%s has its data again: Radial has undeleted entry %s", name, entry)
+		return returnNotice(name, entry) + r.survey.unappliedSpec()
 	case entry != "":
-		return fmt.Sprintf("%s has its last data again: Radial has undeleted entry %s. Its other data %s", name, entry, advice(unused...))
+		return fmt.Sprintf("%s has its last data again: Radial has undeleted entry %s%s. Its other data %s",
+			name, entry, r.survey.unappliedSpec(), advice(unused...))
 	case len(unused) == 0:
 		return ""
 	case restored:
@@ -85,4 +89,31 @@ func (r *run) undeletedUnasked() string {
 		}
 	}
 	return ""
+}
+
+func returnNotice(resource, entry string) string {
+	return fmt.Sprintf("%s has its data again: Radial has undeleted entry %s", resource, entry)
+}
+
+// unappliedSpec returns a sentence for each way in which a returned claim differs from the one that its StatefulSet would create.
+func (v *survey) unappliedSpec() (text string) {
+	for _, w := range v.workloads {
+		templates, _, _ := unstructured.NestedSlice(w.Object, "spec", "volumeClaimTemplates")
+		for _, template := range templates {
+			own := set{ref: w.ref, Templates: []string{core.StringAt(template, "metadata", "name")}}
+			if i := slices.IndexFunc(v.claims, func(c liveClaim) bool { return own.uses(c.ref) }); i >= 0 {
+				text += describeUnapplied(v.claims[i].live, template)
+			}
+		}
+	}
+	return text
+}
+
+func describeUnapplied(claim *unstructured.Unstructured, template any) (text string) {
+	for _, path := range [][]string{{"spec", "storageClassName"}, {"spec", "resources", "requests", "storage"}} {
+		if has, wanted := core.StringAt(claim.Object, path...), core.StringAt(template, path...); wanted != "" && wanted != has {
+			text += fmt.Sprintf(". The %s %s does not apply, because claim %s keeps %q", path[len(path)-1], wanted, claim.GetName(), has)
+		}
+	}
+	return text
 }

@@ -19,7 +19,9 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
@@ -43,6 +45,11 @@ type run struct {
 	automatic, predecessor *record
 	// lostInRebuild says which data a rebuilt cluster lacks.
 	lostInRebuild string
+	// reverts means that the run undoes the edit for which a provisioned resource has left the returning data.
+	reverts   bool
+	previewed func() ([]change.Change, error)
+	// unobserved is the data outside the cluster that the resource had before the run, if its status does not say so.
+	unobserved []recipe.OutsideData
 }
 
 // Around is the [worker.Middleware] of recovery. Before an operation, it brings back the data that the operation undeletes, and
@@ -52,36 +59,50 @@ func (s *Service) Around(resourceType string, next worker.Controller) worker.Con
 	if s.o.Resolver == nil || ownsNothing {
 		return next
 	}
+
 	return worker.ControllerFunc(func(ctx context.Context, job *worker.Job) (worker.Outcome, error) {
-		hasInputs := job.Resource.Secrets[store.InputsSecret] != nil // Only the runs of recipes and stacks have inputs.
-		if !hasInputs && undeleted(job) == "" && !slices.ContainsFunc(job.Outputs, hasVolumes) {
-			return next.Run(ctx, job)
-		}
 		r := s.newRun(job)
-		if err := r.before(ctx); err != nil {
-			return worker.Outcome{}, err
+		out, err := r.surround(ctx, next)
+		if err == nil && out.Failure == nil && !out.Park && job.Operation.Kind == core.KindWrite && resourceType == worker.AnyType {
+			r.warn("note the use of the connected data", s.noteUse(ctx, job.Resource))
 		}
-		if job.Operation.Kind == core.KindDelete {
-			r.warnOfOperators()
-		}
-		known := slices.Clone(r.known)
-		out, err := next.Run(ctx, job)
-		if err == nil {
-			out, err = r.withWarning(out, r.lostInRebuild)
-		}
-		if out.Park || core.IsCode(err, core.CodeFenced) || ctx.Err() != nil && !worker.Canceled(ctx) {
-			return out, err
-		}
-		if ctx.Err() != nil { // What a canceled run has created is protected too.
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseWait)
-			defer cancel()
-		}
-		if out, err = r.after(ctx, out, err); err != nil {
-			return out, err
-		}
-		return r.observeStores(ctx, out, known)
+		return out, err
 	})
+}
+
+func (r *run) surround(ctx context.Context, next worker.Controller) (worker.Outcome, error) {
+	job, deletes := r.job, r.job.Operation.Kind == core.KindDelete
+	hasInputs := job.Resource.Secrets[store.InputsSecret] != nil // Only the runs of recipes and stacks have inputs.
+	mayHaveReturned := deletes && statusOf(job.Resource).RecipeError != ""
+	if !hasInputs && !mayHaveReturned && undeleted(job) == "" && !slices.ContainsFunc(job.Outputs, hasVolumes) {
+		return next.Run(ctx, job)
+	}
+
+	if err := r.before(ctx); err != nil {
+		return worker.Outcome{}, err
+	}
+	if deletes {
+		r.warnOfOperators()
+	}
+
+	known := slices.Clone(r.known)
+	out, err := next.Run(ctx, job)
+	if err == nil {
+		out, err = r.withWarning(out, r.lostInRebuild)
+	}
+	if out.Park || core.IsCode(err, core.CodeFenced) || (ctx.Err() != nil && !worker.Canceled(ctx)) {
+		return out, err
+	}
+	if ctx.Err() != nil { // What a canceled run has created is protected too.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), releaseWait)
+		defer cancel()
+	}
+
+	if out, err = r.after(ctx, out, err); err != nil {
+		return out, err
+	}
+	return r.observeStores(ctx, out, known)
 }
 
 // warnOfOperators logs the objects of a deleted resource whose data the window does not cover.
@@ -116,8 +137,15 @@ func (r *run) warn(what string, err error) {
 }
 
 func (r *run) before(ctx context.Context) (err error) {
-	if name := undeleted(r.job); name != "" {
-		return r.undelete(ctx, name)
+	requested, err := r.requestedEntry(ctx)
+	if err != nil {
+		return err
+	}
+	if requested != nil && requested.Deferred == nil {
+		if err := r.resumeDeferred(ctx, requested); err != nil {
+			return err
+		}
+		return r.undelete(ctx, requested.name)
 	}
 	if r.known, err = r.recordsOf(ctx, r.resource.ID); err != nil {
 		return err
@@ -141,11 +169,30 @@ func (r *run) before(ctx context.Context) (err error) {
 	}
 
 	r.predecessor = lastUsed(r.known, r.resource.Owner)
+	r.findUnobserved(ctx)
+	if err := r.resumeDeferred(ctx, requested); err != nil {
+		return err
+	}
 	r.automatic, err = r.undeleteAutomatically(ctx)
 	if err != nil || r.automatic != nil {
 		return err
 	}
 	return r.lendPasswords(ctx)
+}
+
+// requestedEntry returns the entry that a user has named. It is nil if there is none, or if an earlier attempt has taken all of it.
+func (r *run) requestedEntry(ctx context.Context) (*record, error) {
+	name := undeleted(r.job)
+	if name == "" {
+		return nil, nil
+	}
+
+	entry, err := r.read(ctx, name)
+	isBack := slices.ContainsFunc(r.job.Operation.Causes, isDeferred) && slices.ContainsFunc(r.outputs, recipe.MayHaveOutsideData)
+	if entry == nil && err == nil && !isBack {
+		return nil, core.Errorf(core.CodeNotFound, "entry %s has been purged: see `radial recovery list`", name)
+	}
+	return entry, err
 }
 
 // sameTenant reports whether a record is that of the resource, or of an earlier one that the same tenant has requested.
@@ -244,6 +291,7 @@ func (r *run) isLeft(ctx context.Context, earlier *record, c claim) (bool, error
 // after protects the volumes that an operation leaves. A run whose volumes cannot be protected does not succeed.
 func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ worker.Outcome, err error) {
 	if failure == nil && out.Removed {
+		r.warn("put the returned claims back into the recovery window", r.releaseReturned(ctx))
 		r.reportLosses(ctx, nil)
 		return out, nil
 	}
@@ -264,6 +312,7 @@ func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ w
 	failed := failure != nil || out.Failure != nil
 	if failed || r.job.Operation.Kind.Recovery() == core.RecoveryProtectOnly {
 		r.warn("protect the volumes", r.ensure(ctx))
+		out.Failure = r.explainRefusedReturn(ctx, out.Failure)
 		return out, failure
 	}
 	before := slices.Clone(r.known)

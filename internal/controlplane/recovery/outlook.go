@@ -8,14 +8,10 @@ import (
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
+	"github.com/radial-project/radial/internal/controlplane/deployment"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -53,6 +49,24 @@ func undoOutside(id core.ID, address string) *arm.Undo {
 		return &arm.Undo{Reason: outsideKubernetes}
 	}
 	return nil
+}
+
+// undoOutsideOf is [undoOutside] for an object of a resource whose environment may defer its deletion.
+func (s *Service) undoOutsideOf(ctx context.Context, owner, id core.ID, address string) *arm.Undo {
+	final := undoOutside(id, address)
+	if !dataloss.DestroysOutside(id, address) || deployment.IsStack(owner) || owner.Type() == deployment.Type {
+		return final
+	}
+
+	stored, err := s.get(ctx, owner)
+	p := s.newProtection(stored, nil)
+	if err != nil || p.readSettings(ctx) != nil || !p.settings.KeepsRemovedData() {
+		return final
+	}
+	if !(recipe.DataRule{KindsWithoutData: p.settings.KindsWithoutData}).Covers(id, address) {
+		return nil
+	}
+	return &arm.Undo{Seconds: int64(p.settings.Window / time.Second), Running: true}
 }
 
 // undoOf says whether the deletion of some claims of an inspected resource can be undone. It returns nil if they have no volumes.
@@ -135,7 +149,7 @@ func (s *Service) Explain(ctx context.Context, owner core.ID, changes []change.C
 		case hasVolumes(core.Output{ID: c.ID, Managed: true}):
 			ofClaims = append(ofClaims, c)
 		default:
-			c.Undo = undoOutside(c.ID, c.Address)
+			c.Undo = s.undoOutsideOf(ctx, owner, c.ID, c.Address)
 		}
 	}
 	if len(ofClaims) == 0 || s.o.Resolver == nil {
@@ -225,11 +239,9 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 	if err != nil {
 		return err
 	}
-	for _, inAzure := range statusOf(stored).AzureResources {
-		o.Objects = append(o.Objects, arm.ObjectOutlook{ID: inAzure, Undo: &arm.Undo{Reason: outsideKubernetes}})
-	}
+	o.addModules(ctx, stored, outputs)
 	for _, output := range outputs {
-		undo := undoOutside(output.ID, output.LocalID)
+		undo := o.undoOutsideOf(ctx, id, output.ID, output.LocalID)
 		if hasVolumes(output) && !isReachable(output) {
 			undo = &arm.Undo{Reason: otherCluster}
 		}
@@ -256,6 +268,35 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 	return nil
 }
 
+// addModules adds the data in the states of a resource, and the names that its entries outside the cluster may get.
+func (o *outlook) addModules(ctx context.Context, stored core.Resource, outputs []core.Output) {
+	if deployment.IsStack(stored.ID) || !slices.ContainsFunc(outputs, recipe.MayHaveOutsideData) {
+		return
+	}
+	p := o.newProtection(stored, outputs)
+	defers := p.readSettings(ctx) == nil && p.settings.KeepsRemovedData()
+	for _, output := range outputs {
+		if defers && recipe.MayHaveOutsideData(output) {
+			o.Entries = append(o.Entries, deferredName(stored, output))
+		}
+	}
+
+	if inAzure := statusOf(stored).AzureResources; len(inAzure) > 0 && !defers {
+		for _, id := range inAzure {
+			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: id, Undo: &arm.Undo{Reason: outsideKubernetes}})
+		}
+		return
+	}
+	parts, _ := o.o.Resources.OutsideDataOf(ctx, stored, outputs) // The deletion reports a state that cannot be read.
+	for _, part := range parts {
+		for _, object := range part.Objects {
+			if undo := o.undoOutsideOf(ctx, stored.ID, core.ID{}, object.Address); object.InWorkspace() && undo != nil {
+				o.Objects = append(o.Objects, arm.ObjectOutlook{ID: object.Address, Undo: undo})
+			}
+		}
+	}
+}
+
 // addClaims adds the claims of an inspected resource. Those of an operand take its place.
 func (o *outlook) addClaims(p *protection) {
 	for _, operand := range p.survey.operands {
@@ -277,60 +318,4 @@ func (o *outlook) addClaims(p *protection) {
 			o.Entries = append(o.Entries, c.volume.Marks.Record)
 		}
 	}
-}
-
-// serveSettings serves [arm.RecoveryPath].
-func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error {
-	ctx, cs, reads := r.Context(), s.newClusters(), auth.Viewer(r.Context())
-	fallback, err := s.DefaultWindow(ctx)
-	if err != nil {
-		return err
-	}
-	records, err := s.records.Get(ctx)
-	if err != nil {
-		return err
-	}
-	used := map[string][]string{}
-	for _, rec := range records {
-		used[rec.Environment.ID.Key()] = append(used[rec.Environment.ID.Key()], rec.clusterNames()...)
-	}
-	out, forbids := arm.RecoverySettings{DefaultSeconds: int64(fallback / time.Second)}, map[string]bool{}
-	limits := limitReport{Service: s, clusters: cs, known: records, lost: map[string][]placedVolume{}}
-	add := func(environment core.Resource, _ []core.Output) error {
-		settings, err := recoverywindow.Read(environment.Properties, fallback)
-		if err != nil || !reads(environment.ID) {
-			return err
-		}
-		e := arm.EnvironmentRecovery{ID: environment.ID.String(), Seconds: int64(settings.Window / time.Second), Inherited: settings.Inherited}
-		own, _ := recipe.ReadEnvironment(ctx, environment, recipe.NoPacks) // Its cluster does not depend on its packs.
-		for _, name := range append(used[environment.ID.Key()], strings.ToLower(cmp.Or(own.Cluster, s.o.Cluster))) {
-			if _, asked := forbids[name]; !asked && settings.Window > 0 {
-				forbids[name] = cs.forbidsVolumes(ctx, name)
-			}
-			if forbids[name] && settings.Window > 0 && !slices.Contains(e.Unpermitted, name) {
-				e.Unpermitted = append(e.Unpermitted, name)
-			}
-		}
-
-		e.OverLimit, err = limits.excessOf(ctx, environment, settings, used[environment.ID.Key()])
-		out.Environments = append(out.Environments, e)
-		return err
-	}
-	for _, kind := range []string{application.TypeEnvironment, application.TypeEnvironmentNext} {
-		if err := store.VisitAll(ctx, s.o.Store, store.Query{Type: kind}, add); err != nil {
-			return err
-		}
-	}
-	return armhttp.WriteJSON(w, http.StatusOK, out)
-}
-
-// forbidsVolumes reports whether a cluster answers that the server has no right to its volumes.
-func (cs *clusters) forbidsVolumes(ctx context.Context, name string) bool {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	c, err := cs.get(ctx, name)
-	if err == nil {
-		_, err = c.volumes.List(ctx, metav1.ListOptions{Limit: 1})
-	}
-	return apierrors.IsForbidden(err)
 }

@@ -3,6 +3,7 @@ package recovery
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -54,14 +55,19 @@ func (s *Service) servePlacements(w http.ResponseWriter, r *armhttp.Request) err
 	return armhttp.WriteJSON(w, http.StatusOK, list)
 }
 
-// keptPlacements returns the placements of the matching records that still have volumes, beginning with the one that was used last.
+// keptPlacements returns the placements of the matching records that still have data, beginning with the one that was used last.
 func (s *Service) keptPlacements(ctx context.Context, matches func(core.ID, core.Owner) bool) (all []arm.Placement, _ error) {
 	known, err := s.records.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
+	deferred, err := s.deferred.Get(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	var found []*record
-	for _, r := range known {
+	for _, r := range slices.AppendSeq(slices.Collect(maps.Values(known)), maps.Values(deferred)) {
 		if matches(r.Resource.ID, r.Owner) {
 			found = append(found, r)
 		}
@@ -74,7 +80,7 @@ func (s *Service) keptPlacements(ctx context.Context, matches func(core.ID, core
 		if err != nil && !apierrors.IsForbidden(err) && !errors.Is(err, extension.ErrUnknownCluster) { // Those have no entry either.
 			return nil, err
 		}
-		if len(volumes) == 0 {
+		if len(volumes) == 0 && r.Deferred == nil {
 			continue
 		}
 
@@ -82,8 +88,12 @@ func (s *Service) keptPlacements(ctx context.Context, matches func(core.ID, core
 		if err != nil {
 			return nil, err
 		}
+		group, err := s.returnsTo(ctx, cs, r, volumes)
+		if err != nil {
+			return nil, err
+		}
 		if application != "" {
-			all = append(all, arm.Placement{Environment: r.Environment.ID.String(), Application: application})
+			all = append(all, arm.Placement{Environment: r.Environment.ID.String(), Application: application, ReturnsTo: group})
 		}
 	}
 	return all, nil
@@ -111,4 +121,19 @@ func (s *Service) applicationOf(ctx context.Context, cs *clusters, r *record) (s
 		return "", err
 	}
 	return core.StringAt(c.Request.Properties, "application"), nil
+}
+
+// returnsTo returns the value of [arm.Placement].ReturnsTo for a record with its volumes.
+func (s *Service) returnsTo(ctx context.Context, cs *clusters, r *record, volumes []placedVolume) (string, error) {
+	settings, err := s.settingsFor(ctx, r)
+	home, known := r.siteAt(placeOf(r.Owner))
+	purged := r.Superseded || slices.ContainsFunc(volumes, func(v placedVolume) bool { return v.Marks.Due })
+	if err != nil || !known || purged || !(settings.KeepsRemovedData() || settings.AlwaysUndelete) {
+		return "", err
+	}
+
+	if same, _, err := cs.isSame(ctx, home); !same {
+		return "", err
+	}
+	return r.Resource.ID.Scope().String(), nil
 }

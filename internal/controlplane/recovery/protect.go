@@ -114,7 +114,9 @@ func (p *protection) ensure(ctx context.Context) error {
 
 func (p *protection) ensureClaim(ctx context.Context, c *liveClaim) (err error) {
 	r := p.covering(c.claim)
-	elsewhere := c.volume.Protected() && (r == nil || r.name != c.volume.Marks.Record)
+	// Velero gives a restored volume the label of the saved one, whose record may be gone.
+	mislabeled := r != nil && isRestored(c.live) && r.name != c.volume.Marks.Record
+	elsewhere := c.volume.Protected() && !mislabeled && (r == nil || r.name != c.volume.Marks.Record)
 	returning := c.Volume == "" && c.live.GetAnnotations()[radapp.AnnotationRecovered] != ""
 	switch {
 	case elsewhere, returning:
@@ -129,7 +131,7 @@ func (p *protection) ensureClaim(ctx context.Context, c *liveClaim) (err error) 
 			r, err = p.store(ctx, extended, saved)
 		}
 	}
-	if err != nil || c.volume.Protected() {
+	if err != nil || (c.volume.Protected() && !mislabeled) {
 		return err
 	}
 	return p.mark(ctx, c, r)
@@ -203,7 +205,7 @@ func (p *protection) summarize(ctx context.Context) (*record, error) {
 	r := &record{name: p.survey.recordName(), summary: summary{
 		Resource: identityOf(p.resource), Group: identityOf(group), Environment: identityOf(p.environment), Owner: p.resource.Owner,
 		Window: p.settings.Window, Sets: p.survey.sets, Location: locationOf(p.resource), Recipe: recipeOf(p.resource),
-		Home: statusOf(p.resource).Home,
+		Home: statusOf(p.resource).Home, KeepData: p.settings.KeepData, Parent: parentOf(p.resource),
 	}}
 	var places []place
 	for _, c := range p.survey.current() {
@@ -254,6 +256,11 @@ func statusOf(r core.Resource) (status resource.Status) {
 		status, _ = resource.ReadStatus(r) // The resource's operations report an unreadable one.
 	}
 	return status
+}
+
+func parentOf(r core.Resource) core.ID {
+	parent, _ := core.ParseID(r.Tags[resource.OwnerTag]) // It is zero if there is none.
+	return parent
 }
 
 func locationOf(r core.Resource) string {
@@ -393,7 +400,7 @@ func (s *Service) collect(ctx context.Context, cs *clusters, known []*record, cu
 			continue
 		}
 		needed, err := cs.needs(ctx, r, known[:i])
-		if err == nil && !needed {
+		if err == nil && !needed && !slices.ContainsFunc(known[:i], r.isContinuedBy) {
 			err = s.supersede(ctx, remaining, r)
 		}
 		if err == nil && !needed {

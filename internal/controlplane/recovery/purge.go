@@ -11,6 +11,39 @@ import (
 	"github.com/radial-project/radial/internal/platform/reclaim"
 )
 
+// purgeEntry purges the volumes of an entry, whose record may be nil. That includes those which are still bound if their resource is
+// gone, because Kubernetes may still be deleting their claims.
+func (s *Service) purgeEntry(ctx context.Context, cs *clusters, name string, from *record) (err error) {
+	var names []string
+	alive := true
+	if from == nil {
+		names, err = s.clustersOf(ctx, func(*record) bool { return true })
+	} else {
+		names = from.clusterNames()
+		_, alive, err = s.present(ctx, from.Resource)
+	}
+	if err != nil {
+		return err
+	}
+
+	volumes, err := cs.volumesOf(ctx, name, names)
+	if err != nil {
+		return err
+	}
+	volumes = slices.DeleteFunc(volumes, func(v placedVolume) bool {
+		hasReturned := from != nil && from.claimWith(v.ClaimUID) == nil && from.claimOf(v).Volume == v.Name
+		return !v.Recoverable() && (alive || hasReturned)
+	})
+	if len(volumes) == 0 {
+		return core.Errorf(core.CodeNotFound, "entry %s has no volumes to purge: see `radial recovery list`", name)
+	}
+
+	if err := s.purge(ctx, cs, volumes); err != nil || from == nil {
+		return err
+	}
+	return cmp.Or(s.collectOf(ctx, from.Resource.ID), s.closeReports(ctx, from, from.membersOf(volumes)))
+}
+
 // purge ends the window of volumes at a user's request. It fails if one of them stays, but still purges the others.
 func (s *Service) purge(ctx context.Context, cs *clusters, volumes []placedVolume) (waiting error) {
 	listed := map[string][]reclaim.Volume{}
@@ -46,7 +79,7 @@ func (s *Service) purge(ctx context.Context, cs *clusters, volumes []placedVolum
 func (s *Service) purgeVolume(ctx context.Context, c *cluster, v placedVolume, shared bool) (_ reclaim.Volume, failure error) {
 	written, err := c.volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
 		var held bool
-		held, failure = s.isHeld(ctx, now)
+		held, failure = s.isRunning(ctx, now.Marks.Hold)
 		rebound := now.Marked() && now.ClaimUID != v.ClaimUID
 		if held || rebound {
 			failure = core.Errorf(core.CodeConflict, "cannot purge volume %s, because it is being undeleted", v.Name)

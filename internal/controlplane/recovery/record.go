@@ -25,8 +25,10 @@ const (
 // recordIndex finds the records of a resource.
 const recordIndex records.Index = "System.Resources/recoveryTargets"
 
-// IsRecord reports whether id is that of a record.
-func IsRecord(id core.ID) bool { return strings.EqualFold(id.Type(), recordType) }
+// IsRecord reports whether id is that of one of this package's rows.
+func IsRecord(id core.ID) bool {
+	return strings.EqualFold(id.Type(), recordType) || isDeferred(id) || strings.EqualFold(id.Type(), departureType)
+}
 
 // identity tells a resource or a group from earlier and later ones of the same id.
 type identity struct {
@@ -134,6 +136,13 @@ type summary struct {
 	Returned time.Time `json:"returned,omitzero"`
 	// Superseded reports that the resource has had later data, whose record is gone.
 	Superseded bool `json:"superseded,omitempty"`
+	// Displaced reports that the data has made way for an undeletion.
+	Displaced bool `json:"displaced,omitempty"`
+	// KeepData is the environment's switch when the record was written, and Parent the resource whose recipe has requested this one.
+	KeepData bool    `json:"keepData,omitempty"`
+	Parent   core.ID `json:"parent,omitzero"`
+	// Deferred is set for data outside the cluster. Written is then the time of its deletion, and Sites has only its owner's namespace.
+	Deferred *deferredDeletion `json:"deferred,omitempty"`
 }
 
 // content is what is needed to use the data.
@@ -146,6 +155,8 @@ type content struct {
 	Secrets []manifest `json:"secrets,omitempty"`
 	// Generated holds the values that each driver has generated, by the kind of its recipes.
 	Generated map[string]map[string][]byte `json:"generated,omitempty"`
+	// Deferred is set for data outside the cluster.
+	Deferred *deferredContent `json:"deferred,omitempty"`
 }
 
 // request is the last request for a resource, with its sensitive values in plain text.
@@ -263,6 +274,9 @@ func recordOf(stored records.Record[summary]) *record {
 // read returns a record, or nil if there is none.
 func (s *Service) read(ctx context.Context, name string) (*record, error) {
 	stored, err := s.table.Get(ctx, name)
+	if core.IsCode(err, core.CodeNotFound) {
+		stored, err = s.deferredTable.Get(ctx, name)
+	}
 	if err != nil {
 		return nil, ignoreNotFound(err)
 	}
@@ -293,7 +307,9 @@ func (s *Service) HasDataOf(ctx context.Context, environment core.ID) (bool, err
 			return true, nil
 		}
 	}
-	return false, nil
+
+	deferred, err := s.deferredOf(ctx, environment)
+	return len(deferred) > 0, err
 }
 
 func (s *Service) open(r *record) (c content, _ error) {

@@ -4,6 +4,9 @@
 // After each run, a record in the store gets the request and the passwords, and the bound volumes get its name and the reclaim policy
 // Retain. A deletion needs no further step: a released volume with that name is what can be recovered.
 //
+// Where an environment keeps data, the deletion of data outside the cluster is deferred: its outputs and its state move from the resource
+// into an entry, from which they return, or are destroyed when the window ends.
+//
 // # Guarantees
 //
 //   - A record is stored before a volume names it, and deleted after the last one has stopped doing so.
@@ -13,8 +16,10 @@
 //   - No volume is purged while another volume of its cluster needs the same storage.
 //   - A volume never loses the UID in its claimRef, so no claim can take it unless an undeletion has created that claim.
 //   - An undeletion is an operation of its resource. It deletes a claim only if that has no volume, or a protected one.
-//   - Without a request, data returns only to the namespace that it was in, by its UID, and displaces no other data.
+//   - Without a request, data returns only to the namespace that it was in, by its UID, and no data that it displaces is lost.
 //   - Of the resource of a known operator, only one instance returns: the primary at its deletion, or the one that a user names.
+//   - Data outside the cluster is in an entry before it leaves its inventory, and back in it before the entry goes. While both have
+//     it, the inventory counts.
 //   - Every step can be repeated, and every replica may take it. Writes to volumes and records have preconditions.
 package recovery
 
@@ -31,11 +36,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/admission"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/plan"
+	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -61,14 +68,17 @@ type Stacks interface {
 
 // Options configures a [Service]. Resolver, Auth, Confine, Window and Metrics may be nil.
 type Options struct {
-	Store    store.Store
-	Feed     *changefeed.Broker
-	Sealer   *seal.Sealer
-	Provider *resource.Provider
-	Plans    *plan.Service
-	Stacks   Stacks
+	Store     store.Store
+	Feed      *changefeed.Broker
+	Sealer    *seal.Sealer
+	Provider  *resource.Provider
+	Resources *provision.Controller
+	Plans     *plan.Service
+	Stacks    Stacks
 	// CheckCascade returns the reason why the cascading deletion of a resource or a group would be refused, or nil.
 	CheckCascade func(context.Context, core.ID) error
+	// NoteRunning publishes the number of entries whose data outside the cluster is yet to be destroyed.
+	NoteRunning func(context.Context, int) error
 	// Resolver reaches clusters, of which Cluster is the server's own. Without it, nothing is protected.
 	Resolver extension.Resolver
 	Cluster  string
@@ -89,7 +99,13 @@ type Service struct {
 	// records has the records by name and without their content, so that matching a volume with its record reads nothing.
 	// The volumes of an unreadable record count as having none.
 	records   *changefeed.Cache[map[string]*record]
-	abandoned *changefeed.Cache[abandonments]
+	abandoned *changefeed.Cache[reports]
+
+	// These are the entries of data outside the cluster, and the departures of Recipes' resources, each with its cache.
+	deferredTable  records.Table[summary]
+	deferred       *changefeed.Cache[map[string]*record]
+	departureTable records.Table[abandonment.Departure]
+	departures     *changefeed.Cache[map[string]abandonment.Departure]
 }
 
 // New returns a Service that asks drivers for the passwords of the data that it keeps.
@@ -97,8 +113,17 @@ func New(drivers recipe.Recoverer, o Options) *Service {
 	o.Cluster = strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
 	table := records.Table[summary]{Type: recordType, Noun: "recovery record", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
 	s := &Service{o: o, drivers: drivers, table: table, records: records.NewCache(table, recordOf)}
-	s.abandoned = s.newAbandonments()
-	o.Metrics.CountAbandoned(s.abandonedCounter())
+	s.abandoned = s.newReports()
+
+	s.deferredTable = table
+	s.deferredTable.Type = store.TypeDeferredDeletion
+	s.deferred = records.NewCache(s.deferredTable, recordOf)
+	s.departureTable = records.Table[abandonment.Departure]{
+		Type: departureType, Noun: "departure", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now,
+	}
+	s.departures = records.NewCache(s.departureTable, func(r records.Record[abandonment.Departure]) abandonment.Departure { return r.Summary })
+
+	o.Metrics.CountData(s.dataCounter())
 	return s
 }
 

@@ -1,16 +1,12 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -23,8 +19,6 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -34,6 +28,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	add(system+"deletedresources", auth.Methods{"GET": auth.AnyRole.To(s.serveList).As(quota.Lists)})
 	add(system+"deletedresources/{name}/undelete", auth.Methods{"POST": auth.AnyRole.To(s.serveUndelete).As(quota.Lists)})
 	add(system+"deletedresources/{name}/expunge", auth.Methods{"POST": auth.AnyRole.To(s.serveExpunge).As(quota.Lists)})
+	add(system+"deletedresources/{name}/forget", auth.Methods{"POST": auth.AnyRole.To(s.serveForget).As(quota.Lists)})
 	add(system+"abandoneddata", auth.Methods{"GET": auth.AnyRole.To(s.serveAbandoned).As(quota.Lists)})
 	add(system+"abandoneddata/copied", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveCopied)})
 	add(system+"abandoneddata/{name}/acknowledge", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveAcknowledge)})
@@ -52,145 +47,6 @@ func (s *Service) queryID(r *armhttp.Request) (core.ID, error) {
 		return id, err
 	}
 	return s.o.Provider.CanonicalID(id), nil
-}
-
-func (s *Service) serveList(w http.ResponseWriter, r *armhttp.Request) error {
-	subject, err := s.queryID(r)
-	if err != nil {
-		return err
-	}
-	list, err := s.list(r.Context(), subject)
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Cache-Control", "no-store")
-	return armhttp.WriteJSON(w, http.StatusOK, list)
-}
-
-// list returns the entries that concern a subject, or all if that is zero. It reads the volumes from their clusters.
-func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, error) {
-	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, s.newClusters()
-	concerns := func(r *record) bool {
-		return subject.IsZero() || r == nil || slices.ContainsFunc([]core.ID{r.Resource.ID, r.Group.ID, r.Environment.ID}, subject.Equal)
-	}
-	names, err := s.clustersOf(ctx, concerns)
-	if err != nil {
-		return list, err
-	}
-	byRecord := map[string][]placedVolume{}
-	for _, name := range names {
-		volumes, err := cs.lostVolumes(ctx, name)
-		if err != nil {
-			list.Unreachable = append(list.Unreachable, name)
-		}
-		for _, v := range volumes {
-			byRecord[v.Marks.Record] = append(byRecord[v.Marks.Record], v)
-		}
-	}
-	for name, volumes := range byRecord {
-		r, err := s.read(ctx, name)
-		if err == nil && concerns(r) && (r != nil || mayConcern(subject, volumes[0])) {
-			err = s.addEntry(ctx, cs, &list, r, volumes)
-		}
-		if err != nil {
-			return list, err
-		}
-	}
-	slices.SortFunc(list.Value, func(a, b arm.DeletedResource) int {
-		return cmp.Or(b.DeleteTime.Compare(a.DeleteTime), strings.Compare(a.Name, b.Name))
-	})
-	return list, nil
-}
-
-// mayConcern reports whether a volume without a record may belong to a subject. Its environment is not known.
-func mayConcern(subject core.ID, v placedVolume) bool {
-	id, err := core.ParseID(v.Marks.Resource)
-	return err != nil || subject.IsZero() || core.IsEnvironment(subject.Type()) || subject.Equal(id) || subject.Equal(id.Scope())
-}
-
-// clustersOf returns the clusters of the selected records that the caller may have a right to. nil stands for the missing records of
-// volumes in the server's own cluster.
-func (s *Service) clustersOf(ctx context.Context, selected func(*record) bool) ([]string, error) {
-	records, err := s.records.Get(ctx)
-	names, reads, governs := map[string]bool{}, auth.Viewer(ctx), auth.May(ctx, auth.Govern)
-	if selected(nil) {
-		names[s.o.Cluster] = true
-	}
-	for _, r := range records {
-		for _, at := range r.Sites {
-			if !names[at.Cluster] && selected(r) && (reads(r.Resource.ID) || governs(r.Environment.ID)) {
-				names[at.Cluster] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(names)), err
-}
-
-// lostVolumes returns the recoverable volumes of a cluster. A cluster that is not registered, or gives no right to volumes, has none.
-func (cs *clusters) lostVolumes(ctx context.Context, name string) (all []placedVolume, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout/3)
-	defer cancel()
-	var volumes []reclaim.Volume
-	c, err := cs.get(ctx, name)
-	if err == nil {
-		volumes, _, err = c.volumes.Select(ctx, reclaim.LostLabel)
-	}
-	if apierrors.IsForbidden(err) || errors.Is(err, extension.ErrUnknownCluster) {
-		return nil, nil
-	}
-	for _, v := range volumes {
-		all = append(all, placedVolume{v, name})
-	}
-	return recoverable(all), err
-}
-
-// addEntry adds the volumes of a record to a list, if the caller may see them. The record is nil if it is missing.
-func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedList, r *record, volumes []placedVolume) error {
-	st, err := s.standingOf(ctx, cs, r)
-	if core.IsCode(err, core.CodeTarget) { // Another cluster of the record does not answer, so only an operator is known to have a right.
-		err = nil
-	}
-	if err != nil {
-		return err
-	}
-	if visible, err := s.visible(ctx, cs, st, r); !visible {
-		return err
-	}
-	settings, err := s.settingsFor(ctx, r)
-	if err != nil {
-		return err
-	}
-	l := lifetimeOf(volumes, purgeTime(volumes, settings))
-	e := arm.DeletedResource{
-		Name: l.entry, ResourceID: volumes[0].Marks.Resource, CreateTime: l.created, DeleteTime: l.lost, PurgeTime: l.expires,
-	}
-	slices.SortFunc(volumes, func(a, b placedVolume) int { return strings.Compare(a.Claim.String(), b.Claim.String()) })
-	for _, v := range volumes {
-		e.Bytes += v.Bytes
-		e.Volumes = append(e.Volumes, arm.DeletedVolume{
-			Name: v.Name, Cluster: v.cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes, Retained: !v.Expires(),
-			Spare: r != nil && r.isSpare(v),
-		})
-	}
-	if r == nil {
-		e.RecordLost, e.CannotUndelete = true, noRecord
-	} else {
-		now, err := s.get(ctx, r.Resource.ID)
-		if err != nil {
-			return err
-		}
-		e.ResourceID, e.Environment, e.Recipe, e.Exists = r.Resource.ID.String(), r.Environment.ID.String(), r.Recipe, !now.ID.IsZero()
-		if !r.Owner.IsZero() {
-			e.Owner = (*arm.Owner)(&r.Owner)
-		}
-		chosen, _ := cs.selectVolumes(ctx, r, volumes, nil, "") // An undeletion reports a cluster that does not answer.
-		e.CannotUndelete = chosen.obstacle
-		if !st.allows(auth.Operate) || !may(ctx, auth.Operate, r.Resource.ID) {
-			e.CannotUndelete = "it needs the role Operator in resource group " + r.Group.ID.Name()
-		}
-	}
-	list.Value, list.Bytes = append(list.Value, e), list.Bytes+e.Bytes
-	return nil
 }
 
 const noRecord = "the control plane has no record of its request and its passwords: restore a backup that has one"
@@ -229,44 +85,25 @@ func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_
 	return from, st, err
 }
 
-// serveExpunge purges the volumes of an entry. That includes those which are still bound if their resource is gone, because Kubernetes
-// may still be deleting their claims.
 func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error {
-	ctx, cs, name := r.Context(), s.newClusters(), r.Vars["name"]
+	ctx, cs := r.Context(), s.newClusters()
 	from, st, err := s.authorize(r, cs, auth.Operate)
-	if err != nil {
-		return err
-	}
-	var names []string
-	alive := true
-	if from == nil {
-		names, err = s.clustersOf(ctx, func(*record) bool { return true })
-	} else if names, err = from.clusterNames(), s.checkApproval(ctx, st, from); err == nil {
-		_, alive, err = s.present(ctx, from.Resource)
+	if err == nil && from != nil {
+		err = s.checkApproval(ctx, st, from)
 	}
 	if err != nil {
 		return err
 	}
-	volumes, err := cs.volumesOf(ctx, name, names)
-	if err != nil {
-		return err
+
+	if from != nil && from.Deferred != nil {
+		err = s.purgeDeferred(ctx, from, r.SystemData().LastModifiedBy)
+	} else {
+		err = s.purgeEntry(ctx, cs, r.Vars["name"], from)
 	}
-	if alive {
-		volumes = recoverable(volumes)
+	if err == nil {
+		w.WriteHeader(http.StatusNoContent)
 	}
-	if len(volumes) == 0 {
-		return core.Errorf(core.CodeNotFound, "entry %s has no volumes to purge: see `radial recovery list`", name)
-	}
-	if err := s.purge(ctx, cs, volumes); err != nil {
-		return err
-	}
-	if from != nil {
-		if err := s.collectOf(ctx, from.Resource.ID); err != nil {
-			return err
-		}
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
+	return err
 }
 
 // checkApproval refuses a purge in an environment with approval to all but its Owners. Whoever approved the deletion was told that
@@ -335,6 +172,13 @@ func (s *Service) previewUndeletion(
 	} else if p.outputs, err = s.o.Store.Outputs(ctx, id); err != nil {
 		return stored, u, err
 	}
+	if from.Deferred != nil {
+		if stored.State == core.StateSucceeded {
+			err = refused("%s has other data now: take back the change that has left %s, or delete the resource first", id.Name(), from.Deferred)
+		}
+		return stored, admission.Undeletion{Record: from.row.ID, Home: from.Home}, err
+	}
+
 	if err := p.inspect(ctx); err != nil {
 		return stored, u, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // This file shows package abandonment the claims of a resource: after each run, and when a claim appears between runs.
@@ -72,6 +73,17 @@ func (c claim) members() []string {
 	return []string{c.UID, c.Volume}
 }
 
+// membersOf returns what identifies the data of some volumes of a record.
+func (r *record) membersOf(volumes []placedVolume) (all []string) {
+	for _, v := range volumes {
+		all = append(all, v.Name, v.ClaimUID)
+		if o := r.operandOf(v); o.UID != "" {
+			all = append(all, o.UID)
+		}
+	}
+	return all
+}
+
 // stores returns the stores that a resource uses. Its outputs are stale as now says, and were so as before says.
 func (v *survey) stores(before, now resource.Stale) []abandonment.Store {
 	isMounted := func(c liveClaim) bool {
@@ -124,34 +136,78 @@ func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*re
 	}
 
 	before, status := statusOf(r.job.Resource), statusOf(*out.Resource)
-	var current []abandonment.Store
-	switch mayHaveVolumes := slices.ContainsFunc(r.outputs, declaresVolumes); {
-	case status.Existing, mayHaveVolumes && r.survey == nil:
+	mayHaveVolumes := slices.ContainsFunc(r.outputs, declaresVolumes)
+	if status.Existing || status.Refused != "" || (mayHaveVolumes && r.survey == nil) {
 		return out, nil
-	case mayHaveVolumes:
-		current = r.survey.stores(before.Stale, status.Stale)
-	case status.Data.Stores == nil && status.Data.Origin == nil:
+	}
+	outside, err := r.observeOutside(ctx, *out.Resource, before, &status)
+	if err != nil {
+		r.warn("look at the data outside the cluster", err)
 		return out, nil
 	}
 
+	current := outside.stores
+	if mayHaveVolumes {
+		current = append(current, r.survey.stores(before.Stale, status.Stale)...)
+	} else if status.Data.Stores == nil && status.Data.Origin == nil && status.Data.Addresses == nil {
+		return out, nil
+	}
 	if status.Data.Stores == nil {
 		if status.Data.Stores, err = r.recordedStores(ctx, known, before); err != nil {
 			return out, err
 		}
 	}
-	status.Data.Observe(current, r.o.Now().UTC())
+	status.Data.Stores = append(status.Data.Stores, outsideStores(r.unobserved, before.Stale)...)
+
+	observed := abandonment.Run{Stores: current, Returned: len(r.returned) > 0 || outside.returned != ""}
+	if err := r.observeRun(ctx, observed, before, &status); err != nil {
+		return out, err
+	}
 	if undeleted(r.job) != "" {
 		r.warnIfUnused(ctx)
 	}
+	if out.Resource.Status, err = status.Encode(); err != nil || outside.returned == "" || undeleted(r.job) != "" {
+		return out, err
+	}
+	return r.withWarning(out, returnNotice(r.resource.ID.Name(), outside.returned))
+}
 
-	out.Resource.Status, err = status.Encode()
-	return out, err
+// observeRun completes the facts about a run, and shows them to package abandonment.
+func (r *run) observeRun(ctx context.Context, observed abandonment.Run, before resource.Status, status *resource.Status) error {
+	if status.Data.Unused {
+		users, err := r.o.Store.Dependents(ctx, store.DependentsQuery{Of: r.resource.ID, Limit: 1})
+		if err != nil {
+			return err
+		}
+		status.Data.Unused = users.Count == 0
+	}
+	if r.environment.ID.IsZero() {
+		if err := r.readSettings(ctx); err != nil {
+			return err
+		}
+	}
+
+	observed.Time = r.o.Now().UTC()
+	if isProvisioned(before) {
+		observed.Unused, observed.KeepsDisplaced = status.Data.IsUnused(observed.Time), r.settings.KeepsRemovedData()
+	}
+	if !before.Existing && status.Data.Origin == nil {
+		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
+	}
+	observed.Database = core.StringAt(status.ComputedValues, "database")
+	status.Data.ObserveRun(observed)
+	return nil
+}
+
+// isProvisioned reports whether a run of a resource has succeeded.
+func isProvisioned(s resource.Status) bool {
+	return s.Drift != nil || s.LastRun != nil || len(s.ComputedValues) > 0
 }
 
 // recordedStores returns the stores of a resource whose status has none. If an earlier release has provisioned it, they are in its
 // record. For its first run, they are those that remain of a deleted resource of its id.
 func (r *run) recordedStores(ctx context.Context, known []*record, before resource.Status) ([]abandonment.Store, error) {
-	provisioned := before.Drift != nil || before.LastRun != nil || len(before.ComputedValues) > 0
+	provisioned := isProvisioned(before)
 	for _, earlier := range known {
 		if earlier.Resource.is(r.resource) != provisioned {
 			continue
@@ -164,7 +220,9 @@ func (r *run) recordedStores(ctx context.Context, known []*record, before resour
 		if err != nil {
 			return nil, err
 		}
-		if !same {
+		if unused, err := r.wasUnused(ctx, earlier.Resource); err != nil {
+			return nil, err
+		} else if unused || !same {
 			continue
 		}
 		if remains, _ := r.clusters.needs(ctx, earlier, nil); remains { // Without an answer, it may remain.

@@ -259,7 +259,7 @@ func (r *run) bringBack(ctx context.Context, from *record, returning []placedVol
 	if err != nil {
 		return err
 	}
-	if unasked := undeleted(r.job) == ""; unasked && len(e.displaced) > 0 {
+	if unasked := undeleted(r.job) != from.name && !r.reverts; unasked && len(e.displaced) > 0 {
 		return refused("claim %s has other data", e.displaced[0].ref)
 	}
 
@@ -282,6 +282,9 @@ func (r *run) exchange(ctx context.Context, from *record, c content, e exchange)
 
 	r.versioned = e.versionedSets(from)
 	if len(pending) > 0 { // Otherwise an earlier attempt has done this, and the run may have begun.
+		if err := r.setAside(ctx, from, e.displaced); err != nil {
+			return err
+		}
 		if err := r.removeSuccessors(ctx, from, e); err != nil {
 			return err
 		}
@@ -347,7 +350,7 @@ func (r *run) restorePasswords(ctx context.Context, from *record, c content, e e
 	}
 	isStack := deployment.IsStack(r.resource.ID)
 	whole := !isStack && len(e.staying) == 0
-	if whole || len(r.outputs) == 0 {
+	if whole || r.reverts || len(r.outputs) == 0 {
 		if err := r.restoreGenerated(ctx, c); err != nil {
 			return err
 		}

@@ -77,6 +77,8 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 	}
 	ran := r.Decoded.Inputs != nil && r.Decoded.Inputs.Hashes[provision.InputSettings] == inputs.Hashes[provision.InputSettings]
 	switch {
+	case ran && r.Decoded.Refused != "":
+		return Progress{State: ProgressFailed, Message: r.Decoded.Refused}, nil
 	case ran && r.State == core.StateSucceeded:
 		return Progress{State: ProgressUpdated}, nil
 	case ran:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
@@ -82,6 +83,9 @@ func (w *write) noteOrigin(ctx context.Context, before core.Resource, data *aban
 		if err != nil || !predecessor.HoldsData() {
 			return err
 		}
+		if !predecessor.External && predecessor.IsUnused(w.p.Now()) {
+			return nil
+		}
 		data.Predecessor = before.ID
 		data.Origin = &abandonment.Origin{Resource: before.ID, Environment: before.Environment}
 	case w.p.IsExternal(before):
@@ -104,7 +108,7 @@ func (w *write) noteConnections(ctx context.Context, before core.Resource, data 
 			return err
 		}
 		to, err := w.p.targetAt(ctx, c.After.To)
-		if err == nil && to.HasVolumes && to.Created.Before(before.SystemData.LastModifiedAt) {
+		if err == nil && to.HasOwnData && to.Created.Before(before.SystemData.LastModifiedAt) {
 			to.InUse, err = w.p.isReliedOn(ctx, c.After.To, before.ID)
 		}
 		if err != nil {
@@ -133,14 +137,14 @@ func (p *Provider) targetAt(ctx context.Context, id core.ID) (abandonment.Target
 func (p *Provider) targetOf(ctx context.Context, r core.Resource) (t abandonment.Target, err error) {
 	t = abandonment.Target{State: abandonment.Of(r), Created: r.SystemData.CreatedAt, External: p.IsExternal(r)}
 	if !t.External {
-		t.HasVolumes, err = p.hasVolumes(ctx, r, 0)
+		t.HasOwnData, err = p.hasOwnData(ctx, r, 0)
 	}
 	return t, err
 }
 
-// hasVolumes reports whether a resource has volumes, or one that its recipe has created. If its claims have not been looked at yet,
+// hasOwnData reports whether a resource has data, or one that its recipe has created. If its data has not been looked at yet,
 // the kinds in its inventory decide.
-func (p *Provider) hasVolumes(ctx context.Context, r core.Resource, depth int) (bool, error) {
+func (p *Provider) hasOwnData(ctx context.Context, r core.Resource, depth int) (bool, error) {
 	stores := abandonment.Of(r).Stores
 	if len(stores) > 0 || r.ID.IsZero() || depth > MaxRecipeDepth {
 		return len(stores) > 0, nil
@@ -152,15 +156,19 @@ func (p *Provider) hasVolumes(ctx context.Context, r core.Resource, depth int) (
 	}
 	for _, o := range outputs {
 		switch {
+		case stores == nil && strings.HasPrefix(o.ID.Provider, "Terraform.") && !o.Managed:
+			if _, kind, _ := strings.Cut(o.ID.Type(), "/"); dataloss.OfCloudResource(kind).MayHoldData() {
+				return true, nil
+			}
 		case !o.Managed:
-		case stores == nil && dataloss.MayHaveVolumes(o.ID):
+		case stores == nil && (dataloss.MayHaveVolumes(o.ID) || dataloss.KindOf(o.ID, "").Location == dataloss.Outside):
 			return true, nil
 		case o.ID.Plane == r.ID.Plane:
 			child, err := p.find(ctx, o.ID)
 			if err != nil {
 				return false, err
 			}
-			if has, err := p.hasVolumes(ctx, child, depth+1); has || err != nil {
+			if has, err := p.hasOwnData(ctx, child, depth+1); has || err != nil {
 				return has, err
 			}
 		}
@@ -205,4 +213,22 @@ func (p *Provider) SaveData(ctx context.Context, stored core.Resource, data aban
 
 	edges, _ := p.Outline(stored)
 	return p.SaveStatus(ctx, &Opened{Resource: stored, Decoded: status, Edges: edges}, nil)
+}
+
+// recordUsage stores what the controller of a Recipe knows about its data.
+func (w *write) recordUsage() error {
+	usage, next := w.body.Usage, &w.Write.Resource
+	if usage == nil || next.Owner.IsZero() {
+		return nil
+	}
+	status, err := ReadStatus(*next)
+	if err != nil {
+		return err
+	}
+
+	status.Unrecorded = status.Unrecorded || usage.Provisioned
+	status.Data.Release = core.Truncate(usage.Release, 63)
+	status.Data.Unused = (status.Data.Unused || w.Missing()) && !usage.ThroughSecret && !usage.Provisioned
+	next.Status, err = status.Encode()
+	return err
 }

@@ -29,6 +29,7 @@ var removalSteps = admission.Steps[*removal]{
 	admission.Retention: (*removal).decide,
 	admission.History:   (*removal).recordAuthor,
 	admission.Approval:  (*removal).askGate,
+	admission.Leave:     (*removal).leave,
 }
 
 // Delete deletes a resource as far as its deletion policy allows. If ownerUID is not empty, it must match the UID of
@@ -151,6 +152,14 @@ func (m *removal) recordAuthor(ctx context.Context) error {
 func (m *removal) askGate(ctx context.Context) (err error) {
 	m.Clearance, err = m.p.Gate(ctx, m.Pending())
 	return err
+}
+
+func (m *removal) leave(ctx context.Context) error {
+	byStranger := m.Delete != nil && m.Delete.OwnerUID != "" && m.Delete.OwnerUID != m.Stored.Owner.UID // The store refuses that.
+	if m.p.Leaving == nil || byStranger {
+		return nil
+	}
+	return m.p.Leaving(ctx, m.Stored, m.Forgets)
 }
 
 // onlyAppliesObjects reports whether an operation, which may be nil, is a write whose outputs are all Kubernetes objects that it

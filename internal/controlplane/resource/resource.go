@@ -162,6 +162,10 @@ type Options struct {
 	ClusterRemoved func(ctx context.Context, cluster string) bool
 	// EnvironmentWarning, if set, says which values of an environment contradict what the server knows, or returns "".
 	EnvironmentWarning func(ctx context.Context, environment core.Resource) string
+	// CheckUnneeded, if set, refuses the deletion of an environment that kept data needs.
+	CheckUnneeded func(ctx context.Context, environment core.ID) error
+	// Leaving, if set, is called just before a resource is deleted, retained or forgotten. That may still fail.
+	Leaving func(ctx context.Context, r core.Resource, forgets bool) error
 	// ForDraft returns a provider like this one that uses no other store than its argument. Package preview requires it.
 	ForDraft func(Store) *Provider
 	Now      func() time.Time

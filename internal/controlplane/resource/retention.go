@@ -161,6 +161,12 @@ func (p *Provider) admitDeletion(ctx context.Context, r core.Resource, req Reque
 	if byStranger := ownerUID != "" && ownerUID != r.Owner.UID; byStranger {
 		return deletion.Decide(c), nil // The store rejects the request as a name conflict.
 	}
+	if p.CheckUnneeded != nil && core.IsEnvironment(r.ID.Type()) {
+		if err := p.CheckUnneeded(ctx, r.ID); err != nil {
+			return v, err
+		}
+	}
+
 	keep, err := p.RetentionOf(ctx, r)
 	if err != nil {
 		return v, err

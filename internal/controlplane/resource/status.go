@@ -39,6 +39,12 @@ type Status struct {
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
 	// Warning is the [recipe.Result].StateLoss of the last successful run, or says why an optional recipe was skipped.
 	Warning string `json:"warning,omitempty"`
+	// Refused says why the last run has changed nothing, although the resource has stayed usable. AppliedRequest is a keyed hash of the
+	// properties of the last successful run with data outside the cluster.
+	Refused        string `json:"refused,omitempty"`
+	AppliedRequest string `json:"appliedRequest,omitempty"`
+	// Unrecorded is [arm.Usage].Provisioned until a run succeeds.
+	Unrecorded bool `json:"unrecorded,omitempty"`
 	// LastRun is nil when the next write must run the recipe.
 	LastRun *LastRun `json:"lastRun,omitempty"`
 	// Sources are the Secrets and ConfigMaps from which the last successful run read its results. They have the versions that the run read,

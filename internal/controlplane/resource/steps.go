@@ -162,7 +162,8 @@ func (w *write) checkRules(ctx context.Context) error {
 
 func (w *write) seed(context.Context) (err error) {
 	if w.runsRecipe() {
-		err = cmp.Or(w.p.PrepareRun(&w.Write.Resource, w.req.Rerun || w.Stored.State != core.StateSucceeded), w.recordRunOptions())
+		rerun := w.req.Rerun || w.Stored.State != core.StateSucceeded
+		err = cmp.Or(w.p.PrepareRun(&w.Write.Resource, rerun), w.recordRunOptions(), w.recordUsage())
 	}
 	w.p.Sealer.Stamp(&w.Write.Resource)
 	return err

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -133,6 +134,10 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 	}
 	if status.Identity != nil {
 		wire["identity"] = asJSON(status.Identity)
+	}
+	if status.Refused != "" {
+		wire["refused"] = status.Refused
+		status.Warning = strings.TrimSuffix(status.Refused+"; "+status.Warning, "; ")
 	}
 	if status.Warning != "" {
 		wire["warning"] = status.Warning

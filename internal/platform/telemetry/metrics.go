@@ -41,7 +41,7 @@ type Metrics struct {
 	kept      prometheus.Gauge
 	keptBytes prometheus.Gauge
 	overLimit prometheus.Gauge
-	abandoned atomic.Pointer[func() int64]
+	data      atomic.Pointer[func() DataCounts]
 	paused    prometheus.Gauge
 	// spaceUsed has a series for each of spaceUsers.
 	spaceUsed  *prometheus.GaugeVec
@@ -106,7 +106,7 @@ func NewMetrics() *Metrics {
 	}
 	build := f.gauge("build_info", "Always 1, labeled with the versions of Radial and Go.", "version", "goversion")
 	build.WithLabelValues(core.Version, runtime.Version()).Set(1)
-	m.registerAbandoned(f)
+	m.registerData(f)
 	m.startAtZero()
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
@@ -212,20 +212,33 @@ func (m *Metrics) OperationCompleted(op core.Operation, s core.State, now time.T
 	m.duration.WithLabelValues(class, verbLabel(op.Verb)).Observe(nonNegativeSeconds(now.Sub(op.Created)))
 }
 
-// CountAbandoned sets the function that each scrape asks for the number of resources that have abandoned data.
-func (m *Metrics) CountAbandoned(count func() int64) {
+// DataCounts are the numbers of resources and recovery entries whose data needs attention.
+type DataCounts struct{ Abandoned, Refused, Expiring, NotDestroyed int }
+
+// CountData sets the function that each scrape asks for them.
+func (m *Metrics) CountData(count func() DataCounts) {
 	if m != nil {
-		m.abandoned.Store(&count)
+		m.data.Store(&count)
 	}
 }
 
-func (m *Metrics) registerAbandoned(f factory) {
-	const help = "Resources and workloads that have moved from their data to empty volumes, until that is undone or acknowledged."
-	m.CountAbandoned(func() int64 { return 0 })
-	f.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "radial", Name: "abandoned_data", Help: help}, func() float64 {
-		count := *m.abandoned.Load()
-		return float64(count())
-	})
+func (m *Metrics) registerData(f factory) {
+	m.CountData(func() DataCounts { return DataCounts{} })
+	gauge := func(name, help string, pick func(DataCounts) int) {
+		f.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "radial", Name: name, Help: help}, func() float64 {
+			count := *m.data.Load()
+			return float64(pick(count()))
+		})
+	}
+
+	gauge("abandoned_data", "Resources and workloads that have moved from their data to an empty database, until that is undone or accepted.",
+		func(c DataCounts) int { return c.Abandoned })
+	gauge("refused_changes", "Resources that stay as they are, because their next run would lose data.",
+		func(c DataCounts) int { return c.Refused })
+	gauge("recovery_expiring_entries", "Recovery entries whose data outside the cluster is destroyed within a day.",
+		func(c DataCounts) int { return c.Expiring })
+	gauge("recovery_stuck_entries", "Recovery entries whose data outside the cluster could not be destroyed, or waits after a restore.",
+		func(c DataCounts) int { return c.NotDestroyed })
 }
 
 // SetDrifted records the number of resources and stacks that have drifted.

@@ -10,7 +10,7 @@ import (
 )
 
 // NewCache returns a cache of the converted records of a table, by name. Nobody may modify its maps. It leaves out the records that
-// cannot be decoded. To save memory, their rows have only the id and the version, so they must not be passed to [Table.Put].
+// cannot be decoded. To save memory, their rows have only id, version and tags, so they must not be passed to [Table.Put].
 func NewCache[T, V any](t Table[T], convert func(Record[T]) V) *changefeed.Cache[map[string]V] {
 	s := source[T, V]{t, convert}
 	return changefeed.NewCache(t.Feed, changefeed.Source[map[string]V]{
@@ -58,6 +58,6 @@ func (s source[T, V]) add(byName map[string]V, stored core.Resource) {
 		return
 	}
 
-	record.Row = Row{ID: stored.ID, ETag: stored.ETag}
+	record.Row = Row{ID: stored.ID, ETag: stored.ETag, stored: core.Resource{Tags: stored.Tags}}
 	byName[stored.ID.Name()] = s.convert(record)
 }

@@ -54,6 +54,9 @@ type Row struct {
 // Owner returns the owner of the record. It reports false if a released version has stored it without one.
 func (r Row) Owner() (store.RecordOwner, bool) { return store.OwnerOfRecord(r.stored) }
 
+// Restored reports whether the row has [store.TagRestored].
+func (r Row) Restored() bool { return r.stored.Tags[store.TagRestored] != "" }
+
 // Without returns the row without a sealed part.
 func (r Row) Without(part string) Row {
 	r.Sealed = maps.Clone(r.Sealed)

@@ -1,0 +1,74 @@
+package abandonment
+
+import (
+	"slices"
+	"time"
+
+	"github.com/radial-project/radial/internal/core"
+)
+
+// A release that renames a Recipe together with its workload leaves no object that knows both names. So a resource that leaves a
+// namespace is compared with the resources of its type that arrive there.
+
+// overlapLimit is how long before a departure its successor may have arrived.
+const overlapLimit = time.Hour
+
+// Departure says that the Recipe of a resource with data has stopped requesting it. It is stored.
+type Departure struct {
+	Resource    core.ID        `json:"resource"`
+	Environment core.ID        `json:"environment"`
+	Namespace   core.Namespace `json:"namespace"`
+	// Created is when the resource was created, and Time when it departed. Window is the recovery window at that time.
+	Created time.Time     `json:"created"`
+	Time    time.Time     `json:"time"`
+	Window  time.Duration `json:"window,omitempty"`
+	// Data is its last state. KeepsDisplaced is as in [Run].
+	Data           State `json:"data"`
+	KeepsDisplaced bool  `json:"keepsDisplaced,omitempty"`
+	// Successor is the resource that has taken its place, once that is known.
+	Successor core.ID `json:"successor,omitzero"`
+}
+
+// End returns the time after which no arrival counts as its successor.
+func (d Departure) End() time.Time { return d.Time.Add(max(d.Window, overlapLimit)) }
+
+// Succeed reports whether a provisioned resource of the same type and namespace takes the place of the departed one. It adds the move
+// to its state, unless that has been reported in another way.
+func (s *State) Succeed(d Departure, id core.ID, created, now time.Time) bool {
+	switch returns := s.Reused && (d.Data.Replaces.Equal(id) || d.Data.Predecessor.Equal(id)); {
+	case len(s.Stores) == 0, d.Data.IsUnused(d.Time), Overlap(s.Stores, d.Data.Stores):
+		return false
+	case slices.ContainsFunc([]core.ID{s.Replaces, s.CopiedFrom}, d.Resource.Equal):
+		return true
+	case returns && d.KeepsDisplaced:
+		s.add(Move{Time: now, From: d.Resource, Displaced: true, Summary: summarizeReturn("the data of " + describe(d.Resource))})
+	case s.Predecessor.Equal(d.Resource):
+		return true
+	case !s.mayFollow(d, id, created):
+		return false
+	default:
+		s.add(Move{Time: now, From: d.Resource, To: namesOf(s.Stores), Summary: summarize("the data of "+describe(d.Resource), s.Stores)})
+	}
+
+	s.Replaces = d.Resource
+	return true
+}
+
+// mayFollow reports whether a resource has started empty at a time, and in a release, that suggest a rename.
+func (s *State) mayFollow(d Departure, id core.ID, created time.Time) bool {
+	otherRelease := s.Release != "" && d.Data.Release != "" && s.Release != d.Data.Release
+	switch {
+	case s.Reused, !s.CopiedFrom.IsZero(), !s.Replaces.IsZero(), !s.Predecessor.IsZero(), len(s.Moves) > 0:
+		return false
+	case !created.After(d.Created), !created.After(d.Data.Since), created.After(d.End()):
+		return false
+	case id.Equal(d.Resource): // Its first run has reported kept volumes.
+		return d.Window > 0 && anyOutside(d.Data.Stores)
+	}
+	return created.After(d.Time) || (!otherRelease && d.Time.Sub(created) < overlapLimit)
+}
+
+// EndSuccession ends the move from a departed resource that is in use again.
+func (s *State) EndSuccession(from core.ID) {
+	s.Moves = slices.DeleteFunc(s.Moves, func(m Move) bool { return m.Connection == "" && m.From.Equal(from) })
+}
