@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
@@ -24,6 +25,11 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 	for _, env := range settings.Environments {
 		name := ui.NameFromID(env.ID)
 		object := Object{Kind: "Environment", Name: name}
+		for _, id := range env.Refused {
+			e.add(Finding{Severity: Warning, Reason: radapp.ConditionChangeRefused, Object: object,
+				Cause:    ui.Describe(id, "") + " stays as it is, because its registered recipe would lose data",
+				NextStep: "take the change of the registration back, or see radial resource show " + id + " for the step of consent"})
+		}
 		if env.OverLimit != nil {
 			e.add(Finding{Severity: Warning, Reason: "RecoveryOverLimit", Object: object, Cause: describeExcess(*env.OverLimit),
 				NextStep: "run radial recovery purge ENTRY for the data that nobody needs, or raise the environment's --recovery-max-size"})

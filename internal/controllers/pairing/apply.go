@@ -215,6 +215,9 @@ func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *ar
 	if desired.MustExist {
 		options.IfMatch = "*"
 	}
+	if usage := desired.Body.Usage; usage != nil {
+		usage.Provisioned = rec.AppliedHash != "" && (live == nil || desired.rerun)
+	}
 	if desired.TakesDetached && live != nil && live.Owner == nil {
 		desired.Body.Replaces = arm.NoOwner
 	}

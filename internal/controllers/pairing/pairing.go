@@ -222,6 +222,7 @@ func (r *Runner) now() time.Time {
 func (d Desired) Hash() string {
 	body := d.Body
 	body.Replaces, body.Undelete = "", false
+	body.Usage = nil
 	parts := []any{d.ID.Key(), d.APIVersion, body}
 	if d.SecretsVersion != "" {
 		parts = append(parts, d.SecretsVersion)

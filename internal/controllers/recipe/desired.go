@@ -77,6 +77,7 @@ func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t cl
 			Resource:        arm.Resource{Location: "global", Tags: tagsOf(recipe), Properties: properties, Owner: &owner},
 			ImplicitParents: true,
 			Undelete:        isAppliedByFlux(recipe),
+			Usage:           &arm.Usage{Release: recipe.Annotations[annotationHelmRelease], ThroughSecret: recipe.Spec.SecretName != ""},
 		},
 	}, nil
 }
@@ -93,7 +94,8 @@ func tagsOf(recipe *radapp.Recipe) map[string]string {
 	if isProtected(recipe) {
 		tags[radapp.AnnotationProtect] = "true"
 	}
-	for _, key := range []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore, radapp.AnnotationForceConflicts} {
+	copied := []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore, radapp.AnnotationForceConflicts, radapp.AnnotationAllowDataLoss}
+	for _, key := range copied {
 		if value, ok := recipe.Annotations[key]; ok {
 			tags[key] = value
 		}

@@ -104,7 +104,16 @@ func (p *pass) lookUpPredecessor(ctx context.Context) (none core.ID, _ error) {
 	if found := resourceAmong(all, p.recipe, p.r.Cluster); found != nil {
 		return id.Scope().Resource(p.recipe.Spec.Type, found.Name), nil
 	}
-	return none, nil
+	if returns, err := p.dataReturnsTo(ctx, id); !returns {
+		return none, err
+	}
+	return id, nil
+}
+
+// dataReturnsTo reports whether a deleted resource of this namespace gets its data back when it is written again.
+func (p *pass) dataReturnsTo(ctx context.Context, id core.ID) (bool, error) {
+	earlier, err := p.r.Server.Placements(ctx, id.Type(), id.Name())
+	return slices.ContainsFunc(earlier, func(e arm.Placement) bool { return strings.EqualFold(e.ReturnsTo, id.Scope().String()) }), err
 }
 
 // takeoverWasRefused reports whether the server has never let the Recipe have the resource in its record.
@@ -214,7 +223,10 @@ func (p *pass) continuedParents(ctx context.Context, asked pairing.Parents) (pai
 	case !core.IsCode(err, core.CodeNotFound):
 		return asked, err
 	case p.isTakingOver():
-		return asked, p.predecessorNotFound(id.Name())
+		if p.predecessorReturns, err = p.dataReturnsTo(ctx, id); !p.predecessorReturns || !id.Scope().Equal(asked.Group) {
+			return asked, cmp.Or(err, p.predecessorNotFound(id.Name()))
+		}
+		application = asked.Application.String()
 	}
 
 	kept := asked

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -37,6 +38,9 @@ type waitingError struct {
 }
 
 func (e *waitingError) Error() string { return e.reason + ": " + e.message }
+
+// refusals are the reasons that only a person can end, although the Recipe tries again.
+var refusals = []string{radapp.ReasonPlanRejected, radapp.ReasonUndeletionRefused, radapp.ReasonDataLossRefused}
 
 // setConditions sets the kstatus conditions from the result of a reconcile. Ready is always present;
 // Reconciling and Stalled are present only while they are true.
@@ -80,7 +84,7 @@ func (p *pass) setConditions(err error) {
 	case wait != nil && wait.reason == radapp.ReasonWaitingForApproval:
 		set(radapp.ConditionWaitingForApproval, true, wait.reason, wait.message)
 		return
-	case wait != nil && (wait.reason == radapp.ReasonPlanRejected || wait.reason == radapp.ReasonUndeletionRefused):
+	case wait != nil && slices.Contains(refusals, wait.reason):
 		set(radapp.ConditionStalled, true, wait.reason, wait.message)
 		unset(radapp.ConditionReconciling)
 	}

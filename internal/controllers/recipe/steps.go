@@ -37,6 +37,8 @@ type pass struct {
 	outcome   pairing.Outcome
 	// successor waits for the resource of a deleted Recipe. It is nil if there is none.
 	successor *radapp.Recipe
+	// predecessorReturns means that the continued resource is deleted, and that writing it brings its data back.
+	predecessorReturns bool
 
 	requeueAfter time.Duration // It applies after a successful or stalled reconcile.
 	settled      bool          // Nothing is in progress or has failed.
@@ -239,7 +241,7 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
-	p.desired.MustExist = p.isTakingOver()
+	p.desired.MustExist = p.isTakingOver() && !p.predecessorReturns
 	if err := p.addExistingValues(ctx, t); err != nil {
 		return err
 	}
@@ -291,6 +293,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	p.reportDrift(ctx, out.Resource)
 	p.reportAbandonment(ctx, out.Resource)
 	p.reportNoVolume(ctx, out.Resource)
+	p.reportRefusal(ctx, out.Resource)
 	if out.Diverged {
 		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "ResourceDiverged", "Provision",
 			"the resource changed while the controller was stopped, or a backup was restored; the recipe runs again to match the cluster")
@@ -329,6 +332,8 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 		reason = radapp.ReasonEnvironmentRefused
 	case core.CodeUndeletionRefused:
 		reason = radapp.ReasonUndeletionRefused
+	case core.CodeDataLossRefused:
+		reason = radapp.ReasonDataLossRefused
 	case core.CodeRecipeNotFound:
 		reason = radapp.ReasonRecipeNotFound
 	case core.CodeInvalidResourceType:

@@ -47,6 +47,13 @@ func (p *pass) reportNoVolume(ctx context.Context, live *arm.Resource) {
 	}
 }
 
+// reportRefusal does the same for the condition ChangeRefused.
+func (p *pass) reportRefusal(ctx context.Context, live *arm.Resource) {
+	if live != nil {
+		p.setWarning(ctx, radapp.ConditionChangeRefused, radapp.ReasonDataLossRefused, core.StringAt(live.Properties, "status", "refused"))
+	}
+}
+
 // setWarning sets a condition that does not affect Ready, with an event for each new reason. Without a message, it removes it.
 func (p *pass) setWarning(ctx context.Context, kind, reason, message string) {
 	conditions := &p.recipe.Status.Conditions
