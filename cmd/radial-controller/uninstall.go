@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,12 +38,28 @@ func cleanUp(ctx context.Context, cfg *rest.Config, c config, log *slog.Logger) 
 		err = uninstall(ctx, cfg, c.namespace, log)
 	}
 	if err == nil && c.removeDeny {
+		warnOfRunningEntries(ctx, cfg, log) // Only this step has the rights of the server.
 		err = removeDenyPolicies(ctx, cfg, c.namespace, log)
 	}
 	if err == nil && c.restore {
 		err = restoreVolumes(ctx, cfg, log)
 	}
 	return err
+}
+
+// warnOfRunningEntries says that nothing will destroy what deleted resources still have outside the cluster.
+func warnOfRunningEntries(ctx context.Context, cfg *rest.Config, log *slog.Logger) {
+	var mark metav1.PartialObjectMetadata
+	mark.SetGroupVersionKind(radapp.GroupVersion.WithKind("StoreMark"))
+	c, err := kube.New(cfg, kube.Options{})
+	if err != nil || c.Get(ctx, kube.ObjectKey{Name: "radial"}, &mark) != nil {
+		return // The server runs without a mark.
+	}
+
+	if count := cmp.Or(mark.Annotations[radapp.AnnotationRunningEntries], "0"); count != "0" {
+		log.Warn("deleted resources still have data outside the cluster, which runs and costs money, and which nothing destroys now: "+
+			"install Radial again on its store, and run radial recovery list", "entries", count)
+	}
 }
 
 // uninstall releases held workloads and makes every workload, Recipe and DeploymentTemplate deletable without a controller.

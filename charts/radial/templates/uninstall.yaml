@@ -22,6 +22,10 @@ metadata:
     helm.sh/hook: pre-delete
     helm.sh/hook-weight: {{ $order | quote }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- /* This Job warns of the data of deleted resources that stays in a cloud. */}}
+    {{- if eq .flag "remove-deny-policies" }}
+    helm.sh/hook-output-log-policy: hook-succeeded
+    {{- end }}
 spec:
   backoffLimit: 2
   # A Job that cannot start must not run later, when the release is in use again.
