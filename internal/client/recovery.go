@@ -37,9 +37,25 @@ func (c *Client) Undelete(ctx context.Context, name string, volumes ...string) (
 	return path.Base(status.Path), nil
 }
 
-// Expunge deletes the volumes of an entry of [Client.Deleted] for good.
+// Expunge deletes the data of an entry of [Client.Deleted] for good, and waits until a cloud has done so.
 func (c *Client) Expunge(ctx context.Context, name string) error {
-	_, err := c.call(ctx, http.MethodPost, arm.DeletedPath+"/"+name+"/expunge", versionQuery(apiVersionUCP), nil, json.RawMessage("{}"))
+	for begun := false; ; begun = true {
+		err := c.postToEntry(ctx, name, "expunge")
+		if begun && core.IsCode(err, core.CodeNotFound) {
+			return nil
+		} else if !core.IsCode(err, core.CodePurgeInProgress) {
+			return err
+		}
+	}
+}
+
+// ForgetEntry gives up the data of an entry outside the cluster, without destroying it.
+func (c *Client) ForgetEntry(ctx context.Context, name string) error {
+	return c.postToEntry(ctx, name, arm.ActionForget)
+}
+
+func (c *Client) postToEntry(ctx context.Context, name, action string) error {
+	_, err := c.call(ctx, http.MethodPost, arm.DeletedPath+"/"+name+"/"+action, versionQuery(apiVersionUCP), nil, json.RawMessage("{}"))
 	return err
 }
 

@@ -16,7 +16,7 @@ const maxOutlookLines = 20
 
 // PurgeFlag adds --purge to a command that deletes.
 func PurgeFlag(c *cobra.Command, purge *bool) {
-	c.Flags().BoolVar(purge, "purge", false, "delete the volumes at once, instead of keeping them for the recovery window")
+	c.Flags().BoolVar(purge, "purge", false, "delete the data at once, instead of keeping it for the recovery window")
 }
 
 // ShowOutlook prints, before a deletion, what the deletion does to data. With purge, it returns the entries for [ControlPlane.Purge].
@@ -59,6 +59,8 @@ func (cp *ControlPlane) printOutlook(id core.ID, outlook arm.DeletionOutlook, er
 		case purge && o.RetainedVolume != "":
 			cp.Term.PrintLine(ui.Printable("The deletion of " + name + " cannot be undone by Radial, but volume " + o.RetainedVolume +
 				" stays with its data, because its own reclaim policy is Retain."))
+		case purge && o.Undo.Running:
+			cp.Term.PrintLine(ui.Printable("The deletion of " + name + " cannot be undone: it is purged."))
 		case purge && o.Undo.Seconds > 0:
 			cp.Term.PrintLine(ui.Printable("The deletion of " + name + " cannot be undone: its volume is purged."))
 		default:
@@ -78,4 +80,15 @@ func (cp *ControlPlane) Purge(ctx context.Context, entries []string) error {
 		}
 	}
 	return nil
+}
+
+// WarnOfRunningEntries names the data of deleted resources that cannot be destroyed once an environment has lost its credential.
+func (cp *ControlPlane) WarnOfRunningEntries(ctx context.Context, environment core.ID) {
+	list, _ := cp.API.Deleted(ctx, environment) // A credential must remain removable.
+	for _, e := range list.Value {
+		if e.Outside != nil && !e.Outside.Forgotten {
+			cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: the deleted %s of environment %s still runs and costs money, and its "+
+				"destruction may need this credential: see `radial recovery purge %s`.", ui.NameFromID(e.ResourceID), environment.Name(), e.Name)))
+		}
+	}
 }

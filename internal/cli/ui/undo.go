@@ -19,6 +19,9 @@ func UndoText(u arm.Undo) string {
 		text = Pluralize(int(window/(24*time.Hour)), "day")
 	}
 	text = fmt.Sprintf("can be undone for %s, until %s if deleted now", text, time.Now().Add(window).Format("2006-01-02 15:04"))
+	if u.Running {
+		text += "; until then it still runs and costs money"
+	}
 	if u.Limited {
 		text += ", or until the environment's size limit needs the room"
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // defaultName is the name of the only credential that rad knows.
@@ -86,6 +87,12 @@ cannot be changed or deleted until their environment has a credential again.`,
 			if err != nil {
 				return err
 			}
+			for _, g := range credential.Properties.Grants {
+				if environment, err := core.ParseID(g.Environment); err == nil {
+					cp.WarnOfRunningEntries(ctx, environment)
+				}
+			}
+
 			question := fmt.Sprintf("Unregister the credential %q for %s", name, args[0])
 			if users := environments(credential.Properties); len(users) > 0 {
 				question += ", which is granted to " + strings.Join(users, ", ")

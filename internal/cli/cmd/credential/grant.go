@@ -88,6 +88,7 @@ it cannot be changed or deleted until the environment has a credential again.`,
 			if err != nil {
 				return err
 			}
+			cp.WarnOfRunningEntries(ctx, environment.ParsedID)
 			credential, err := cp.API.RevokeCredential(ctx, args[0], name, environment.ParsedID)
 			if err != nil {
 				return err

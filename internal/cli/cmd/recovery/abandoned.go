@@ -16,8 +16,8 @@ import (
 func abandoned(f *cmdutil.Factory) *cobra.Command {
 	var in filter
 	c := &cobra.Command{
-		Use: "abandoned", Short: "List the moves from existing data to empty volumes", Args: cobra.NoArgs,
-		Long: `List the resources and the connections that have moved from existing data to new, empty volumes.
+		Use: "abandoned", Short: "List the moves from existing data to an empty database", Args: cobra.NoArgs,
+		Long: `List the resources and the connections that have moved from existing data to an empty database.
 A move stays in the list until it is undone or acknowledged.`,
 		Annotations: cmdutil.Formats("name"),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
@@ -63,7 +63,7 @@ func completeMoves(ctx context.Context, r cmdutil.CompletionRequest) ([]string, 
 
 func acknowledge(f *cmdutil.Factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "acknowledge MOVE", Short: "Accept a move from existing data to empty volumes", Args: cobra.ExactArgs(1),
+		Use: "acknowledge MOVE", Short: "Accept a move from existing data to an empty database", Args: cobra.ExactArgs(1),
 		Long: `End the condition DataAbandoned and the alert for one move. This deletes nothing, and a later move
 is reported again. It needs the right to change the resource that has moved.`,
 		Example:     "  radial recovery acknowledge 5d41402abc4b",

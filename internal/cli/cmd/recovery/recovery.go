@@ -24,9 +24,12 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "recovery", Short: "Bring back the data of deleted resources and stacks",
 		Long: `The volumes of a resource or a stack are kept for the recovery window of its environment after
 their claims are deleted, by Radial or by anybody else. An entry has the volumes that were lost
-together, with the request and the passwords that belong to them.`,
+together, with the request and the passwords that belong to them.
+
+Where the environment keeps data, an entry may have data outside the cluster instead. That runs,
+and costs money, until its window ends.`,
 	}
-	c.AddCommand(list(f), undelete(f), purge(f), abandoned(f), acknowledge(f))
+	c.AddCommand(list(f), undelete(f), purge(f), forget(f), abandoned(f), acknowledge(f))
 	return c
 }
 
@@ -35,6 +38,8 @@ type filter struct {
 	resolve.Filter
 	// skipsSpares lets the name of a resource mean its other entry, if an earlier undeletion has left one with only replicas.
 	skipsSpares bool
+	// skipsDisplaced keeps it from meaning the data that has made way for an undeletion.
+	skipsDisplaced bool
 }
 
 func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
@@ -119,9 +124,17 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	if s.skipsSpares {
 		found = withoutSpares(found, byName)
 	}
+	displaced := slices.IndexFunc(found, func(r resolve.Resource) bool { return s.skipsDisplaced && byName[r.Name].Displaced })
+	if displaced >= 0 && len(found) > 1 && !byName[found[0].Name].Displaced { // The resource has lost data again since.
+		found, displaced = slices.DeleteFunc(found, func(r resolve.Resource) bool { return byName[r.Name].Displaced }), -1
+	}
+
 	switch {
 	case err != nil:
 		return none, err
+	case displaced >= 0 && len(found) == 1:
+		return none, core.Errorf(core.CodeConflict, "%q has been undeleted already. To get the data that has made way for that, "+
+			"run `radial recovery undelete %s`", ref.Name, found[0].Name)
 	case len(found) == 0:
 		return none, core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it: see `radial recovery list`",
 			ref.Name)
@@ -158,7 +171,18 @@ func completeEntries(ctx context.Context, r cmdutil.CompletionRequest) ([]string
 }
 
 func describe(e arm.DeletedResource) string {
+	switch {
+	case e.Outside == nil:
+	case e.Outside.Forgotten:
+		return "the state and the passwords of the forgotten " + resourceOf(e)
+	default:
+		return objectsOf(e) + " of " + resourceOf(e)
+	}
 	return fmt.Sprintf("%s (%s) of %s", ui.Pluralize(len(e.Volumes), "volume"), ui.FormatBytes(e.Bytes), resourceOf(e))
+}
+
+func objectsOf(e arm.DeletedResource) string {
+	return core.Truncate(strings.Join(e.Outside.Objects, ", "), 300)
 }
 
 // resourceOf names the resource of an entry with its group and environment.
@@ -193,7 +217,11 @@ func list(f *cmdutil.Factory) *cobra.Command {
 				for _, v := range e.Volumes {
 					claims = append(claims, v.Namespace+"/"+v.Claim)
 				}
-				t.Add(e.Name, ui.NameAndType(e.ResourceID), environmentName(e.Environment), ui.FormatBytes(e.Bytes), ui.FormatTime(e.DeleteTime),
+				size := ui.FormatBytes(e.Bytes)
+				if e.Outside != nil {
+					size = "-"
+				}
+				t.Add(e.Name, ui.NameAndType(e.ResourceID), environmentName(e.Environment), size, ui.FormatTime(e.DeleteTime),
 					until, ui.FormatTime(e.CreateTime), ui.GroupFromID(e.ResourceID), strings.Join(claims, ","), e.Recipe)
 				names = append(names, e.Name)
 			}
@@ -219,7 +247,8 @@ func summarize(entries []arm.DeletedResource) []string {
 	var obstacles []string
 	for _, e := range entries {
 		total += e.Bytes
-		if e.PurgeTime.IsZero() {
+		obstacles = append(obstacles, remarksOn(e)...)
+		if e.PurgeTime.IsZero() && e.KeptBecause == "" {
 			unlimited = " Those without a time stay until you purge them."
 		}
 		if e.CannotUndelete == "" {
@@ -229,6 +258,24 @@ func summarize(entries []arm.DeletedResource) []string {
 		}
 	}
 	return append([]string{"Total: " + ui.FormatBytes(total) + "." + offer + unlimited}, obstacles...)
+}
+
+// remarksOn says why an entry does not expire, and what becomes of its data outside the cluster.
+func remarksOn(e arm.DeletedResource) (lines []string) {
+	if e.KeptBecause != "" {
+		lines = append(lines, fmt.Sprintf("Entry %s does not expire, because %s.", e.Name, e.KeptBecause))
+	}
+
+	switch {
+	case e.Outside == nil:
+	case e.Outside.Forgotten:
+		lines = append(lines, fmt.Sprintf("Entry %s keeps only a state with passwords: Radial never destroys %s.", e.Name, objectsOf(e)))
+	case e.Outside.Failure != "":
+		lines = append(lines, fmt.Sprintf("Entry %s still runs and costs money, and destroying it has failed: %s", e.Name, e.Outside.Failure))
+	default:
+		lines = append(lines, fmt.Sprintf("Entry %s still runs and costs money: %s.", e.Name, objectsOf(e)))
+	}
+	return lines
 }
 
 func undelete(f *cmdutil.Factory) *cobra.Command {
@@ -247,7 +294,7 @@ volumes an operator needs, it lists them for you to choose with --volume.`,
 		Example: "  radial recovery undelete db", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			in.skipsSpares = len(volumes) == 0
+			in.skipsSpares, in.skipsDisplaced = len(volumes) == 0, true
 			e, err := in.find(ctx, cp, args)
 			if err == nil && e.Exists && f.Term.Interactive { // It loses nothing, so a script needs no flag.
 				err = f.Term.Confirm(yes, resourceOf(e)+" exists. Restart it with the recovered data?")
@@ -302,91 +349,4 @@ func bringBack(ctx context.Context, cp *cmdutil.ControlPlane, e arm.DeletedResou
 		}
 	}
 	return nil
-}
-
-func purge(f *cmdutil.Factory) *cobra.Command {
-	var in filter
-	var yes, all bool
-	c := &cobra.Command{
-		Use: "purge ENTRY | RESOURCE | --all", Aliases: []string{"expunge"}, Short: "Delete kept volumes for good", Args: cobra.MaximumNArgs(2),
-		Long: `Delete the volumes of an entry now, with its passwords. A volume whose own reclaim policy is Retain
-only leaves the list. Purge all entries before you delete a cluster, or their disks remain.`,
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
-		PreRunE: func(_ *cobra.Command, args []string) error {
-			if all == (len(args) > 0) {
-				return exit.Usagef("name one entry, or pass --all")
-			}
-			return nil
-		},
-		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (err error) {
-			entries := make([]arm.DeletedResource, 1)
-			if all {
-				entries, err = in.certainEntries(ctx, cp)
-			} else {
-				entries[0], err = in.find(ctx, cp, args)
-			}
-			if err != nil {
-				return err
-			}
-			return purgeEntries(ctx, cp, entries, yes)
-		}),
-	}
-	in.addFlags(f, c)
-	c.Flags().BoolVar(&all, "all", false, "purge every entry that -e or -g selects, or else those of the current environment")
-	cmdutil.ConfirmFlag(c, &yes)
-	return c
-}
-
-func purgeEntries(ctx context.Context, cp *cmdutil.ControlPlane, entries []arm.DeletedResource, yes bool) error {
-	names, lines := []string{}, []string{}
-	for _, e := range entries {
-		names, lines = append(names, e.Name), append(lines, describe(e))
-	}
-	text := "Nothing to purge."
-	if len(entries) > 0 {
-		if err := cp.Term.Confirm(yes, "Delete "+ui.Printable(strings.Join(lines, ", "))+" for good?"); err != nil {
-			return err
-		}
-		text = describePurge(entries)
-	}
-
-	// Entries with the same storage go together, so all but the last of them are refused at first.
-	var refused []string
-	for _, name := range names {
-		if err := cp.API.Expunge(ctx, name); core.IsCode(err, core.CodeDeletionRefused) {
-			refused = append(refused, name)
-		} else if err != nil {
-			return err
-		}
-	}
-	for _, name := range refused {
-		if err := cp.API.Expunge(ctx, name); err != nil && !core.IsCode(err, core.CodeNotFound) { // The server may have been faster.
-			return err
-		}
-	}
-	return cp.Term.Show(ui.View{Data: ui.OrEmpty(entries), Text: text, Names: names})
-}
-
-// describePurge says which volumes of some entries a purge has deleted, and which it has only taken off the list.
-func describePurge(entries []arm.DeletedResource) string {
-	var purged, sentences []string
-	for _, e := range entries {
-		deleted := arm.DeletedResource{ResourceID: e.ResourceID, Environment: e.Environment}
-		for _, v := range e.Volumes {
-			if v.Retained {
-				sentences = append(sentences, "Volume "+v.Name+" has left the list, but stays because its own reclaim policy is Retain.")
-				continue
-			}
-			deleted.Volumes = append(deleted.Volumes, v)
-			deleted.Bytes += v.Bytes
-		}
-		if len(deleted.Volumes) > 0 {
-			purged = append(purged, describe(deleted))
-		}
-	}
-
-	if len(purged) > 0 {
-		sentences = slices.Insert(sentences, 0, "Purged "+strings.Join(purged, ", ")+".")
-	}
-	return strings.Join(sentences, " ")
 }

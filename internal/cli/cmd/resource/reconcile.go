@@ -6,14 +6,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
 )
 
 func resourceReconcile(f *cmdutil.Factory) *cobra.Command {
 	var filter resolve.Filter
 	var write client.Precondition
+	var consent string
 	c := &cobra.Command{
 		Use: "reconcile " + resolve.Usage, Aliases: []string{"rerun"}, Short: "Run the recipe of a resource again",
 		Long: `Run the registered recipe of a resource again, even if nothing has changed, and wait for it. The
@@ -27,7 +30,13 @@ Something without a recipe, such as env/NAME, is stored again with you as its au
 			if err != nil {
 				return err
 			}
-			operation, err := cp.API.Reconcile(ctx, found.ParsedID, found.APIVersion, write)
+
+			var operation string
+			if consent != "" {
+				operation, err = cp.API.SetTag(ctx, found.ParsedID, found.APIVersion, radapp.AnnotationAllowDataLoss, consent)
+			} else {
+				operation, err = cp.API.Reconcile(ctx, found.ParsedID, found.APIVersion, write)
+			}
 			if err != nil {
 				return err
 			}
@@ -37,6 +46,9 @@ Something without a recipe, such as env/NAME, is stored again with you as its au
 	f.FilterFlags(c, &filter)
 	cmdutil.MoveFlag(c, &write.Move)
 	cmdutil.ForceConflictsFlag(c, &write.ForceConflicts)
+	c.Flags().StringVar(&consent, "allow-data-loss", "", "consent to the loss that a refusal has named with this `token`")
+	c.MarkFlagsMutuallyExclusive("allow-data-loss", "move")
+	c.MarkFlagsMutuallyExclusive("allow-data-loss", "force-conflicts")
 	return c
 }
 
@@ -48,6 +60,9 @@ func showProvisioned(ctx context.Context, cp *cmdutil.ControlPlane, found resolv
 	r, _, err := cp.API.Get(ctx, found.ParsedID, found.APIVersion)
 	if err != nil {
 		return err
+	}
+	if refusal := core.StringAt(r.Properties, "status", "refused"); refusal != "" {
+		return core.Errorf(core.CodeDataLossRefused, "%s", refusal)
 	}
 	return cp.Term.ShowResource(r)
 }

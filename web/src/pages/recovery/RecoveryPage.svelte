@@ -37,7 +37,7 @@
   }
 </script>
 
-<Frame title="Recovery" about="The volumes of deleted resources and stacks, which can still be brought back.">
+<Frame title="Recovery" about="The data of deleted resources and stacks, which can still be brought back.">
   <Abandoned />
   <Loaded query={deleted}>
     {#snippet children({ value: entries, bytes, unreachable })}
@@ -46,7 +46,7 @@
       {/if}
       <Table
         label="Entries"
-        columns={['Resource', 'Volumes', 'Created', 'Deleted', 'Kept until', 'Actions']}
+        columns={['Resource', 'Data', 'Created', 'Deleted', 'Kept until', 'Actions']}
         rows={entries}
         empty="Nothing that you may see can be recovered."
         text={(e) => [e.name, e.resourceId, nameOf(e.environment), ...e.volumes.map(({ claim }) => claim)]}
@@ -59,8 +59,14 @@
             </small>
           </td>
           <td>
+            {#if entry.outside}
+              {entry.outside.forgotten ? 'Forgotten, and never destroyed' : 'Still runs and costs money'}
+              <small>{clip(entry.outside.objects.join(', '), 300)}</small>
+              {#if entry.outside.failure}<small>Destroying it has failed: {entry.outside.failure}</small>{/if}
+            {:else}
             {formatBytes(entry.bytes)}
             <small>{clip(entry.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`).join(', '), 300)}</small>
+            {/if}
           </td>
           <td>
             {#if entry.createTime}<Time value={entry.createTime} />{/if}
@@ -68,6 +74,7 @@
           <td><Time value={entry.deleteTime} /></td>
           <td>
             {#if entry.purgeTime}<Time value={entry.purgeTime} />{:else}You purge it{/if}
+            {#if entry.keptBecause}<small>It does not expire, because {entry.keptBecause}.</small>{/if}
           </td>
           <td>
             <div class="row">
@@ -78,7 +85,7 @@
                 ready={choose(entry)}
                 run={undelete}
               >
-                {#if chosen?.exists}
+                {#if chosen?.exists && !chosen.outside}
                   <p>A resource of this name exists. Its pods restart, and its volumes enter the recovery window.</p>
                 {/if}
               </Action>
@@ -90,6 +97,7 @@
                 run={purge}
               >
                 <p>This cannot be undone.</p>
+                {#if chosen?.outside?.forgotten}<p>Only its state and its passwords are deleted.</p>{/if}
                 {#each chosen?.volumes.filter(({ retained }) => retained) ?? [] as { name }, i (i)}
                   <p>Volume {name} leaves the list, but stays because its own reclaim policy is Retain.</p>
                 {/each}
