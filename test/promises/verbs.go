@@ -96,6 +96,7 @@ func init() {
 		},
 		{name: "cancel", scope: ofItem, weight: 4, args: []string{"edit", "remove"}, rough: true, plan: planInterruption, do: (*run).cancel},
 		{name: "expire", scope: ofItem, weight: 2, rough: true, plan: planExpire, do: (*run).expire},
+		{name: "undo", scope: ofItem, weight: 2, args: undoneEdits, rough: true, exclusive: true, plan: planUndo, do: (*run).undo},
 		{name: "reuse", scope: ofItem, weight: 2, rough: true, plan: planReuse, do: (*run).reuse},
 		{name: "delete-namespace", scope: ofSite, weight: 2, rough: true, plan: planNamespaceDeletion, do: (*run).deleteNamespace},
 		{name: "continue", scope: ofItem, weight: 4, rough: true, plan: planContinue, do: (*run).continueRecipe},

@@ -1,4 +1,5 @@
 variable "context" {}
+variable "mode" { default = "ReadWriteOnce" }
 
 resource "random_password" "main" {
   length = 20
@@ -18,7 +19,7 @@ resource "kubernetes_persistent_volume_claim_v1" "data" {
     namespace = var.context.runtime.kubernetes.namespace
   }
   spec {
-    access_modes = ["ReadWriteOnce"]
+    access_modes = [var.mode]
     resources {
       requests = { storage = "1Gi" }
     }
