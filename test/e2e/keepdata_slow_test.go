@@ -192,6 +192,8 @@ func (s site) testCloudOperator() {
 	const group = "rds.aws.upbound.io"
 	s = s.i.newOperandSite(s.T, "upbound", group)
 	s.configure("--keep-data")
+	s.kubectl("create", "clusterrole", "rds", "--verb=*", "--resource=clusters."+group)
+	s.kubectl("create", "clusterrolebinding", "rds", "--clusterrole=rds", "--serviceaccount=radial-system:radial-server")
 	uid := func() string { return s.kubectl("get", "clusters."+group, "-o", "jsonpath={.items[*].metadata.uid}") }
 	s.request("db", extenders, "", "Ready")
 	first := uid()

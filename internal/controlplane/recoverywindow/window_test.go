@@ -1,6 +1,7 @@
 package recoverywindow
 
 import (
+	"reflect"
 	"testing"
 	"time"
 )
@@ -22,7 +23,8 @@ func TestReadAcceptsOnlySettingsThatCannotBeMistaken(t *testing.T) {
 		`{"maxSize": "500m"}`:                    nil,
 		`{"maxSize": "1e999999999"}`:             nil,
 	} {
-		if got, err := Read([]byte(`{"recovery": `+text+`}`), Default); (err != nil) != (want == nil) || (want != nil && got != *want) {
+		got, err := Read([]byte(`{"recovery": `+text+`}`), Default)
+		if (err != nil) != (want == nil) || (want != nil && !reflect.DeepEqual(got, *want)) {
 			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)
 		}
 	}

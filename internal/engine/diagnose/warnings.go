@@ -13,12 +13,13 @@ import (
 const maxWarnings = 10
 
 // warningsOf returns what endangers the data of a resource, although it may be ready.
-func warningsOf(r *arm.Resource) []arm.Cause {
-	message := core.StringAt(r.Properties, "status", "noVolume")
-	if message == "" {
-		return nil
+func warningsOf(r *arm.Resource) (all []arm.Cause) {
+	for _, w := range []struct{ field, reason string }{{"noVolume", radapp.ConditionNoVolume}, {"refused", radapp.ConditionChangeRefused}} {
+		if message := core.StringAt(r.Properties, "status", w.field); message != "" {
+			all = append(all, arm.Cause{ID: r.ID, Kind: r.Type, Name: r.Name, Reason: w.reason, Message: message})
+		}
 	}
-	return []arm.Cause{{ID: r.ID, Kind: r.Type, Name: r.Name, Reason: radapp.ConditionNoVolume, Message: message}}
+	return all
 }
 
 // noteWarnings collects the warnings of everything that is examined, because what is ready appears in no chain.
@@ -29,7 +30,7 @@ func (q *inquiry) noteWarnings(causes []arm.Cause) {
 	for _, c := range causes {
 		q.warnings = append(q.warnings, boundCause(c))
 	}
-	slices.SortFunc(q.warnings, func(a, b arm.Cause) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(q.warnings, func(a, b arm.Cause) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Reason, b.Reason)) })
 	q.warnings = slices.Compact(q.warnings)
 	q.warnings = q.warnings[:min(len(q.warnings), maxWarnings)]
 }

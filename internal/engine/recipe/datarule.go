@@ -97,14 +97,14 @@ func (d DataRule) Check(losses []Loss) (emptied []string, _ error) {
 	return emptied, nil
 }
 
-// checkVanished applies the rule to the cloud resources in the inventory that a run would create again. A [WorkspaceDriver] does that
-// for the resources in its state.
+// checkVanished applies the rule to the cloud resources in the inventory that a run would create again. A driver with
+// [Workspaces] does that itself.
 func (e *Engine) checkVanished(ctx context.Context, driver Driver, run Run) (emptied []string, _ error) {
 	rule := run.DataRule()
 	expected := slices.DeleteFunc(slices.Clone(run.Previous), func(o core.Output) bool {
 		return o.State != core.OutputCreated || !isOutsideData(o, rule) || dataloss.KindOf(o.ID, "") != dataloss.CloudResource
 	})
-	if _, hasState := driver.(WorkspaceDriver); hasState || len(expected) == 0 {
+	if driver.Workspaces() != nil || len(expected) == 0 {
 		return nil, nil
 	}
 

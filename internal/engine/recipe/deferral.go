@@ -45,7 +45,7 @@ func deferOutsideData(ctx context.Context, driver Driver, d Deletion) ([]core.Ou
 // of the operation lacks one with data.
 func destroyedBy(ctx context.Context, driver Driver, d Deletion) ([]core.Output, error) {
 	outputs := slices.DeleteFunc(slices.Clone(d.Outputs), func(o core.Output) bool { return d.Keep[o.ID.Key()] != "" })
-	if _, hasState := driver.(WorkspaceDriver); hasState {
+	if driver.Workspaces() != nil {
 		return outputs, nil
 	}
 

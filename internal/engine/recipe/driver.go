@@ -44,6 +44,8 @@ type Driver interface {
 	SaveGenerated(ctx context.Context, state StateStore, outputs []core.Output) (map[string][]byte, error)
 	// RestoreGenerated makes the next run use the values that SaveGenerated has returned. The state may be empty, or have newer ones.
 	RestoreGenerated(ctx context.Context, state StateStore, values map[string][]byte) error
+	// Workspaces returns nil unless the driver has its objects in states of its own.
+	Workspaces() Workspaces
 }
 
 // Unsupported has the default methods for a [Driver] that knows nothing about a recipe before it runs. A driver embeds it and overrides the

@@ -55,8 +55,8 @@ func (o DataObject) String() string {
 	return azureid.PublicID(o.Output)
 }
 
-// WorkspaceDriver is a [Driver] whose objects are in states of its own. Each state is an output, and is destroyed as a whole.
-type WorkspaceDriver interface {
+// Workspaces reads the states in which a [Driver] has its objects. Each state is an output, and is destroyed as a whole.
+type Workspaces interface {
 	// WorkspaceOf returns the output whose state a run would continue.
 	WorkspaceOf(run Run) core.ID
 	// ReadWorkspace returns one of the outputs with its Kubernetes objects, and with what a rule covers in it. It changes nothing.
@@ -98,8 +98,8 @@ func (e *Engine) OutsideData(ctx context.Context, r Request) ([]OutsideData, err
 
 // findOutsideData returns a part for each workspace with data among the outputs of a driver, or one for all its other data.
 func findOutsideData(ctx context.Context, driver Driver, d Deletion) (all []OutsideData, _ error) {
-	withState, hasState := driver.(WorkspaceDriver)
-	if !hasState {
+	workspaces := driver.Workspaces()
+	if workspaces == nil {
 		return withDependencies(d.Outputs, d.Request.Data), nil
 	}
 
@@ -107,7 +107,7 @@ func findOutsideData(ctx context.Context, driver Driver, d Deletion) (all []Outs
 		if !isWorkspace(o.ID) {
 			continue
 		}
-		data, err := withState.ReadWorkspace(ctx, d, o, d.Request.Data)
+		data, err := workspaces.ReadWorkspace(ctx, d, o, d.Request.Data)
 		if err != nil {
 			return nil, err
 		}
@@ -171,9 +171,9 @@ func (e *Engine) Continues(ctx context.Context, r Request, data OutsideData) (bo
 			return false, err
 		}
 
-		withState, hasState := driver.(WorkspaceDriver)
-		if first := data.Outputs[0].ID; hasState || isWorkspace(first) {
-			return hasState && withState.WorkspaceOf(run).Equal(first), nil
+		workspaces := driver.Workspaces()
+		if first := data.Outputs[0].ID; workspaces != nil || isWorkspace(first) {
+			return workspaces != nil && workspaces.WorkspaceOf(run).Equal(first), nil
 		}
 
 		if run.Content, run.Definition.Digest, err = driver.Fetch(ctx, run); err != nil {

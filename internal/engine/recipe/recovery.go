@@ -29,6 +29,9 @@ func (DefaultRecovery) RestoreGenerated(ctx context.Context, state StateStore, v
 	return state.Write(ctx, values)
 }
 
+// Workspaces implements [Driver].
+func (DefaultRecovery) Workspaces() Workspaces { return nil }
+
 // Generated holds the values that each driver has saved, by the kind of its recipes.
 type Generated = map[string]map[string][]byte
 

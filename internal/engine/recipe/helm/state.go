@@ -178,6 +178,9 @@ func (s *state) uninstalled() {
 	*s = state{Generated: s.Generated, Placed: s.Placed, store: s.store, key: s.key, stored: s.stored}
 }
 
+// Workspaces implements [recipe.Driver]. The objects of a release are outputs themselves.
+func (*Driver) Workspaces() recipe.Workspaces { return nil }
+
 // SaveGenerated implements [recipe.Driver]. It returns the values that the templates of each release have generated.
 func (*Driver) SaveGenerated(ctx context.Context, store recipe.StateStore, outputs []core.Output) (map[string][]byte, error) {
 	all := map[string][]byte{}

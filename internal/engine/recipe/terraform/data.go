@@ -27,12 +27,13 @@ func (*Driver) RestoreGenerated(ctx context.Context, state recipe.StateStore, va
 	return tfstate.RestoreGenerated(ctx, state, values)
 }
 
-var _ recipe.WorkspaceDriver = (*Driver)(nil)
+// Workspaces implements [recipe.Driver].
+func (d *Driver) Workspaces() recipe.Workspaces { return d }
 
-// WorkspaceOf implements [recipe.WorkspaceDriver].
+// WorkspaceOf implements [recipe.Workspaces].
 func (*Driver) WorkspaceOf(run recipe.Run) core.ID { return tfstate.WorkspaceOf(run) }
 
-// ReadWorkspace implements [recipe.WorkspaceDriver].
+// ReadWorkspace implements [recipe.Workspaces].
 func (d *Driver) ReadWorkspace(
 	ctx context.Context, q recipe.Deletion, workspace core.Output, rule recipe.DataRule,
 ) (recipe.OutsideData, error) {

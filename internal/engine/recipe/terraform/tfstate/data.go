@@ -16,7 +16,7 @@ import (
 // WorkspaceOf returns the output whose state a run continues.
 func WorkspaceOf(run recipe.Run) core.ID { return (&Session{name: workspaceName(run)}).ID() }
 
-// ReadWorkspace is as in [recipe.WorkspaceDriver]. The addresses are those of the root module.
+// ReadWorkspace is as in [recipe.Workspaces]. The addresses are those of the root module.
 func (m *Manager) ReadWorkspace(
 	ctx context.Context, d recipe.Deletion, workspace core.Output, rule recipe.DataRule,
 ) (data recipe.OutsideData, err error) {
