@@ -12,8 +12,8 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// standing holds the facts that decide what a caller may do with the data of a record.
-type standing struct {
+// rights holds the facts that decide what a caller may do with the data of a record.
+type rights struct {
 	// governs is true for an Owner of the plane, and for an Owner of the record's environment unless that environment has been deleted or
 	// created again since.
 	governs bool
@@ -34,10 +34,10 @@ func may(ctx context.Context, verb auth.Verb, id core.ID) bool {
 
 // allows reports whether the caller may apply a verb to the data of a record. A role at its id counts only while the team, the group and
 // the namespaces are those that the data was in, because another tenant can get their names.
-func (s standing) allows(verb auth.Verb) bool { return s.governs || slices.Contains(s.verbs, verb) }
+func (s rights) allows(verb auth.Verb) bool { return s.governs || slices.Contains(s.verbs, verb) }
 
-// standingOf returns the caller's standing toward a record. r is nil for volumes whose record has been lost.
-func (s *Service) standingOf(ctx context.Context, cs *clusters, r *record) (st standing, err error) {
+// rightsOf returns the caller's rights toward a record. r is nil for volumes whose record has been lost.
+func (s *Service) rightsOf(ctx context.Context, cs *clusters, r *record) (st rights, err error) {
 	st.governs = may(ctx, auth.Govern, localPlane)
 	if r == nil {
 		return st, nil
@@ -103,7 +103,7 @@ func (cs *clusters) isSame(ctx context.Context, at site) (same, exists bool, _ e
 }
 
 // visible reports whether the caller may see an entry. A controller sees that of a resource which it has requested again.
-func (s *Service) visible(ctx context.Context, cs *clusters, st standing, r *record) (bool, error) {
+func (s *Service) visible(ctx context.Context, cs *clusters, st rights, r *record) (bool, error) {
 	if r == nil || st.allows(auth.Read) {
 		return st.governs || r != nil, nil
 	}

@@ -83,7 +83,7 @@ func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolum
 		return r.dataOfReturningResource(ctx, root.Owner)
 	}
 
-	home := placeOf(root.Owner)
+	home := namespaceOf(root.Owner)
 	last := lastUsed(r.known, r.resource.Owner)
 	if err := r.checkUnrecorded(ctx, home, last); err != nil {
 		return nil, nil, err
@@ -145,7 +145,7 @@ func (r *run) isHeirOf(ctx context.Context, from *record, owner core.Owner) (boo
 		}
 	}
 
-	inOwnNamespace := !slices.ContainsFunc(from.Sites, func(at site) bool { return at.place != placeOf(owner) })
+	inOwnNamespace := !slices.ContainsFunc(from.Sites, func(at site) bool { return at.namespaceID != namespaceOf(owner) })
 	if inOwnNamespace && from.Environment.is(r.environment) {
 		return true, nil
 	}
@@ -192,14 +192,14 @@ func (r *run) checkSameSites(ctx context.Context, from *record) error {
 }
 
 // checkUnrecorded stalls the run if the data that it last had in a namespace has lost its record. last may be nil.
-func (r *run) checkUnrecorded(ctx context.Context, home place, last *record) error {
+func (r *run) checkUnrecorded(ctx context.Context, home namespaceID, last *record) error {
 	volumes, err := r.clusters.lostVolumes(ctx, home.Cluster)
 	if err != nil {
 		return core.Errorf(core.CodeTarget, "cannot look for earlier data in cluster %q: %w", home.Cluster, err)
 	}
 
 	for _, v := range volumes {
-		ours := v.claimRef().place == home && strings.EqualFold(v.Marks.Resource, r.resource.ID.String())
+		ours := v.claimRef().namespaceID == home && strings.EqualFold(v.Marks.Resource, r.resource.ID.String())
 		recorded := slices.ContainsFunc(r.known, func(k *record) bool { return k.name == v.Marks.Record })
 		outdated := last != nil && v.Marks.Lost.Before(last.used().Truncate(time.Second))
 		if !ours || recorded || outdated || v.Marks.Due {

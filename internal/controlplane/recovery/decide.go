@@ -84,12 +84,12 @@ func purgeTime(volumes []placedVolume, s recoverywindow.Settings) (first time.Ti
 
 // matcher finds the newest record that lists a claim, and the records whose StatefulSets are in a namespace.
 type matcher struct {
-	byClaim map[string]*record
-	byPlace map[place][]*record
+	byClaim     map[string]*record
+	byNamespace map[namespaceID][]*record
 }
 
 func newMatcher(records map[string]*record) matcher {
-	m := matcher{make(map[string]*record, len(records)), map[place][]*record{}}
+	m := matcher{make(map[string]*record, len(records)), map[namespaceID][]*record{}}
 	for _, r := range records {
 		for _, c := range r.Claims {
 			if other := m.byClaim[c.UID]; other == nil || r.Written.After(other.Written) {
@@ -97,7 +97,7 @@ func newMatcher(records map[string]*record) matcher {
 			}
 		}
 		for _, s := range r.Sets {
-			m.byPlace[s.place] = append(m.byPlace[s.place], r)
+			m.byNamespace[s.namespaceID] = append(m.byNamespace[s.namespaceID], r)
 		}
 	}
 	return m
@@ -108,7 +108,7 @@ func (m matcher) candidate(v placedVolume) (newest *record) {
 	if r := m.byClaim[v.ClaimUID]; r != nil {
 		return r
 	}
-	for _, r := range m.byPlace[v.claimRef().place] {
+	for _, r := range m.byNamespace[v.claimRef().namespaceID] {
 		if (newest == nil || r.Written.After(newest.Written)) && r.setOf(v.claimRef()) != nil {
 			newest = r
 		}
@@ -116,7 +116,7 @@ func (m matcher) candidate(v placedVolume) (newest *record) {
 	return newest
 }
 
-func (k *keeper) decide(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (*decision, error) {
+func (k *reconciler) decide(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (*decision, error) {
 	d, m, rejected := &decision{now: k.o.Now()}, newMatcher(records), map[string]string{}
 	d.usage, d.bytesByRecord = usage{}, map[*record]int64{}
 	for _, v := range volumes {
@@ -189,7 +189,7 @@ func keepBound(v reclaim.Volume, configID string, named, listed *record, s recov
 }
 
 // decideReleased starts or ends the window of a volume.
-func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume, r *record, s recoverywindow.Settings) {
+func (k *reconciler) decideReleased(ctx context.Context, d *decision, v placedVolume, r *record, s recoverywindow.Settings) {
 	d.count, d.bytes = d.count+1, d.bytes+v.Bytes
 	next := withDeadline(v.Volume, s, d.now)
 	held, err := k.isRunning(ctx, v.Marks.Hold)
@@ -212,7 +212,7 @@ func (k *keeper) decideReleased(ctx context.Context, d *decision, v placedVolume
 }
 
 // decideExpiring gives a volume another window while a report keeps it, and otherwise lets its window end.
-func (k *keeper) decideExpiring(ctx context.Context, d *decision, v placedVolume, r *record, s recoverywindow.Settings) {
+func (k *reconciler) decideExpiring(ctx context.Context, d *decision, v placedVolume, r *record, s recoverywindow.Settings) {
 	switch kept, err := k.isKeptForReport(ctx, r, s, v); {
 	case err != nil:
 		d.failure = cmp.Or(d.failure, err)
@@ -270,7 +270,9 @@ func (s *Service) isRunning(ctx context.Context, operation string) (bool, error)
 }
 
 // decideUnprotected protects a bound volume if a record covers it. It adds one that is not covered to rejected.
-func (k *keeper) decideUnprotected(ctx context.Context, d *decision, v placedVolume, r *record, cs *clusters, rejected map[string]string) {
+func (k *reconciler) decideUnprotected(
+	ctx context.Context, d *decision, v placedVolume, r *record, cs *clusters, rejected map[string]string,
+) {
 	key, facts := v.cluster+"/"+v.Name, v.ClaimUID+" "+r.name+" "+r.row.ETag
 	if k.rejected[key] == facts {
 		rejected[key] = facts
@@ -290,7 +292,7 @@ func (k *keeper) decideUnprotected(ctx context.Context, d *decision, v placedVol
 
 // isCovered reports whether a volume belongs to the resource of a record. A name is not enough, because the resource or its
 // StatefulSet may have been replaced by that of another tenant.
-func (k *keeper) isCovered(ctx context.Context, c *cluster, v placedVolume, r *record) (bool, error) {
+func (k *reconciler) isCovered(ctx context.Context, c *cluster, v placedVolume, r *record) (bool, error) {
 	if _, same, err := k.present(ctx, r.Resource); !same || r.claimWith(v.ClaimUID) != nil {
 		return same, err
 	}

@@ -78,7 +78,7 @@ func TestAnotherAttemptChoosesTheVolumeThatItsOperationHolds(t *testing.T) {
 }
 
 func TestAllClaimsOfAStatefulSetWithOtherDataMakeWay(t *testing.T) {
-	at := place{"local", "shop"}
+	at := namespaceID{"local", "shop"}
 	from := &record{summary: summary{Sets: []set{{ref: ref{at, "db"}, UID: "first", Templates: []string{"data"}}}}}
 	for uid, want := range map[string]int{"first": 1, "second": 2} {
 		live := []liveClaim{
@@ -88,7 +88,7 @@ func TestAllClaimsOfAStatefulSetWithOtherDataMakeWay(t *testing.T) {
 		for i := range live {
 			live[i].live = &unstructured.Unstructured{}
 		}
-		if e := planExchange(from, []placedVolume{lostVolume("a", "a", "data-db-0", 1, 10)}, live); len(e.displaced) != want {
+		if e := planUndeletion(from, []placedVolume{lostVolume("a", "a", "data-db-0", 1, 10)}, live); len(e.displaced) != want {
 			t.Errorf("the StatefulSet %s loses %d claims, want %d", uid, len(e.displaced), want)
 		}
 	}

@@ -170,7 +170,7 @@ func (p *protection) newDeferred(ctx context.Context, data recipe.OutsideData, o
 		},
 	}}
 	if !owner.IsZero() {
-		home := site{place: placeOf(owner)}
+		home := site{namespaceID: namespaceOf(owner)}
 		if in, err := p.clusters.get(ctx, home.Cluster); err == nil {
 			home.ConfigID = in.configID
 			home.UID, _ = in.namespaceUID(ctx, home.Namespace) // Without it, only a person can undelete the data.

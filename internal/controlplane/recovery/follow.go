@@ -177,7 +177,7 @@ func (s *Service) catchUp(ctx context.Context, cs *clusters, f followed, seen si
 
 // followOperands records the claims that operators have made since the last run, so that the next pass protects their volumes. It
 // also watches each operand that has a primary.
-func (k *keeper) followOperands(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (failure error) {
+func (k *reconciler) followOperands(ctx context.Context, records map[string]*record, volumes []placedVolume, cs *clusters) (failure error) {
 	all := map[string]followed{}
 	for _, r := range records {
 		for _, o := range r.Operands {
@@ -189,9 +189,9 @@ func (k *keeper) followOperands(ctx context.Context, records map[string]*record,
 		return nil
 	}
 
-	m, unrecorded := newMatcher(records), map[place]map[string]string{}
+	m, unrecorded := newMatcher(records), map[namespaceID]map[string]string{}
 	for _, v := range volumes {
-		r, at := m.byClaim[v.ClaimUID], v.claimRef().place
+		r, at := m.byClaim[v.ClaimUID], v.claimRef().namespaceID
 		if !v.Bound || !v.Dynamic || (r != nil && r.claimWith(v.ClaimUID).Volume != "") {
 			continue
 		}
@@ -203,7 +203,7 @@ func (k *keeper) followOperands(ctx context.Context, records map[string]*record,
 
 	offered, unreachable := map[string]map[string]string{}, map[string]bool{}
 	for key, f := range all {
-		candidates := unrecorded[f.place]
+		candidates := unrecorded[f.namespaceID]
 		if len(candidates) > 0 && !maps.Equal(candidates, k.offered[key]) {
 			if unreachable[f.Cluster] {
 				continue
@@ -220,7 +220,7 @@ func (k *keeper) followOperands(ctx context.Context, records map[string]*record,
 }
 
 // watchPrimaries starts and stops the watches of operands.
-func (k *keeper) watchPrimaries(ctx context.Context, all map[string]followed) {
+func (k *reconciler) watchPrimaries(ctx context.Context, all map[string]followed) {
 	for key, f := range all {
 		if f.hasPrimary() && k.primaries[key] == nil {
 			tenant := share.Namespace(core.Namespace{Cluster: f.Cluster})

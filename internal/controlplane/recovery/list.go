@@ -117,7 +117,7 @@ func (cs *clusters) lostVolumes(ctx context.Context, name string) (all []placedV
 
 // addEntry adds the volumes of a record to a list, if the caller may see them. The record is nil if it is missing.
 func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedList, r *record, volumes []placedVolume) error {
-	st, err := s.standingOf(ctx, cs, r)
+	st, err := s.rightsOf(ctx, cs, r)
 	if core.IsCode(err, core.CodeTarget) { // Another cluster of the record does not answer, so only an operator is known to have a right.
 		err = nil
 	}

@@ -199,7 +199,7 @@ func (r *run) handOver(ctx context.Context, in *cluster, o *object) error {
 
 // restoreSecret creates a Secret if it is missing. With overwrite, one that belongs to the resource gets the recorded values.
 func (r *run) restoreSecret(ctx context.Context, from *record, m manifest, overwrite bool) error {
-	if !slices.ContainsFunc(from.Sites, func(s site) bool { return s.place == m.place }) { // Only these namespaces have been checked.
+	if !slices.ContainsFunc(from.Sites, func(s site) bool { return s.namespaceID == m.namespaceID }) { // Only these have been checked.
 		return nil
 	}
 	in, err := r.clusters.get(ctx, m.Cluster)
@@ -227,9 +227,11 @@ func (r *run) restoreSecret(ctx context.Context, from *record, m manifest, overw
 
 	createdFromRecord := o.GetAnnotations()[radapp.AnnotationRecovered] == from.name
 	runFollows := r.job.Operation.Kind != core.KindUndelete
-	ofOperand := slices.ContainsFunc(from.Operands, func(o operand) bool { return o.place == m.place && slices.Contains(o.Secrets, m.Name) })
+	ofOperand := slices.ContainsFunc(from.Operands, func(o operand) bool {
+		return o.namespaceID == m.namespaceID && slices.Contains(o.Secrets, m.Name)
+	})
 	if createdFromRecord && runFollows && !ofOperand && !isOwnedBy(o.Unstructured, r.resource.ID) {
-		r.lent = append(r.lent, o)
+		r.restoredSecrets = append(r.restoredSecrets, o)
 	}
 	return nil
 }

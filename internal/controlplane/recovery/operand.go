@@ -63,7 +63,7 @@ func (o operand) id() core.ID {
 }
 
 // operandNamed returns the owner of an object as an operand.
-func operandNamed(at place, owner metav1.OwnerReference) operand {
+func operandNamed(at namespaceID, owner metav1.OwnerReference) operand {
 	return operand{ref: ref{at, owner.Name}, APIVersion: owner.APIVersion, Kind: owner.Kind, UID: string(owner.UID)}
 }
 
@@ -189,12 +189,12 @@ func (o *liveOperand) findPrimary(known dataloss.Operand) {
 
 // listing identifies the objects of a kind in a namespace.
 type listing struct {
-	place
+	namespaceID
 	resource schema.GroupVersionResource
 }
 
 // list reads the objects of a kind in a namespace, once for the survey.
-func (v *survey) list(ctx context.Context, at place, resource schema.GroupVersionResource) ([]unstructured.Unstructured, error) {
+func (v *survey) list(ctx context.Context, at namespaceID, resource schema.GroupVersionResource) ([]unstructured.Unstructured, error) {
 	if items, listed := v.lists[listing{at, resource}]; listed {
 		return items, nil
 	}
@@ -213,11 +213,11 @@ func (v *survey) list(ctx context.Context, at place, resource schema.GroupVersio
 
 // claimsOf returns the claims that an operand owns, and those of its StatefulSets, which some operators delete in a finalizer.
 func (v *survey) claimsOf(ctx context.Context, o operand) (owned []liveClaim, _ error) {
-	claims, err := v.list(ctx, o.place, claimResource)
+	claims, err := v.list(ctx, o.namespaceID, claimResource)
 	if len(claims) == 0 {
 		return nil, err
 	}
-	workloads, err := v.list(ctx, o.place, setResource)
+	workloads, err := v.list(ctx, o.namespaceID, setResource)
 	if err != nil {
 		return nil, err
 	}
@@ -226,12 +226,12 @@ func (v *survey) claimsOf(ctx context.Context, o operand) (owned []liveClaim, _ 
 		if owns, err := v.owns(ctx, o, w.GetOwnerReferences(), maxOwners); err != nil {
 			return nil, err
 		} else if owns {
-			sets = append(sets, set{ref: ref{o.place, w.GetName()}, Templates: claimTemplatesOf(&w)})
+			sets = append(sets, set{ref: ref{o.namespaceID, w.GetName()}, Templates: claimTemplatesOf(&w)})
 		}
 	}
 
 	for _, u := range claims {
-		c := claim{ref: ref{o.place, u.GetName()}, UID: string(u.GetUID()), Operand: o.UID}
+		c := claim{ref: ref{o.namespaceID, u.GetName()}, UID: string(u.GetUID()), Operand: o.UID}
 		owns, err := v.owns(ctx, o, u.GetOwnerReferences(), maxOwners)
 		if err != nil {
 			return nil, err
@@ -254,7 +254,7 @@ func (v *survey) owns(ctx context.Context, o operand, owners []metav1.OwnerRefer
 		}
 
 		if _, known := v.owners[owner.UID]; !known {
-			u, err := v.clusters.open[o.Cluster].findNamesake(ctx, operandNamed(o.place, owner))
+			u, err := v.clusters.open[o.Cluster].findNamesake(ctx, operandNamed(o.namespaceID, owner))
 			if ignoreForbidden(err) != nil {
 				return false, err
 			}
@@ -277,7 +277,7 @@ func (v *survey) readSecretsOf(ctx context.Context, o *liveOperand, u *unstructu
 		return err
 	}
 	for _, name := range names {
-		at := ref{o.place, name}
+		at := ref{o.namespaceID, name}
 		secret, err := v.clusters.open[o.Cluster].find(ctx, secretResource, at)
 		if err != nil {
 			return err
@@ -313,7 +313,7 @@ func (v *survey) secretNamesOf(ctx context.Context, o liveOperand, u *unstructur
 	}
 
 	names := append(secretsNamedIn(u.Object, ""), o.Name, o.Name+"-app")
-	pods, err := v.list(ctx, o.place, podResource)
+	pods, err := v.list(ctx, o.namespaceID, podResource)
 	for _, pod := range pods {
 		if slices.ContainsFunc(o.claims, func(c liveClaim) bool { return podMounts(pod, c.Name) }) {
 			names = append(names, secretsNamedIn(pod.Object["spec"], "")...)

@@ -35,9 +35,9 @@ const releaseWait = 10 * time.Second
 type run struct {
 	*protection
 	job *worker.Job
-	// returned lists the claims that the operation has brought back, and lent the Secrets that it has created for the run to take over.
-	returned []ref
-	lent     []object
+	// returned lists the claims that the operation has brought back, and restoredSecrets the Secrets that the run is to take over.
+	returned        []ref
+	restoredSecrets []object
 	// versioned lists the recorded StatefulSets whose data returns, if it is known which image wrote that.
 	versioned []set
 	// automatic is the record that the operation has undeleted without a request, and predecessor the one that was in use last
@@ -177,7 +177,7 @@ func (r *run) before(ctx context.Context) (err error) {
 	if err != nil || r.automatic != nil {
 		return err
 	}
-	return r.lendPasswords(ctx)
+	return r.restoreLeftPasswords(ctx)
 }
 
 // requestedEntry returns the entry that a user has named. It is nil if there is none, or if an earlier attempt has taken all of it.
@@ -211,8 +211,8 @@ func (s *Service) sameTenant(ctx context.Context, r *record, now core.Resource) 
 	return same, err
 }
 
-// lendPasswords gives a run the passwords of the claims that an earlier deletion has left behind, in case it takes those over.
-func (r *run) lendPasswords(ctx context.Context) error {
+// restoreLeftPasswords gives a run the passwords of the claims that an earlier deletion has left behind, in case it takes those over.
+func (r *run) restoreLeftPasswords(ctx context.Context) error {
 	for _, earlier := range r.known {
 		left, err := r.hasLeftClaims(ctx, earlier)
 		if err != nil {
@@ -426,7 +426,7 @@ func (r *run) awaitRelease(
 				})
 			}
 		}
-		// The keeper repeats this if it fails.
+		// The reconciler repeats this if it fails.
 		volumes[i].Volume, _ = client.Update(ctx, v.Volume, func(v reclaim.Volume) reclaim.Volume {
 			return withDeadline(v, settings, r.o.Now())
 		})

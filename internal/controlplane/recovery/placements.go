@@ -107,7 +107,7 @@ func (s *Service) applicationOf(ctx context.Context, cs *clusters, r *record) (s
 		return r.Group.ID.Resource(environment.Provider+"/applications", owner.Namespace).String(), nil
 	}
 
-	if home, known := r.siteAt(placeOf(owner)); known {
+	if home, known := r.siteAt(namespaceOf(owner)); known {
 		if same, _, err := cs.isSame(ctx, home); !same {
 			return "", err
 		}
@@ -126,7 +126,7 @@ func (s *Service) applicationOf(ctx context.Context, cs *clusters, r *record) (s
 // returnsTo returns the value of [arm.Placement].ReturnsTo for a record with its volumes.
 func (s *Service) returnsTo(ctx context.Context, cs *clusters, r *record, volumes []placedVolume) (string, error) {
 	settings, err := s.settingsFor(ctx, r)
-	home, known := r.siteAt(placeOf(r.Owner))
+	home, known := r.siteAt(namespaceOf(r.Owner))
 	purged := r.Superseded || slices.ContainsFunc(volumes, func(v placedVolume) bool { return v.Marks.Due })
 	if err != nil || !known || purged || !(settings.KeepsRemovedData() || settings.AlwaysUndelete) {
 		return "", err

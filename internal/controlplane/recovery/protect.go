@@ -207,18 +207,18 @@ func (p *protection) summarize(ctx context.Context) (*record, error) {
 		Window: p.settings.Window, Sets: p.survey.sets, Location: locationOf(p.resource), Recipe: recipeOf(p.resource),
 		Home: statusOf(p.resource).Home, KeepData: p.settings.KeepData, Parent: parentOf(p.resource),
 	}}
-	var places []place
+	var namespaces []namespaceID
 	for _, c := range p.survey.current() {
-		r.Claims, places = append(r.Claims, c.claim), append(places, c.place)
+		r.Claims, namespaces = append(r.Claims, c.claim), append(namespaces, c.namespaceID)
 	}
 	for _, s := range r.Sets {
-		places = append(places, s.place)
+		namespaces = append(namespaces, s.namespaceID)
 	}
 	for _, o := range p.survey.operands {
-		r.Operands, places = append(r.Operands, o.operand), append(places, o.place)
+		r.Operands, namespaces = append(r.Operands, o.operand), append(namespaces, o.namespaceID)
 	}
-	for _, at := range places {
-		if slices.ContainsFunc(r.Sites, func(s site) bool { return s.place == at }) {
+	for _, at := range namespaces {
+		if slices.ContainsFunc(r.Sites, func(s site) bool { return s.namespaceID == at }) {
 			continue
 		}
 		c := p.clusters.open[at.Cluster]
@@ -229,8 +229,8 @@ func (p *protection) summarize(ctx context.Context) (*record, error) {
 		r.Sites = append(r.Sites, site{at, uid, c.configID})
 	}
 
-	if home := placeOf(r.Owner); !r.Owner.IsZero() && !slices.Contains(places, home) {
-		r.OwnerSite.place = home
+	if home := namespaceOf(r.Owner); !r.Owner.IsZero() && !slices.Contains(namespaces, home) {
+		r.OwnerSite.namespaceID = home
 		if c, err := p.clusters.get(ctx, home.Cluster); err == nil {
 			r.OwnerSite.UID, _ = c.namespaceUID(ctx, home.Namespace) // Without it, only a person can undelete the data.
 		}
@@ -349,7 +349,9 @@ type placedVolume struct {
 	cluster string
 }
 
-func (v placedVolume) claimRef() ref { return ref{place{v.cluster, v.Claim.Namespace}, v.Claim.Name} }
+func (v placedVolume) claimRef() ref {
+	return ref{namespaceID{v.cluster, v.Claim.Namespace}, v.Claim.Name}
+}
 
 func (v placedVolume) isHeldBy(operation string) bool {
 	return operation != "" && v.Marks.Hold == operation
@@ -389,7 +391,7 @@ func (cs *clusters) survives(ctx context.Context, c claim) (bool, error) {
 	if len(owners) != 1 || owners[0].APIVersion == "v1" {
 		return true, nil
 	}
-	return in.isAlive(ctx, operandNamed(c.place, owners[0])) // Without it, the garbage collector is about to delete the claim.
+	return in.isAlive(ctx, operandNamed(c.namespaceID, owners[0])) // Without it, the garbage collector is about to delete the claim.
 }
 
 // collect deletes the records of an id that no data needs any more. current is the one that its resource uses, or nil.

@@ -75,7 +75,7 @@ func (s *Service) purge(ctx context.Context, cs *clusters, volumes []placedVolum
 	return waiting
 }
 
-// purgeVolume gives a volume its own policy back. One with shared storage only becomes due, and the keeper purges it later.
+// purgeVolume gives a volume its own policy back. One with shared storage only becomes due, and the reconciler purges it later.
 func (s *Service) purgeVolume(ctx context.Context, c *cluster, v placedVolume, shared bool) (_ reclaim.Volume, failure error) {
 	written, err := c.volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
 		var held bool

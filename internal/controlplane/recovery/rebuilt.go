@@ -20,9 +20,9 @@ func (r *run) followRebuild(ctx context.Context) error {
 	last := r.known[0]
 	rebuilt := r.rebuiltSites(ctx, last)
 	var lost []string
-	var withData []place
+	var withData []namespaceID
 	for _, at := range last.expectedClaims() {
-		if !slices.Contains(rebuilt, at.place) {
+		if !slices.Contains(rebuilt, at.namespaceID) {
 			continue
 		}
 		restored, err := r.clusters.open[at.Cluster].find(ctx, claimResource, at)
@@ -32,7 +32,7 @@ func (r *run) followRebuild(ctx context.Context) error {
 		if restored == nil {
 			lost = append(lost, at.String())
 		} else {
-			withData = append(withData, at.place)
+			withData = append(withData, at.namespaceID)
 		}
 	}
 
@@ -44,13 +44,13 @@ func (r *run) followRebuild(ctx context.Context) error {
 }
 
 // rebuiltSites returns the namespaces of a record whose cluster has another fingerprint now. One that does not answer is not among them.
-func (r *run) rebuiltSites(ctx context.Context, from *record) (rebuilt []place) {
+func (r *run) rebuiltSites(ctx context.Context, from *record) (rebuilt []namespaceID) {
 	_ = core.Wait(ctx, func(ctx context.Context) error { // The run itself waits for its cluster, and reports it.
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout/3)
 		defer cancel()
 		for _, s := range from.Sites {
 			if c, err := r.clusters.get(ctx, s.Cluster); err == nil && c.configID != "" && s.ConfigID != "" && c.configID != s.ConfigID {
-				rebuilt = append(rebuilt, s.place)
+				rebuilt = append(rebuilt, s.namespaceID)
 			}
 		}
 		return nil
@@ -65,7 +65,7 @@ func (r *record) expectedClaims() (all []ref) {
 	}
 	for _, s := range r.Sets {
 		for _, template := range s.Templates {
-			if first := (ref{s.place, template + "-" + s.Name + "-0"}); !slices.Contains(all, first) {
+			if first := (ref{s.namespaceID, template + "-" + s.Name + "-0"}); !slices.Contains(all, first) {
 				all = append(all, first)
 			}
 		}
@@ -73,7 +73,7 @@ func (r *record) expectedClaims() (all []ref) {
 	return all
 }
 
-func (r *run) restoreMissingPasswords(ctx context.Context, from *record, in []place) error {
+func (r *run) restoreMissingPasswords(ctx context.Context, from *record, in []namespaceID) error {
 	if len(in) == 0 {
 		return nil
 	}
@@ -81,7 +81,7 @@ func (r *run) restoreMissingPasswords(ctx context.Context, from *record, in []pl
 	r.warn("use the passwords of the restored claims", err)
 
 	for _, m := range c.Secrets {
-		if !slices.Contains(in, m.place) || core.StringAt(m.Object, "metadata", "annotations", dataloss.KeepKey) == "" {
+		if !slices.Contains(in, m.namespaceID) || core.StringAt(m.Object, "metadata", "annotations", dataloss.KeepKey) == "" {
 			continue
 		}
 		restored, err := r.clusters.open[m.Cluster].find(ctx, secretResource, m.ref)

@@ -44,18 +44,20 @@ func (i identity) is(r core.Resource) bool {
 	return !r.ID.IsZero() && i.ID.Equal(r.ID) && i.Created.Equal(r.SystemData.CreatedAt)
 }
 
-// place is a namespace of a cluster, whose name is in lower case.
-type place struct {
+// namespaceID is a namespace of a cluster, whose name is in lower case.
+type namespaceID struct {
 	Cluster   string `json:"cluster"`
 	Namespace string `json:"namespace"`
 }
 
-// placeOf returns the namespace of an owner. It is zero if there is no owner.
-func placeOf(o core.Owner) place { return place{strings.ToLower(o.Cluster), o.Namespace} }
+// namespaceOf returns the namespace of an owner. It is zero if there is no owner.
+func namespaceOf(o core.Owner) namespaceID {
+	return namespaceID{strings.ToLower(o.Cluster), o.Namespace}
+}
 
 // ref names an object in a namespace of a cluster. It has no kind, which follows from where the ref is used.
 type ref struct {
-	place
+	namespaceID
 	Name string `json:"name"`
 }
 
@@ -63,7 +65,7 @@ func (r ref) String() string { return r.Namespace + "/" + r.Name }
 
 // site is a namespace with its UID and the config ID of its cluster.
 type site struct {
-	place
+	namespaceID
 	UID      string `json:"uid"`
 	ConfigID string `json:"configId,omitempty"`
 }
@@ -98,7 +100,7 @@ type set struct {
 func (s set) ordinal(c ref) (int64, bool) {
 	for _, template := range s.Templates {
 		number, found := strings.CutPrefix(c.Name, template+"-"+s.Name+"-")
-		if n, err := strconv.ParseUint(number, 10, 31); found && err == nil && c.place == s.place {
+		if n, err := strconv.ParseUint(number, 10, 31); found && err == nil && c.namespaceID == s.namespaceID {
 			return int64(n), true
 		}
 	}
@@ -215,9 +217,9 @@ func (r *record) operandWith(uid string) *operand {
 }
 
 // siteAt returns a namespace as it was recorded, and false if its UID is not known.
-func (r *record) siteAt(at place) (site, bool) {
+func (r *record) siteAt(at namespaceID) (site, bool) {
 	for _, s := range append([]site{r.OwnerSite}, r.Sites...) {
-		if s.place == at {
+		if s.namespaceID == at {
 			return s, s.UID != ""
 		}
 	}
@@ -254,7 +256,7 @@ func (r *record) secretsOf(c ref) (all []ref) {
 		names = s.Secrets
 	}
 	for _, name := range names {
-		all = append(all, ref{c.place, name})
+		all = append(all, ref{c.namespaceID, name})
 	}
 	return all
 }

@@ -103,7 +103,7 @@ func (r *run) removeDisplaced(ctx context.Context, claims []liveClaim) error {
 // removeUnusedSecrets deletes the Secrets that were restored for the run, unless it or anybody else has written them since.
 func (r *run) removeUnusedSecrets(ctx context.Context) error {
 	var removals []removal
-	for _, secret := range r.lent {
+	for _, secret := range r.restoredSecrets {
 		takenOver := slices.ContainsFunc(r.outputs, func(o core.Output) bool { return isOutput(o, secretResource, secret.ref) })
 		if !takenOver {
 			m := removal{ref: secret.ref, kind: "Secret", uid: string(secret.GetUID()), version: secret.GetResourceVersion()}

@@ -28,7 +28,7 @@ func (r *run) dataOfRestoredClaims(ctx context.Context) (*record, []placedVolume
 	}
 
 	for _, from := range r.known {
-		if placeOf(from.Owner) != placeOf(r.resource.Owner) {
+		if namespaceOf(from.Owner) != namespaceOf(r.resource.Owner) {
 			continue
 		}
 		awaited, err := r.clusters.awaitedVolumes(ctx, from)

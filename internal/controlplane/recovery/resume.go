@@ -114,7 +114,7 @@ func (r *run) checkHeir(ctx context.Context, entry *record) error {
 			return err
 		}
 		return r.stall(entry.name, "its resource group has been deleted since")
-	case len(entry.Sites) == 0, entry.Sites[0].place != placeOf(root.Owner):
+	case len(entry.Sites) == 0, entry.Sites[0].namespaceID != namespaceOf(root.Owner):
 		return r.stall(entry.name, "it had another owner")
 	}
 	return cmp.Or(r.checkSameSites(ctx, entry), r.checkSameTeam(ctx, root.Owner, entry, nil))

@@ -52,7 +52,7 @@ func (s *Service) queryID(r *armhttp.Request) (core.ID, error) {
 const noRecord = "the control plane has no record of its request and its passwords: restore a backup that has one"
 
 // authorize returns the record that a request names, if the caller may apply a verb to its data. It is nil if it is missing.
-func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_ *record, st standing, _ error) {
+func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_ *record, st rights, _ error) {
 	ctx, name := r.Context(), r.Vars["name"]
 	hidden := core.Errorf(core.CodeNotFound, "entry %.40q does not exist, or you may not see it: see `radial recovery list`. "+
 		"After its team, its resource group or its namespace was deleted, only an Owner of its environment can", name)
@@ -61,7 +61,7 @@ func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_
 	}
 	from, err := s.read(ctx, name)
 	if err == nil {
-		st, err = s.standingOf(ctx, cs, from)
+		st, err = s.rightsOf(ctx, cs, from)
 	}
 	if err != nil {
 		return nil, st, err
@@ -108,7 +108,7 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 
 // checkApproval refuses a purge in an environment with approval to all but its Owners. Whoever approved the deletion was told that
 // it can be undone.
-func (s *Service) checkApproval(ctx context.Context, st standing, r *record) error {
+func (s *Service) checkApproval(ctx context.Context, st rights, r *record) error {
 	policies, err := s.o.Plans.Policies(ctx)
 	if err == nil && !st.governs && policies.Concern(r.Environment.ID) {
 		return core.Errorf(core.CodeForbidden, "environment %s demands approval, so only its Owners may purge data", r.Environment.ID.Name())
@@ -186,7 +186,7 @@ func (s *Service) previewUndeletion(
 	if err != nil {
 		return stored, u, err
 	}
-	e, err := p.prepareExchange(ctx, from, returning, "")
+	e, err := p.prepareUndeletion(ctx, from, returning, "")
 	if err != nil {
 		return stored, u, err
 	}

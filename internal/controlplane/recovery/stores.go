@@ -234,7 +234,9 @@ func (r *run) recordedStores(ctx context.Context, known []*record, before resour
 
 // observeClaims looks at the resources for which a claim has been bound that no record lists, once for each such claim. It returns
 // when to look again at those that are busy.
-func (k *keeper) observeClaims(ctx context.Context, records map[string]*record, volumes []placedVolume) (next time.Time, failure error) {
+func (k *reconciler) observeClaims(
+	ctx context.Context, records map[string]*record, volumes []placedVolume,
+) (next time.Time, failure error) {
 	m, observed := newMatcher(records), map[string]bool{}
 	for _, v := range volumes {
 		r := m.candidate(v)
@@ -259,7 +261,7 @@ func (k *keeper) observeClaims(ctx context.Context, records map[string]*record, 
 }
 
 // observeClaimsOf compares the claims of the resource of a record with its status, unless that has the claim with a UID.
-func (k *keeper) observeClaimsOf(ctx context.Context, r *record, uid string) (done bool, _ error) {
+func (k *reconciler) observeClaimsOf(ctx context.Context, r *record, uid string) (done bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	stored, live, err := k.o.Store.Get(ctx, r.Resource.ID)

@@ -11,9 +11,9 @@ import (
 )
 
 func TestAMoveToAnEmptyCloudNativePGClusterIsReported(t *testing.T) {
-	at := ref{place{Cluster: "local", Namespace: "shop"}, "db"}
+	at := ref{namespaceID{Cluster: "local", Namespace: "shop"}, "db"}
 	cluster := func(uid, volume string) *survey {
-		c := claim{ref: ref{at.place, "db-1"}, UID: uid + volume, Volume: volume, Operand: uid}
+		c := claim{ref: ref{at.namespaceID, "db-1"}, UID: uid + volume, Volume: volume, Operand: uid}
 		return &survey{
 			operands: []liveOperand{{operand: operand{ref: at, APIVersion: "postgresql.cnpg.io/v1", Kind: "Cluster", UID: uid}}},
 			claims:   []liveClaim{{claim: c, live: &unstructured.Unstructured{}}},
@@ -21,7 +21,7 @@ func TestAMoveToAnEmptyCloudNativePGClusterIsReported(t *testing.T) {
 	}
 	bundled := &survey{
 		sets:   []set{{ref: at, UID: "set", Templates: []string{"data"}}},
-		claims: []liveClaim{{claim: claim{ref: ref{at.place, "data-db-0"}, UID: "data", Set: "set"}, live: &unstructured.Unstructured{}}},
+		claims: []liveClaim{{claim: claim{ref: ref{at.namespaceID, "data-db-0"}, UID: "data", Set: "set"}, live: &unstructured.Unstructured{}}},
 	}
 	recovered := cluster("second", "b")
 	recovered.operands[0].startsWithData = true

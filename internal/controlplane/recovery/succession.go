@@ -26,7 +26,7 @@ func (r *record) used() time.Time {
 // lastUsed returns the record that was in use last among those from the namespace of an owner, or nil.
 func lastUsed(known []*record, owner core.Owner) (last *record) {
 	for _, r := range known {
-		if placeOf(r.Owner) == placeOf(owner) && (last == nil || r.used().After(last.used())) {
+		if namespaceOf(r.Owner) == namespaceOf(owner) && (last == nil || r.used().After(last.used())) {
 			last = r
 		}
 	}
@@ -36,7 +36,7 @@ func lastUsed(known []*record, owner core.Owner) (last *record) {
 // supersede marks the records that were in use before one that is about to be deleted, so that none of them takes its place.
 func (s *Service) supersede(ctx context.Context, known []*record, by *record) error {
 	for _, r := range known {
-		if r.Superseded || placeOf(r.Owner) != placeOf(by.Owner) || !r.used().Before(by.used()) {
+		if r.Superseded || namespaceOf(r.Owner) != namespaceOf(by.Owner) || !r.used().Before(by.used()) {
 			continue
 		}
 		next := r.summary

@@ -16,17 +16,17 @@ import (
 // taken an operand's name, its successor, goes first. Then the claims and the Secrets return, and last the run creates the operand.
 
 // operands returns those of a record that get volumes back.
-func (e exchange) operands(from *record) []operand {
+func (e undeletion) operands(from *record) []operand {
 	return slices.DeleteFunc(slices.Clone(from.Operands), func(o operand) bool { return len(from.volumesOfOperand(o.UID, e.returning)) == 0 })
 }
 
 // isBack reports whether an earlier attempt has created a claim for a returning volume.
-func (e exchange) isBack(c liveClaim) bool {
+func (e undeletion) isBack(c liveClaim) bool {
 	return slices.ContainsFunc(e.returning, func(v placedVolume) bool { return v.claimRef() == c.ref && v.Name == c.volumeName() })
 }
 
 // addSuccessors displaces the live operands whose names are needed, with all their claims.
-func (e *exchange) addSuccessors(from *record, live []liveOperand) {
+func (e *undeletion) addSuccessors(from *record, live []liveOperand) {
 	for _, now := range live {
 		needed := slices.ContainsFunc(e.operands(from), func(o operand) bool { return o.id().Equal(now.id()) })
 		if !needed || slices.ContainsFunc(now.claims, e.isBack) {
@@ -40,8 +40,8 @@ func (e *exchange) addSuccessors(from *record, live []liveOperand) {
 	}
 }
 
-// checkOperands refuses an exchange if an object that it cannot displace would get at the returning data.
-func (p *protection) checkOperands(ctx context.Context, from *record, e exchange) error {
+// checkOperands refuses an undeletion if an object that it cannot displace would get at the returning data.
+func (p *protection) checkOperands(ctx context.Context, from *record, e undeletion) error {
 	for _, o := range e.operands(from) {
 		u, err := p.clusters.open[o.Cluster].findNamesake(ctx, o)
 		if err != nil {
@@ -51,12 +51,12 @@ func (p *protection) checkOperands(ctx context.Context, from *record, e exchange
 			return refused("%s exists and does not belong to %s: delete it, or wait for its deletion", o, p.resource.ID.Name())
 		}
 
-		claims, err := p.survey.list(ctx, o.place, claimResource)
+		claims, err := p.survey.list(ctx, o.namespaceID, claimResource)
 		if err != nil {
 			return err
 		}
 		for _, u := range claims {
-			c := liveClaim{claim: claim{ref: ref{o.place, u.GetName()}}, live: &u}
+			c := liveClaim{claim: claim{ref: ref{o.namespaceID, u.GetName()}}, live: &u}
 			adoptable := o.hasPrimary() && u.GetLabels()[o.operator().OwnerLabel] == o.Name && len(u.GetOwnerReferences()) == 0
 			if adoptable && !e.isBack(c) {
 				return refused("%s would also take over claim %s, and rewind one of the volumes: delete that claim first", o, c.ref)
@@ -67,7 +67,7 @@ func (p *protection) checkOperands(ctx context.Context, from *record, e exchange
 }
 
 // removeSuccessors deletes the successors with their Secrets, and waits for the end of the claims of all earlier operands of their names.
-func (r *run) removeSuccessors(ctx context.Context, from *record, e exchange) error {
+func (r *run) removeSuccessors(ctx context.Context, from *record, e undeletion) error {
 	for _, o := range e.successors {
 		if err := r.remove(ctx, deletion.Displaced, removal{ref: o.ref, apiVersion: o.APIVersion, kind: o.Kind, uid: o.UID}); err != nil {
 			return err
@@ -98,7 +98,7 @@ func (r *run) removeSuccessors(ctx context.Context, from *record, e exchange) er
 func (c *cluster) awaitCollection(ctx context.Context, o operand) error {
 	isOwned := func(u *unstructured.Unstructured) bool {
 		return u != nil && slices.ContainsFunc(u.GetOwnerReferences(), func(owner metav1.OwnerReference) bool {
-			return operandNamed(o.place, owner).id().Equal(o.id())
+			return operandNamed(o.namespaceID, owner).id().Equal(o.id())
 		})
 	}
 

@@ -73,7 +73,7 @@ func (o object) podText() string {
 
 // mounts reports whether the pods of a workload use a claim.
 func (o object) mounts(c liveClaim) bool {
-	return c.Set == string(o.GetUID()) || o.place == c.place && strings.Contains(o.podText(), `"claimName":`+strconv.Quote(c.Name))
+	return c.Set == string(o.GetUID()) || o.namespaceID == c.namespaceID && strings.Contains(o.podText(), `"claimName":`+strconv.Quote(c.Name))
 }
 
 // liveClaim is a claim as its cluster has it.
@@ -240,7 +240,7 @@ func (v *survey) readSet(ctx context.Context, c *cluster, w object) error {
 	first, _, _ := unstructured.NestedInt64(w.Object, "spec", "ordinals", "start")
 	for i := first; i < first+min(size.Replicas, maxOrdinals); i++ { // It also uses a claim without those labels that existed before.
 		for _, template := range s.Templates {
-			at := ref{w.place, fmt.Sprintf("%s-%s-%d", template, w.ref.Name, i)}
+			at := ref{w.namespaceID, fmt.Sprintf("%s-%s-%d", template, w.ref.Name, i)}
 			if slices.ContainsFunc(list.Items, func(u unstructured.Unstructured) bool { return u.GetName() == at.Name }) {
 				continue
 			}
@@ -253,7 +253,7 @@ func (v *survey) readSet(ctx context.Context, c *cluster, w object) error {
 	}
 	left := core.StringAt(w.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") != "Delete"
 	for _, u := range found {
-		at := ref{w.place, u.GetName()}
+		at := ref{w.namespaceID, u.GetName()}
 		n, uses := s.ordinal(at)
 		if uses && u.GetDeletionTimestamp() == nil && (u.GetAnnotations()[kubernetes.OwnerKey] == "" || isOwnedBy(&u, v.owner)) {
 			leaving := size.WhenScaled == "Delete" && (n < first || n >= first+size.Replicas)
@@ -271,7 +271,7 @@ func (v *survey) secretsOf(selected func(object) bool) (names []string) {
 		}
 		text := w.podText()
 		for _, secret := range v.secrets {
-			if secret.place == w.place && strings.Contains(text, strconv.Quote(secret.Name)) {
+			if secret.namespaceID == w.namespaceID && strings.Contains(text, strconv.Quote(secret.Name)) {
 				names = append(names, secret.Name)
 			}
 		}

@@ -18,11 +18,11 @@ import (
 	"github.com/radial-project/radial/internal/platform/reclaim"
 )
 
-// exchangeTimeout limits the time in which pods must stop and claims must be bound.
-const exchangeTimeout = 10 * time.Minute
+// undeletionTimeout limits the time in which pods must stop and claims must be bound.
+const undeletionTimeout = 10 * time.Minute
 
-// exchange is what an undeletion does to claims. It is derived from the cluster, so another attempt continues where one has stopped.
-type exchange struct {
+// undeletion says what bringing an entry back does to claims. It is derived from the cluster, so another attempt can continue it.
+type undeletion struct {
 	// returning has a volume for each claim that comes back, and displaced the live claims that make way.
 	returning []placedVolume
 	displaced []liveClaim
@@ -53,10 +53,10 @@ func choose(volumes []placedVolume, operation string) (chosen []placedVolume) {
 	return chosen
 }
 
-// planExchange decides what becomes of the live claims of a resource when volumes of a record return. The other claims of a
+// planUndeletion decides what becomes of the live claims of a resource when volumes of a record return. The other claims of a
 // StatefulSet with other data go too, because its pods form one database.
-func planExchange(from *record, returning []placedVolume, live []liveClaim) exchange {
-	e := exchange{returning: returning}
+func planUndeletion(from *record, returning []placedVolume, live []liveClaim) undeletion {
+	e := undeletion{returning: returning}
 	for _, c := range live {
 		named := slices.IndexFunc(returning, func(v placedVolume) bool { return v.claimRef() == c.ref })
 		sibling := slices.ContainsFunc(returning, func(v placedVolume) bool {
@@ -78,7 +78,7 @@ func planExchange(from *record, returning []placedVolume, live []liveClaim) exch
 }
 
 // pending returns the volumes that do not refer to their new claims yet.
-func (e exchange) pending(ctx context.Context, cs *clusters) (all []placedVolume, _ error) {
+func (e undeletion) pending(ctx context.Context, cs *clusters) (all []placedVolume, _ error) {
 	for _, v := range e.returning {
 		if back, err := cs.survives(ctx, claim{ref: v.claimRef(), UID: v.ClaimUID}); err != nil {
 			return nil, err
@@ -89,8 +89,8 @@ func (e exchange) pending(ctx context.Context, cs *clusters) (all []placedVolume
 	return all, nil
 }
 
-// changes describes the exchange for a plan.
-func (e exchange) changes() (all []change.Change) {
+// changes describes the undeletion for a plan.
+func (e undeletion) changes() (all []change.Change) {
 	add := func(at ref, action change.Action, detail string) {
 		id := claimID(at)
 		all = append(all, change.Change{ID: id, Affected: change.Affected{ID: id.String()}, Action: action, Detail: detail})
@@ -132,9 +132,11 @@ func (cs *clusters) chooseVolumes(ctx context.Context, from *record, named []str
 	return chosen.returning, nil
 }
 
-// prepareExchange plans an undeletion for an inspected resource, and refuses one that could lose data or would not end. operation is
+// prepareUndeletion plans an undeletion for an inspected resource, and refuses one that could lose data or would not end. operation is
 // empty before the operation exists.
-func (p *protection) prepareExchange(ctx context.Context, from *record, returning []placedVolume, operation string) (e exchange, _ error) {
+func (p *protection) prepareUndeletion(
+	ctx context.Context, from *record, returning []placedVolume, operation string,
+) (e undeletion, _ error) {
 	if at := locationOf(p.resource); at != "" && from.Location != "" && at != from.Location {
 		return e, refused("%s is now in %s, but its data was in %s: delete it first", p.resource.ID.Name(), at, from.Location)
 	}
@@ -142,7 +144,7 @@ func (p *protection) prepareExchange(ctx context.Context, from *record, returnin
 	if err != nil {
 		return e, err
 	}
-	e = planExchange(from, returning, live)
+	e = planUndeletion(from, returning, live)
 	e.addSuccessors(from, p.survey.operands)
 	for _, c := range e.displaced {
 		unbound := c.volumeName() == ""
@@ -255,7 +257,7 @@ func (r *run) bringBack(ctx context.Context, from *record, returning []placedVol
 			err = cmp.Or(err, r.resumeWorkloads(resuming))
 		}
 	}()
-	e, err := r.prepareExchange(ctx, from, returning, r.job.Operation.ID)
+	e, err := r.prepareUndeletion(ctx, from, returning, r.job.Operation.ID)
 	if err != nil {
 		return err
 	}
@@ -263,15 +265,15 @@ func (r *run) bringBack(ctx context.Context, from *record, returning []placedVol
 		return refused("claim %s has other data", e.displaced[0].ref)
 	}
 
-	limited, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	limited, cancel := context.WithTimeout(ctx, undeletionTimeout)
 	defer cancel()
-	if err := r.exchange(limited, from, c, e); err != nil {
+	if err := r.carryOut(limited, from, c, e); err != nil {
 		return core.Errorf(core.CodeOf(err), "%w. No data is lost: see `radial recovery list`, and undelete it again", err)
 	}
 	return nil
 }
 
-func (r *run) exchange(ctx context.Context, from *record, c content, e exchange) error {
+func (r *run) carryOut(ctx context.Context, from *record, c content, e undeletion) error {
 	if err := r.hold(ctx, e.returning); err != nil {
 		return err
 	}
@@ -334,7 +336,7 @@ func (r *run) hold(ctx context.Context, volumes []placedVolume) (err error) {
 }
 
 // restorePasswords creates the missing Secrets, and overwrites those that only the displaced data has used.
-func (r *run) restorePasswords(ctx context.Context, from *record, c content, e exchange) error {
+func (r *run) restorePasswords(ctx context.Context, from *record, c content, e undeletion) error {
 	var wanted, inUse []ref
 	for _, v := range e.returning {
 		wanted = append(wanted, from.secretsOf(v.claimRef())...)
@@ -344,7 +346,7 @@ func (r *run) restorePasswords(ctx context.Context, from *record, c content, e e
 			slices.ContainsFunc(e.returning, func(v placedVolume) bool { return v.claimRef() == live.ref })
 		for _, name := range live.Secrets {
 			if !replaced {
-				inUse = append(inUse, ref{live.place, name})
+				inUse = append(inUse, ref{live.namespaceID, name})
 			}
 		}
 	}
@@ -382,7 +384,7 @@ func (s *Service) UndeleteInStack(ctx context.Context, job *worker.Job) (worker.
 	if err == nil {
 		var current *record
 		if current, err = r.renew(ctx); err == nil {
-			r.lent = nil // They wait for the stack's next update.
+			r.restoredSecrets = nil // They wait for the stack's next update.
 			r.settleReturned(ctx)
 			r.reportLosses(ctx, current)
 		}

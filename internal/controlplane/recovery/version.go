@@ -20,7 +20,7 @@ import (
 // maxImageBytes limits the name of an image in a record.
 const maxImageBytes = 1024
 
-func (s set) versionRef() ref { return ref{s.place, s.Name + dataloss.VersionSuffix} }
+func (s set) versionRef() ref { return ref{s.namespaceID, s.Name + dataloss.VersionSuffix} }
 
 // readVersions finds the images of the StatefulSets for which the inventory has such a ConfigMap.
 func (v *survey) readVersions(ctx context.Context, outputs []core.Output) error {
@@ -49,8 +49,8 @@ func (v *survey) readVersions(ctx context.Context, outputs []core.Output) error 
 	return nil
 }
 
-// versionedSets returns the StatefulSets of a record that have an image, and all of whose data the exchange replaces.
-func (e exchange) versionedSets(from *record) (all []set) {
+// versionedSets returns the StatefulSets of a record that have an image, and all of whose data the undeletion replaces.
+func (e undeletion) versionedSets(from *record) (all []set) {
 	for _, s := range from.Sets {
 		getsData := slices.ContainsFunc(e.returning, func(v placedVolume) bool { return s.uses(v.claimRef()) })
 		keepsNewerData := slices.ContainsFunc(e.staying, func(c liveClaim) bool { return s.uses(c.ref) })

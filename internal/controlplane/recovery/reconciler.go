@@ -37,9 +37,9 @@ var (
 	}
 )
 
-// keeper follows the volumes of the clusters that have records. It protects those that are bound after their run, starts and ends
+// reconciler follows the volumes of the clusters that have records. It protects those that are bound after their run, starts and ends
 // the windows of released ones, and follows changes of settings. While nothing changes, it sends no request and reads nothing.
-type keeper struct {
+type reconciler struct {
 	*Service
 	wake    chan struct{}
 	running task.Group
@@ -75,7 +75,7 @@ func (s *Service) Run(ctx context.Context) {
 		<-ctx.Done()
 		return
 	}
-	k := &keeper{Service: s, wake: make(chan struct{}, 1), watches: map[string]*watch{}, settings: map[string]recoverywindow.Settings{}}
+	k := &reconciler{Service: s, wake: make(chan struct{}, 1), watches: map[string]*watch{}, settings: map[string]recoverywindow.Settings{}}
 	k.primaries = map[string]context.CancelFunc{}
 	defer k.running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -115,14 +115,14 @@ func earliest(a, b time.Time) time.Time {
 	return a
 }
 
-func (k *keeper) signal() {
+func (k *reconciler) signal() {
 	select {
 	case k.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (k *keeper) followStore(ctx context.Context) {
+func (k *reconciler) followStore(ctx context.Context) {
 	changes := k.o.Feed.SubscribeFromNow()
 	changesSettings := func(c store.Change) bool { return c.Kind == store.ChangeReset || core.IsEnvironment(c.ID.Type()) }
 	for reset := true; ; {
@@ -138,14 +138,14 @@ func (k *keeper) followStore(ctx context.Context) {
 	}
 }
 
-func (k *keeper) forgetSettings() {
+func (k *reconciler) forgetSettings() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.settings = map[string]recoverywindow.Settings{}
 }
 
-// cachedSettings is [Service.settingsFor] with the keeper's cache.
-func (k *keeper) cachedSettings(ctx context.Context, r *record) (recoverywindow.Settings, error) {
+// cachedSettings is [Service.settingsFor] with the reconciler's cache.
+func (k *reconciler) cachedSettings(ctx context.Context, r *record) (recoverywindow.Settings, error) {
 	if r == nil {
 		return k.settingsFor(ctx, r)
 	}
@@ -164,7 +164,7 @@ func (k *keeper) cachedSettings(ctx context.Context, r *record) (recoverywindow.
 }
 
 // follow watches the server's own cluster and those of the records, and returns the volumes that the watches have.
-func (k *keeper) follow(ctx context.Context, records map[string]*record) (all []placedVolume, connected *clusters) {
+func (k *reconciler) follow(ctx context.Context, records map[string]*record) (all []placedVolume, connected *clusters) {
 	wanted := map[string]bool{k.o.Cluster: true}
 	for _, r := range records {
 		for _, s := range r.Sites {
@@ -196,7 +196,7 @@ func (k *keeper) follow(ctx context.Context, records map[string]*record) (all []
 	return all, connected
 }
 
-func (k *keeper) watch(ctx context.Context, name string, w *watch) {
+func (k *reconciler) watch(ctx context.Context, name string, w *watch) {
 	var c *cluster
 	connect := func(ctx context.Context) (err error) {
 		if c == nil {
@@ -261,7 +261,7 @@ func byName(all []reclaim.Volume, first bool) map[string]reclaim.Volume {
 }
 
 // pass brings all volumes into the state that they should have, and returns when it must run again at the latest.
-func (k *keeper) pass(ctx context.Context) (next time.Time, failure error) {
+func (k *reconciler) pass(ctx context.Context) (next time.Time, failure error) {
 	records, err := k.records.Get(ctx)
 	if err != nil {
 		return next, err
@@ -291,7 +291,7 @@ func (k *keeper) pass(ctx context.Context) (next time.Time, failure error) {
 	return earliest(d.next, again), cmp.Or(failure, d.failure, err, k.collectUnnamed(ctx, records, volumes))
 }
 
-func (k *keeper) write(ctx context.Context, c *cluster, u update) error {
+func (k *reconciler) write(ctx context.Context, c *cluster, u update) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	written, err := c.volumes.Write(ctx, u.read.Volume, u.next)
@@ -312,7 +312,7 @@ func (k *keeper) write(ctx context.Context, c *cluster, u update) error {
 }
 
 // collectUnnamed deletes the records that have lost their last volume, unless they are still needed.
-func (k *keeper) collectUnnamed(ctx context.Context, records map[string]*record, volumes []placedVolume) (failure error) {
+func (k *reconciler) collectUnnamed(ctx context.Context, records map[string]*record, volumes []placedVolume) (failure error) {
 	named := map[string]core.ID{}
 	for _, v := range volumes {
 		if r := records[v.Marks.Record]; r != nil && v.Protected() {

@@ -90,7 +90,7 @@ func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) 
 		for i := range 1000 {
 			r := &record{name: fmt.Sprintf("%016x", i), summary: summary{
 				Resource: identity{core.GroupID("g").Resource("Radius.Data/redisCaches", fmt.Sprint("db", i)), time.Now()},
-				Sites:    []site{{place: place{core.LocalCluster, "shop"}, ConfigID: "another"}},
+				Sites:    []site{{namespaceID: namespaceID{core.LocalCluster, "shop"}, ConfigID: "another"}},
 			}}
 			must(0, s.save(ctx, r, content{}, nil))
 			for n := range 9 {
