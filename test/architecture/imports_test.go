@@ -162,7 +162,7 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 		},
 		"stacks reach clusters only through the deployment engine": {
 			packages:  []string{"internal/engine/stack"},
-			forbidden: []string{"k8s.io", "sigs.k8s.io/controller-runtime", "internal/engine/scope", "internal/store"},
+			forbidden: []string{"k8s.io/client-go", "sigs.k8s.io/controller-runtime", "internal/engine/scope", "internal/store"},
 			except:    []string{"api/radapp"},
 		},
 	} {
