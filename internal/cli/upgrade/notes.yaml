@@ -21,6 +21,11 @@
         created under that rule before a downgrade to 0.5.0.
     - topic: all
       text: >-
+        Turn `--keep-data` on only when all replicas of the server are upgraded. A move to an empty database of a cloud or a shared server
+        now raises `RadialDataAbandoned`, and needs approval like a move to an empty volume. A recipe with data in a cloud is planned before
+        each update.
+    - topic: all
+      text: >-
         `radial recipe register` previews the affected resources for up to a minute, and may ask at a terminal; `--yes` answers. Values
         that 0.5.0 has saved in a Secret `NAME-saved-…` do not return by themselves when their Recipe is removed.
 
