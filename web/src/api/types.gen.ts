@@ -144,6 +144,9 @@ export interface DeletedResource {
   purgeTime?: string;
   bytes: number;
   volumes: DeletedVolume[];
+  outside?: OutsideData;
+  keptBecause?: string;
+  displaced?: boolean;
   exists?: boolean;
   recordLost?: boolean;
   cannotUndelete?: string;
@@ -258,6 +261,7 @@ export interface EnvironmentRecovery {
   inherited?: boolean;
   unpermitted?: string[];
   overLimit?: RecoveryExcess;
+  refused?: string[];
 }
 
 export interface Error {
@@ -364,6 +368,12 @@ export interface OperationMessage {
   time: string;
   text: string;
   event?: unknown;
+}
+
+export interface OutsideData {
+  objects: string[];
+  forgotten?: boolean;
+  failure?: string;
 }
 
 export interface Owner {
@@ -784,6 +794,7 @@ export interface TypedValue {
 export interface Undo {
   seconds?: number;
   reason?: string;
+  running?: boolean;
   limited?: boolean;
 }
 

@@ -64,8 +64,8 @@
               <small>{clip(entry.outside.objects.join(', '), 300)}</small>
               {#if entry.outside.failure}<small>Destroying it has failed: {entry.outside.failure}</small>{/if}
             {:else}
-            {formatBytes(entry.bytes)}
-            <small>{clip(entry.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`).join(', '), 300)}</small>
+              {formatBytes(entry.bytes)}
+              <small>{clip(entry.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`).join(', '), 300)}</small>
             {/if}
           </td>
           <td>
