@@ -37,7 +37,7 @@ output result object = { values: { host: 'shop.database.test' } }`))
 
 	s.run(0, "until then it still runs and costs money", 0, remove...)
 	s.run(1, "radial recovery forget", 0, "env", "delete", "prod", "--yes")
-	request(0, "has its data again", 1, "orders")
+	request(0, "has its data again", 2, "orders") // A new resource writes its values once more.
 	if got := s.arm.UID(server + "/databases/orders"); got != uid {
 		t.Fatalf("got the database %q, want %q", got, uid)
 	}

@@ -113,6 +113,7 @@ var Uses = []Use{
 	{Line: "recipe unregister default", Subject: NoName},
 	{Line: "recipe what-if default -p a=b", Subject: NoName},
 	{Line: "recovery abandoned -o json", Subject: AList},
+	{Line: "recovery forget NAME --yes", Subject: AResource},
 	{Line: "recovery list -o json", Subject: AList},
 	{Line: "recovery purge NAME --yes", Subject: AResource},
 	{Line: "recovery purge --all --yes", Subject: NoName},

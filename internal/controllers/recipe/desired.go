@@ -53,14 +53,7 @@ func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t cl
 		return pairing.Desired{}, fmt.Errorf("spec.recipe is %q, but resource type %s is inert and runs no recipe; remove the field",
 			recipe.Spec.Recipe, t.Name)
 	}
-	chosen := map[string]any{}
-	if recipe.Spec.Recipe != "" {
-		chosen["name"] = recipe.Spec.Recipe
-	}
-	if len(extra) > 0 {
-		chosen["parameters"] = extra
-	}
-	if len(chosen) > 0 {
+	if chosen := selectionOf(recipe, extra); len(chosen) > 0 {
 		properties["recipe"] = chosen
 	}
 	owner := ownerOf(recipe, cluster)
@@ -80,6 +73,18 @@ func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t cl
 			Usage:           &arm.Usage{Release: recipe.Annotations[annotationHelmRelease], ThroughSecret: recipe.Spec.SecretName != ""},
 		},
 	}, nil
+}
+
+// selectionOf returns the property recipe. extra has the parameters that are no properties.
+func selectionOf(recipe *radapp.Recipe, extra map[string]any) map[string]any {
+	chosen := map[string]any{}
+	if recipe.Spec.Recipe != "" {
+		chosen["name"] = recipe.Spec.Recipe
+	}
+	if len(extra) > 0 {
+		chosen["parameters"] = extra
+	}
+	return chosen
 }
 
 // tagsOf returns the tags with the policies of the Recipe's resource, or nil if there are none.

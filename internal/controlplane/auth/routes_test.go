@@ -85,7 +85,7 @@ func routeCases(operation string) []routeCase {
 	add("GET DELETE", withAnyRole, system+"/plans/p")
 	add("POST", withAnyRole, system+"/plans/p/approve", system+"/plans/p/reject", system+"/plans/p/apply")
 	add("GET", withAnyRole, system+"/deletedResources", system+"/recovery") // Each entry decides who may use it.
-	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge")
+	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge", system+"/deletedResources/e/forget")
 	add("GET", withAnyRole, system+"/abandonedData") // Its handler filters the resources.
 	add("POST", shopWriters, system+"/abandonedData/a/acknowledge?id="+shop+extenders+"db")
 	add("POST", shopWriters, system+"/abandonedData/copied?id="+shop+extenders+"db")

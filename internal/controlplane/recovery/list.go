@@ -83,7 +83,8 @@ func mayConcern(subject core.ID, v placedVolume) bool {
 // volumes in the server's own cluster.
 func (s *Service) clustersOf(ctx context.Context, selected func(*record) bool) ([]string, error) {
 	records, err := s.records.Get(ctx)
-	names, reads, governs := map[string]bool{}, auth.Viewer(ctx), auth.May(ctx, auth.Govern)
+	names := map[string]bool{}
+	reads, governs := auth.Viewer(ctx), auth.May(ctx, auth.Govern)
 	if selected(nil) {
 		names[s.o.Cluster] = true
 	}
@@ -139,7 +140,8 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		if err != nil {
 			return err
 		}
-		e.ResourceID, e.Environment, e.Recipe, e.Exists = r.Resource.ID.String(), r.Environment.ID.String(), r.Recipe, !now.ID.IsZero()
+		e.ResourceID, e.Environment = r.Resource.ID.String(), r.Environment.ID.String()
+		e.Recipe, e.Exists = r.Recipe, !now.ID.IsZero()
 		if !r.Owner.IsZero() {
 			e.Owner = (*arm.Owner)(&r.Owner)
 		}

@@ -290,7 +290,7 @@ func (o *outlook) addModules(ctx context.Context, stored core.Resource, outputs 
 	parts, _ := o.o.Resources.OutsideDataOf(ctx, stored, outputs) // The deletion reports a state that cannot be read.
 	for _, part := range parts {
 		for _, object := range part.Objects {
-			if undo := o.undoOutsideOf(ctx, stored.ID, core.ID{}, object.Address); object.InWorkspace() && undo != nil {
+			if undo := o.undoOutsideOf(ctx, stored.ID, core.ID{}, object.Address); undo != nil && object.InWorkspace() {
 				o.Objects = append(o.Objects, arm.ObjectOutlook{ID: object.Address, Undo: undo})
 			}
 		}
@@ -314,7 +314,8 @@ func (o *outlook) addClaims(p *protection) {
 				continue
 			}
 		}
-		if o.Objects = append(o.Objects, object); c.volume.Protected() {
+		o.Objects = append(o.Objects, object)
+		if c.volume.Protected() {
 			o.Entries = append(o.Entries, c.volume.Marks.Record)
 		}
 	}

@@ -3,11 +3,13 @@ package recovery
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 )
 
@@ -27,7 +29,7 @@ func (s *Service) purgeEntry(ctx context.Context, cs *clusters, name string, fro
 	}
 
 	volumes, err := cs.volumesOf(ctx, name, names)
-	if err != nil {
+	if err != nil && (from != nil || !errors.Is(err, extension.ErrUnknownCluster)) {
 		return err
 	}
 	volumes = slices.DeleteFunc(volumes, func(v placedVolume) bool {

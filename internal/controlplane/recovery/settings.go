@@ -23,7 +23,8 @@ import (
 
 // serveSettings serves [arm.RecoveryPath].
 func (s *Service) serveSettings(w http.ResponseWriter, r *armhttp.Request) error {
-	ctx, cs, reads := r.Context(), s.newClusters(), auth.Viewer(r.Context())
+	ctx, cs := r.Context(), s.newClusters()
+	reads := auth.Viewer(ctx)
 	fallback, err := s.DefaultWindow(ctx)
 	if err != nil {
 		return err

@@ -73,7 +73,8 @@ func (o object) podText() string {
 
 // mounts reports whether the pods of a workload use a claim.
 func (o object) mounts(c liveClaim) bool {
-	return c.Set == string(o.GetUID()) || o.namespaceID == c.namespaceID && strings.Contains(o.podText(), `"claimName":`+strconv.Quote(c.Name))
+	return c.Set == string(o.GetUID()) ||
+		(o.namespaceID == c.namespaceID && strings.Contains(o.podText(), `"claimName":`+strconv.Quote(c.Name)))
 }
 
 // liveClaim is a claim as its cluster has it.

@@ -98,7 +98,7 @@ func TestConsequencesNameWhatKubernetesDeletes(t *testing.T) {
 func TestOnlyKnownCloudResourcesHoldNoData(t *testing.T) {
 	for resourceType, want := range map[string]Content{
 		"Microsoft.Authorization/roleAssignments": Declared, "azurerm_role_assignment": Declared, "google_storage_bucket_iam_member": Declared,
-		"Microsoft.Storage/storageAccounts": Opaque, "Microsoft.ManagedIdentity/userAssignedIdentities": Opaque, "aws_s3_bucket": Opaque,
+		"Microsoft.Storage/storageAccounts": Opaque, "Microsoft.ManagedIdentity/userAssignedIdentities": Settings, "aws_s3_bucket": Opaque,
 	} {
 		if got := OfCloudResource(resourceType); got != want {
 			t.Errorf("%s: got %v, want %v", resourceType, got, want)

@@ -169,7 +169,7 @@ func readPlan(raw []byte, cluster, retention string) (tfstate.Plan, error) {
 			p.Uninstalls[release] = c.Action
 		}
 		writes := c.Action != change.None && r.Change.After != nil
-		p.CreatesUnnamed = p.CreatesUnnamed || writes && c.ID.IsZero() && dataloss.IsInCluster(c.Address)
+		p.CreatesUnnamed = p.CreatesUnnamed || (writes && c.ID.IsZero() && dataloss.IsInCluster(c.Address))
 		before, after := asManifest(r.Change.Before), asManifest(r.Change.After)
 		if err := dataloss.Refuse(dataloss.Consequences(c.ID, before, after, nil), retention); err != nil && c.Action == change.Update {
 			return tfstate.Plan{}, err
