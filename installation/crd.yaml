@@ -122,6 +122,9 @@ spec:
                     deleted, its Secret stays and Radial forgets the resource.
                   type: string
                   enum: [Delete, Retain, Forget]
+                allowDataLoss:
+                  description: The token from a refusal, to consent to the loss of the data that it has named. Commas separate several.
+                  type: string
                 continues:
                   description: >-
                     A Recipe of this namespace, whose resource this Recipe takes over with its data when that one is

@@ -1,13 +1,12 @@
 package radapp
 
-// AnnotationAllowDataLoss consents to a change that would lose data for good. It lists the tokens from the refusals, separated by
+// TagAllowDataLoss consents to a change that would lose data for good. It lists the tokens from the refusals, separated by
 // commas. A token covers only the instances that its refusal has named, and only once.
 //
-//radial:annotation on Recipes; by users
 //radial:tag on resources; by users, or the controller for a Recipe
-const AnnotationAllowDataLoss = "radapp.io/allow-data-loss"
+const TagAllowDataLoss = "radapp.io/allow-data-loss"
 
-// ReasonDataLossRefused means that the spec of a Recipe is not applied until [AnnotationAllowDataLoss] allows it.
+// ReasonDataLossRefused means that the spec of a Recipe is not applied until [TagAllowDataLoss] allows it.
 const ReasonDataLossRefused = "DataLossRefused"
 
 // ConditionChangeRefused is present while a Recipe stays as it is, because a run with its unchanged spec would lose data. It does not

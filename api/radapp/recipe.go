@@ -58,6 +58,8 @@ type RecipeSpec struct {
 	// Continues names a Recipe of the same namespace, whose resource this Recipe takes over when that one is deleted. It can
 	// also be the name or the id of a retained or detached resource.
 	Continues string `json:"continues,omitempty"`
+	// AllowDataLoss is as [TagAllowDataLoss]. It is in the spec, so that a tool which adds it waits for the run that follows.
+	AllowDataLoss string `json:"allowDataLoss,omitempty"`
 }
 
 // EffectiveDeletionPolicy returns the policy that an object's spec states, or else the default for its annotations. That is

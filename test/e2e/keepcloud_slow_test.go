@@ -88,9 +88,9 @@ func (s site) awaitListed(text string) {
 	})
 }
 
-func (s cloudSite) consent(refusal string) {
-	token := regexp.MustCompile(`"(\w{12})"`).FindStringSubmatch(refusal)[1]
-	s.kubectl("annotate", "--overwrite", "recipe/db", "radapp.io/allow-data-loss="+token)
+// consentTo returns the field of a spec that a refusal asks for.
+func consentTo(refusal string) string {
+	return regexp.MustCompile(`allowDataLoss: "\w+"`).FindString(refusal)
 }
 
 func (s cloudSite) testReturn() {
@@ -138,12 +138,12 @@ func (s cloudSite) testConsent() {
 	s.wantText(refusal, "replace local_file.database")
 	s.wantBack(first, "")
 
-	s.consent(refusal)
-	s.wantText(s.request("db", extenders, upgraded+", deletionPolicy: Retain", "ProvisioningFailed"), "Retain")
-	second := s.provide("db", upgraded)
+	consented := upgraded + ", " + consentTo(refusal)
+	s.wantText(s.request("db", extenders, consented+", deletionPolicy: Retain", "ProvisioningFailed"), "Retain")
+	second := s.provide("db", consented)
 	s.wantRunning(first, false)
 
-	s.request("db", extenders, "", "DataLossRefused") // The annotation is still there, but was for the first database.
+	s.request("db", extenders, consentTo(refusal), "DataLossRefused") // The token was for the first database.
 	s.wantRunning(second, true)
 }
 

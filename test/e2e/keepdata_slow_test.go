@@ -206,8 +206,7 @@ func (s site) testCloudOperator() {
 	s.kubectl("delete", "clusters."+group, "pg")
 	refusal := s.request("db", extenders, "parameters: {note: next}", "DataLossRefused")
 	s.wantText(refusal, "has vanished")
-	cloudSite{site: s}.consent(refusal)
-	s.awaitReason("Ready", "Ready")
+	s.request("db", extenders, consentTo(refusal), "Ready")
 
 	s.kubectl("delete", "recipe", "db")
 	s.purgeAll()

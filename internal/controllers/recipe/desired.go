@@ -99,8 +99,10 @@ func tagsOf(recipe *radapp.Recipe) map[string]string {
 	if isProtected(recipe) {
 		tags[radapp.AnnotationProtect] = "true"
 	}
-	copied := []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore, radapp.AnnotationForceConflicts, radapp.AnnotationAllowDataLoss}
-	for _, key := range copied {
+	if token := recipe.Spec.AllowDataLoss; token != "" {
+		tags[radapp.TagAllowDataLoss] = token
+	}
+	for _, key := range []string{radapp.AnnotationDrift, radapp.AnnotationDriftIgnore, radapp.AnnotationForceConflicts} {
 		if value, ok := recipe.Annotations[key]; ok {
 			tags[key] = value
 		}

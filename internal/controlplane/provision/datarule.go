@@ -34,7 +34,7 @@ func (c *Controller) addDataRule(ctx context.Context, req *recipe.Request) error
 	}
 	status, err := resource.ReadStatus(root)
 	req.Data.Unrecorded = status.Unrecorded && !req.Restored.IsZero()
-	req.Data.Consents = strings.Fields(strings.ReplaceAll(strings.ToLower(root.Tags[radapp.AnnotationAllowDataLoss]), ",", " "))
+	req.Data.Consents = strings.Fields(strings.ReplaceAll(strings.ToLower(root.Tags[radapp.TagAllowDataLoss]), ",", " "))
 	req.Data.ConsentStep = func(token string) string { return consentStep(root, token) }
 	return err
 }
@@ -57,10 +57,10 @@ func (c *Controller) rootOf(ctx context.Context, r core.Resource) (core.Resource
 
 func consentStep(r core.Resource, token string) string {
 	if r.Owner.Kind == "Recipe" {
-		return fmt.Sprintf("give Recipe %s the annotation %s: %q", r.Owner.Name, radapp.AnnotationAllowDataLoss, token)
+		return fmt.Sprintf("add allowDataLoss: %q to the spec of Recipe %s", token, r.Owner.Name)
 	}
 	return fmt.Sprintf("give %s the tag '%s': '%s' in its template, or run `radial resource reconcile %s --allow-data-loss %[3]s`",
-		r.ID.Name(), radapp.AnnotationAllowDataLoss, token, r.ID)
+		r.ID.Name(), radapp.TagAllowDataLoss, token, r.ID)
 }
 
 // requestHash identifies what the author of a resource has asked for, as opposed to what its environment adds.

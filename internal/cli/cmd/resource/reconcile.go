@@ -33,7 +33,7 @@ Something without a recipe, such as env/NAME, is stored again with you as its au
 
 			var operation string
 			if consent != "" {
-				operation, err = cp.API.SetTag(ctx, found.ParsedID, found.APIVersion, radapp.AnnotationAllowDataLoss, consent)
+				operation, err = cp.API.SetTag(ctx, found.ParsedID, found.APIVersion, radapp.TagAllowDataLoss, consent)
 			} else {
 				operation, err = cp.API.Reconcile(ctx, found.ParsedID, found.APIVersion, write)
 			}

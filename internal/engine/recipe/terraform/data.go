@@ -85,9 +85,13 @@ func readDataChanges(raw []byte, rule recipe.DataRule, stored []recipe.DataObjec
 }
 
 // checkData applies the rule for data to the plan that the workspace is about to apply.
-func (w *workspace) checkData(plan []byte, rule recipe.DataRule) error {
+func (w *workspace) checkData(ctx context.Context, plan []byte, rule recipe.DataRule) error {
+	generation, err := w.state.Generation(ctx)
+	if err != nil {
+		return err
+	}
 	stored := w.state.DataObjects(rule)
-	found := readDataChanges(plan, rule, stored, w.state.Generation())
+	found := readDataChanges(plan, rule, stored, generation)
 	if rule.Unrecorded && len(stored) == 0 {
 		if err := w.state.CheckUnrecorded(found.created); err != nil {
 			return err
@@ -99,7 +103,9 @@ func (w *workspace) checkData(plan []byte, rule recipe.DataRule) error {
 		return err
 	}
 	if len(found.losses) > 0 {
-		w.state.CountLoss()
+		if err := w.state.EndGeneration(ctx, generation); err != nil {
+			return err
+		}
 	}
 	if len(found.created) > 0 && !rule.NeedsConsent && len(emptied) < len(found.losses) { // A resource has another address now.
 		emptied = append(emptied, found.created...)

@@ -236,7 +236,7 @@ func (w *workspace) apply(ctx context.Context, run recipe.Run) (err error) {
 			err = checkDeletions(check, read.Changes)
 		}
 		if err == nil {
-			err = w.checkData(plan, rule)
+			err = w.checkData(ctx, plan, rule)
 		}
 		if err != nil {
 			return err

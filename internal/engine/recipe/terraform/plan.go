@@ -54,8 +54,13 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	if err != nil {
 		return recipe.Preview{}, err
 	}
+
+	generation, err := j.state.Generation(ctx)
+	if err != nil {
+		return recipe.Preview{}, err
+	}
 	rule := run.DataRule()
-	noteLosses(preview.Changes, readDataChanges(raw, rule, j.state.DataObjects(rule), j.state.Generation()).losses, rule)
+	noteLosses(preview.Changes, readDataChanges(raw, rule, j.state.DataObjects(rule), generation).losses, rule)
 	preview.Drift = readDrift(raw, run.Scope.Cluster)
 	if err = previewOutputs(&preview, raw, j.module, run.Definition); preview.Result != nil {
 		state, _ := tfstate.Parse(j.state.State()) // A resource that is not deployed yet has none.

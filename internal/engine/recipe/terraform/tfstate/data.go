@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // This file tells which resources of a state hold data outside the cluster.
@@ -37,7 +38,8 @@ func (m *Manager) ReadWorkspace(
 	}
 
 	data.State = s.withoutVersions()
-	for _, key := range []string{s.recordKey(), s.configurationKey(), s.generatedKey(), s.restoredKey(), s.versionKey(s.record.Version)} {
+	keys := []string{s.recordKey(), s.configurationKey(), s.generatedKey(), s.restoredKey(), s.lossesKey(), s.versionKey(s.record.Version)}
+	for _, key := range keys {
 		if data.State[key], err = s.read(ctx, key); err != nil {
 			return data, err
 		}
@@ -85,23 +87,29 @@ func (i instance) identity() (id string, global bool) {
 	return "", false
 }
 
-// Generation counts the earlier runs that have given up data. It tells a resource from its replacement, which may have the same id.
-func (s *Session) Generation() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	if s.record.LastLoss != "" && s.record.LastLoss == s.run.RunID {
-		return s.record.Losses - 1
-	}
-	return s.record.Losses
+// losses counts the runs that have given up data outside the cluster. It is apart from the record, which 0.5.0 would write without it.
+type losses struct {
+	Count   int    `json:"count"`
+	LastRun string `json:"lastRun"`
 }
 
-// CountLoss starts the next generation. [Session.Begin] stores that, so a consent is used up before anything is destroyed.
-func (s *Session) CountLoss() {
-	next := s.Generation() + 1
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.record.Losses, s.record.LastLoss = next, s.run.RunID
+func (s *Session) lossesKey() string { return s.recordKey() + "/losses" }
+
+// Generation counts the earlier runs that have given up data. It tells a resource from its replacement, which may have the same id.
+func (s *Session) Generation(ctx context.Context) (int, error) {
+	var stored losses
+	raw, err := s.read(ctx, s.lossesKey())
+	_ = json.Unmarshal(raw, &stored) // There may be none.
+
+	if stored.LastRun != "" && stored.LastRun == s.run.RunID {
+		stored.Count--
+	}
+	return stored.Count, err
+}
+
+// EndGeneration uses up the consent for a generation, before anything is destroyed.
+func (s *Session) EndGeneration(ctx context.Context, generation int) error {
+	return s.run.State.Write(ctx, map[string][]byte{s.lossesKey(): jsonvalue.MustEncode(losses{generation + 1, s.run.RunID})})
 }
 
 // CheckUnrecorded refuses to create data for a resource whose state a restored store lacks, unless the user has accepted that loss.

@@ -37,9 +37,6 @@ type record struct {
 	Buffered bool `json:"buffered,omitempty"`
 	// Running means that a program has started, and that its last state is not known to be stored.
 	Running bool `json:"running,omitempty"`
-	// Losses counts the runs that have given up data outside the cluster, and LastLoss is the ID of the last one.
-	Losses   int    `json:"losses,omitempty"`
-	LastLoss string `json:"lastLoss,omitempty"`
 }
 
 func (r record) isRemote() bool { return r.Backend.Type != "" && !r.Buffered }
@@ -325,5 +322,5 @@ func (s *Session) remove(ctx context.Context) error {
 	if err := s.run.Record(ctx, nil, []core.ID{s.ID()}); err != nil {
 		return err
 	}
-	return s.run.State.Write(ctx, map[string][]byte{s.recordKey(): nil})
+	return s.run.State.Write(ctx, map[string][]byte{s.recordKey(): nil, s.lossesKey(): nil})
 }
