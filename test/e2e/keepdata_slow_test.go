@@ -24,6 +24,7 @@ func TestNoEditDestroysData(t *testing.T) {
 			"renamed": site.testRenamedAndBack, "continued": site.testContinuedReturns, "reverted": site.testRevertedRecipe,
 			"refused": site.testRefusedReturn, "twice": site.testRepeatedUndeletion, "unused": site.testUnusedData,
 			"relabeled": site.testLabelOfSavedVolume, "forced": site.testReplacedClaim, "crossplane": site.testCloudOperator,
+			"orphaned": site.testReportOutlastsItsResource, "unstarted": site.testWorkloadNeverStarts,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -99,6 +100,38 @@ func (s site) testRenamedAndBack() {
 	s.entries(1)
 	s.purgeAll()
 	s.moves(0)
+}
+
+func (s site) testReportOutlastsItsResource() {
+	s.request("db", caches, "", "Ready")
+	s.request("orders", caches, "", "Ready")
+	s.configure("--recovery-window", "4s")
+	s.kubectl("delete", "recipe", "db")
+	move := s.moves(1)[0].Name
+
+	s.kubectl("delete", "recipe", "orders")
+	s.volumes(0)
+	s.outlastWindow()
+	s.i.mustRun(s.T, "recovery", "acknowledge", move)
+	s.entries(0)
+}
+
+func (s site) testWorkloadNeverStarts() {
+	s.configure("--keep-data=false")
+	for moves, fate := range []string{"{fakenode/fate: image}", "{}"} {
+		s.declare(caches, byPerson, "Ready")
+		s.i.kubectl(s.T, `{apiVersion: apps/v1, kind: Deployment,
+			metadata: {name: web, annotations: {radapp.io/environment: `+s.name+`, radapp.io/connection-db: db}},
+			spec: {selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}, annotations: `+fate+`},
+			spec: {containers: [{name: web, image: example.test/web}]}}}}`, "-n", s.name, "apply", "-f", "-")
+		reason := []string{"ReplicaSetUpdated", "NewReplicaSetAvailable"}[moves]
+		s.kubectl("wait", "deployment/web", "--timeout=2m", `--for=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}=`+reason)
+
+		s.kubectl("delete", "deployment/web", "recipe/db")
+		s.volumes(0)
+		s.declare(caches, byPerson, "Ready")
+		s.moves(moves)
+	}
 }
 
 func (s site) testContinuedReturns() {

@@ -22,9 +22,9 @@ type Departure struct {
 	Created time.Time     `json:"created"`
 	Time    time.Time     `json:"time"`
 	Window  time.Duration `json:"window,omitempty"`
-	// Data is its last state. KeepsDisplaced is as in [Run].
-	Data           State `json:"data"`
-	KeepsDisplaced bool  `json:"keepsDisplaced,omitempty"`
+	// Data is its last state. KeepsData is as in [Run].
+	Data      State `json:"data"`
+	KeepsData bool  `json:"keepsData,omitempty"`
 	// Successor is the resource that has taken its place, once that is known.
 	Successor core.ID `json:"successor,omitzero"`
 }
@@ -35,37 +35,47 @@ func (d Departure) End() time.Time { return d.Time.Add(max(d.Window, overlapLimi
 // Succeed reports whether a provisioned resource of the same type and namespace takes the place of the departed one. It adds the move
 // to its state, unless that has been reported in another way.
 func (s *State) Succeed(d Departure, id core.ID, created, now time.Time) bool {
-	switch returns := s.Reused && (d.Data.Replaces.Equal(id) || d.Data.Predecessor.Equal(id)); {
+	switch returns := s.Reused && (d.Data.Replaces.Equal(id) || d.Data.Predecessor.Equal(id) || s.arrivedFor(d, created)); {
 	case len(s.Stores) == 0, d.Data.IsUnused(d.Time), Overlap(s.Stores, d.Data.Stores):
 		return false
 	case slices.ContainsFunc([]core.ID{s.Replaces, s.CopiedFrom}, d.Resource.Equal):
 		return true
-	case returns && d.KeepsDisplaced:
+	case returns && d.KeepsData && !id.Equal(d.Resource):
 		s.add(Move{Time: now, From: d.Resource, Displaced: true, Summary: summarizeReturn("the data of " + describe(d.Resource))})
 	case s.Predecessor.Equal(d.Resource):
 		return true
 	case !s.mayFollow(d, id, created):
 		return false
 	default:
-		s.add(Move{Time: now, From: d.Resource, To: namesOf(s.Stores), Summary: summarize("the data of "+describe(d.Resource), s.Stores)})
+		summary := summarize("the data of "+describe(d.Resource), s.Stores) + ", if it takes the place of that removed resource"
+		s.add(Move{Time: now, From: d.Resource, To: namesOf(s.Stores), Summary: summary})
 	}
 
 	s.Replaces = d.Resource
 	return true
 }
 
-// mayFollow reports whether a resource has started empty at a time, and in a release, that suggest a rename.
+// mayFollow reports whether a resource has started empty in the place of a departed one, and nothing says so yet.
 func (s *State) mayFollow(d Departure, id core.ID, created time.Time) bool {
-	otherRelease := s.Release != "" && d.Data.Release != "" && s.Release != d.Data.Release
 	switch {
 	case s.Reused, !s.CopiedFrom.IsZero(), !s.Replaces.IsZero(), !s.Predecessor.IsZero(), len(s.Moves) > 0:
 		return false
+	case id.Equal(d.Resource) && (d.Window == 0 || !anyOutside(d.Data.Stores)): // Its first run has reported kept volumes.
+		return false
+	}
+	return s.arrivedFor(d, created)
+}
+
+// arrivedFor reports whether a resource was created at a time, and in a release, that suggest a rename of a departed one. A release
+// with another name counts only if it follows, and starts empty.
+func (s *State) arrivedFor(d Departure, created time.Time) bool {
+	switch otherRelease := s.Release != "" && d.Data.Release != "" && s.Release != d.Data.Release; {
 	case !created.After(d.Created), !created.After(d.Data.Since), created.After(d.End()):
 		return false
-	case id.Equal(d.Resource): // Its first run has reported kept volumes.
-		return d.Window > 0 && anyOutside(d.Data.Stores)
+	case otherRelease:
+		return created.After(d.Time) && !s.Reused
 	}
-	return created.After(d.Time) || (!otherRelease && d.Time.Sub(created) < overlapLimit)
+	return d.Time.Sub(created) < overlapLimit
 }
 
 // EndSuccession ends the move from a departed resource that is in use again.

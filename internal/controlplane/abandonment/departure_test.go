@@ -29,10 +29,11 @@ func TestWhichArrivalSucceedsADeparture(t *testing.T) {
 		"too old to be unused":     {time.Second, func(d *Departure, _ *State) { d.Data.Unused = true }, "from the data of db"},
 		"copied":                   {-time.Second, func(_ *Departure, s *State) { s.CopiedFrom = db }, ""},
 		"reported by its workload": {-time.Second, func(_ *Departure, s *State) { s.Replaces = db }, ""},
-		"an unrelated return":      {time.Second, func(_ *Departure, s *State) { s.Reused = true }, ""},
+		"a neighbor's return":      {time.Second, func(_ *Departure, s *State) { s.Reused, s.Release = true, "blog" }, ""},
+		"a repeated rename":        {-time.Second, func(_ *Departure, s *State) { s.Reused = true }, "moves back"},
 		"a rollback":               {-time.Second, func(d *Departure, s *State) { s.Reused, d.Data.Replaces = true, orders }, "moves back"},
 	} {
-		d := Departure{Resource: db, Time: left, Window: 24 * time.Hour, KeepsDisplaced: true, Data: State{
+		d := Departure{Resource: db, Time: left, Window: 24 * time.Hour, KeepsData: true, Data: State{
 			Release: "shop", Since: left.AddDate(0, -1, 0), Stores: []Store{{Name: "db", Members: []string{"old"}}},
 		}}
 		s := State{Release: "shop", Stores: []Store{{Name: "orders", Members: []string{"new"}}}}
@@ -58,5 +59,19 @@ func TestAnotherDatabaseIsAMoveUntilItsNameReturns(t *testing.T) {
 			t.Errorf("after %s and %s: got the moves %v, want %d", earlier, step.database, s.Moves, step.moves)
 		}
 		earlier = step.database
+	}
+}
+
+func TestAllDataThatAResourceLeavesStaysReportedUntilItIsBack(t *testing.T) {
+	var s State
+	for i, step := range []struct{ uses, left string }{{"a", ""}, {"b", "a"}, {"c", "a b"}, {"b", "a c"}, {"a", "c b"}} {
+		s.ObserveRun(Run{Time: time.Unix(int64(i), 0), KeepsData: true, Stores: []Store{{Name: step.uses, Members: []string{step.uses}}}})
+		var left []string
+		for _, m := range s.Moves {
+			left = append(left, namesOf(m.Left)...)
+		}
+		if got := strings.Join(left, " "); got != step.left {
+			t.Errorf("step %d: got moves from %q, want from %q", i, got, step.left)
+		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 // unusedFor is the age after which data counts as used in any case, because a client may reach it without Radial.
@@ -14,6 +16,15 @@ func (s State) IsUnused(now time.Time) bool {
 	return s.Unused && !s.Reused && s.CopiedFrom.IsZero() && (s.Since.IsZero() || now.Sub(s.Since) < unusedFor)
 }
 
+// NoteUser notes that a workload has connected to the resource. The zero id stands for workloads that Radial does not know.
+func (s *State) NoteUser(user core.ID) {
+	if s.Unused {
+		s.Unused, s.OnlyUser = false, user
+	} else if !s.OnlyUser.Equal(user) {
+		s.OnlyUser = core.ID{}
+	}
+}
+
 // Run is what a successful run has left a resource with.
 type Run struct {
 	Time   time.Time
@@ -22,15 +33,17 @@ type Run struct {
 	Database, EarlierDatabase string
 	// Unused means that no workload has used the earlier data.
 	Unused bool
-	// KeepsDisplaced asks for a move if data has made way for earlier data, and Returned says that the run has brought some back.
-	KeepsDisplaced, Returned bool
+	// First means that no earlier run of the resource has succeeded.
+	First bool
+	// KeepsData asks for a move for all data that is left, and Returned says that the run has brought some back.
+	KeepsData, Returned bool
 }
 
 // ObserveRun is [State.Observe] with all that a run knows.
 func (s *State) ObserveRun(r Run) {
-	before := s.Stores
-	returned := r.Returned || slices.ContainsFunc(s.Moves, func(m Move) bool { return Overlap(m.Left, r.Stores) })
-	if r.Unused && len(s.Moves) == 0 && !Overlap(before, r.Stores) {
+	before := *s
+	before.Moves = slices.Clone(s.Moves)
+	if r.Unused && len(s.Moves) == 0 && !Overlap(before.Stores, r.Stores) {
 		s.Stores = nil
 	}
 
@@ -38,13 +51,51 @@ func (s *State) ObserveRun(r Run) {
 	if s.Since.IsZero() && len(s.Stores) > 0 {
 		s.Since = r.Time
 	}
-
-	gone := slices.DeleteFunc(slices.Clone(before), func(store Store) bool { return len(store.Members) == 0 || store.isIn(s.Stores) })
-	reported := slices.ContainsFunc(s.Moves, func(m Move) bool { return Overlap(m.Left, gone) })
-	if r.KeepsDisplaced && returned && len(gone) > 0 && !reported && !r.Unused {
-		s.add(Move{Time: r.Time, Summary: summarizeReturn(describeData(gone)), Left: gone, Displaced: true})
+	if r.KeepsData && !r.Unused {
+		s.reportAllLeft(before, r)
 	}
-	s.observeDatabase(r, len(gone) == 0 && Overlap(before, s.Stores))
+	s.observeDatabase(r, len(notIn(before.Stores, s.Stores)) == 0 && Overlap(before.Stores, s.Stores))
+}
+
+// reportAllLeft completes the moves where they keep data from expiring. [State.Observe] follows only the first data that was left, and
+// takes any other that arrives for its restoration.
+func (s *State) reportAllLeft(before State, r Run) {
+	returned := r.Returned || slices.ContainsFunc(before.Moves, func(m Move) bool { return Overlap(m.Left, r.Stores) })
+	if returned {
+		added := slices.DeleteFunc(s.Moves, func(m Move) bool { return !m.Time.Equal(r.Time) })
+		s.Moves = append(slices.DeleteFunc(before.Moves, func(m Move) bool { return m.isUndoneBy(s.Stores) }), added...)
+	}
+
+	gone, arrived := notIn(before.Stores, s.Stores), notIn(s.Stores, before.Stores)
+	for _, m := range s.Moves {
+		gone = notIn(gone, m.Left)
+	}
+	switch origin := before.Origin; {
+	case returned && origin != nil && !origin.Resource.IsZero():
+		s.add(Move{Time: r.Time, Summary: summarizeReturn(origin.describe()), From: origin.Resource, Displaced: true})
+		s.Replaces = origin.Resource
+	case r.First, len(gone) == 0:
+	case returned:
+		s.add(Move{Time: r.Time, Summary: summarizeReturn(describeData(gone)), Left: gone, Displaced: true})
+	case slices.ContainsFunc(arrived, func(store Store) bool { return !store.Filled }):
+		s.add(Move{Time: r.Time, Summary: summarize(describeData(gone), arrived), Left: gone, To: namesOf(arrived)})
+	}
+}
+
+// notIn returns the stores with data that none of some others has.
+func notIn(stores, others []Store) []Store {
+	return slices.DeleteFunc(slices.Clone(stores), func(s Store) bool { return len(s.Members) == 0 || s.isIn(others) })
+}
+
+// isUndoneBy reports whether some stores have all the data that a move has left within its resource.
+func (m Move) isUndoneBy(stores []Store) bool {
+	return len(m.Left) > 0 && len(notIn(m.Left, stores)) == 0
+}
+
+// IsBackIn reports whether a resource that is requested has the data again which a move has left.
+func (m Move) IsBackIn(r core.Resource) bool {
+	data := Of(r)
+	return m.isUndoneBy(data.Stores) || (m.From.Equal(r.ID) && (data.Reused || r.SystemData.CreatedAt.Before(m.Time)))
 }
 
 func summarizeReturn(from string) string {

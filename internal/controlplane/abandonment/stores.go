@@ -53,11 +53,10 @@ func (s *State) Observe(current []Store, now time.Time) {
 		}
 	}
 
-	gone := slices.DeleteFunc(slices.Clone(s.Stores), func(store Store) bool { return len(store.Members) == 0 || store.isIn(current) })
+	gone := notIn(s.Stores, current)
 	s.Moves = slices.DeleteFunc(s.Moves, func(m Move) bool {
-		allBack := len(m.Left) > 0 && !slices.ContainsFunc(m.Left, func(left Store) bool { return !left.isIn(current) })
 		restored := gotData && len(empty) == 0 && !m.Displaced && m.ledOnlyTo(gone)
-		return allBack || restored
+		return m.isUndoneBy(current) || restored
 	})
 
 	if len(gone) > 0 {

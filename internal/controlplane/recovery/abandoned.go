@@ -85,8 +85,15 @@ func (s *Service) Abandoned(ctx context.Context) ([]arm.Abandonment, error) {
 		}
 	}
 
+	orphans, _, orphansErr := s.openOrphans(ctx)
+	for name, o := range orphans {
+		if !slices.ContainsFunc(found, func(a arm.Abandonment) bool { return a.Name == name }) && s.mayReach(ctx, auth.Read, o) {
+			found = append(found, o.shown())
+		}
+	}
+
 	slices.SortFunc(found, func(a, b arm.Abandonment) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Name, b.Name)) })
-	return found, err
+	return found, cmp.Or(err, orphansErr)
 }
 
 func (s *Service) serveAbandoned(w http.ResponseWriter, r *armhttp.Request) error {
@@ -122,12 +129,21 @@ func (s *Service) serveAcknowledge(w http.ResponseWriter, r *armhttp.Request) er
 
 // Acknowledge ends the report of one move of a resource. It deletes nothing, and ends no recovery window.
 func (s *Service) Acknowledge(ctx context.Context, id core.ID, name string) error {
-	return s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
+	wasOrphan, err := s.endOrphans(ctx, func(o orphan) bool { return o.Move.Name(id) == name && s.mayReach(ctx, auth.Operate, o) })
+	if err != nil {
+		return err
+	}
+
+	err = s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
 		if !data.Acknowledge(id, name) {
 			return core.Errorf(core.CodeNotFound, "%s has no move named %.40q: see `radial recovery abandoned`", id, name)
 		}
 		return nil
 	})
+	if wasOrphan {
+		return ignoreNotFound(err)
+	}
+	return err
 }
 
 // warnIfUnused says that an undeletion does not bring back those who have left the resource. They may be of another tenant.
@@ -148,12 +164,17 @@ func (r *record) isLeftBy(m abandonment.Move) bool {
 // isReported reports whether an open move has left the resource of a record, or data with one of some members.
 func (s *Service) isReported(ctx context.Context, entry *record, members []string) (bool, error) {
 	all, err := s.abandoned.Get(ctx)
+	orphans, orphansErr := s.orphans.Get(ctx)
+
+	var moves []abandonment.Move
 	for _, r := range all {
-		if slices.ContainsFunc(r.moves, func(m abandonment.Move) bool { return entry.isLeftBy(m) || m.HasLeft(members) }) {
-			return true, nil
-		}
+		moves = append(moves, r.moves...)
 	}
-	return false, err
+	for _, o := range orphans {
+		moves = append(moves, o.Move)
+	}
+	hasLeft := func(m abandonment.Move) bool { return entry.isLeftBy(m) || m.HasLeft(members) }
+	return slices.ContainsFunc(moves, hasLeft), cmp.Or(err, orphansErr)
 }
 
 // closeReports ends the moves that have left purged data, because nothing remains to go back to.
@@ -167,6 +188,10 @@ func (s *Service) closeReports(ctx context.Context, purged *record, members []st
 	}
 
 	ends := func(m abandonment.Move) bool { return m.HasLeft(members) || (!remains && purged.isLeftBy(m)) }
+	if _, err := s.endOrphans(ctx, func(o orphan) bool { return ends(o.Move) }); err != nil {
+		return err
+	}
+
 	all, err := s.abandoned.Get(ctx)
 	for _, r := range all {
 		if slices.ContainsFunc(r.moves, ends) {

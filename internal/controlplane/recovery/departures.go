@@ -27,22 +27,31 @@ func departureName(of identity) string { return fmt.Sprintf("%.8x", sha256.Sum25
 
 // Leaving implements [resource.Options].Leaving.
 func (s *Service) Leaving(ctx context.Context, r core.Resource, forgets bool) error {
-	if forgets {
-		return s.keepForgotten(ctx, r)
-	}
 	status := statusOf(r)
 	neverRan := status.Data.Unused && status.Drift == nil // It may have volumes all the same.
-	if r.Owner.Kind != "Recipe" || resource.IsRetained(r) || status.Existing || (len(status.Data.Stores) == 0 && !neverRan) {
-		return nil
-	}
+	departs := r.Owner.Kind == "Recipe" && !status.Existing && (len(status.Data.Stores) > 0 || neverRan)
 
 	p := s.newProtection(r, nil)
-	if err := p.readSettings(ctx); err != nil {
-		return err
+	if !resource.IsRetained(r) && (departs || len(status.Data.Moves) > 0) {
+		if err := p.readSettings(ctx); err != nil {
+			return err
+		}
+		if err := p.keepMoves(ctx); err != nil {
+			return err
+		}
 	}
+
+	switch {
+	case forgets:
+		return s.keepForgotten(ctx, r)
+	case !departs || resource.IsRetained(r):
+		return s.takeBackUse(ctx, r)
+	}
+
+	status.Data.Unused = status.Data.Unused || s.onlyUserNeverStarted(ctx, status.Data)
 	d := abandonment.Departure{
 		Resource: r.ID, Environment: r.Environment, Namespace: r.Owner.ClusterNamespace(), Created: r.SystemData.CreatedAt,
-		Time: s.o.Now().UTC(), Window: p.settings.Window, Data: status.Data, KeepsDisplaced: p.settings.KeepsRemovedData(),
+		Time: s.o.Now().UTC(), Window: p.settings.Window, Data: status.Data, KeepsData: p.settings.KeepsRemovedData(),
 	}
 	d.Data.Moves, d.Data.Addresses = nil, nil
 	return s.putDeparture(ctx, d)
@@ -58,12 +67,6 @@ func (s *Service) putDeparture(ctx context.Context, d abandonment.Departure) err
 
 func (s *Service) removeDeparture(ctx context.Context, of identity) error {
 	return ignoreNotFound(s.departureTable.Remove(ctx, records.Row{ID: s.departureTable.ID(departureName(of)), ETag: "*"}))
-}
-
-// wasUnused reports whether no workload has used the data of a deleted resource.
-func (s *Service) wasUnused(ctx context.Context, of identity) (bool, error) {
-	stored, err := s.departureTable.Get(ctx, departureName(of))
-	return stored.Summary.Data.IsUnused(stored.Summary.Time), ignoreNotFound(err)
 }
 
 // followDepartures reports successors until ctx is done. It looks at a departure when it is new, and after changes in its namespace.
@@ -214,25 +217,4 @@ func (s *Service) isMadeAnew(ctx context.Context, d abandonment.Departure) (bool
 	}
 	namespace, err := in.find(ctx, namespaceResource, ref{Name: d.Namespace.Name})
 	return namespace != nil && namespace.GetCreationTimestamp().After(d.Created), ignoreForbidden(err)
-}
-
-// noteUse tells the targets of the connections of a provisioned resource that they are used, and in whose place.
-func (s *Service) noteUse(ctx context.Context, user core.Resource) (failure error) {
-	edges, _ := s.o.Provider.Outline(user)
-	for _, e := range slices.DeleteFunc(edges, func(e core.Edge) bool { return e.Kind != core.EdgeConnection }) {
-		err := s.changeData(ctx, e.To, func(_ core.Resource, data *abandonment.State) error {
-			if len(data.Stores) == 0 {
-				return nil
-			}
-			data.Unused = false
-			for _, m := range abandonment.Of(user).Moves {
-				if m.Connection == e.Name && data.Replaces.IsZero() && !m.From.Equal(e.To) {
-					data.Replaces = m.From
-				}
-			}
-			return nil
-		})
-		failure = cmp.Or(failure, ignoreRace(err)) // A run of the target looks for its users itself.
-	}
-	return failure
 }

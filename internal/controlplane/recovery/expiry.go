@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
@@ -64,9 +65,15 @@ func (s *Service) checkMayExpire(ctx context.Context, entry *record) error {
 	}
 
 	now, err := s.get(ctx, entry.Resource.ID)
-	if err != nil || now.State == core.StateSucceeded {
-		return err
-	} else if !now.ID.IsZero() {
+	outputs, outputsErr := s.o.Store.Outputs(ctx, entry.Resource.ID)
+	switch {
+	case err != nil, ignoreNotFound(outputsErr) != nil:
+		return cmp.Or(err, outputsErr)
+	case slices.ContainsFunc(outputs, func(o core.Output) bool { return o.ID.Equal(entry.Deferred.Objects[0].Output) }):
+		return sharedError(entry, now.ID, "has run the same recipe without it, as release 0.5.0 does")
+	case now.State == core.StateSucceeded:
+		return nil
+	case !now.ID.IsZero():
 		return sharedError(entry, now.ID, "is not provisioned, and may be waiting for it")
 	}
 

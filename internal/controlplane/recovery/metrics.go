@@ -50,6 +50,12 @@ func (s *Service) countData(ctx context.Context) (counts telemetry.DataCounts, _
 		}
 	}
 
+	orphans, err := s.orphans.Get(ctx)
+	if err != nil {
+		return counts, err
+	}
+	counts.Abandoned += len(orphans)
+
 	entries, err := s.deferred.Get(ctx)
 	for _, entry := range entries {
 		d := entry.Deferred

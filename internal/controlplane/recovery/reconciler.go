@@ -85,6 +85,7 @@ func (s *Service) Run(ctx context.Context) {
 	k.running.Supervise(ctx, s.sweepDaily)
 	k.running.Supervise(ctx, s.expireDeferred)
 	k.running.Supervise(ctx, s.followDepartures)
+	k.running.Supervise(ctx, s.followOrphans)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for failures := 0; ; {

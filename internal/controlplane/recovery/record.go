@@ -27,7 +27,8 @@ const recordIndex records.Index = "System.Resources/recoveryTargets"
 
 // IsRecord reports whether id is that of one of this package's rows.
 func IsRecord(id core.ID) bool {
-	return strings.EqualFold(id.Type(), recordType) || isDeferred(id) || strings.EqualFold(id.Type(), departureType)
+	all := []string{recordType, store.TypeDeferredDeletion, departureType, orphanType}
+	return slices.ContainsFunc(all, func(t string) bool { return strings.EqualFold(id.Type(), t) })
 }
 
 // identity tells a resource or a group from earlier and later ones of the same id.

@@ -101,11 +101,13 @@ type Service struct {
 	records   *changefeed.Cache[map[string]*record]
 	abandoned *changefeed.Cache[reports]
 
-	// These are the entries of data outside the cluster, and the departures of Recipes' resources, each with its cache.
+	// These are the entries of data outside the cluster, the departures, and the moves of deleted resources, each with its cache.
 	deferredTable  records.Table[summary]
 	deferred       *changefeed.Cache[map[string]*record]
 	departureTable records.Table[abandonment.Departure]
 	departures     *changefeed.Cache[map[string]abandonment.Departure]
+	orphanTable    records.Table[orphan]
+	orphans        *changefeed.Cache[map[string]orphan]
 }
 
 // New returns a Service that asks drivers for the passwords of the data that it keeps.
@@ -122,6 +124,9 @@ func New(drivers recipe.Recoverer, o Options) *Service {
 		Type: departureType, Noun: "departure", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now,
 	}
 	s.departures = records.NewCache(s.departureTable, func(r records.Record[abandonment.Departure]) abandonment.Departure { return r.Summary })
+
+	s.orphanTable = records.Table[orphan]{Type: orphanType, Noun: "move", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
+	s.orphans = records.NewCache(s.orphanTable, func(r records.Record[orphan]) orphan { return r.Summary })
 
 	o.Metrics.CountData(s.dataCounter())
 	return s

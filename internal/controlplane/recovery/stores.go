@@ -174,12 +174,14 @@ func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*re
 
 // observeRun completes the facts about a run, and shows them to package abandonment.
 func (r *run) observeRun(ctx context.Context, observed abandonment.Run, before resource.Status, status *resource.Status) error {
-	if status.Data.Unused {
-		users, err := r.o.Store.Dependents(ctx, store.DependentsQuery{Of: r.resource.ID, Limit: 1})
+	if status.Data.Unused || !status.Data.OnlyUser.IsZero() {
+		users, err := r.o.Store.Dependents(ctx, store.DependentsQuery{Of: r.resource.ID, Limit: 2})
 		if err != nil {
 			return err
 		}
-		status.Data.Unused = users.Count == 0
+		for _, user := range users.IDs {
+			status.Data.NoteUser(user)
+		}
 	}
 	if r.environment.ID.IsZero() {
 		if err := r.readSettings(ctx); err != nil {
@@ -188,9 +190,8 @@ func (r *run) observeRun(ctx context.Context, observed abandonment.Run, before r
 	}
 
 	observed.Time = r.o.Now().UTC()
-	if isProvisioned(before) {
-		observed.Unused, observed.KeepsDisplaced = status.Data.IsUnused(observed.Time), r.settings.KeepsRemovedData()
-	}
+	observed.First, observed.KeepsData = !isProvisioned(before), r.settings.KeepsRemovedData()
+	observed.Unused = !observed.First && status.Data.IsUnused(observed.Time)
 	if !before.Existing && status.Data.Origin == nil {
 		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
 	}

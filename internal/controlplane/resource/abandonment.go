@@ -228,7 +228,10 @@ func (w *write) recordUsage() error {
 
 	status.Unrecorded = status.Unrecorded || usage.Provisioned
 	status.Data.Release = core.Truncate(usage.Release, 63)
-	status.Data.Unused = (status.Data.Unused || w.Missing()) && !usage.ThroughSecret && !usage.Provisioned
+	status.Data.Unused = status.Data.Unused || w.Missing()
+	if usage.ThroughSecret || usage.Provisioned {
+		status.Data.NoteUser(core.ID{})
+	}
 	next.Status, err = status.Encode()
 	return err
 }
