@@ -160,14 +160,11 @@ func (r *Rules) completeKeepData(w resource.Revision) error {
 	if err != nil {
 		return err
 	}
-	keepData := stored.Recovery.KeepData
-	if w.Stored.ID.IsZero() && r.KeepData {
-		keepData = &r.KeepData
-	}
 
-	if keepData != nil {
+	delete(recovery, "keepData") // Without the property, 0.5.0 can write the environment again.
+	if was := stored.Recovery.KeepData; (was != nil && *was) || (w.Stored.ID.IsZero() && r.KeepData) {
 		recovery = jsonvalue.OrEmpty(recovery)
-		recovery["keepData"] = *keepData
+		recovery["keepData"] = true
 		w.Properties["recovery"] = recovery
 	}
 	return nil

@@ -210,7 +210,9 @@ func list(f *cmdutil.Factory) *cobra.Command {
 			names := []string{}
 			for _, e := range all {
 				until := ui.FormatTime(e.PurgeTime)
-				if e.PurgeTime.IsZero() {
+				if e.KeptBecause != "" {
+					until = "see below"
+				} else if e.PurgeTime.IsZero() {
 					until = "radial recovery purge " + e.Name
 				}
 				var claims []string
@@ -257,7 +259,12 @@ func summarize(entries []arm.DeletedResource) []string {
 			obstacles = append(obstacles, fmt.Sprintf("Entry %s cannot be undeleted, because %s.", e.Name, e.CannotUndelete))
 		}
 	}
-	return append([]string{"Total: " + ui.FormatBytes(total) + "." + offer + unlimited}, obstacles...)
+
+	var size string
+	if slices.ContainsFunc(entries, func(e arm.DeletedResource) bool { return e.Outside == nil }) {
+		size = "Total: " + ui.FormatBytes(total) + "."
+	}
+	return append([]string{strings.TrimSpace(size + offer + unlimited)}, obstacles...)
 }
 
 // remarksOn says why an entry does not expire, and what becomes of its data outside the cluster.
