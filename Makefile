@@ -274,7 +274,7 @@ chart: $(BIN)/helm ## Package the chart into dist/
 
 .PHONY: check
 check: check-format check-vet check-lint check-modules check-generated check-scripts check-size check-released
-check: check-architecture check-workflows check-dashboard ## Run all CI checks
+check: check-architecture check-workflows check-dashboard ## Run the static checks with which CI begins
 
 BASE ?= main
 
