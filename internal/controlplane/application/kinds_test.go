@@ -22,7 +22,7 @@ func TestOnlyAnExplicitValueChangesKeepData(t *testing.T) {
 		"with null":                  {false, on, `{"recovery":{"keepData":null}}`, on},
 		"with another setting":       {false, on, `{"recovery":{"window":"1d"}}`, `{"recovery":{"keepData":true,"window":"1d"}}`},
 		"ended":                      {true, on, off, off},
-		"ended earlier":              {true, off, `{}`, off},
+		"ended earlier":              {true, off, `{}`, `{}`},
 	} {
 		var w resource.Revision
 		w.Properties, _ = jsonvalue.Decode([]byte(c.written))
