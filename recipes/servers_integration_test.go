@@ -150,7 +150,9 @@ func TestServerUpdatesKeepTheVolumes(t *testing.T) {
 			f.Errorf("got %v, want the same StatefulSet restarted with the new password", after.set)
 		}
 		in.Parameters["storage"] = "7Gi"
-		f.mustRefuse(in, "cannot shrink")
+		if smaller := f.deployServer("postgresql", in); smaller.set.UID != before.set.UID {
+			f.Errorf("got %v, want the same StatefulSet with its larger claims", smaller.set)
+		}
 	})
 }
 

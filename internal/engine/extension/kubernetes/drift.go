@@ -114,6 +114,9 @@ func (l Live) Compare(ctx context.Context, r extension.Resource, ignored func(ex
 	if !l.Exists() {
 		return c, nil
 	}
+	if _, err := l.t.keepReachedSizes(ctx, a, desired, l.object); err != nil {
+		return nil, err
+	}
 	if c.w = l.t.newOverwrite(a, desired, l.object); isApplied(desired, l.object, fieldManager) {
 		return c, nil
 	}

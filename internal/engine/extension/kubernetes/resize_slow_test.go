@@ -103,6 +103,21 @@ func TestClaimsGrowAfterAKillAtAnyWrite(t *testing.T) {
 	b.awaitClaims(false)
 }
 
+func TestASmallerSizeKeepsTheVolumesAndFailsNothing(t *testing.T) {
+	b := newFixture(t, Options{})
+	b.apply(runningDatabase("2Gi", "1Mi"))
+	before := b.instances("2Gi")
+
+	preview, err := b.target.Preview(t.Context(), runningDatabase("1Gi", "1Mi"))
+	if err != nil || !strings.Contains(preview.Note, "keep 2Gi") {
+		t.Errorf("got the note %q and %v, want the size that stays", preview.Note, err)
+	}
+	b.apply(runningDatabase("1Gi", "1Mi"))
+	if after := b.instances("2Gi"); !maps.Equal(before, after) {
+		t.Errorf("got the pods and claims %v, want %v", after, before)
+	}
+}
+
 func TestAResizeKeepsTheFieldsOfOthers(t *testing.T) {
 	b := newFixture(t, Options{})
 	b.apply(runningDatabase("1Gi", "1Mi"))
@@ -152,7 +167,6 @@ func TestWhatTheNamespaceWouldRefuseLeavesThePodsRunning(t *testing.T) {
 		{"2Gi", "1Gi", "LimitRange small", core.CodeForbidden},
 		{"3Gi", "301Mi", "ResourceQuota small", core.CodeForbidden},
 		{"5Gi", "300Mi", "maximum storage", core.CodeInvalidTemplate},
-		{"1Gi", "300Mi", "cannot shrink from 2Gi", core.CodeInvalidTemplate},
 	} {
 		_, err := b.target.Preview(t.Context(), runningDatabase(c.size, c.memory))
 		wantError(t, err, c.code, c.reason)

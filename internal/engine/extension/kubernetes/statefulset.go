@@ -30,6 +30,11 @@ func (a objectHandle) isSetOfRecipe() bool {
 func (t *Target) previewUpdate(
 	ctx context.Context, a objectHandle, desired, live *unstructured.Unstructured,
 ) (*unstructured.Unstructured, string, error) {
+	kept, err := t.keepReachedSizes(ctx, a, desired, live)
+	if err != nil {
+		return nil, "", err
+	}
+
 	var sizes claimSizes
 	if a.isSetOfRecipe() {
 		sizes = sizesOf(desired).changedFrom(live)
@@ -46,7 +51,7 @@ func (t *Target) previewUpdate(
 	if err := t.checkLimits(ctx, a, preview, live); err != nil {
 		return nil, "", err
 	}
-	return sizes.writtenInto(preview), w.note(), t.checkResize(ctx, a, live, sizes)
+	return sizes.writtenInto(preview), cmp.Or(w.note(), kept), t.checkResize(ctx, a, live, sizes)
 }
 
 // prepareSet checks the update of a recipe's StatefulSet, and resizes its claims. It returns the StatefulSet if it has created it
@@ -60,6 +65,11 @@ func (t *Target) prepareSet(ctx context.Context, a objectHandle) (*unstructured.
 		return nil, err
 	}
 
+	if warning, err := t.keepReachedSizes(ctx, a, a.object, live); err != nil {
+		return nil, err
+	} else if warning != "" {
+		a.hooks.Progress("warning: " + warning)
+	}
 	if sizes := sizesOf(a.object).changedFrom(live); len(sizes) > 0 {
 		if _, err := t.previewApply(ctx, a, live.DeepCopy(), false); err != nil {
 			return nil, err
@@ -98,6 +108,12 @@ func (c *proxyCall) prepareSet(ctx context.Context, live *unstructured.Unstructu
 	if err != nil {
 		return core.Errorf(core.CodeInvalidTemplate, "%s: annotation %s must be a size such as 8Gi", a.description, claimSizeKey)
 	}
+	if warning, err := t.atLeastReached(ctx, a, live, sizes); err != nil {
+		return err
+	} else if warning != "" {
+		a.hooks.Progress("warning: " + warning)
+	}
+
 	sizes = sizes.changedFrom(live)
 	if len(sizes) == 0 {
 		return t.settleClaims(ctx, a, live)
