@@ -210,6 +210,7 @@ func (s cloudSite) testRestore() {
 	backup := filepath.Join(s.TempDir(), "backup")
 	s.i.mustRun(s.T, "server", "backup", "--to", backup)
 	later := s.provide("orders", "")
+	s.wantWarningOfUninstall()
 
 	s.i.replaceStore(s.T, backup)
 	s.i.mustFail(s.T, []string{"recovery", "purge", "db", "-e", s.name, "--yes"}, "paused")
@@ -223,6 +224,13 @@ func (s cloudSite) testRestore() {
 	s.killDuringPurge()
 	s.wantRunning(first, false)
 	s.wantRunning(later, true)
+}
+
+// wantWarningOfUninstall runs the hook after which nothing could destroy the data of an entry.
+func (s cloudSite) wantWarningOfUninstall() {
+	hook := execute(s.T, filepath.Join(s.i.bin, "radial-controller"), nil, "--remove-deny-policies", "--namespace=radial-system",
+		"--kubeconfig", filepath.Join(s.i.dir, "kubeconfig"))
+	s.wantText(hook.out+hook.err, "runs and costs money")
 }
 
 // killDuringPurge kills the server while the cloud has its request, and lets the next one finish the purge.

@@ -55,6 +55,11 @@ func (s *Service) recordCopy(ctx context.Context, source, target core.ID) error 
 		return err
 	}
 
+	leftSource := func(o orphan) bool { return o.Move.From.Equal(source) && s.mayReach(ctx, auth.Operate, o) }
+	if _, err := s.endOrphans(ctx, leftSource); err != nil {
+		return err
+	}
+
 	moves, err := s.Abandoned(ctx)
 	if err != nil {
 		return err
