@@ -32,10 +32,11 @@ type Departure struct {
 // End returns the time after which no arrival counts as its successor.
 func (d Departure) End() time.Time { return d.Time.Add(max(d.Window, overlapLimit)) }
 
-// Succeed reports whether a provisioned resource of the same type and namespace takes the place of the departed one. It adds the move
+// Succeed reports whether a provisioned resource of the same namespace takes the place of the departed one. It adds the move
 // to its state, unless that has been reported in another way.
 func (s *State) Succeed(d Departure, id core.ID, created, now time.Time) bool {
-	switch returns := s.Reused && (d.Data.Replaces.Equal(id) || d.Data.Predecessor.Equal(id) || s.arrivedFor(d, created)); {
+	precededIt := (d.Data.Replaces.Equal(id) || d.Data.Predecessor.Equal(id)) && (s.Reused || created.Before(d.Created))
+	switch returns := precededIt || (s.Reused && s.arrivedFor(d, created)); {
 	case len(s.Stores) == 0, d.Data.IsUnused(d.Time), Overlap(s.Stores, d.Data.Stores):
 		return false
 	case slices.ContainsFunc([]core.ID{s.Replaces, s.CopiedFrom}, d.Resource.Equal):

@@ -31,6 +31,7 @@ func TestWhichArrivalSucceedsADeparture(t *testing.T) {
 		"reported by its workload": {-time.Second, func(_ *Departure, s *State) { s.Replaces = db }, ""},
 		"a neighbor's return":      {time.Second, func(_ *Departure, s *State) { s.Reused, s.Release = true, "blog" }, ""},
 		"a repeated rename":        {-time.Second, func(_ *Departure, s *State) { s.Reused = true }, "moves back"},
+		"a quick rollback":         {-2 * time.Hour, func(d *Departure, _ *State) { d.Created, d.Data.Predecessor = left, orders }, "moves back"},
 		"a rollback":               {-time.Second, func(d *Departure, s *State) { s.Reused, d.Data.Replaces = true, orders }, "moves back"},
 	} {
 		d := Departure{Resource: db, Time: left, Window: 24 * time.Hour, KeepsData: true, Data: State{

@@ -139,6 +139,14 @@ func (s successorSearch) follow(ctx context.Context, d abandonment.Departure) er
 	if err != nil {
 		return err
 	}
+
+	predecessor, err := s.get(ctx, d.Data.Predecessor) // It may have another type or environment.
+	if err != nil {
+		return err
+	}
+	if predecessor.State == core.StateSucceeded && !resource.IsRetained(predecessor) {
+		peers = append([]core.Resource{predecessor}, peers...)
+	}
 	return s.findSuccessor(ctx, d, peers)
 }
 
