@@ -259,7 +259,7 @@ func (r *reader) readLine() ([]byte, error) {
 			return line, nil
 		case errors.Is(err, bufio.ErrBufferFull):
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return nil, damagedError("it ends before its checksum, after record %d of %d", r.done, r.header.Total())
+			return nil, damagedError("it ends after record %d of %d, before its checksum", r.done, r.header.Total())
 		default:
 			return nil, damagedError("it cannot be read after record %d of %d: %w", r.done, r.header.Total(), err)
 		}
