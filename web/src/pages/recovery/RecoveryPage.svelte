@@ -65,7 +65,9 @@
               {#if entry.outside.failure}<small>Destroying it has failed: {entry.outside.failure}</small>{/if}
             {:else}
               {formatBytes(entry.bytes)}
-              <small>{clip(entry.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`).join(', '), 300)}</small>
+              <small>
+                {clip(entry.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`).join(', '), 300)}
+              </small>
             {/if}
           </td>
           <td>
