@@ -17,6 +17,10 @@ func TestADatabaseClusterGetsNoMoreThanAPod(t *testing.T) {
 		`spec: {serviceAccountName: radial-server}`:                                                        true,
 		`metadata: {annotations: {cnpg.io/podPatch: "[]"}}`:                                                true,
 		`spec: {managed: {services: {additional: [serviceTemplate: {spec: {externalIPs: [192.0.2.1]}}]}}}`: true,
+
+		// Kubernetes drops a field in another letter case, so it must not hide the real one.
+		`spec: {securityContext: {privileged: true}, securitycontext: null}`: true,
+		`spec: {serviceAccountName: radial-server, serviceaccountname: pg}`:  true,
 	} {
 		a := extension.Access{Group: "postgresql.cnpg.io", Kind: "Cluster", Namespace: "shop", Name: "pg", Write: true}
 		if err := yaml.Unmarshal([]byte(text), &a.Object); err != nil {

@@ -2,11 +2,11 @@ package cloudnativepg
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/json"
 )
 
 // podSettings has the fields of a Cluster that decide what its pods and Services may do.
@@ -30,6 +30,7 @@ type podSettings struct {
 
 // Pods returns the settings for security of the pods of a Cluster with a name, and why it needs privileges that they do not show.
 func Pods(name string, object map[string]any) (_ []corev1.PodTemplateSpec, privilege string, _ error) {
+	// Unlike encoding/json, this decoder matches the names of fields exactly, as the API server does.
 	var c podSettings
 	raw, err := json.Marshal(object)
 	if err != nil || json.Unmarshal(raw, &c) != nil {
