@@ -3,7 +3,6 @@ package telemetry
 import (
 	"runtime"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -41,7 +40,7 @@ type Metrics struct {
 	kept      prometheus.Gauge
 	keptBytes prometheus.Gauge
 	overLimit prometheus.Gauge
-	data      atomic.Pointer[func() DataCounts]
+	data      dataCollector
 	paused    prometheus.Gauge
 	// spaceUsed has a series for each of spaceUsers.
 	spaceUsed  *prometheus.GaugeVec
@@ -106,7 +105,7 @@ func NewMetrics() *Metrics {
 	}
 	build := f.gauge("build_info", "Always 1, labeled with the versions of Radial and Go.", "version", "goversion")
 	build.WithLabelValues(core.Version, runtime.Version()).Set(1)
-	m.registerData(f)
+	r.MustRegister(&m.data)
 	m.startAtZero()
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
@@ -210,35 +209,6 @@ func (m *Metrics) OperationCompleted(op core.Operation, s core.State, now time.T
 	class := classLabel(op.ResourceID)
 	m.completed.WithLabelValues(class, verbLabel(op.Verb), stateLabel(s)).Inc()
 	m.duration.WithLabelValues(class, verbLabel(op.Verb)).Observe(nonNegativeSeconds(now.Sub(op.Created)))
-}
-
-// DataCounts are the numbers of resources and recovery entries whose data needs attention.
-type DataCounts struct{ Abandoned, Refused, Expiring, NotDestroyed int }
-
-// CountData sets the function that each scrape asks for them.
-func (m *Metrics) CountData(count func() DataCounts) {
-	if m != nil {
-		m.data.Store(&count)
-	}
-}
-
-func (m *Metrics) registerData(f factory) {
-	m.CountData(func() DataCounts { return DataCounts{} })
-	gauge := func(name, help string, pick func(DataCounts) int) {
-		f.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "radial", Name: name, Help: help}, func() float64 {
-			count := *m.data.Load()
-			return float64(pick(count()))
-		})
-	}
-
-	gauge("abandoned_data", "Resources and workloads that have moved from their data to an empty database, until that is undone or accepted.",
-		func(c DataCounts) int { return c.Abandoned })
-	gauge("refused_changes", "Resources that stay as they are, because their next run would lose data.",
-		func(c DataCounts) int { return c.Refused })
-	gauge("recovery_expiring_entries", "Recovery entries whose data outside the cluster is destroyed within a day.",
-		func(c DataCounts) int { return c.Expiring })
-	gauge("recovery_stuck_entries", "Recovery entries whose data outside the cluster could not be destroyed, or waits after a restore.",
-		func(c DataCounts) int { return c.NotDestroyed })
 }
 
 // SetDrifted records the number of resources and stacks that have drifted.

@@ -1,0 +1,43 @@
+package telemetry
+
+import (
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// DataCounts are the numbers of resources and recovery entries whose data needs attention.
+type DataCounts struct{ Abandoned, Refused, Expiring, NotDestroyed int }
+
+// CountData sets the function that each scrape asks for them.
+func (m *Metrics) CountData(count func() DataCounts) {
+	if m != nil {
+		m.data.count.Store(&count)
+	}
+}
+
+// dataCollector reports all [DataCounts] from one count, because a count may have to wait for the store.
+type dataCollector struct {
+	count atomic.Pointer[func() DataCounts]
+}
+
+// Describe implements [prometheus.Collector].
+func (c *dataCollector) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByCollect(c, out) }
+
+// Collect implements [prometheus.Collector].
+func (c *dataCollector) Collect(out chan<- prometheus.Metric) {
+	var counts DataCounts
+	if count := c.count.Load(); count != nil {
+		counts = (*count)()
+	}
+
+	gauge := func(name string, value int, help string) {
+		out <- prometheus.MustNewConstMetric(prometheus.NewDesc("radial_"+name, help, nil, nil), prometheus.GaugeValue, float64(value))
+	}
+	gauge("abandoned_data", counts.Abandoned,
+		"Resources and workloads that have moved from their data to an empty database, until that is undone or accepted.")
+	gauge("refused_changes", counts.Refused, "Resources that stay as they are, because their next run would lose data.")
+	gauge("recovery_expiring_entries", counts.Expiring, "Recovery entries whose data outside the cluster is destroyed within a day.")
+	gauge("recovery_stuck_entries", counts.NotDestroyed,
+		"Recovery entries whose data outside the cluster could not be destroyed, or waits after a restore.")
+}
