@@ -71,7 +71,7 @@ func (s *Service) checkUnsharedWith(ctx context.Context, entry *record, other co
 	if entry.Deferred.isIn(outputs) || entry.Deferred.sharesWith(objects) {
 		return sharedError(entry, other.ID, "manages or uses it now")
 	}
-	if !other.Environment.IsZero() && entry.Deferred.isReachedBy(s.addressOf(other).Recipe, s.textOf(other), expires) {
+	if !other.Environment.IsZero() && entry.Deferred.isReachedBy(recipePathOf(other), s.textOf(other), expires) {
 		return sharedError(entry, other.ID, "has its address")
 	}
 	return nil
@@ -124,8 +124,12 @@ func (s *Service) valuesOf(r core.Resource) map[string]any {
 	return values
 }
 
+func recipePathOf(r core.Resource) string {
+	return cmp.Or(statusOf(r).Recipe, &recipe.Definition{}).Path
+}
+
 func (s *Service) addressOf(r core.Resource) abandonment.Address {
-	return abandonment.AddressIn(cmp.Or(statusOf(r).Recipe, &recipe.Definition{}).Path, s.valuesOf(r))
+	return abandonment.AddressIn(recipePathOf(r), s.valuesOf(r))
 }
 
 // textOf returns all that a resource may have an address in. It is secret.
