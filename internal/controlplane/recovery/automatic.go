@@ -88,7 +88,7 @@ func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolum
 	if err := r.checkUnrecorded(ctx, home, last); err != nil {
 		return nil, nil, err
 	}
-	if last == nil || last.Superseded || last.Resource.is(r.resource) || r.hasOtherRecipe(ctx, last) {
+	if !r.wouldContinue(ctx, last) {
 		return nil, nil, nil
 	}
 
@@ -113,6 +113,11 @@ func (r *run) dataOfReturningRecipe(ctx context.Context) (*record, []placedVolum
 	return last, volumes, r.checkSameSites(ctx, last)
 }
 
+// wouldContinue reports whether a record, which may be nil, has the last data of a deleted resource, and the run's recipe may use it.
+func (r *run) wouldContinue(ctx context.Context, last *record) bool {
+	return last != nil && !last.Superseded && !last.Resource.is(r.resource) && !r.hasOtherRecipe(ctx, last)
+}
+
 // isNew reports whether no run has given the resource any objects that could have replaced its earlier volumes.
 func (r *run) isNew() bool {
 	onlyReturned := !isProvisioned(statusOf(r.resource)) && !slices.ContainsFunc(r.outputs, hasVolumes) &&
@@ -123,7 +128,7 @@ func (r *run) isNew() bool {
 // dataOfReturningResource is [run.dataOfReturningRecipe] for what a template or a command requests again.
 func (r *run) dataOfReturningResource(ctx context.Context, owner core.Owner) (*record, []placedVolume, error) {
 	last := lastUsed(r.known, r.resource.Owner)
-	if last == nil || last.Superseded || last.Resource.is(r.resource) || r.hasOtherRecipe(ctx, last) {
+	if !r.wouldContinue(ctx, last) {
 		return nil, nil, nil
 	}
 	if heir, err := r.isHeirOf(ctx, last, owner); !heir {

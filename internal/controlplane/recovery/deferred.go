@@ -3,7 +3,6 @@ package recovery
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -48,7 +47,7 @@ func isDeferred(id core.ID) bool { return strings.EqualFold(id.Type(), store.Typ
 
 // deferredName returns the name of the entry that begins with an output of a resource. It is the same for each attempt of a deletion.
 func deferredName(r core.Resource, first core.Output) string {
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(identityOf(r).key()+" "+inventoryHash(first))))
+	return shortHash(identityOf(r).key() + " " + inventoryHash(first))
 }
 
 // inventoryHash identifies an output. A workspace may follow another of its id, from which its handle tells it.

@@ -3,8 +3,6 @@ package recovery
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -23,7 +21,7 @@ import (
 
 const departureType = "System.Resources/departures"
 
-func departureName(of identity) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(of.key()))) }
+func departureName(of identity) string { return shortHash(of.key()) }
 
 // Leaving implements [resource.Options].Leaving.
 func (s *Service) Leaving(ctx context.Context, r core.Resource, forgets bool) error {

@@ -3,7 +3,9 @@ package recovery
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,6 +32,9 @@ func IsRecord(id core.ID) bool {
 	all := []string{recordType, store.TypeDeferredDeletion, departureType, orphanType}
 	return slices.ContainsFunc(all, func(t string) bool { return strings.EqualFold(id.Type(), t) })
 }
+
+// shortHash returns 16 hexadecimal digits that identify a text. Its results are stored, so it must not change.
+func shortHash(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
 // identity tells a resource or a group from earlier and later ones of the same id.
 type identity struct {

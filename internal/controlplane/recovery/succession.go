@@ -2,8 +2,6 @@ package recovery
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"time"
 
@@ -126,7 +124,7 @@ func (r *run) split(ctx context.Context, from *record, next summary, claims []li
 		next.Claims = append(next.Claims, c.claim)
 	}
 
-	aside, err := r.store(ctx, &record{name: fmt.Sprintf("%.8x", sha256.Sum256([]byte(from.name+claims[0].UID))), summary: next}, saved)
+	aside, err := r.store(ctx, &record{name: shortHash(from.name + claims[0].UID), summary: next}, saved)
 	for i := 0; err == nil && i < len(claims); i++ {
 		err = r.mark(ctx, &claims[i], aside)
 	}

@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -324,7 +323,7 @@ func (v *survey) recordName() string {
 		}
 	}
 	slices.Sort(parts)
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(fmt.Sprint(v.owner.Key(), parts))))
+	return shortHash(fmt.Sprint(v.owner.Key(), parts))
 }
 
 func (c liveClaim) manifest() manifest {
