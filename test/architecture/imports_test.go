@@ -162,8 +162,8 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 		},
 		"stacks reach clusters only through the deployment engine": {
 			packages:  []string{"internal/engine/stack"},
-			forbidden: []string{"k8s.io/client-go", "sigs.k8s.io/controller-runtime", "internal/engine/scope", "internal/store"},
-			except:    []string{"api/radapp"},
+			forbidden: []string{"k8s.io", "sigs.k8s.io/controller-runtime", "internal/engine/scope", "internal/store"},
+			except:    []string{"api/radapp", "internal/core/dataloss"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
