@@ -220,7 +220,7 @@ func (s site) testLabelOfSavedVolume() {
 	s.wantData(1, data)
 }
 
-// testCloudOperator has a custom resource that stands for a cloud's database, in a driver without a state.
+// testCloudOperator has a custom resource that represents a cloud's database, in a driver without a state.
 func (s site) testCloudOperator() {
 	const group = "rds.aws.upbound.io"
 	s = s.i.newOperandSite(s.T, "upbound", group)

@@ -147,17 +147,17 @@ func (p *pass) readSavedKeys(ctx context.Context, saved savedKeys, keys []string
 // had none. One that someone else has written since stays as it is. It returns the new resourceVersion.
 func (p *pass) releaseKeys(ctx context.Context, s *corev1.Secret, keys []string, leave bool) (string, error) {
 	saved, owned := savedKeysOf(s), ownedKeys(s)
-	ours := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+	unchanged := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
 		_, exists := s.Data[key]
 		return exists && !owned[key]
 	})
-	earlier, savedAt, err := p.readSavedKeys(ctx, saved, ours)
+	earlier, savedAt, err := p.readSavedKeys(ctx, saved, unchanged)
 	if err != nil {
 		return "", err
 	}
 
 	data := map[string][]byte{}
-	for _, key := range ours {
+	for _, key := range unchanged {
 		data[key] = earlier[key]
 	}
 	for _, key := range keys {
@@ -194,8 +194,8 @@ func releasedMetadata(s *corev1.Secret, saved savedKeys, leave bool) map[string]
 		annotations[annotationRecipe] = nil
 
 		// An earlier value that equals the Recipe's would keep its manager, and the next Recipe would not save it.
-		isOurs := func(m metav1.ManagedFieldsEntry) bool { return m.Manager == fieldManager }
-		metadata["managedFields"] = slices.DeleteFunc(slices.Clone(s.ManagedFields), isOurs)
+		isController := func(m metav1.ManagedFieldsEntry) bool { return m.Manager == fieldManager }
+		metadata["managedFields"] = slices.DeleteFunc(slices.Clone(s.ManagedFields), isController)
 	}
 	return metadata
 }

@@ -16,7 +16,7 @@ func (s State) IsUnused(now time.Time) bool {
 	return s.Unused && !s.Reused && s.CopiedFrom.IsZero() && (s.Since.IsZero() || now.Sub(s.Since) < unusedFor)
 }
 
-// NoteUser notes that a workload has connected to the resource. The zero id stands for workloads that Radial does not know.
+// NoteUser notes that a workload has connected to the resource. The zero id means workloads that Radial does not know.
 func (s *State) NoteUser(user core.ID) {
 	if s.Unused {
 		s.Unused, s.OnlyUser = false, user

@@ -79,8 +79,8 @@ func mayConcern(subject core.ID, v placedVolume) bool {
 	return err != nil || subject.IsZero() || core.IsEnvironment(subject.Type()) || subject.Equal(id) || subject.Equal(id.Scope())
 }
 
-// clustersOf returns the clusters of the selected records that the caller may have a right to. nil stands for the missing records of
-// volumes in the server's own cluster.
+// clustersOf returns the clusters of the selected records that the caller may have a right to. Selecting nil adds the server's own
+// cluster, where volumes may have lost their records.
 func (s *Service) clustersOf(ctx context.Context, selected func(*record) bool) ([]string, error) {
 	records, err := s.records.Get(ctx)
 	names := map[string]bool{}

@@ -51,7 +51,7 @@ var disposable = lazyregexp.New(`^(terraform_data|null_resource|kubernetes_(job|
 // password, or own a claim.
 func IsDisposable(resourceType string) bool { return disposable().MatchString(resourceType) }
 
-// cloudOperators are the domains of the operators whose custom resources stand for the resources of a cloud.
+// cloudOperators are the domains of the operators whose custom resources manage resources in a cloud.
 var cloudOperators = []string{".crossplane.io", ".upbound.io", ".services.k8s.aws", ".cnrm.cloud.google.com", ".azure.com"}
 
 func isOfCloudOperator(group string) bool {

@@ -70,7 +70,7 @@ const (
 	SharedPlane = "postgresql"
 	// KeptDatabase is the address of such a database if its deletion leaves it on its server.
 	KeptDatabase = "keptDatabase"
-	// WorkspacePlane is the type of the plane in the id of a module's state, which stands for the resources in it.
+	// WorkspacePlane is the type of the plane in the id of a module's state. That one id covers all resources in the state.
 	WorkspacePlane = "terraform"
 )
 

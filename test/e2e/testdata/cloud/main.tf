@@ -1,4 +1,4 @@
-# A loopback server of the test plays the cloud. No provider talks to it, so a file stands for the database in the state.
+# A loopback server of the test plays the cloud. No provider talks to it, so a file represents the database in the state.
 variable "cloud" {}
 variable "engine" { default = "16" }
 variable "name" { default = "" }
