@@ -153,6 +153,7 @@ func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, er
 	if len(written) != 1 {
 		return Backup{}, fmt.Errorf("the Job has ended without naming a backup of %s (see radial backup list)", s.Resource.Name())
 	}
+	c.record(ctx, s, radapp.AnnotationLastBackup)
 	return written[0], nil
 }
 

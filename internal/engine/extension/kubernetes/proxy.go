@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -335,7 +336,10 @@ func (c *proxyCall) authorizeLive(ctx context.Context, object map[string]any) er
 		extension.Access{Object: object, Foreign: !isOwner(live, c.Owner) && !c.wasLeft(live) && !createdByRadial(live)})
 }
 
-// unmarked removes the owner's annotations and label from an object.
+// hiddenMarks are the annotations and labels that Radial writes on the objects of a module. A provider would plan to remove them.
+var hiddenMarks = []string{OwnerKey, formerOwnerKey, radapp.AnnotationLastBackup, radapp.AnnotationLastProof, radapp.AnnotationFailedProof}
+
+// unmarked removes those marks from an object of the owner.
 func (c *proxyCall) unmarked(object map[string]any) map[string]any {
 	if o := (&unstructured.Unstructured{Object: object}); !isOwner(o, c.Owner) && !c.wasLeft(o) {
 		return object
@@ -343,8 +347,10 @@ func (c *proxyCall) unmarked(object map[string]any) map[string]any {
 	metadata, _ := object["metadata"].(map[string]any)
 	for _, field := range []string{"annotations", "labels"} {
 		entries, _ := metadata[field].(map[string]any)
-		delete(entries, formerOwnerKey)
-		if delete(entries, OwnerKey); len(entries) == 0 {
+		for _, key := range hiddenMarks {
+			delete(entries, key)
+		}
+		if len(entries) == 0 {
 			delete(metadata, field)
 		}
 	}

@@ -1,0 +1,17 @@
+package radapp
+
+// These annotations record what a command has done, in the format of RFC 3339. The CronJobs have the times of scheduled runs.
+const (
+	// AnnotationLastBackup holds the time of the last backup that a command has written.
+	//
+	//radial:annotation on the backup settings of a bundled server; by `radial backup`
+	AnnotationLastBackup = "radapp.io/last-backup"
+	// AnnotationLastProof holds the time at which a command last proved a backup.
+	//
+	//radial:annotation on the backup settings of a bundled server; by `radial backup`
+	AnnotationLastProof = "radapp.io/last-proof"
+	// AnnotationFailedProof holds the time at which a command last failed to prove a backup.
+	//
+	//radial:annotation on the backup settings of a bundled server; by `radial backup`
+	AnnotationFailedProof = "radapp.io/failed-proof"
+)
