@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -70,6 +72,33 @@ func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolv
 		c.suitOpenShift(s.security)
 	}
 	return s.WithLogin(login, c.ClientImage), c.checkRights(ctx, s.namespace)
+}
+
+// LoginSecretUsage describes the flag for [Cluster.WithLoginSecret].
+const LoginSecretUsage = "Secret in the source's namespace with the keys username and password of another user who reads the data"
+
+// WithLoginSecret returns a server with the login in a Secret of its namespace. An empty name changes nothing.
+func (c *Cluster) WithLoginSecret(ctx context.Context, s Server, name string) (Server, error) {
+	switch {
+	case name == "":
+		return s, nil
+	case s.Login == nil:
+		return s, core.Errorf(core.CodeConflict, "the backups of %s use the login of its recipe: leave out --login-secret", s.Resource.Name())
+	}
+
+	secret, err := c.typed.CoreV1().Secrets(s.namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return s, fmt.Errorf("cannot read the login in namespace %s: %w", s.namespace, err)
+	}
+	// A value that comes from a file may have a byte order mark and the end of a line.
+	value := func(key string) string { return strings.Trim(string(secret.Data[key]), "\ufeff\r\n") }
+	username, password := value(corev1.BasicAuthUsernameKey), value(corev1.BasicAuthPasswordKey)
+	if username == "" || password == "" {
+		return s, core.Errorf(core.CodeConflict, "the Secret %s/%s has no login: give it the keys username and password", s.namespace, name)
+	}
+
+	s.Login = new(s.Login.As(username, password))
+	return s, nil
 }
 
 // recipeOf returns the spec of the Recipe that owns a resource, if one does. It fails in another cluster, where the resource's host name

@@ -1,12 +1,14 @@
 package dbclient
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -28,20 +30,27 @@ type Copy struct {
 	Source, Target Side
 	// Overwrite accepts a target that is not empty, and AllowWriters other sessions on both sides.
 	Overwrite, AllowWriters bool
+	// DryRun lets Prepare accept writers, and try the schema in a throwaway server. No transfer may follow.
+	DryRun bool
+	// Notify, if it is set, is told what the copy leaves out or cannot check. It may be called from another goroutine.
+	Notify func(note string)
 
 	replaces bool
+	noted    *sync.Map
 }
 
 // Outlook is what a user should know before a transfer.
 type Outlook struct {
 	// Replaced names what the target will lose. It is empty if the target is.
 	Replaced string
-	Notes    []string
+	// Tried reports whether a dry run has loaded the schema.
+	Tried bool
 }
 
 // Prepare looks at both databases, and returns the reason if the copy must not happen. It changes neither.
 func (c *Copy) Prepare(ctx context.Context) (Outlook, error) {
 	c.Source.script, c.Target.script = "source.sh", "target.sh"
+	c.noted = &sync.Map{}
 	if c.Target.Login.Product == Redis {
 		c.Target.Login.Database = "" // The source may have several, so a copy takes the whole server.
 	}
@@ -55,8 +64,33 @@ func (c *Copy) Prepare(ctx context.Context) (Outlook, error) {
 		return Outlook{}, err
 	}
 
+	if err := c.refusal(source, target); err != nil {
+		return Outlook{}, err
+	}
+	for _, note := range source["note"] {
+		c.note(note)
+	}
+
 	c.replaces = len(target["object"]) > 0
-	return Outlook{Replaced: some(target["object"]), Notes: source["note"]}, c.refusal(source, target)
+	tried, err := c.checkSchema(ctx)
+	return Outlook{Replaced: some(target["object"]), Tried: tried}, err
+}
+
+// checkSchema shows the source's schema to the target's client, which notes what would not arrive.
+func (c *Copy) checkSchema(ctx context.Context) (tried bool, err error) {
+	var schema, out bytes.Buffer
+	if err := c.run(ctx, c.Source.Shell, c.Source.command("schema"), nil, &schema); err != nil {
+		return false, fmt.Errorf("cannot read %s: %w", c.Source.Name, err)
+	}
+
+	step := "preview"
+	if c.DryRun {
+		step = "rehearse"
+	}
+	if err := c.run(ctx, c.Target.Shell, c.Target.command(step), &schema, &out); err != nil {
+		return false, fmt.Errorf("%s cannot take the schema of %s: %w", c.Target.Name, c.Source.Name, err)
+	}
+	return out.String() == "tried\n", nil
 }
 
 func (c *Copy) inspect(ctx context.Context, side Side) (report, error) {
@@ -76,7 +110,7 @@ func (c *Copy) refusal(source, target report) error {
 			"database its connection data names", c.Source.Name)
 	case len(target["object"]) > 0 && !c.Overwrite:
 		return core.Errorf(core.CodeConflict, "%s is not empty (%s): use --overwrite to replace its data", c.Target.Name, some(target["object"]))
-	case c.AllowWriters:
+	case c.AllowWriters, c.DryRun:
 		return nil
 	case len(source["session"]) > 0:
 		return InUse(c.Source.Name, sessions(source))
@@ -127,10 +161,15 @@ func (c *Copy) Transfer(ctx context.Context, progress func(bytes int64)) (err er
 	} else {
 		err = c.relay(ctx, send, receive, meter(progress))
 	}
-	if err != nil && ctx.Err() == nil {
+
+	switch {
+	case err == nil, ctx.Err() != nil:
+		return err
+	case strings.HasSuffix(err.Error(), unchanged):
+		return fmt.Errorf("the copy failed: %w", err)
+	default:
 		return fmt.Errorf("the copy failed: %w\nThe source is unchanged, and %s", err, c.Aftermath())
 	}
-	return err
 }
 
 // Aftermath describes the target of a transfer that has not finished.
@@ -138,7 +177,7 @@ func (c *Copy) Aftermath() string {
 	if c.Target.Login.Product == PostgreSQL {
 		return c.Target.Name + " has either what it had or the whole copy"
 	}
-	return c.Target.Name + " may have a part of the data: repeat the copy with --overwrite"
+	return c.Target.Name + " may have a part of the data: remove the cause, and repeat the copy with --overwrite"
 }
 
 // relay passes the output of a script in the source's shell to one in the target's.

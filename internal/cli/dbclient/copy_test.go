@@ -21,6 +21,8 @@ func (s *scripted) Exec(_ context.Context, command []string, in io.Reader, out, 
 	}
 	step := strings.Fields(command[len(command)-1])[2]
 	fmt.Fprint(out, s.answers[step])
+	fmt.Fprint(problems, "note: It knows ")
+	fmt.Fprintln(problems, "secret-of-old.")
 	if step == s.lost {
 		fmt.Fprintln(problems, "the password was secret-of-old")
 	} else {
@@ -50,6 +52,7 @@ func TestOutcomesOfACopy(t *testing.T) {
 		"a missing view, if told":    {source: data, copied: "table 2 a\n", forced: true, want: "lacks view"},
 		"a dump that is cut off":     {source: data, copied: rows, lost: "dump", want: "was lost\n  the password was ***"},
 		"a load that is cut off":     {source: data, copied: rows, lost: "receive", want: "the copy failed"},
+		"a schema that is cut off":   {source: data, lost: "schema", want: "cannot read old"},
 		"a count that never arrives": {source: data, copied: rows, lost: "count", want: "is not verified"},
 	} {
 		from := &scripted{lost: c.lost, answers: map[string]string{"inspect": c.source, "dump": "rows", "count": rows, "writers": c.later}}
@@ -73,6 +76,24 @@ func TestOutcomesOfACopy(t *testing.T) {
 		}
 		if strings.Contains(to.received.String(), "secret-of-old") || strings.Contains(from.received.String(), "secret-of-new") {
 			t.Errorf("%s: a shell has received the other side's login", name)
+		}
+	}
+}
+
+func TestADryRunAcceptsWritersAndTellsEachNoteOnce(t *testing.T) {
+	for answer, tried := range map[string]bool{"tried\n": true, "": false} {
+		var notes []string
+		from := &scripted{answers: map[string]string{"inspect": "object a\nsession 7\n"}}
+		to := &scripted{answers: map[string]string{"rehearse": answer}}
+		c := Copy{
+			Source: Side{Login: Login{Product: MySQL, password: "secret-of-old"}, Shell: from},
+			Target: Side{Login: Login{Product: MySQL}, Shell: to},
+			DryRun: true, Notify: func(note string) { notes = append(notes, note) },
+		}
+
+		outlook, err := c.Prepare(t.Context())
+		if err != nil || outlook.Tried != tried || fmt.Sprint(notes) != "[It knows ***.]" {
+			t.Errorf("after the answer %q: got %+v, the notes %q and the error %v", answer, outlook, notes, err)
 		}
 	}
 }

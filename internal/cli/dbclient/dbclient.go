@@ -5,8 +5,11 @@ package dbclient
 
 import (
 	"embed"
+	"encoding/pem"
 	"fmt"
 	"strings"
+
+	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
 // Product is a kind of server.
@@ -52,19 +55,39 @@ var (
 //go:embed scripts
 var scripts embed.FS
 
-// Script returns a bash script that runs the step in its arguments; see scripts/common.sh. It contains the password.
-func (l Login) Script() string {
+// Script returns a bash script that runs the step in its arguments; see scripts/common.sh. It takes the login from its environment.
+func (p *Product) Script() string {
 	var b strings.Builder
-	for _, v := range [][2]string{
-		{"HOST", l.host}, {"PORT", l.port}, {"DATABASE", l.Database}, {"USERNAME", l.username}, {"PASSWORD", l.password},
-		{"TLS", l.tls}, {"CA", l.ca}, {"URI", l.uri},
-	} {
-		fmt.Fprintf(&b, "%s='%s'\n", v[0], strings.ReplaceAll(v[1], "'", `'\''`))
-	}
-
-	for _, name := range []string{"common", l.Product.Name} {
+	for _, name := range []string{"common", p.Name} {
 		text, _ := scripts.ReadFile("scripts/" + name + ".sh") // Each product has one.
 		b.Write(text)
 	}
 	return b.String() + "\"$@\"\n"
+}
+
+// Script returns the product's script for this login. It contains the password.
+func (l Login) Script() string {
+	var b strings.Builder
+	for _, v := range [][2]string{
+		{"HOST", l.host}, {"PORT", l.port}, {"DATABASE", l.Database}, {"USERNAME", l.username}, {"PASSWORD", l.password},
+		{"TLS", l.tls}, {"CA", l.ca}, {"URI", l.uri}, {"ROOTS", l.roots()}, {"OWNER", l.owner},
+	} {
+		fmt.Fprintf(&b, "%s='%s'\n", v[0], strings.ReplaceAll(v[1], "'", `'\''`))
+	}
+	return b.String() + l.Product.Script()
+}
+
+// roots returns the public root certificates as PEM, if the login needs them in an image that has none.
+func (l Login) roots() string {
+	if l.ca != "" || !strings.HasPrefix(l.tls, "verify-") {
+		return ""
+	}
+
+	var b strings.Builder
+	for root := range bundle.Roots() {
+		if root.Constraint == nil { // The client programs could not apply it.
+			b.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}))
+		}
+	}
+	return b.String()
 }

@@ -26,6 +26,8 @@ type Login struct {
 	// host and port are lists with commas if there are several servers.
 	host, port         string
 	username, password string
+	// owner is the resource's own user, if the login is that of another.
+	owner string
 	// tls is one of PostgreSQL's values for sslmode, and ca holds certificates as PEM.
 	tls, ca string
 	// uri is set for MongoDB.
@@ -71,6 +73,23 @@ func NewLogin(resourceType string, values map[string]string) (Login, error) {
 		l.uri = l.mongoURI(s, hosts, ports)
 	}
 	return l, l.validate()
+}
+
+// As returns the login of another user to the same database.
+func (l Login) As(username, password string) Login {
+	l.owner = l.username
+	l.username, l.password = username, password
+	if l.Product != MongoDB {
+		return l
+	}
+
+	// The script finds the database in which that user is defined.
+	address, query, _ := strings.Cut(l.uri, "/?")
+	options := slices.DeleteFunc(strings.Split(query, "&"), func(o string) bool { return strings.HasPrefix(o, "authSource=") })
+	scheme, servers, _ := strings.Cut(address, "://")
+	servers = servers[strings.LastIndex(servers, "@")+1:]
+	l.uri = fmt.Sprintf("%s://%s:%s@%s/?%s", scheme, percentEncode(username), percentEncode(password), servers, strings.Join(options, "&"))
+	return l
 }
 
 // productOf recognizes a product by a resource's type, or else by the scheme of its URL, or else by its port.

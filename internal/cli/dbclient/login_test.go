@@ -54,3 +54,19 @@ func TestLoginsAreReadFromEveryFormOfConnectionData(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherUserKeepsTheAddress(t *testing.T) {
+	own, err := NewLogin("", map[string]string{"url": "mongodb://app:p%40ss@a:1,b:2/shop?replicaSet=r"})
+	const want = "mongodb://reader:%40%2F@a:1,b:2/?replicaSet=r&appName=radial"
+	if got := own.As("reader", "@/"); err != nil || got.uri != want || got.owner != "app" {
+		t.Errorf("got %+v (%v), want the URL %s and the owner app", got, err, want)
+	}
+}
+
+func TestRootsAreSentOnlyToVerifyWithoutACertificate(t *testing.T) {
+	for login, want := range map[Login]bool{{tls: "verify-full"}: true, {tls: "verify-full", ca: "own"}: false, {tls: "require"}: false} {
+		if got := login.roots() != ""; got != want {
+			t.Errorf("%+v gets roots: %t, want %t", login, got, want)
+		}
+	}
+}

@@ -23,6 +23,8 @@ type Shell interface {
 const (
 	// finished ends the standard error of a successful script. A broken connection to a pod can look like a success otherwise.
 	finished = "radial: finished"
+	// unchanged ends the error of a script that has failed before its first write.
+	unchanged = "Nothing was changed."
 	// keptBytes and shownLines limit the end of the standard error that explains a failure.
 	keptBytes  = 64 << 10
 	shownLines = 12
@@ -30,7 +32,7 @@ const (
 
 // run runs a script, whose error is the end of what it has printed.
 func (c *Copy) run(ctx context.Context, shell Shell, script string, in io.Reader, out io.Writer) error {
-	var problems tail
+	problems := tail{note: c.note}
 	err := shell.Exec(ctx, []string{"bash", "-eo", "pipefail", "-c", script + "\necho " + finished + " >&2"}, in, out, &problems)
 	text := strings.TrimSpace(problems.String())
 	switch {
@@ -42,7 +44,7 @@ func (c *Copy) run(ctx context.Context, shell Shell, script string, in io.Reader
 		err = errors.New("the connection to its client was lost")
 	}
 
-	lines := strings.Split(c.Source.Login.Redact(c.Target.Login.Redact(text)), "\n")
+	lines := strings.Split(c.redact(text), "\n")
 	var shown strings.Builder
 	for _, line := range lines[max(0, len(lines)-shownLines):] {
 		if line != "" {
@@ -52,8 +54,19 @@ func (c *Copy) run(ctx context.Context, shell Shell, script string, in io.Reader
 	return fmt.Errorf("%w%s", err, &shown)
 }
 
-// tail keeps the end of what is written to it. A canceled command may still write while it is read.
+func (c *Copy) redact(text string) string { return c.Source.Login.Redact(c.Target.Login.Redact(text)) }
+
+// note tells the user something once, although several steps may find it.
+func (c *Copy) note(text string) {
+	if _, told := c.noted.LoadOrStore(text, true); !told && c.Notify != nil {
+		c.Notify(c.redact(text))
+	}
+}
+
+// tail passes on the notes that are written to it, and keeps the end of the rest. A canceled command may still write while it is read.
 type tail struct {
+	note func(string)
+
 	mu   sync.Mutex
 	text []byte
 }
@@ -62,7 +75,14 @@ type tail struct {
 func (t *tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.text = append(t.text, p...)
+	for piece := range bytes.Lines(p) {
+		start := bytes.LastIndexByte(t.text, '\n') + 1
+		t.text = append(t.text, piece...)
+		if note, ok := bytes.CutPrefix(t.text[start:], []byte("note: ")); ok && bytes.HasSuffix(note, []byte("\n")) {
+			t.note(string(bytes.TrimSpace(note)))
+			t.text = t.text[:start]
+		}
+	}
 	t.text = t.text[max(0, len(t.text)-keptBytes):]
 	return len(p), nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -27,6 +28,7 @@ up the control plane's own store, use radial server backup.`,
 }
 
 func backupCreate(f *cmdutil.Factory) *cobra.Command {
+	var loginSecret string
 	o := &options{factory: f}
 	c := &cobra.Command{
 		Use: "create " + resolve.Usage, Short: "Back up a resource now", Args: cobra.RangeArgs(1, 2),
@@ -50,6 +52,9 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 			if err != nil {
 				return err
 			}
+			if s.server, err = o.cluster.WithLoginSecret(ctx, s.server, loginSecret); err != nil {
+				return err
+			}
 			b, err := o.cluster.Create(ctx, s.server, s.location)
 			if err != nil {
 				return err
@@ -58,6 +63,7 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 		}),
 	}
 	o.addFlags(c)
+	c.Flags().StringVar(&loginSecret, "login-secret", "", backups.LoginSecretUsage)
 	return c
 }
 

@@ -24,8 +24,9 @@ type copyOptions struct {
 	kubernetes                   cmdutil.KubernetesFlags
 	filter                       resolve.Filter
 	fromEnvironment, fromContext string
-	clientImage                  string
+	clientImage, loginSecret     string
 	overwrite, allowWriters, yes bool
+	dryRun                       bool
 }
 
 // copyResult is the output of radial resource copy.
@@ -35,6 +36,8 @@ type copyResult struct {
 	// Verified is false if the numbers of rows differ, which only --allow-writers accepts.
 	Verified bool `json:"verified"`
 	dbclient.Verification
+	// SchemaTried is set by a dry run. It is false if no throwaway server could try the schema.
+	SchemaTried *bool `json:"schemaTried,omitempty"`
 }
 
 // Argument implements [ui.Named].
@@ -52,9 +55,13 @@ Both can be any PostgreSQL, MySQL or MongoDB database that has connection data. 
 into the bundled one. The source is never changed. The command refuses a target that is not empty,
 and running writers on either side.
 
+Run it with --dry-run before you stop the application. That tries the schema in a throwaway server,
+names what would not arrive, and writes to neither database.
+
 The database's own client programs run in a pod, with your Kubernetes credentials. Between two
 namespaces each has a pod with only its own login, and the data passes through this command.`,
-		Example: `  radial resource copy postgres orders -n shop
+		Example: `  radial resource copy postgres orders -n shop --dry-run
+  radial resource copy postgres orders -n shop
   radial resource copy orders orders --from-environment production -e staging --overwrite --allow-writers`,
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			_, _, err := parseSides(args)
@@ -70,6 +77,8 @@ namespaces each has a pod with only its own login, and the data passes through t
 	flags.StringVar(&o.fromEnvironment, "from-environment", "", "environment of the source; the other flags then select only the target")
 	flags.StringVar(&o.fromContext, "from-kube-context", "", "kubeconfig context of the source's cluster (default: that of the target)")
 	flags.StringVar(&o.clientImage, "client-image", "", backups.ClientImageUsage)
+	flags.StringVar(&o.loginSecret, "login-secret", "", backups.LoginSecretUsage)
+	flags.BoolVar(&o.dryRun, "dry-run", false, "try the schema in a throwaway server, also while writers run, and copy nothing")
 	flags.BoolVar(&o.overwrite, "overwrite", false, "replace the data of a target that is not empty")
 	flags.BoolVar(&o.allowWriters, "allow-writers", false, "copy while workloads or other sessions may write; the copy may lack their writes")
 	cmdutil.ConfirmFlag(c, &o.yes)
@@ -82,13 +91,17 @@ func (o *copyOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args []
 	if err != nil {
 		return err
 	}
-	if !o.allowWriters {
+	if !o.allowWriters && !o.dryRun {
 		if err := refuseWriters(ctx, cp, source, target); err != nil {
 			return err
 		}
 	}
 
-	receiver, err := target.cluster.OpenTarget(ctx, target.server)
+	open := target.cluster.OpenTarget
+	if o.dryRun {
+		open = target.cluster.OpenSource // It only reads, so it must not hold up a backup or a restore.
+	}
+	receiver, err := open(ctx, target.server)
 	if err != nil {
 		return err
 	}
@@ -101,28 +114,31 @@ func (o *copyOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args []
 		defer sender.Close(ctx)
 	}
 
-	verification, err := o.copy(ctx, &dbclient.Copy{
+	c := &dbclient.Copy{
 		Source:    dbclient.Side{Name: source.String(), Login: *source.server.Login, Shell: sender},
 		Target:    dbclient.Side{Name: target.String(), Login: *target.server.Login, Shell: receiver},
-		Overwrite: o.overwrite, AllowWriters: o.allowWriters,
-	})
+		Overwrite: o.overwrite, AllowWriters: o.allowWriters, DryRun: o.dryRun,
+		Notify: func(note string) { cp.Term.PrintLine("Note: " + note) },
+	}
+	stop := cp.Term.StartSpinner("looking at both databases")
+	outlook, err := c.Prepare(ctx)
+	stop()
+	if err != nil {
+		return err
+	}
+	if o.dryRun {
+		return finishDryRun(cp.Term, source, target, outlook)
+	}
+
+	verification, err := o.copy(ctx, c, outlook)
 	if err != nil {
 		return err
 	}
 	return finishCopy(ctx, cp, source, target, verification)
 }
 
-func (o *copyOptions) copy(ctx context.Context, c *dbclient.Copy) (dbclient.Verification, error) {
+func (o *copyOptions) copy(ctx context.Context, c *dbclient.Copy, outlook dbclient.Outlook) (dbclient.Verification, error) {
 	term := o.factory.Term
-	stop := term.StartSpinner("looking at both databases")
-	outlook, err := c.Prepare(ctx)
-	stop()
-	if err != nil {
-		return dbclient.Verification{}, err
-	}
-	for _, note := range outlook.Notes {
-		term.PrintLine("Note: " + note)
-	}
 	question := fmt.Sprintf("Replace the data of %s (%s) with that of %s?", c.Target.Name, outlook.Replaced, c.Source.Name)
 	if err := term.Confirm(o.yes || outlook.Replaced == "", question); err != nil {
 		return dbclient.Verification{}, err
@@ -155,6 +171,18 @@ func transfer(ctx context.Context, term *ui.Terminal, c *dbclient.Copy) error {
 		term.PrintLine(progress() + ".")
 	}
 	return err
+}
+
+func finishDryRun(term *ui.Terminal, source, target copySide, outlook dbclient.Outlook) error {
+	if outlook.Replaced != "" {
+		term.PrintLine(fmt.Sprintf("A copy would replace the data of %s (%s).", target, outlook.Replaced))
+	}
+
+	result := copyResult{Source: source.ID, Target: target.ID, SchemaTried: &outlook.Tried}
+	if !outlook.Tried {
+		return term.ShowResult(result, "Both %s and %s can be read, but no schema was tried. Nothing was changed.", source, target)
+	}
+	return term.ShowResult(result, "The schema of %s loads into a server like %s. Nothing was changed.", source, target)
 }
 
 // finishCopy tells the server of a verified copy, and shows the result.

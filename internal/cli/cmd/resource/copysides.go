@@ -70,6 +70,9 @@ func (o *copyOptions) findSides(ctx context.Context, cp *cmdutil.ControlPlane, a
 	if err := o.connect(ctx, cp, &source, fromFlags); err != nil {
 		return source, target, err
 	}
+	if source.server, err = source.cluster.WithLoginSecret(ctx, source.server, o.loginSecret); err != nil {
+		return source, target, err
+	}
 	if err := o.connect(ctx, cp, &target, &o.kubernetes); err != nil {
 		return source, target, err
 	}

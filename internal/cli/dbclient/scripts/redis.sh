@@ -28,6 +28,8 @@ identify() {
   sed -nE 's/^(run_id|master_replid):(.*)/is \2\nreads \2/p' "$HOME/info"
   sed -nE "/^db${DATABASE:-[0-9]+}:/! s/^db([0-9]+):.*/note The keys in database \1 of the server are not copied./p" "$HOME/info"
   ! grep -q '^number_of_libraries:[1-9]' "$HOME/info" || echo "note The libraries of functions are not copied."
+  [[ $TLS != verify-* || $ca ]] ||
+    echo "note redis-cli accepts a publicly trusted certificate for any name. Set caCertificate to trust only the server's issuer."
 }
 
 objects() { databases | sed -E 's/^([0-9]+) .*/object keys in database \1/'; }
@@ -70,3 +72,8 @@ check() {
 }
 
 wipe() { cli -e flushall >/dev/null; }
+
+# Redis has no schema.
+schema() { :; }
+differences() { :; }
+try_schema() { :; }
