@@ -59,6 +59,7 @@ func TestCopiesAndBackupsFromConnectionDataOnARealNode(t *testing.T) {
 	member := c.asMember()
 	refuses("radial resource copy postgres orders"+member, "running writers (web with pod shop/web-")
 
+	c.follow(page, "Try the copy")
 	c.follow(page, "Copy the data")
 	refuses("radial resource copy postgres orders"+member, "is not empty (public.orders)")
 	refuses("radial resource copy postgres orders --overwrite"+member, "--yes is required")
@@ -74,7 +75,9 @@ func TestCopiesAndBackupsFromConnectionDataOnARealNode(t *testing.T) {
 	c.expect(toStaging, verified)
 
 	const old = "kubectl -n shop exec postgres-0 -- psql -U shop -c "
-	c.expect("radial backup create postgres --claim backups"+member, "written to claim backups")
+	c.run(old + `"CREATE ROLE reader LOGIN BYPASSRLS PASSWORD 'reads-all' IN ROLE shop" -U postgres`)
+	c.run("kubectl -n shop create secret generic reader --from-literal username=reader --from-literal password=reads-all")
+	c.expect("radial backup create postgres --claim backups --login-secret reader"+member, "written to claim backups")
 	c.run(old + "'TRUNCATE orders'")
 	refuses("radial backup restore postgres --claim backups", "would be the same database")
 	c.run("radial backup restore postgres --claim backups --in-place --yes" + member)

@@ -50,9 +50,19 @@ type servers struct {
 	bundled               Server
 	bundledLogin          dbclient.Login
 	near, far             *podShell
+	// notes has those of all copies so far.
+	notes string
 }
 
-func startServers(t *testing.T, product, typeName, image string) *servers {
+var products = map[string]struct{ typeName, image string }{
+	"postgresql": {"postgreSqlDatabases", "postgres:17"},
+	"mysql":      {"mySqlDatabases", "mysql:8.4"},
+	"mongodb":    {"mongoDatabases", "mongo:7.0"},
+	"redis":      {"redisCaches", "redis:7.4"},
+}
+
+func startServers(t *testing.T, product string) *servers {
+	typeName, image := products[product].typeName, products[product].image
 	s := &servers{T: t, c: podtest.New(t), resourceType: "Radius.Data/" + typeName}
 	for _, name := range []string{"common", product} {
 		text, err := os.ReadFile("testdata/" + name + ".sh")
@@ -149,20 +159,35 @@ func (s *servers) foreign(name string) Server {
 	return NewForeignServer(core.GroupID("g").Resource(s.resourceType, name), time.Unix(1, 0), podtest.Namespace).WithLogin(s.owner(name), "")
 }
 
-// copy copies from the near shell to the given one.
-func (s *servers) copy(from, to dbclient.Login, shell *podShell, c dbclient.Copy) error {
+// copyAny copies from the near shell to the given one. No trial of the schema may be left out.
+func (s *servers) copyAny(from, to dbclient.Login, shell *podShell, c dbclient.Copy) (dbclient.Verification, error) {
 	c.Source = dbclient.Side{Name: "source", Login: from, Shell: s.near}
 	c.Target = dbclient.Side{Name: "target", Login: to, Shell: shell}
-	if _, err := c.Prepare(s.Context()); err != nil {
-		return err
+	c.Notify = func(note string) {
+		s.notes += note + "\n"
+		if strings.Contains(note, "not tried") {
+			s.Error(note)
+		}
 	}
+	if _, err := c.Prepare(s.Context()); err != nil || c.DryRun {
+		return dbclient.Verification{}, err
+	}
+
 	var bytes int64
 	if err := c.Transfer(s.Context(), func(n int64) { bytes = n }); err != nil {
-		return err
+		return dbclient.Verification{}, err
 	}
-	v, err := c.Verify(s.Context())
-	if err == nil && (bytes == 0 || v.Rows != 3 || len(v.Differences) > 0) {
-		s.Errorf("the copy has reported %d bytes and %+v, want some bytes and the three rows of the seed", bytes, v)
+	if bytes == 0 {
+		s.Error("the copy has reported no progress")
+	}
+	return c.Verify(s.Context())
+}
+
+// copy copies the seed.
+func (s *servers) copy(from, to dbclient.Login, shell *podShell, c dbclient.Copy) error {
+	v, err := s.copyAny(from, to, shell, c)
+	if err == nil && (v.Rows != 3 || len(v.Differences) > 0) {
+		s.Errorf("the copy has reported %+v, want the three rows of the seed", v)
 	}
 	return err
 }
@@ -194,14 +219,9 @@ func (s *servers) restore(server Server, b Backup) error {
 }
 
 func TestDataMovesBetweenRealServersWithOrdinaryOwners(t *testing.T) {
-	for product, c := range map[string]struct{ typeName, image string }{
-		"postgresql": {"postgreSqlDatabases", "postgres:17"},
-		"mysql":      {"mySqlDatabases", "mysql:8.4"},
-		"mongodb":    {"mongoDatabases", "mongo:7.0"},
-		"redis":      {"redisCaches", "redis:7.4"},
-	} {
+	for product := range products {
 		t.Run(product, func(t *testing.T) {
-			s := startServers(t, product, c.typeName, c.image)
+			s := startServers(t, product)
 			s.copyIn()
 			if product == "redis" {
 				s.checkKeys()
@@ -264,4 +284,48 @@ func (s *servers) backUpAndRestore() {
 	s.must(s.restore(s.bundled.WithLogin(s.bundledLogin, ""), after))
 	s.must(s.restore(s.foreign("new"), s.backUp(s.bundled)))
 	s.mustShow("new", "after backups into the bundled server and out of it", changed)
+}
+
+func TestACopyCarriesMoreThanRowsOrLeavesItsTargetAlone(t *testing.T) {
+	for product, c := range map[string]struct {
+		unreadable, arrived, refusal string
+		notes                        []string
+	}{
+		"postgresql": {
+			unreadable: "BYPASSRLS", arrived: "cafe|f|f|0|20001|0", refusal: "permission denied for language internal",
+			notes: []string{"collation builtin C,", "creates them in the target: dblink", "can create them: watch"},
+		},
+		"mysql": {unreadable: "SHOW_ROUTINE", arrived: "1234567 5C270A0D0900 NULL 5 1 2 utf8mb4_bin", refusal: "without a primary key"},
+	} {
+		t.Run(product, func(t *testing.T) {
+			s := startServers(t, product)
+			s.as("old", "complicate")
+			reader, target := s.owner("old").As("reader", "reads-all"), s.owner("new")
+			dryRun, overwrite := dbclient.Copy{DryRun: true, Overwrite: true}, dbclient.Copy{Overwrite: true}
+			copyFrom := func(source dbclient.Login, c dbclient.Copy) error {
+				_, err := s.copyAny(source, target, s.far, c)
+				return err
+			}
+
+			s.mustRefuse(copyFrom(s.owner("old"), dryRun), c.unreadable)
+			s.must(copyFrom(reader, dryRun))
+			for _, want := range c.notes {
+				if !strings.Contains(s.notes, want) {
+					t.Errorf("the notes of the dry run lack %q:\n%s", want, s.notes)
+				}
+			}
+
+			s.must(copyFrom(reader, dbclient.Copy{}))
+			s.must(copyFrom(reader, overwrite))
+			if got := s.as("new", "show_details"); got != c.arrived {
+				t.Errorf("the copy has %q, want %q", got, c.arrived)
+			}
+
+			s.as("new", "change")
+			s.as("old", "obstruct")
+			s.mustRefuse(copyFrom(reader, dryRun), c.refusal)
+			s.mustRefuse(copyFrom(reader, overwrite), "Nothing was changed.")
+			s.mustShow("new", "after a refused overwrite", changed)
+		})
+	}
 }

@@ -23,3 +23,19 @@ SQL
 change() { sql -e "INSERT INTO a (v) VALUES ('SECOND'); CREATE TABLE b (id bigint unsigned, FOREIGN KEY (id) REFERENCES a (id))"; }
 show() { sql -e "SELECT v FROM w ORDER BY id; SELECT data FROM \`Odd ' \`\`ü\` WHERE id; SHOW TABLES LIKE 'b'"; }
 hold() { { echo "SELECT 'connected';" && cat; } | sql; }
+
+admin() { mysql --socket="$PWD/socket" -u root "$DB" "$@"; }
+# complicate adds what an owner can neither dump nor load in a plain way.
+complicate() {
+  admin -e "CREATE USER reader IDENTIFIED BY 'reads-all'; GRANT ALL ON $DB.* TO reader; GRANT SHOW_ROUTINE ON *.* TO reader;
+    CREATE PROCEDURE of_root() DO 1"
+  sql <<'SQL'
+ALTER DATABASE COLLATE utf8mb4_bin;
+SET restrict_fk_on_non_standard_key = OFF;
+CREATE TABLE kinds (n int, f float, escapes text, word text, nothing text, bits bit(3), e enum('2', '1'), twice int AS (2 * n), KEY (n));
+CREATE TABLE loose (n int, FOREIGN KEY (n) REFERENCES kinds (n));
+INSERT INTO kinds VALUES (1, 1234567, '\\\'\n\r\t\0', 'NULL', NULL, 5, '1', DEFAULT);
+SQL
+}
+show_details() { sql -e "SELECT CONCAT_WS(' ', f + 0e0, HEX(escapes), word, nothing, bits + 0, e, twice, @@collation_database) FROM kinds"; }
+obstruct() { admin -e 'SET GLOBAL sql_require_primary_key = ON'; }

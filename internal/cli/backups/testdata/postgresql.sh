@@ -37,3 +37,32 @@ SQL
 change() { sql -c "INSERT INTO a (v) VALUES ('second'); CREATE TABLE b (id int REFERENCES a)"; }
 show() { sql -c "SELECT v FROM w, lines WHERE line ~ '^SET' ORDER BY id" -c "SELECT convert_from(lo_get(7), 'UTF8')" -c "SELECT to_regclass('b')"; }
 hold() { sql -c "SELECT 'connected'" -f -; }
+
+admin() { sql -h "$PWD" -U postgres -d "$DB" "$@"; }
+# complicate adds what an owner can neither dump nor load in a plain way.
+complicate() {
+  admin -d postgres -c "DROP DATABASE $DB" -c "CREATE DATABASE $DB OWNER $DB TEMPLATE template0 LOCALE_PROVIDER builtin LOCALE 'C'"
+  admin -c "CREATE ROLE reader LOGIN BYPASSRLS PASSWORD 'reads-all' IN ROLE $DB; CREATE EXTENSION citext; CREATE EXTENSION dblink"
+  seed
+  sql <<'SQL'
+CREATE EXTENSION unaccent;
+CREATE FUNCTION plain(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT unaccent($1)';
+CREATE TABLE words (word text, plain text GENERATED ALWAYS AS (plain(word)) STORED);
+INSERT INTO words VALUES ('café');
+REVOKE ALL ON FUNCTION plain FROM PUBLIC;
+REVOKE DELETE ON words FROM CURRENT_USER;
+CREATE TABLE hidden AS SELECT 1;
+ALTER TABLE hidden ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE TABLE days (day int PRIMARY KEY, note text) PARTITION BY LIST (day);
+SELECT format('CREATE TABLE day_%s PARTITION OF days FOR VALUES IN (%1$s)', generate_series(1, 1100)) \gexec
+SELECT count(lo_create(0)) FROM generate_series(1, 20000);
+CREATE FUNCTION watch() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+SQL
+  admin -c 'CREATE EVENT TRIGGER watch ON sql_drop EXECUTE FUNCTION watch()'
+}
+show_details() {
+  sql -c "SELECT plain, has_function_privilege('other', 'plain(text)', 'EXECUTE'), has_table_privilege('words', 'DELETE'),
+    (SELECT count(*) FROM hidden), (SELECT count(*) FROM pg_largeobject_metadata),
+    (SELECT count(*) FROM pg_namespace WHERE nspname ~ '^radial') FROM words"
+}
+obstruct() { admin -c "CREATE FUNCTION pi2() RETURNS float8 LANGUAGE internal AS 'dpi'"; }
