@@ -37,6 +37,8 @@ type State struct {
 	Release string    `json:"release,omitempty"`
 	// Unused means that the resource is that of a Recipe without a Secret, and that no workload has connected to it; see [State.IsUnused].
 	Unused bool `json:"unused,omitempty"`
+	// SucceedsUnused is set, in place of Origin, if the data that the next run leaves is that of such a resource.
+	SucceedsUnused bool `json:"succeedsUnused,omitempty"`
 	// OnlyUser is the workload that has ended that, until another one connects.
 	OnlyUser core.ID `json:"onlyUser,omitzero"`
 	// Replaces is the resource from which a move to this one was reported, by itself or by a workload.

@@ -76,3 +76,15 @@ func TestAllDataThatAResourceLeavesStaysReportedUntilItIsBack(t *testing.T) {
 		}
 	}
 }
+
+func TestLeavingUnusedDataWarnsOnceAndAddsNoMove(t *testing.T) {
+	run := Run{Unused: true, Stores: []Store{{Name: "new", Members: []string{"new"}}}}
+	for name, s := range map[string]State{
+		"its own":         {Stores: []Store{{Name: "old", Members: []string{"old"}}}},
+		"a predecessor's": {SucceedsUnused: true},
+	} {
+		if first, second := s.ObserveRun(run), s.ObserveRun(run); !first || second || len(s.Moves) > 0 {
+			t.Errorf("%s: two runs warn %t and %t with the moves %v, want one warning and no move", name, first, second, s.Moves)
+		}
+	}
+}

@@ -39,11 +39,14 @@ type Run struct {
 	KeepsData, Returned bool
 }
 
-// ObserveRun is [State.Observe] with all that a run knows.
-func (s *State) ObserveRun(r Run) {
+// ObserveRun is [State.Observe] with all that a run knows. It reports whether empty stores have taken the place of unused data, which
+// makes no move.
+func (s *State) ObserveRun(r Run) (leftUnused bool) {
 	before := *s
 	before.Moves = slices.Clone(s.Moves)
+	leftUnused, s.SucceedsUnused = s.SucceedsUnused, false
 	if r.Unused && len(s.Moves) == 0 && !Overlap(before.Stores, r.Stores) {
+		leftUnused = leftUnused || len(s.Stores) > 0
 		s.Stores = nil
 	}
 
@@ -55,6 +58,7 @@ func (s *State) ObserveRun(r Run) {
 		s.reportAllLeft(before, r)
 	}
 	s.observeDatabase(r, len(notIn(before.Stores, s.Stores)) == 0 && Overlap(before.Stores, s.Stores))
+	return leftUnused && slices.ContainsFunc(r.Stores, func(store Store) bool { return !store.Filled })
 }
 
 // reportAllLeft completes the moves where they keep data from expiring. [State.Observe] follows only the first data that was left, and

@@ -160,24 +160,34 @@ func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*re
 	status.Data.Stores = append(status.Data.Stores, outsideStores(r.unobserved, before.Stale)...)
 
 	observed := abandonment.Run{Stores: current, Returned: len(r.returned) > 0 || outside.returned != ""}
-	if err := r.observeRun(ctx, observed, before, &status); err != nil {
+	leftUnused, err := r.observeRun(ctx, observed, before, &status)
+	if err != nil {
 		return out, err
 	}
-	if undeleted(r.job) != "" {
+
+	var warning string
+	switch name := r.resource.ID.Name(); {
+	case undeleted(r.job) != "":
 		r.warnIfUnused(ctx)
+	case outside.returned != "":
+		warning = returnNotice(name, outside.returned)
+	case leftUnused:
+		warning = name + " starts empty, and leaves data that no workload has connected to: see `radial recovery list`"
 	}
-	if out.Resource.Status, err = status.Encode(); err != nil || outside.returned == "" || undeleted(r.job) != "" {
+	if out.Resource.Status, err = status.Encode(); err != nil {
 		return out, err
 	}
-	return r.withWarning(out, returnNotice(r.resource.ID.Name(), outside.returned))
+	return r.withWarning(out, warning)
 }
 
 // observeRun completes the facts about a run, and shows them to package abandonment.
-func (r *run) observeRun(ctx context.Context, observed abandonment.Run, before resource.Status, status *resource.Status) error {
+func (r *run) observeRun(
+	ctx context.Context, observed abandonment.Run, before resource.Status, status *resource.Status,
+) (leftUnused bool, _ error) {
 	if status.Data.Unused || !status.Data.OnlyUser.IsZero() {
 		users, err := r.o.Store.Dependents(ctx, store.DependentsQuery{Of: r.resource.ID, Limit: 2})
 		if err != nil {
-			return err
+			return false, err
 		}
 		for _, user := range users.IDs {
 			status.Data.NoteUser(user)
@@ -185,7 +195,7 @@ func (r *run) observeRun(ctx context.Context, observed abandonment.Run, before r
 	}
 	if r.environment.ID.IsZero() {
 		if err := r.readSettings(ctx); err != nil {
-			return err
+			return false, err
 		}
 	}
 
@@ -196,8 +206,7 @@ func (r *run) observeRun(ctx context.Context, observed abandonment.Run, before r
 		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
 	}
 	observed.Database = core.StringAt(status.ComputedValues, "database")
-	status.Data.ObserveRun(observed)
-	return nil
+	return status.Data.ObserveRun(observed), nil
 }
 
 // isProvisioned reports whether a run of a resource has succeeded.

@@ -84,6 +84,7 @@ func (w *write) noteOrigin(ctx context.Context, before core.Resource, data *aban
 			return err
 		}
 		if !predecessor.External && predecessor.IsUnused(w.p.Now()) {
+			data.SucceedsUnused = true
 			return nil
 		}
 		data.Predecessor = before.ID
