@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,10 +16,13 @@ type claim struct {
 	t    *testing.T
 	root string
 	name string
+	// facts is what the server says of its data, and env has further variables.
+	facts string
+	env   []string
 }
 
 func newClaim(t *testing.T, name string, folders ...string) claim {
-	c := claim{t: t, root: t.TempDir(), name: name}
+	c := claim{t: t, root: t.TempDir(), name: name, facts: "data 1"}
 	for _, folder := range append(folders, ".") {
 		if err := os.MkdirAll(filepath.Join(c.root, "db", folder), 0o700); err != nil {
 			t.Fatal(err)
@@ -33,6 +37,7 @@ func (c claim) step(folder, pod, key string, args ...string) (string, error) {
 	cmd.Dir = filepath.Join(c.root, folder)
 	cmd.Env = append(os.Environ(), "HOSTNAME=db-backup-"+pod, "NAME=db", "INTERNAL_KEY="+key,
 		"BACKUP_KEEP=1", "BACKUP_CLAIM="+c.name, "BACKUP_IMAGE=image", "BACKUP_RESOURCE=/id")
+	cmd.Env = append(cmd.Env, c.env...)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
@@ -49,7 +54,7 @@ func (c claim) mustStep(folder, pod, key string, args ...string) string {
 // backUp writes a backup and returns its path.
 func (c claim) backUp(pod, key string) string {
 	c.t.Helper()
-	c.mustStep("db", pod, key, "dump", "sh", "echo data >dump")
+	c.mustStep("db", pod, key, "dump", "sh", "echo data >dump", "echo '"+c.facts+"'")
 	return strings.Fields(c.mustStep("db", pod, key, "store"))[1]
 }
 
@@ -73,7 +78,8 @@ func TestOnlyCompleteBackupsAreListedAndDisplaceOldOnes(t *testing.T) {
 	}
 	c.mustStep("db", "b", "key", "dump", "sh", "touch dump") // Its pod is killed before it stores the dump.
 	c.mustList("db/" + released)
-	c.mustList(c.backUp("c", "key"))
+	c.backUp("c", "key")
+	c.mustList("db/"+released, c.backUp("d", "key"))
 }
 
 func TestPruningLeavesTheBackupsOfOtherResources(t *testing.T) {
@@ -83,13 +89,88 @@ func TestPruningLeavesTheBackupsOfOtherResources(t *testing.T) {
 	c.mustList("db/"+released, deleted, c.backUp("c", "key"))
 }
 
+func TestPruningCountsOnlyBackupsOfTheSameData(t *testing.T) {
+	const empty = "data 1\nempty"
+	day := func(n int) time.Time { return time.Date(2020, 1, n, 12, 0, 0, 0, time.UTC) }
+	since := func(n int) string { return fmt.Sprint("since ", day(n).Add(-time.Hour).Unix()) }
+
+	// Each step is the backup of one day, with the server's facts and perhaps a variable. Two backups are to be kept.
+	for name, c := range map[string]struct {
+		steps    []string
+		wantDays string
+	}{
+		"the same data":        {[]string{"data 1", "data 1", "data 1"}, "23"},
+		"a lost disk":          {[]string{"data 1", "data 1", "data 2", "data 2", "data 2"}, "1245"},
+		"another database":     {[]string{"data 1", "data 1;DATABASE=b", "data 1;DATABASE=b"}, "123"},
+		"a copy of a cluster":  {[]string{"data 1", "data 1;CLUSTER_CA=b", "data 1;CLUSTER_CA=b"}, "123"},
+		"unknown data":         {[]string{"data 1", "", "", "", "data 1", "data 1"}, "23456"},
+		"an emptied database":  {[]string{"data 1", "data 1", empty, empty, empty}, "1245"},
+		"one that fills again": {[]string{"data 1", empty, empty, "data 1"}, "1234"},
+		"a new database":       {[]string{empty, "data 1", "data 1"}, "23"},
+		"no identity":          {[]string{since(1), since(1), since(1)}, "23"},
+		"a restart without it": {[]string{since(1), since(1), since(3), since(3), since(3)}, "245"},
+		"objects that expire":  {[]string{since(1), since(1), since(2), since(3)}, "34"},
+	} {
+		store := newClaim(t, "db-backup")
+		for i, step := range c.steps {
+			parts := strings.Split(step, ";")
+			store.facts, store.env = parts[0], append(parts[1:], "BACKUP_KEEP=2")
+			path := store.backUp("abcde", "key")
+			dated := "db/" + day(i+1).Format("2006-01-02T15-04-05Z") + path[len("db/"+released):]
+			if err := os.Rename(filepath.Join(store.root, path), filepath.Join(store.root, dated)); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		var got string
+		folders, _ := os.ReadDir(filepath.Join(store.root, "db"))
+		for _, folder := range folders {
+			got += folder.Name()[9:10]
+		}
+		if got != c.wantDays {
+			t.Errorf("%s: the backups of the days %s remain, want %s", name, got, c.wantDays)
+		}
+	}
+}
+
+func TestFillChangesOnlyADatabaseThatIsKnownToBeEmpty(t *testing.T) {
+	for identify, want := range map[string]bool{"echo data 1; echo empty": true, "echo data 1": false, "echo empty; false": false, "": false} {
+		out, err := newClaim(t, "shared").step("db", "a", "key", "fill", "sh", identify, "echo restored")
+		if (err == nil) != want || strings.Contains(out, "restored") != want {
+			t.Errorf("after %q, got %v and %q, want a restore: %t", identify, err, out, want)
+		}
+	}
+}
+
+func TestTheKeysOfABucketMayComeFromAnyEditor(t *testing.T) {
+	c := newClaim(t, "shared")
+	c.env = []string{"BACKUP_BUCKET=http://127.0.0.1/b", "BUCKET_ACCOUNT=\ufeffname\r\n", "BUCKET_KEY= a b/c\n\n", "BUCKET_REGION=\n"}
+	got := c.mustStep("db", "a", "key", "printenv", "RCLONE_S3_ACCESS_KEY_ID", "RCLONE_S3_SECRET_ACCESS_KEY", "RCLONE_S3_REGION")
+	if want := "name\na b/c\nus-east-1\n"; got != want {
+		t.Errorf("got the settings %q, want %q", got, want)
+	}
+}
+
+func TestTheNewestBackupIsFetchedUntilItIsDeleted(t *testing.T) {
+	c := newClaim(t, "shared", released)
+	for _, want := range []string{c.backUp("a", "key"), "db/" + released} {
+		if out := c.mustStep(".", "b", "", "fetch_newest", "db", t.TempDir()+"/copy"); !strings.Contains(out, want) {
+			t.Errorf("got %q, want %s", out, want)
+		}
+		c.mustStep(".", "b", "", "delete", want)
+	}
+	if out, err := c.step(".", "b", "", "fetch_newest", "db", t.TempDir()+"/copy"); err == nil {
+		t.Errorf("a claim without backups has a newest one: %s", out)
+	}
+}
+
 func TestConcurrentBackupsDoNotCollide(t *testing.T) {
 	c := newClaim(t, "shared", ".partial-abandoned")
 	abandoned, yesterday := filepath.Join(c.root, "db", ".partial-abandoned"), time.Now().Add(-24*time.Hour)
 	if err := os.Chtimes(abandoned, yesterday, yesterday); err != nil {
 		t.Fatal(err)
 	}
-	c.mustStep("db", "a", "key", "dump", "sh", "echo data >dump")
+	c.mustStep("db", "a", "key", "dump", "sh", "echo data >dump", "echo data 1")
 	newer := c.backUp("b", "key")
 	c.mustList(newer, strings.Fields(c.mustStep("db", "a", "key", "store"))[1])
 	if _, err := os.Stat(abandoned); err == nil {

@@ -106,19 +106,20 @@ resource "kubernetes_config_map_v1" "backup" {
     namespace = local.namespace
     labels    = local.labels
   }
-  data = {
-    server       = local.name
-    image        = local.client_image
-    shell        = local.shell
-    "backup.sh"  = file("${path.module}/backup.sh")
-    "restore.sh" = file("${path.module}/restore.sh")
-    keep         = var.backupKeep
-    claim        = local.backup_claim
-    disk         = var.backupDisk
-    bucket       = var.backupBucket
-    bucketSecret = var.backupSecret
-    bucketImage  = var.backupImage
-  }
+  data = merge(try(local.server.verify_settings, {}), {
+    server        = local.name
+    image         = local.client_image
+    shell         = local.shell
+    "backup.sh"   = file("${path.module}/backup.sh")
+    "identify.sh" = file("${path.module}/identify.sh")
+    "restore.sh"  = file("${path.module}/restore.sh")
+    keep          = var.backupKeep
+    claim         = local.backup_claim
+    disk          = var.backupDisk
+    bucket        = var.backupBucket
+    bucketSecret  = var.backupSecret
+    bucketImage   = var.backupImage
+  })
   lifecycle {
     precondition {
       condition     = length(local.backup_problems) == 0
@@ -162,8 +163,18 @@ resource "kubernetes_cron_job_v1" "backup" {
               name        = "dump"
               image       = local.client_image
               command     = ["sh", "-c", local.job_script, "job"]
-              args        = ["dump", local.shell, file("${path.module}/backup.sh")]
+              args        = ["dump", local.shell, file("${path.module}/backup.sh"), file("${path.module}/identify.sh")]
               working_dir = "/backup"
+              env {
+                name = "CLUSTER_CA"
+                value_from {
+                  config_map_key_ref {
+                    name     = "kube-root-ca.crt"
+                    key      = "ca.crt"
+                    optional = true
+                  }
+                }
+              }
               dynamic "env" {
                 for_each = local.dump_env
                 content {
@@ -254,8 +265,15 @@ resource "kubernetes_cron_job_v1" "backup" {
 locals {
   job_script = <<EOT
 # Runs one step of a Job that writes, lists or restores backups. The arguments are the step's name and its own arguments.
-# A backup is the folder SERVER/TIME-OWNER-SUFFIX of a claim or a bucket. OWNER tells apart the resources that have had
-# one id, and SUFFIX the backups of one second. Its file MANIFEST is the line "backup FOLDER KIBIBYTES DIGEST IMAGE RESOURCE".
+# A backup is the folder SERVER/TIME-OWNER-SUFFIX of a claim or a bucket. Its file MANIFEST is the line
+# "backup FOLDER KIBIBYTES DIGEST IMAGE RESOURCE". OWNER tells apart the resources that have had one id. SUFFIX is the lineage, if that is
+# known, and then the end of the pod's name, which tells apart the backups of one second.
+#
+# A lineage is a hash of the data's identity, the database's name and the cluster, followed by one of these:
+#
+#   k          The server keeps an identity with its data, so the hash says all.
+#   sSECONDS   It keeps none, and is only known to have had its data since this Unix time, in hexadecimal.
+#   z          The database is empty.
 set -eu
 partial=.partial-$HOSTNAME
 time='????-??-??T??-??-??Z'
@@ -263,9 +281,13 @@ abandoned=420 # After this many minutes, the Job that began a backup has passed 
 
 fail() { echo "$*" >&2 && exit 1; }
 digest() { (cd "$1" && find . -type f ! -path ./MANIFEST -exec sha256sum {} + | LC_ALL=C sort | sha256sum | cut -c1-64); }
+short_hash() { printf %s "$1" | sha256sum | cut -c1-8; }
+# trim removes what editors add to a file with a key, such as a line break or a byte order mark.
+trim() { printf %s "$1" | LC_ALL=C sed "s/^$(printf '\357\273\277')//; s/^[[:space:]]*//; s/[[:space:]]*\$//; /^\$/d"; }
 size() { du -sk "$1" | cut -f1; }
 
 if [ -n "$${BACKUP_BUCKET:-}" ]; then
+  BUCKET_ACCOUNT=$(trim "$${BUCKET_ACCOUNT:-}") BUCKET_KEY=$(trim "$BUCKET_KEY") BUCKET_REGION=$(trim "$${BUCKET_REGION:-}")
   path=$${BACKUP_BUCKET#*://*/}
   bucket=:s3:$${path%/}
   export RCLONE_CONFIG=/dev/null RCLONE_S3_PROVIDER=Other RCLONE_S3_NO_CHECK_BUCKET=true RCLONE_S3_ENDPOINT="$${BACKUP_BUCKET%"/$path"}"
@@ -277,13 +299,47 @@ if [ -n "$${BACKUP_BUCKET:-}" ]; then
   export RCLONE_S3_SIGN_ACCEPT_ENCODING=false RCLONE_S3_USE_ACCEPT_ENCODING_GZIP=false RCLONE_S3_USE_X_ID=false
 fi
 
-# dump runs the script $2 with the shell $1 in a new, hidden folder, and describes the result.
+# lineage prints that of the present data. The script $2, for the shell $1, prints "data ID" or "since SECONDS", and "empty" if that is so.
+# A copy of the cluster has the same Secrets and volumes, but another CA.
+lineage() {
+  facts=$("$1" -c "$2") || return
+  data=$(printf '%s\n' "$facts" | sed -n 's/^data //p')
+  since=$(printf '%s\n' "$facts" | sed -n 's/^since //p')
+  if printf '%s\n' "$facts" | grep -qx empty; then
+    state=z
+  elif [ -n "$since" ]; then
+    state=$(printf s%08x "$since") || return
+  elif [ -n "$data" ]; then
+    state=k
+  else
+    return 1
+  fi
+  echo "$(short_hash "$data/$${DATABASE:-}/$${HOST:-}/$${CLUSTER_CA:-}")$state"
+}
+
+# identify prints the owner and the lineage that a backup would get now.
+identify() {
+  found=$(lineage "$1" "$2") || fail "The server does not say which data it has."
+  echo "origin $(short_hash "$INTERNAL_KEY")-$found"
+}
+
+# fill runs the script $3 only if the database is empty.
+fill() {
+  found=$(identify "$1" "$2")
+  [ "$${found%z}" != "$found" ] || fail "The database is not empty. Nothing was changed."
+  exec "$1" -c "$3"
+}
+
+# dump runs the script $2 with the shell $1 in a new, hidden folder, and describes the result. It asks the script $3 for the lineage
+# afterwards, so that a server which was replaced in between cannot pass for its predecessor.
 dump() {
   find . -maxdepth 1 -name '.partial-*' -mmin "+$abandoned" -exec rm -rf {} + || true
   mkdir "$partial"
   trap 'rm -rf "$partial"' EXIT
   (cd "$partial" && "$1" -c "$2")
-  name=$(date -u +%Y-%m-%dT%H-%M-%SZ)-$(printf %s "$INTERNAL_KEY" | sha256sum | cut -c1-8)-$${HOSTNAME##*-}
+  now=$(date -u +%Y-%m-%dT%H-%M-%SZ)
+  found=$(lineage "$1" "$${3:-}") || echo "note: It is unknown which data the server has, so this backup displaces no other, and is kept."
+  name=$now-$(short_hash "$INTERNAL_KEY")-$found$${HOSTNAME##*-}
   printf '%s\n' "backup $NAME/$name $(size "$partial") $(digest "$partial") $BACKUP_IMAGE $BACKUP_RESOURCE" >"$partial/MANIFEST"
   trap - EXIT
 }
@@ -294,8 +350,8 @@ store() {
   manifest=$(cat "$partial/MANIFEST")
   folder=$(cut -d ' ' -f 2 "$partial/MANIFEST")
   server=$${folder%/*} name=$${folder#*/}
-  owner=$(echo "$name" | cut -d - -f 6)
-  own="$time-$owner-*"
+  origin=$(echo "$name" | sed -nE 's/^.{21}([0-9a-f]{8}-[0-9a-f]{8})[ksz].+/\1/p')
+  own="$time-$origin*"
   if [ -n "$${bucket:-}" ]; then
     rclone copy --exclude /MANIFEST "$partial" "$bucket/$folder/"
     rclone copyto "$partial/MANIFEST" "$bucket/$folder/MANIFEST"
@@ -304,34 +360,56 @@ store() {
     find "$partial" -type f -exec sync {} +
     mv -T "$partial" "$name"
     sync .
-    # Earlier backups name no owner. They are known to be this resource's only in the claim that is deleted with it.
-    [ "$BACKUP_CLAIM" != "$server-backup" ] || own="$time*"
     prune=prune_claim
   fi
   printf '%s\n' "$manifest"
-  [ "$BACKUP_KEEP" = 0 ] || "$prune" || echo "note: The backup is complete, but older ones could not be deleted."
+  [ "$BACKUP_KEEP" = 0 ] || [ -z "$origin" ] || "$prune" || echo "note: The backup is complete, but older ones could not be deleted."
 }
 
-# surplus prints those names of its input that are too old to keep, except for the new backup's.
-surplus() { LC_ALL=C sort -r | tail -n "+$((BACKUP_KEEP + 1))" | grep -Fvx "$name" || true; }
+digits() { echo "$${1%%Z*}" | tr -d T-; }
 
-prune_claim() {
-  for old in $(ls -d $own | surplus); do
-    if mv -T "$old" "$partial"; then rm -rf "$partial" || return; elif [ -e "$old" ]; then return 1; fi
+# surplus prints those names of its input that are too old to keep, except for the new backup's. Backups of an empty database displace
+# only each other. Without an identity, a backup stays unless the data of the next one is known to be older than it.
+surplus() {
+  newer=0 since=0
+  LC_ALL=C sort -r | while read -r old; do
+    state=$${old#*-"$origin"}
+    case $${name#*-"$origin"}/$state in
+      z*/z*) counts=1 continued=0 ;;
+      z*/*) continue ;;
+      */z*) counts=0 continued=0 ;;
+      *) counts=1 continued=$since ;;
+    esac
+    if [ "$newer" -ge "$BACKUP_KEEP" ] && [ "$old" != "$name" ] && [ "$continued" -lt "$(digits "$old")" ]; then echo "$old"; fi
+    newer=$((newer + counts))
+    case $state in s*) since=$(date -u -d "@$((0x$(echo "$state" | cut -c2-9)))" +%Y%m%d%H%M%S) || exit ;; esac
   done
 }
 
-# prune_bucket deletes a backup's manifest first. It also deletes the uploads that were abandoned without one.
+# delete removes the backup $1 from the list in one step, and then its files. Another Job may be deleting it too.
+delete() {
+  if [ -n "$${bucket:-}" ]; then
+    rclone delete --include /MANIFEST "$bucket/$1/" && rclone delete "$bucket/$1/"
+  elif mv -T "$1" "$(dirname "$1")/$partial"; then
+    rm -rf "$(dirname "$1")/$partial"
+  else
+    [ ! -e "$1" ]
+  fi
+}
+
+prune_claim() {
+  for old in $(ls -d $own | surplus); do delete "$old" || return; done
+}
+
+# prune_bucket also deletes the uploads that were abandoned without a manifest.
 prune_bucket() {
   all=$(rclone lsf --dirs-only --dir-slash=false --include "/$own/" "$bucket/$server/") || return
   complete=$(rclone lsf -R --files-only --max-depth 2 --include "/$own/MANIFEST" "$bucket/$server/") || return
   complete=$(echo "$complete" | cut -d / -f 1)
-  for old in $(echo "$complete" | surplus); do
-    rclone delete --include /MANIFEST "$bucket/$server/$old/" && rclone delete "$bucket/$server/$old/" || return
-  done
+  for old in $(echo "$complete" | surplus); do delete "$server/$old" || return; done
   limit=$(date -u -d "@$(($(date +%s) - abandoned * 60))" +%Y%m%d%H%M%S)
-  for old in $(echo "$all" | grep -Fvx "$complete" | grep -e "Z-$owner-"); do
-    [ "$(echo "$${old%%Z*}" | tr -d T-)" -ge "$limit" ] || rclone delete "$bucket/$server/$old/" || return
+  for old in $(echo "$all" | grep -Fvx "$complete" | grep -e "Z-$origin"); do
+    [ "$(digits "$old")" -ge "$limit" ] || rclone delete "$bucket/$server/$old/" || return
   done
 }
 
@@ -351,6 +429,15 @@ fetch() {
   case $1 in */$time) return ;; esac
   [ -f "$2/MANIFEST" ] && [ "$(cut -d ' ' -f 4 "$2/MANIFEST")" = "$(digest "$2")" ] ||
     fail "The backup $1 is incomplete or damaged. Nothing was changed."
+}
+
+# fetch_newest fetches the newest backup of the server $1.
+fetch_newest() {
+  all=$(list "$1")
+  newest=$(printf '%s\n' "$all" | cut -d ' ' -f 2 | grep -Ex "$1/[0-9a-zTZ-]+" | LC_ALL=C sort | tail -n 1)
+  [ -n "$newest" ] || fail "There is no backup to verify."
+  echo "The newest backup is $newest."
+  fetch "$newest" "$2"
 }
 
 "$@"

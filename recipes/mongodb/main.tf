@@ -20,11 +20,12 @@ variable "unprivilegedOwner" {
 
 locals {
   server = {
-    product      = "mongodb"
-    port         = 27017
-    memory       = { S = "512Mi" }
-    settings     = { DATABASE = local.database, USERNAME = var.username }
-    unprivileged = var.unprivilegedOwner
+    product         = "mongodb"
+    port            = 27017
+    verify_settings = local.verify_settings
+    memory          = { S = "512Mi" }
+    settings        = { DATABASE = local.database, USERNAME = var.username }
+    unprivileged    = var.unprivilegedOwner
     problems = [
       var.unprivilegedOwner && var.username == "radial_admin" ? "The user name radial_admin is reserved: set another username." : "",
       var.username == "" ? "MongoDB needs a user name: set username." : "",

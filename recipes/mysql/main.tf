@@ -16,6 +16,7 @@ locals {
   server = {
     product           = "mysql"
     port              = 3306
+    verify_settings   = local.verify_settings
     memory            = { S = "512Mi" }
     fixed_primary     = true
     supplied_password = try(local.properties.password, "")

@@ -16,6 +16,7 @@ locals {
   server = {
     product           = "postgresql"
     port              = 5432
+    verify_settings   = local.verify_settings
     memory            = { S = "256Mi", M = "1Gi", L = "2Gi" }
     fixed_primary     = true
     shared_memory     = true

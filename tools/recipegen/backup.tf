@@ -104,19 +104,20 @@ resource "kubernetes_config_map_v1" "backup" {
     namespace = local.namespace
     labels    = local.labels
   }
-  data = {
-    server       = local.name
-    image        = local.client_image
-    shell        = local.shell
-    "backup.sh"  = file("${path.module}/backup.sh")
-    "restore.sh" = file("${path.module}/restore.sh")
-    keep         = var.backupKeep
-    claim        = local.backup_claim
-    disk         = var.backupDisk
-    bucket       = var.backupBucket
-    bucketSecret = var.backupSecret
-    bucketImage  = var.backupImage
-  }
+  data = merge(try(local.server.verify_settings, {}), {
+    server        = local.name
+    image         = local.client_image
+    shell         = local.shell
+    "backup.sh"   = file("${path.module}/backup.sh")
+    "identify.sh" = file("${path.module}/identify.sh")
+    "restore.sh"  = file("${path.module}/restore.sh")
+    keep          = var.backupKeep
+    claim         = local.backup_claim
+    disk          = var.backupDisk
+    bucket        = var.backupBucket
+    bucketSecret  = var.backupSecret
+    bucketImage   = var.backupImage
+  })
   lifecycle {
     precondition {
       condition     = length(local.backup_problems) == 0
@@ -160,8 +161,18 @@ resource "kubernetes_cron_job_v1" "backup" {
               name        = "dump"
               image       = local.client_image
               command     = ["sh", "-c", local.job_script, "job"]
-              args        = ["dump", local.shell, file("${path.module}/backup.sh")]
+              args        = ["dump", local.shell, file("${path.module}/backup.sh"), file("${path.module}/identify.sh")]
               working_dir = "/backup"
+              env {
+                name = "CLUSTER_CA"
+                value_from {
+                  config_map_key_ref {
+                    name     = "kube-root-ca.crt"
+                    key      = "ca.crt"
+                    optional = true
+                  }
+                }
+              }
               dynamic "env" {
                 for_each = local.dump_env
                 content {

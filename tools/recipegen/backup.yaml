@@ -44,7 +44,8 @@ variables:
     - >-
       [if(and(not(empty(parameters('backupSchedule'))), not(variables('hasBucket')), empty(variables('backupVolumeClaim'))),
       'The parameter backupSchedule needs backupBucket, backupClaim or backupStorage.', '')]
-  backupProblem: "[trim(join(variables('backupProblems'), ' '))]"
+  verifyProblems: [] # see verify.yaml
+  backupProblem: "[trim(join(concat(variables('backupProblems'), variables('verifyProblems')), ' '))]"
   backupName: "[if(empty(variables('backupProblem')), concat(variables('name'), '-backup'), fail(variables('backupProblem')))]"
   # With a bucket, the claim holds a backup during its upload. Setting a bucket thus deletes no earlier backups.
   hasOwnClaim: "[and(not(empty(parameters('backupSchedule'))), empty(parameters('backupClaim')), not(empty(parameters('backupStorage'))))]"
@@ -61,6 +62,8 @@ variables:
       if(empty(variables('backupVolumeClaim')), createObject('ephemeral-storage', parameters('backupDisk')), createObject()))]
   dumpEnv:
     - {name: BACKUP_RESOURCE, value: "[replace(parameters('context').resource.id, '$', '$$')]"}
+  clusterEnv:
+    - {name: CLUSTER_CA, valueFrom: {configMapKeyRef: {name: kube-root-ca.crt, key: ca.crt, optional: true}}}
   storeEnv:
     - {name: BACKUP_CLAIM, value: "[variables('backupVolumeClaim')]"}
     - {name: BACKUP_KEEP, value: "[string(parameters('backupKeep'))]"}
@@ -90,6 +93,7 @@ resources:
         image: "[if(variables('hasPeers'), reference('peers').data.image, variables('clientImage'))]"
         shell: "[variables('shell')]"
         backup.sh: "[variables('scripts').backup]"
+        identify.sh: "[variables('scripts').identify]"
         restore.sh: "[variables('scripts').restore]"
         keep: "[string(parameters('backupKeep'))]"
         claim: "[variables('backupVolumeClaim')]"
@@ -123,10 +127,10 @@ resources:
                   - name: dump
                     image: "[if(variables('hasPeers'), reference('peers').data.image, variables('clientImage'))]"
                     command: [sh, -c, "[variables('scripts').job]", job]
-                    args: [dump, "[variables('shell')]", "[variables('scripts').backup]"]
+                    args: [dump, "[variables('shell')]", "[variables('scripts').backup]", "[variables('scripts').identify]"]
                     workingDir: /backup
                     env: >-
-                      [concat(createArray(createObject('name', 'BACKUP_IMAGE', 'value',
+                      [concat(variables('clusterEnv'), createArray(createObject('name', 'BACKUP_IMAGE', 'value',
                       if(variables('hasPeers'), reference('peers').data.image, variables('image')))),
                       variables('dumpEnv'), variables('env'))]
                     resources: "[variables('backupResources')]"

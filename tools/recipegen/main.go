@@ -35,6 +35,10 @@ var (
 	backupTemplate []byte
 	//go:embed backup.tf
 	backupModule string
+	//go:embed verify.yaml
+	verifyTemplate []byte
+	//go:embed verify.tf
+	verifyModule string
 	//go:embed rotation.yaml
 	rotationTemplate []byte
 	//go:embed servers
@@ -69,7 +73,7 @@ func generate(dir string) error {
 		return err
 	}
 	scripts := map[string]any{"job": string(job)}
-	for _, name := range []string{"start", "backup", "restore"} {
+	for _, name := range []string{"start", "backup", "identify", "restore"} {
 		script, err := os.ReadFile(filepath.Join(dir, name+".sh"))
 		if err != nil {
 			return err
@@ -84,7 +88,11 @@ func generate(dir string) error {
 	if err := addPeers(dir, scripts); err != nil {
 		return err
 	}
-	if err := writeTemplate(dir, scripts, sharedTemplate, volumeTemplate, backupTemplate, rotationTemplate, specific); err != nil {
+	verify, err := addVerify(dir, scripts)
+	if err != nil {
+		return err
+	}
+	if err := writeTemplate(dir, scripts, sharedTemplate, volumeTemplate, backupTemplate, verify, rotationTemplate, specific); err != nil {
 		return err
 	}
 	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule), 0o644); err != nil {
@@ -145,6 +153,16 @@ func addPeers(dir string, scripts map[string]any) error {
 	return errors.Join(err,
 		os.WriteFile(filepath.Join(dir, "peers.sh"), []byte(header+peersScript), 0o644),
 		os.WriteFile(filepath.Join(dir, "volume.tf"), []byte(header+volumeModule), 0o644))
+}
+
+// addVerify adds the script and writes the file that prove backups, and returns that part of the template, if the server has a verify.sh.
+func addVerify(dir string, scripts map[string]any) ([]byte, error) {
+	script, err := os.ReadFile(filepath.Join(dir, "verify.sh"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	scripts["verify"] = string(script)
+	return verifyTemplate, errors.Join(err, os.WriteFile(filepath.Join(dir, "verify.tf"), []byte("# "+notice+"\n\n"+verifyModule), 0o644))
 }
 
 // merge copies src into dst. Objects are merged, functions are added, and other values are replaced.
