@@ -30,6 +30,8 @@ type restoreCase struct {
 	properties, otherProperties  map[string]any
 	seed, change, read           string
 	wantSeeded, wantAfterChanges string
+	// verifiable is set for the products that have a throwaway server.
+	verifiable bool
 }
 
 const (
@@ -56,7 +58,7 @@ var restoreCases = map[string]restoreCase{
 		change: `psql -v ON_ERROR_STOP=1 "$1" -c "INSERT INTO a VALUES ('second'); CREATE TABLE b (v text REFERENCES a)"`,
 		read: `psql -At "$1" -c "SELECT string_agg(v, ' ' ORDER BY v), to_regclass('b'), has_table_privilege('reader', 'a', 'SELECT'),
 			(SELECT tableowner = current_user FROM pg_tables WHERE tablename = 'a') FROM a"`,
-		wantSeeded: "first||t|t", wantAfterChanges: "first second|b|t|t",
+		wantSeeded: "first||t|t", wantAfterChanges: "first second|b|t|t", verifiable: true,
 	},
 	"mysql": {
 		image: "mysql:8.4", urlSecret: "url", file: "database.sql.gz", replicas: 1,
@@ -65,7 +67,7 @@ var restoreCases = map[string]restoreCase{
 			CREATE FUNCTION f() RETURNS int DETERMINISTIC RETURN 1"`,
 		change:     mysqlClient + `"INSERT INTO a VALUES ('second'); CREATE TABLE b (v varchar(9), FOREIGN KEY (v) REFERENCES a (v))"`,
 		read:       mysqlClient + `"SELECT v FROM w WHERE f() ORDER BY v; SHOW TABLES"`,
-		wantSeeded: "first a w", wantAfterChanges: "first second a b w",
+		wantSeeded: "first a w", wantAfterChanges: "first second a b w", verifiable: true,
 	},
 	"mongodb": {
 		image: "mongo:7.0", urlSecret: "connectionString", file: "databases.archive.gz", replicas: 3,
@@ -74,7 +76,7 @@ var restoreCases = map[string]restoreCase{
 		change: `for c in a b; do mongoimport --quiet --uri "$1" -c $c <<<'{"_id": "second"}'; done`,
 		read:   `for c in a b; do mongoexport --quiet --uri "$1" -c $c --type csv -f _id --noHeaderLine; done`,
 
-		wantSeeded: "first", wantAfterChanges: "first second second",
+		wantSeeded: "first", wantAfterChanges: "first second second", verifiable: true,
 	},
 	"redis": {
 		image: "redis:7.4", urlSecret: "url", file: "dump.rdb", replicas: 2,
@@ -155,6 +157,16 @@ func (r backedUp) backUp(podSuffix string) backups.Backup {
 	return written[0]
 }
 
+// verify runs the pod that proves a backup.
+func (r backedUp) verify(b backups.Backup) (log string, _ error) {
+	r.t.Helper()
+	pod, err := r.VerifyPod(r.Location(backups.Location{}), b, backups.Room{})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return r.c.RunPod("verify", pod)
+}
+
 // asReleased copies the first part of a backup's data to a backup like those of the released recipes, which have no manifest.
 func (r backedUp) asReleased(b backups.Backup, name string, part float64) backups.Backup {
 	r.t.Helper()
@@ -183,7 +195,20 @@ func TestBackupsRestoreIntoNewAndExistingServers(t *testing.T) {
 			b := source.backUp("a")
 			source.client(product.change)
 
-			if _, err := c.RunPod("restore", source.RestorePod(location, source.asReleased(b, "2001-01-01T00-00-00Z", 0.9))); err == nil {
+			if b.Data == "" || b.Empty {
+				t.Errorf("backup %s does not say which data it has", b.Name)
+			}
+
+			cutShort := source.asReleased(b, "2001-01-01T00-00-00Z", 0.9)
+			if product.verifiable {
+				if log, err := source.verify(b); err != nil || !strings.Contains(log, "proved 1 1\n") {
+					t.Errorf("got %v, want a proof of one table with one row:\n%s", err, log)
+				}
+				if log, err := source.verify(cutShort); err == nil {
+					t.Errorf("a backup that is cut short is proved:\n%s", log)
+				}
+			}
+			if _, err := c.RunPod("restore", source.RestorePod(location, cutShort)); err == nil {
 				t.Error("the restore of a backup that is cut short succeeded")
 			}
 			source.mustRead("after a failed restore", product.wantAfterChanges)
@@ -197,9 +222,82 @@ func TestBackupsRestoreIntoNewAndExistingServers(t *testing.T) {
 			}
 
 			other := startBackedUp(t, c, dir, "other", product.otherProperties, nil)
-			other.run("restore", other.RestorePod(location, b))
+			other.run("restore", other.OnlyIfEmpty().RestorePod(location, b))
+			if log, err := c.RunPod("restore", other.OnlyIfEmpty().RestorePod(location, b)); err == nil || !strings.Contains(log, "not empty") {
+				t.Errorf("got %v, want a refusal of a database that has data:\n%s", err, log)
+			}
 			other.mustRead("after a restore with another password", product.wantSeeded)
 		})
+	}
+}
+
+func TestTheOriginOfBackupsOutlastsALostPrimaryButNotALostDisk(t *testing.T) {
+	for _, dir := range []string{"postgresql", "mysql", "mongodb"} {
+		t.Run(dir, func(t *testing.T) {
+			c, product := podtest.New(t), restoreCases[dir]
+			replicas := max(product.replicas, 2)
+			db := startBackedUp(t, c, dir, "db", nil, map[string]any{"replicas": replicas, "backupClaim": "backups", "backupKeep": 1})
+			loseVolumes := func(count int) {
+				for i := range count {
+					c.Pod(fmt.Sprint(db.Name(), "-", i)).Kill()
+					c.DeleteClaim(fmt.Sprint("data-", db.Name(), "-", i))
+				}
+				c.Rollout(db.Name())
+			}
+
+			db.client(product.seed)
+			db.backUp("a")
+			loseVolumes(1)
+			good := db.backUp("b")
+			loseVolumes(replicas)
+			db.client(product.seed)
+			later := db.backUp("c")
+			if got := db.run("list", db.Location(backups.Location{}).ListPod(db.Name())); len(got) != 2 || got[0] != good || got[1] != later {
+				t.Errorf("got the backups %v, want the last of the lost data and that of the new: %v, %v", got, good, later)
+			}
+		})
+	}
+}
+
+func TestScheduledProofsRunThePodOfTheCommand(t *testing.T) {
+	t.Parallel()
+	const resourceType = "Radius.Data/postgreSqlDatabases"
+	inSelectedLanguages(t, "postgresql", resourceType, func(f *fixture) {
+		scheduled := map[string]any{"storage": "", "backupVerifySchedule": "0 5 29 2 *", "backupVerifyDisk": "3Gi"}
+		for _, more := range []map[string]any{{"backupClaim": "backups"}, {"backupBucket": "https://s3.example.test/b", "backupSecret": "keys"}} {
+			maps.Copy(scheduled, more)
+			s := f.deployServer("postgresql", input{Parameters: scheduled})
+			var settings corev1.ConfigMap
+			var cron batchv1.CronJob
+			f.get("ConfigMap", s.set.Name+"-backup", &settings)
+			f.get("CronJob", s.set.Name+"-verify", &cron)
+			server := backups.NewServer(core.GroupID("g").Resource(resourceType, "db"), &settings, &s.set)
+			pod, err := server.VerifyPod(server.Location(backups.Location{}), backups.Backup{Server: s.set.Name}, backups.Room{})
+			f.must(err)
+			pod.Spec.InitContainers[0].Args = []string{"fetch_newest", s.set.Name, "/work/backup"}
+			f.mustSchedule(cron, pod)
+
+			verify := pod.Spec.Containers[0]
+			if len(verify.Env)+len(verify.Ports) > 0 || verify.Resources.Limits.StorageEphemeral().String() != "3Gi" ||
+				pod.Labels["app.kubernetes.io/instance"] != cron.Name || *pod.Spec.AutomountServiceAccountToken {
+				f.Errorf("the pod has variables, ports, a token, the server's label or another limit: %+v", pod)
+			}
+		}
+		f.mustRefuse(input{Parameters: map[string]any{"storage": "", "backupVerifySchedule": "0 5 29 2 *"}}, "backupVerifySchedule needs")
+		f.last = input{Parameters: scheduled}
+	})
+}
+
+// mustSchedule checks that a CronJob has a pod, once the cluster has given that its defaults.
+func (f *fixture) mustSchedule(cron batchv1.CronJob, pod corev1.PodTemplateSpec) {
+	built := cron.DeepCopy()
+	built.Spec.JobTemplate.Spec.Template = pod
+	built.ObjectMeta = metav1.ObjectMeta{Name: "built"}
+	built, err := f.client.BatchV1().CronJobs(f.namespace).Create(f.Context(), built, metav1.CreateOptions{DryRun: []string{"All"}})
+	f.must(err)
+	got, want := built.Spec.JobTemplate.Spec.Template, cron.Spec.JobTemplate.Spec.Template
+	if diff := cmp.Diff(want, got); diff != "" && f.language == arm { // The languages are compared with each other.
+		f.Errorf("the pods differ (-CronJob +command):\n%s", diff)
 	}
 }
 
@@ -227,8 +325,8 @@ func TestBackupsInABucketOutliveTheResourceAndLeadToANewMajorVersion(t *testing.
 	parameters["image"] = "docker.io/library/postgres:18"
 	successor := startBackedUp(t, c, "postgresql", "db", map[string]any{"username": "other"}, parameters)
 	folder := filepath.Join(c.Claim("data-"+store.Name()+"-0"), "buckets", "data", "a prefix", old.Name())
-	owner := strings.Split(successor.backUp("c").Name, "-")[5]
-	abandoned, running := "2001-01-01T00-00-00Z-"+owner+"-x", "2999-01-01T00-00-00Z-"+owner+"-y"
+	_, origin, _ := strings.Cut(successor.backUp("c").Name, "Z")
+	abandoned, running := "2001-01-01T00-00-00Z"+origin, "2999-01-01T00-00-00Z"+origin
 	if _, err := c.Pod(store.Name()+"-0").Exec(`cd "buckets/data/a prefix/$1"; mkdir "$2" "$3"; touch "$2/part" "$3/part"`,
 		old.Name(), abandoned, running); err != nil {
 		t.Fatal(err)
@@ -265,7 +363,11 @@ func TestObjectsAreRestoredIntoABucketOfAnotherName(t *testing.T) {
 	other := startBackedUp(t, c, "objectstorage", "other", map[string]any{"containerName": "other"}, nil)
 	source.product, other.product = client, client
 	source.client(rclone + `rcat "$object" <<<first`)
-	other.run("restore", other.RestorePod(source.Location(backups.Location{}), source.backUp("a")))
+	b := source.backUp("a")
+	if b.Data == "" || b.Empty {
+		t.Errorf("backup %s does not say which data it has", b.Name)
+	}
+	other.run("restore", other.OnlyIfEmpty().RestorePod(source.Location(backups.Location{}), b))
 	if got := other.client(rclone + `cat "$object"`); got != "first" {
 		t.Errorf("got the object %q, want first", got)
 	}
@@ -289,15 +391,7 @@ func TestScheduledBackupsRunThePodOfTheCommand(t *testing.T) {
 				f.get("PersistentVolumeClaim", s.set.Name+"-backup", &corev1.PersistentVolumeClaim{})
 			}
 			server := backups.NewServer(core.GroupID("g").Resource(resourceType, "db"), &settings, &s.set)
-			built := cron.DeepCopy()
-			built.Spec.JobTemplate.Spec.Template = server.BackupPod(server.Location(backups.Location{}))
-			built.ObjectMeta = metav1.ObjectMeta{Name: "built"}
-			built, err := f.client.BatchV1().CronJobs(f.namespace).Create(f.Context(), built, metav1.CreateOptions{DryRun: []string{"All"}})
-			f.must(err)
-			got, want := built.Spec.JobTemplate.Spec.Template, cron.Spec.JobTemplate.Spec.Template
-			if diff := cmp.Diff(want, got); diff != "" && f.language == arm { // The languages are compared with each other.
-				f.Errorf("the pods differ (-CronJob +command):\n%s", diff)
-			}
+			f.mustSchedule(cron, server.BackupPod(server.Location(backups.Location{})))
 		}
 		self := fmt.Sprint(f.snapshots[0].Values["endpoint"], "/data")
 		for message, parameters := range map[string]map[string]any{

@@ -14,4 +14,12 @@ const (
 	//
 	//radial:annotation on the backup settings of a bundled server; by `radial backup`
 	AnnotationFailedProof = "radapp.io/failed-proof"
+	// AnnotationRestoreBegun holds the time at which a command last began to restore a backup into the server.
+	//
+	//radial:annotation on the backup settings of a bundled server; by `radial backup`
+	AnnotationRestoreBegun = "radapp.io/restore-begun"
+	// AnnotationRestoreFinished holds the time at which such a restore last succeeded.
+	//
+	//radial:annotation on the backup settings of a bundled server; by `radial backup`
+	AnnotationRestoreFinished = "radapp.io/restore-finished"
 )

@@ -1,5 +1,5 @@
-// Package backups writes, lists and restores the backups of data services, each with a Job that runs the steps of recipes/job.sh. It
-// also starts the pods in which a copy runs. All are created with the user's own credentials.
+// Package backups writes, lists, verifies and restores the backups of data services, with Jobs that run the steps of recipes/job.sh.
+// It also starts the pods in which a copy runs. All are created with the user's own credentials.
 package backups
 
 import (
@@ -25,8 +25,9 @@ type Backup struct {
 	Resource string `json:"resource,omitempty"`
 	Image    string `json:"image,omitempty"`
 
-	// owner distinguishes resources that had the same id at different times.
-	owner string
+	Origin
+	// Kept says why newer backups do not displace this one, if that is so. Only [MarkKept] sets it.
+	Kept string `json:"kept,omitempty"`
 }
 
 // Path returns the backup's folder in its claim or bucket.
@@ -39,7 +40,7 @@ const serverPattern = `[a-z0-9][a-z0-9-]*`
 
 var (
 	serverName = lazyregexp.New(`^` + serverPattern + `$`)
-	manifest   = lazyregexp.New(`^backup (` + serverPattern + `)/(([0-9T-]{19}Z)(?:-([0-9a-f]+)-[a-z0-9]+)?) (\d+) \S+ (\S+) (.+)$`)
+	manifest   = lazyregexp.New(`^backup (` + serverPattern + `)/(([0-9T-]{19}Z)(?:-([0-9a-f]+-[a-z0-9]+))?) (\d+) \S+ (\S+) (.+)$`)
 )
 
 // Parse returns the backups whose manifests are in a log, from the oldest to the newest.
@@ -49,7 +50,7 @@ func Parse(log string) (all []Backup) {
 		if m == nil {
 			continue
 		}
-		b := Backup{Server: m[1], Name: m[2], owner: m[4]}
+		b := Backup{Server: m[1], Name: m[2], Origin: parseOrigin(m[4])}
 		b.Time, _ = time.Parse("2006-01-02T15-04-05Z", m[3]) // A folder with an impossible time sorts first.
 		kibibytes, _ := strconv.ParseInt(m[5], 10, 48)       // An impossible size is cut to the largest one.
 		b.Bytes = kibibytes << 10
@@ -70,22 +71,23 @@ func ServerOf(pathOrName string) string {
 	return ""
 }
 
+// startingWith returns the backups whose name or path starts with prefix.
+func startingWith(all []Backup, prefix string) []Backup {
+	return slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
+		return !strings.HasPrefix(b.Name, prefix) && !strings.HasPrefix(b.Path(), prefix)
+	})
+}
+
 // Select returns the only backup whose name or path starts with prefix. Without a prefix it returns the newest, unless the
-// backups are of several resources: one that was created again after a loss has newer backups, which are empty.
+// backups are known to come from different data: a database that has started again after a loss has newer ones, which lack the rows.
 func Select(all []Backup, prefix string) (Backup, error) {
 	if len(all) == 0 {
 		return Backup{}, core.Errorf(core.CodeNotFound, "there is no backup to restore (see radial backup list)")
 	}
 	if prefix == "" {
-		newest := all[len(all)-1]
-		if slices.ContainsFunc(all, func(b Backup) bool { return b.owner != "" && b.owner != newest.owner }) {
-			return Backup{}, exit.Usagef("several resources of this name have left backups: choose one with --backup (see radial backup list)")
-		}
-		return newest, nil
+		return newest(all)
 	}
-	found := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
-		return !strings.HasPrefix(b.Name, prefix) && !strings.HasPrefix(b.Path(), prefix)
-	})
+	found := startingWith(all, prefix)
 	switch len(found) {
 	case 0:
 		return Backup{}, core.Errorf(core.CodeNotFound, "backup %q does not exist (see radial backup list)", prefix)
@@ -93,4 +95,14 @@ func Select(all []Backup, prefix string) (Backup, error) {
 		return found[0], nil
 	}
 	return Backup{}, exit.Usagef("%d backups start with %q: use more of the name (see radial backup list)", len(found), prefix)
+}
+
+func newest(all []Backup) (Backup, error) {
+	last := all[len(all)-1]
+	for _, b := range slices.Backward(all) {
+		if difference := last.differenceFrom(b.Origin); difference != "" && !b.Empty {
+			return Backup{}, exit.Usagef("%s: choose one with --backup, such as the earlier %s (see radial backup list)", difference, b.Name)
+		}
+	}
+	return last, nil
 }

@@ -17,7 +17,7 @@ func TestParseReadsOnlyManifests(t *testing.T) {
 	all := Parse(first + "a warning\nbackup ../2026-01-01T00-00-00Z 8 - - -\nbackup db/../x 8 - - -\n" + released)
 	want := Backup{
 		Name: "2026-01-02T00-00-00Z-aaaaaaaa-x1", Server: "db", Time: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC),
-		Bytes: 8192, Resource: "/an id", Image: "redis:7", owner: "aaaaaaaa",
+		Bytes: 8192, Resource: "/an id", Image: "redis:7", Origin: Origin{owner: "aaaaaaaa"},
 	}
 	if len(all) != 2 || all[0].Resource != "" || all[1] != want {
 		t.Errorf("got %v, want a backup without a resource and then %v", all, want)
@@ -29,6 +29,11 @@ func TestSelect(t *testing.T) {
 		"the newest":                  {second + released + first, "", "-x2"},
 		"none":                        {"", "", "there is no backup"},
 		"a resource created again":    {first + ofSuccessor, "", "choose one with --backup"},
+		"an upgraded recipe":          {first + logOf(oldData), "", oldData},
+		"a new database":              {logOf(oldEmpty, oldData), "", oldData},
+		"a restart of Redis":          {logOf(firstRun, secondRun), "", secondRun},
+		"a lost disk":                 {logOf(oldData, otherData), "", "different volumes"},
+		"an emptied database":         {first + logOf(oldEmpty), "", "an empty database"},
 		"a day":                       {first + ofSuccessor, "2026-01-02", "-x1"},
 		"a path":                      {first + released, "db/2026-01-01T00-00-00Z", "2026-01-01T00-00-00Z"},
 		"a day with several backups":  {first + second, "2026-01-02", "2 backups start with"},

@@ -47,7 +47,7 @@ func NewForeignServer(id core.ID, created time.Time, namespace string) Server {
 
 // WithLogin returns the server with Jobs that work as its clients. An empty image means that of the product.
 func (s Server) WithLogin(login dbclient.Login, image string) Server {
-	s.Login = &login
+	s.Login, s.product = &login, login.Product.Name
 	s.container.Image = cmp.Or(image, login.Product.Image)
 	if s.IsBundled() {
 		s.container.Env = nil // It has the key of the server's administrator.
@@ -56,14 +56,8 @@ func (s Server) WithLogin(login dbclient.Login, image string) Server {
 	s.settings = maps.Clone(s.settings)
 	maps.Copy(s.settings, map[string]string{
 		"image": s.container.Image, "shell": "sh", "backup.sh": runClient + "save", "restore.sh": runClient + "restore",
+		"identify.sh": runClient + "lineage",
 	})
-	return s
-}
-
-// OnlyIfEmpty returns a server with a login whose restore replaces nothing. A recipe may give a new resource an existing database.
-func (s Server) OnlyIfEmpty() Server {
-	s.settings = maps.Clone(s.settings)
-	s.settings["restore.sh"] = runClient + "restore_new"
 	return s
 }
 

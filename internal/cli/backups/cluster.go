@@ -90,7 +90,7 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 	if err != nil {
 		return Server{}, err
 	}
-	output, uid := findOutput(r, "core/ConfigMap", func(name string) bool { return strings.HasSuffix(name, "-backup") })
+	output, uid := findSettings(r)
 	if output.IsZero() {
 		return Server{}, nil
 	}
@@ -118,6 +118,16 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 		return Server{}, fmt.Errorf("cannot read the server of %s: %w", r.Name, err)
 	}
 	return NewServer(id, settings, set), nil
+}
+
+// HasSettings reports whether the recipe of a resource has created backup settings, as the bundled ones do.
+func HasSettings(r *arm.Resource) bool {
+	id, _ := findSettings(r)
+	return !id.IsZero()
+}
+
+func findSettings(r *arm.Resource) (id core.ID, uid string) {
+	return findOutput(r, "core/ConfigMap", func(name string) bool { return strings.HasSuffix(name, "-backup") })
 }
 
 // findOutput returns the id and the UID of one of the resource's current objects, or the zero id.
@@ -185,7 +195,19 @@ func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup
 	}
 	job := s.newJob(s.RestorePod(from, b))
 	job.Name = s.restoreName()
-	_, err := c.run(ctx, job, "restoring "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)
+	c.record(ctx, s, radapp.AnnotationRestoreBegun)
+	if _, err := c.run(ctx, job, "restoring "+s.Resource.Name(), s.Secrets(job.Spec.Template)...); err != nil {
+		return err
+	}
+	c.record(ctx, s, radapp.AnnotationRestoreFinished)
+	return nil
+}
+
+// Delete deletes a backup.
+func (c *Cluster) Delete(ctx context.Context, s Server, from Location, b Backup) error {
+	job := s.newJob(s.DeletePod(from, b))
+	job.GenerateName, job.Spec.ActiveDeadlineSeconds = s.name+"-delete-", new(int64(deadlineSeconds))
+	_, err := c.run(ctx, job, "deleting backup "+b.Name)
 	return err
 }
 

@@ -38,6 +38,11 @@ var (
 	lastingReasons = []string{"CreateContainerConfigError", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"}
 )
 
+// failure is the error of a Job that has ended without success.
+type failure struct{ what, log string }
+
+func (f failure) Error() string { return f.what + " failed:\n  " + f.log }
+
 func newJob(namespace string, pod corev1.PodTemplateSpec) *batchv1.Job {
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Labels: map[string]string{"app.kubernetes.io/managed-by": "radial"}},
@@ -92,7 +97,7 @@ func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (lo
 			log = fmt.Sprintf("%s; its log cannot be read: %v", result.Message, err)
 		}
 		log = strings.ReplaceAll(strings.TrimSpace(cmp.Or(log, result.Message)), "\n", "\n  ")
-		return "", errors.Join(fmt.Errorf("%s failed:\n  %s", what, log), c.delete(ctx, job))
+		return "", errors.Join(failure{what: what, log: log}, c.delete(ctx, job))
 	}
 	if err != nil {
 		return "", fmt.Errorf("the Job has finished %s, but its log cannot be read (try %s): %w", what, logsCommand(job), err)
@@ -201,6 +206,9 @@ func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, complete bool)
 		return "", errors.New("its pod was deleted")
 	}
 	pod := list.Items[0]
+	if !complete && pod.Status.Reason != "" { // The pod was evicted or refused by its node.
+		return pod.Status.Reason + ": " + pod.Status.Message, nil
+	}
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		ended := status.State.Terminated
 		if ended == nil || !complete && ended.ExitCode == 0 {
@@ -224,7 +232,7 @@ func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, complete bool)
 		}
 	}
 	if !complete {
-		return pod.Status.Message, nil // The pod was evicted or refused by its node.
+		return pod.Status.Message, nil
 	}
 	return log, nil
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/dbclient"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
@@ -49,6 +50,11 @@ type Server struct {
 	Login *dbclient.Login
 
 	name, namespace string
+	// product is the folder of the product's bundled recipe.
+	product string
+	// onlyIfEmpty makes a restore refuse a database that has data.
+	onlyIfEmpty bool
+	restores    restores
 	// settings has the keys of that ConfigMap, and owners refers to it if there is one.
 	settings map[string]string
 	owners   []metav1.OwnerReference
@@ -62,8 +68,11 @@ func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) 
 	pod := set.Spec.Template.Spec
 	s := Server{
 		Resource: id, name: set.Name, namespace: set.Namespace, settings: settings.Data, security: pod.SecurityContext,
-		owners: []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
+		product: set.Labels["app.kubernetes.io/name"],
+		owners:  []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
 	}
+	s.restores.begun = settings.Annotations[radapp.AnnotationRestoreBegun]
+	s.restores.finished = settings.Annotations[radapp.AnnotationRestoreFinished]
 	if len(pod.Containers) > 0 {
 		s.container = pod.Containers[0]
 	}
@@ -119,15 +128,27 @@ func originOf(bucket string) string {
 	return ""
 }
 
+// isOwn reports whether a location is the one in the recipe's parameters.
+func (s Server) isOwn(l Location) bool {
+	return l.Bucket == s.settings["bucket"] && (l.Bucket != "" || l.Claim == s.settings["claim"])
+}
+
+// OnlyIfEmpty returns the server with a restore that replaces nothing.
+func (s Server) OnlyIfEmpty() Server {
+	s.onlyIfEmpty = true
+	return s
+}
+
 // BackupPod returns the pod that writes a backup. It deletes older backups only from the recipe's own location.
 func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 	data, server := s.settings, s.container
 	keep := "0"
-	if to.Bucket == data["bucket"] && (to.Bucket != "" || to.Claim == data["claim"]) {
+	if s.isOwn(to) {
 		keep = data["keep"]
 	}
-	dump := step("dump", data["image"], data["shell"], data["backup.sh"])
-	dump.Env = append([]corev1.EnvVar{variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}, server.Env...)
+	dump := step("dump", data["image"], data["shell"], data["backup.sh"], s.script("identify.sh"))
+	described := []corev1.EnvVar{variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}
+	dump.Env = slices.Concat(s.originEnv(), described, server.Env)
 	store := step("store", to.Image)
 	store.Env = append([]corev1.EnvVar{variable("BACKUP_CLAIM", to.Claim), variable("BACKUP_KEEP", keep)}, to.bucketEnv()...)
 	dump.VolumeMounts = []corev1.VolumeMount{{Name: "backup", MountPath: "/backup", SubPath: s.Name()}}
@@ -142,16 +163,40 @@ func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 // RestorePod returns the pod that restores a backup into the server. The backup is verified before the server is touched.
 func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 	data, server := s.settings, s.container
-	work := corev1.VolumeMount{Name: "work", MountPath: "/work"}
-	fetch, source := from.reader(step("fetch", from.Image, b.Path(), "/work/backup"), b.Server)
-	fetch.VolumeMounts = append(fetch.VolumeMounts, work)
+	fetch, volumes := from.fetcher(b)
 	restore := step("restore", data["image"])
-	restore.Command, restore.Args, restore.WorkingDir = []string{data["shell"], "-c", data["restore.sh"]}, nil, "/work/backup"
+	restore.WorkingDir = fetchedDir
+	if s.onlyIfEmpty {
+		restore.Args = []string{"fill", data["shell"], s.script("identify.sh"), data["restore.sh"]}
+	} else {
+		restore.Command, restore.Args = []string{data["shell"], "-c", data["restore.sh"]}, nil
+	}
 	// Some scripts load the backup into a server of their own.
-	restore.Env, restore.Resources, restore.VolumeMounts = server.Env, *server.Resources.DeepCopy(), []corev1.VolumeMount{work}
+	restore.Env, restore.Resources, restore.VolumeMounts = server.Env, *server.Resources.DeepCopy(), []corev1.VolumeMount{workMount}
 	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
-	volumes := append([]corev1.Volume{source, volume(work.Name, "")}, s.mountLogin(&restore)...)
+	volumes = append(volumes, s.mountLogin(&restore)...)
 	return s.pod(fetch, restore, volumes...)
+}
+
+// fetchedDir is where the containers with workMount find the copy of a backup.
+const fetchedDir = "/work/backup"
+
+var workMount = corev1.VolumeMount{Name: "work", MountPath: "/work"}
+
+// fetcher returns the container that copies a backup and checks its digest, and the volumes that it needs.
+func (l Location) fetcher(b Backup) (corev1.Container, []corev1.Volume) {
+	fetch, source := l.reader(step("fetch", l.Image, b.Path(), fetchedDir), b.Server)
+	fetch.VolumeMounts = append(fetch.VolumeMounts, workMount)
+	return fetch, []corev1.Volume{source, volume(workMount.Name, "")}
+}
+
+// DeletePod returns the pod that deletes a backup.
+func (s Server) DeletePod(from Location, b Backup) corev1.PodTemplateSpec {
+	remove, source := from.reader(step("delete", from.Image, b.Path()), b.Server)
+	remove.VolumeMounts[0].ReadOnly = false
+	pod := newPod(s.security, remove, source)
+	pod.Labels = s.labels()
+	return pod
 }
 
 // disk returns the recipe's parameter backupDisk in bytes.

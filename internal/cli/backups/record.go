@@ -21,6 +21,6 @@ func (c *Cluster) record(ctx context.Context, s Server, annotation string) {
 	patch := fmt.Appendf(nil, `{"metadata": {"uid": %q, "annotations": {%q: %q}}}`, settings.UID, annotation, now)
 	options := metav1.PatchOptions{FieldManager: "radial-backup"}
 	if _, err := c.typed.CoreV1().ConfigMaps(s.Namespace()).Patch(ctx, settings.Name, types.MergePatchType, patch, options); err != nil {
-		c.term.PrintLine(fmt.Sprintf("Warning: radial show will not know of this result, because it cannot be recorded: %v", err))
+		c.term.PrintLine(fmt.Sprintf("Warning: later commands will not know of this step, because it cannot be recorded: %v", err))
 	}
 }

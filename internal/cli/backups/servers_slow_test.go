@@ -213,6 +213,15 @@ func (s *servers) backUp(server Server) Backup {
 	return written[0]
 }
 
+func (s *servers) prove(server Server, b Backup) {
+	s.Helper()
+	pod, err := server.VerifyPod(server.Location(Location{Claim: "backups"}), b, Room{})
+	s.must(err)
+	if log, err := s.c.RunPod("verify", pod); err != nil || b.Data == "" || strings.HasSuffix(lastLine(log, "proved "), " 0") {
+		s.Errorf("got %v for backup %s, want one that knows its data, and a proof with rows:\n%s", err, b.Name, log)
+	}
+}
+
 func (s *servers) restore(server Server, b Backup) error {
 	_, err := s.runJob(server, server.RestorePod(server.Location(Location{Claim: "backups"}), b))
 	return err
@@ -275,6 +284,7 @@ func (s *servers) copyOut() {
 func (s *servers) backUpAndRestore() {
 	old := s.foreign("old")
 	before := s.backUp(old)
+	s.prove(old, before)
 	s.as("old", "change")
 	after := s.backUp(old)
 	s.mustRefuse(s.restore(old.OnlyIfEmpty(), before), "not empty")

@@ -45,6 +45,32 @@ func (res *Resolver) Select(ctx context.Context, f Filter, all []arm.Resource) (
 	return selected, err
 }
 
+// ListMembers returns the resources that pass a filter, sorted by type and name. Without types, it lists all that are in use.
+func (res *Resolver) ListMembers(ctx context.Context, filter Filter, types ...string) ([]arm.Resource, error) {
+	if len(types) == 0 {
+		var err error
+		if types, err = res.TypesInUse(ctx, filter.Group); err != nil {
+			return nil, err
+		}
+	}
+	var all []arm.Resource
+	for _, name := range types {
+		found, err := res.FindTypes(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		list, err := res.List(ctx, filter.Group, found...)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, list...)
+	}
+	slices.SortFunc(all, func(a, b arm.Resource) int {
+		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+	})
+	return res.Select(ctx, filter, all)
+}
+
 // Concerns returns a test for whether the resource with an id passes a filter. It suits the records that outlast or precede their
 // resource, such as operations and plans. A deployment, and a resource that does not exist, belong to the environment whose default
 // group they are in.

@@ -10,6 +10,12 @@
 - commit: "0cceae87"
   name: "0.5.0"
   notes:
+    - topic: data
+      critical: true
+      text: >-
+        [Roll out](guides/change-a-recipe.md) the bundled recipes, which restarts no server. Until then, the schedule of a database that has
+        lost its disk deletes the good backups. Afterwards, the earlier backups [stay](guides/database-backups.md#which-backups-are-kept)
+        until you run `radial backup delete`, so a claim for backups needs room for twice as many.
     - topic: all
       text: >-
         `radial env create default` replaces [the environment that the chart made](operate/chart.md#the-default-environment) if nobody has

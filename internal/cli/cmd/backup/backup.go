@@ -2,6 +2,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -23,7 +24,7 @@ database that has connection data.
 Each command runs a Job in the resource's namespace with your own Kubernetes credentials. To back
 up the control plane's own store, use radial server backup.`,
 	}
-	c.AddCommand(backupCreate(f), backupList(f), backupRestore(f))
+	c.AddCommand(backupCreate(f), backupList(f), backupVerify(f), backupRestore(f), backupDelete(f))
 	return c
 }
 
@@ -41,14 +42,7 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
   radial backup create postgreSqlDatabases orders --bucket https://s3.example.com/backups --bucket-secret keys`,
 		PreRunE: o.check,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			if err := o.connect(); err != nil {
-				return err
-			}
-			r, err := cp.Names.Lookup(ctx, o.filter, args, resolve.Member)
-			if err != nil {
-				return err
-			}
-			s, err := o.sourceOf(ctx, cp, r)
+			s, err := o.existingSource(ctx, cp, args)
 			if err != nil {
 				return err
 			}
@@ -59,7 +53,7 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 			if err != nil {
 				return err
 			}
-			return f.Term.ShowResult(b, "Backup %s of %s written to %s (%s).", b.Name, nameOf(r), s.location, ui.FormatSize(b.Bytes))
+			return f.Term.ShowResult(b, "Backup %s of %s written to %s (%s).", b.Name, nameOf(*s.resource), s.location, ui.FormatSize(b.Bytes))
 		}),
 	}
 	o.addFlags(c)
@@ -92,14 +86,31 @@ command lists all backups there and needs no control plane.`,
 			if err != nil {
 				return err
 			}
-			t := ui.NewTable("BACKUP", "RESOURCE", "TIME", "SIZE").WithWide("GROUP", "SERVER", "IMAGE")
-			for _, b := range all {
-				t.Add(b.Name, ui.NameFromID(b.Resource), ui.FormatTime(b.Time), ui.FormatSize(b.Bytes), ui.GroupFromID(b.Resource), b.Server, b.Image)
-			}
-			return ui.ShowList(f.Term, all, t, fmt.Sprintf("No backups found in %s.", s.location))
+			return showBackups(f.Term, s, all)
 		},
 	}
 	o.addFlags(c)
 	o.addNamespaceFlag(c)
 	return c
+}
+
+func showBackups(term *ui.Terminal, s source, all []backups.Backup) error {
+	if s.server.PrunesBlindly() {
+		term.PrintLine("Warning: " + s.name + " has an earlier recipe, whose schedule lets the backups of an empty database displace " +
+			"the good ones. Ask for the current one (see radial recipe rollout).")
+	} else if kept := backups.MarkKept(all); kept > 0 {
+		term.PrintLine(fmt.Sprintf("Note: backupKeep does not delete the %s with a reason under KEPT, whose data may differ from that of "+
+			"the newest. Use radial backup delete for those that you no longer need.", ui.Pluralize(kept, "backup")))
+	}
+
+	t := ui.NewTable("BACKUP", "RESOURCE", "TIME", "SIZE", "DATA", "KEPT").WithWide("GROUP", "SERVER", "IMAGE")
+	for _, b := range all {
+		data := cmp.Or(b.Data, "unknown")
+		if b.Empty {
+			data = "empty"
+		}
+		t.Add(b.Name, ui.NameFromID(b.Resource), ui.FormatTime(b.Time), ui.FormatSize(b.Bytes), data, b.Kept,
+			ui.GroupFromID(b.Resource), b.Server, b.Image)
+	}
+	return ui.ShowList(term, all, t, fmt.Sprintf("No backups found in %s.", s.location))
 }

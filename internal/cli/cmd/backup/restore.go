@@ -15,15 +15,16 @@ import (
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
 type restoreOptions struct {
 	options
-	backup, into    string
-	inPlace, yes    bool
-	newName         string
-	set, parameters []string
+	backup, into      string
+	inPlace, all, yes bool
+	newName           string
+	set, parameters   []string
 }
 
 // restoreResult is the output of radial backup restore.
@@ -39,7 +40,7 @@ func (r restoreResult) Argument() string { return r.Resource }
 func backupRestore(f *cmdutil.Factory) *cobra.Command {
 	o := &restoreOptions{options: options{factory: f}}
 	c := &cobra.Command{
-		Use: "restore " + resolve.Usage, Short: "Restore a backup into a new resource, or into an existing one", Args: cobra.RangeArgs(1, 2),
+		Use: "restore [" + resolve.Usage + "]", Short: "Restore a backup into a new or an existing resource", Args: cobra.MaximumNArgs(2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Restore a backup of a resource, and wait until the restore is complete.
 
@@ -47,10 +48,14 @@ By default the data goes into a new resource with the settings of the old one, w
 changed. If a Recipe object owns the old resource, the command creates a Recipe. --in-place and
 --into overwrite the data of an existing resource, which keeps its user and password.
 
-For a resource that was deleted, name the place of its backups with --bucket or --claim.`,
+For a resource that was deleted, name the place of its backups with --bucket or --claim.
+
+With --all, the command fills each empty database of an environment from its newest backup that has
+data, and names the others. It overwrites nothing, so it is safe to repeat.`,
 		Example: `  radial backup restore postgreSqlDatabases orders
   radial backup restore postgreSqlDatabases orders --backup 2026-05-04 --in-place
-  radial backup restore postgreSqlDatabases orders --new orders-18 -p image=docker.io/library/postgres:18`,
+  radial backup restore postgreSqlDatabases orders --new orders-18 -p image=docker.io/library/postgres:18
+  radial backup restore --all -e production`,
 		PreRunE: o.check,
 		RunE:    f.Connected(o.run),
 	}
@@ -58,6 +63,7 @@ For a resource that was deleted, name the place of its backups with --bucket or 
 	o.addNamespaceFlag(c)
 	flags := c.Flags()
 	flags.StringVar(&o.backup, "backup", "", "name of the backup, its start, or SERVER/NAME (default: the newest)")
+	flags.BoolVar(&o.all, "all", false, "fill every empty database of the environment that has backups")
 	flags.BoolVar(&o.inPlace, "in-place", false, "overwrite the data of the resource itself")
 	flags.StringVar(&o.into, "into", "", "name or id of an existing resource whose data is overwritten")
 	flags.StringVar(&o.newName, "new", "", "name of the new resource (default: NAME-restored, or NAME if that was deleted)")
@@ -70,6 +76,10 @@ For a resource that was deleted, name the place of its backups with --bucket or 
 
 func (o *restoreOptions) check(c *cobra.Command, args []string) error {
 	switch {
+	case o.all:
+		return o.checkAll(args)
+	case len(args) == 0:
+		return exit.Usagef("name a resource as TYPE NAME, or use --all with --environment")
 	case o.inPlace && o.into != "":
 		return exit.Usagef("--in-place and --into cannot be used together")
 	case (o.inPlace || o.into != "") && (o.newName != "" || len(o.set)+len(o.parameters) > 0):
@@ -93,6 +103,9 @@ func (o *restoreOptions) assign(properties, parameters map[string]any) error {
 func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 	if err := o.connect(); err != nil {
 		return err
+	}
+	if o.all {
+		return o.restoreAll(ctx, cp)
 	}
 	from, err := o.findOrigin(ctx, cp, args)
 	if err != nil {
@@ -124,11 +137,25 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 		}
 		return err
 	}
+	if !b.Empty {
+		recordRestore(ctx, cp, *target)
+	}
 	what := nameOf(*target)
 	if created {
 		what = "the new resource " + what
 	}
 	return cp.Term.ShowResult(restoreResult{Resource: target.ID, Created: created, Backup: b}, "Backup %s restored into %s.", b.Name, what)
+}
+
+// recordRestore closes the reports that a resource has lost its data. One of data that still exists stays open, because that is newer
+// than the backup.
+func recordRestore(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) {
+	if len(client.AbandonedBy(r.Resource)) == 0 {
+		return
+	}
+	if err := cp.API.RecordCopy(ctx, r.ParsedID, r.ParsedID); err != nil {
+		cp.Term.PrintLine(fmt.Sprintf("Warning: the server still reports the data of %s as lost (see radial recovery abandoned): %v", r.Name, err))
+	}
 }
 
 // findOrigin is like findSource, but when restoring into a new resource, --environment may name the destination and not the source. It does
@@ -196,7 +223,7 @@ func (o *restoreOptions) restore(
 		return core.Errorf(core.CodeConflict, "backup %s is not one of Redis: name another target", b.Name)
 	}
 	if created && !server.IsBundled() {
-		server = server.OnlyIfEmpty()
+		server = server.OnlyIfEmpty() // Its recipe may have given it an existing database.
 	}
 
 	location := from.location

@@ -47,6 +47,19 @@ func (o *options) addNamespaceFlag(c *cobra.Command) {
 
 // check is the PreRunE of all subcommands.
 func (o *options) check(c *cobra.Command, args []string) error {
+	switch err := o.checkLocation(); {
+	case err != nil:
+		return err
+	case len(args) == 0 && (o.filter.Environment != "" || o.filter.Application != ""):
+		return exit.Usagef("--environment and --application select a resource: name one as TYPE NAME")
+	case len(args) == 0 && !o.location.IsSet():
+		return exit.Usagef("name a resource as TYPE NAME, or the place of the backups with --bucket or --claim")
+	}
+	o.filter.Namespace = o.kubernetes.Namespace
+	return resolve.CheckArgs(c, args)
+}
+
+func (o *options) checkLocation() error {
 	l := o.location
 	if l.Bucket != "" {
 		// The message omits the URL, which may contain a key.
@@ -61,13 +74,8 @@ func (o *options) check(c *cobra.Command, args []string) error {
 		return exit.Usagef("--bucket and --bucket-secret must be used together")
 	case l.Bucket != "" && l.Claim != "":
 		return exit.Usagef("--bucket and --claim cannot be used together")
-	case len(args) == 0 && (o.filter.Environment != "" || o.filter.Application != ""):
-		return exit.Usagef("--environment and --application select a resource: name one as TYPE NAME")
-	case len(args) == 0 && !l.IsSet():
-		return exit.Usagef("name a resource as TYPE NAME, or the place of the backups with --bucket or --claim")
 	}
-	o.filter.Namespace = o.kubernetes.Namespace
-	return resolve.CheckArgs(c, args)
+	return nil
 }
 
 func (o *options) connect() error {
@@ -105,6 +113,18 @@ func nameOf(r resolve.Resource) string {
 		return r.Name
 	}
 	return r.Name + " in environment " + r.EnvironmentName()
+}
+
+// existingSource connects to the cluster, and returns the resource that the arguments name.
+func (o *options) existingSource(ctx context.Context, cp *cmdutil.ControlPlane, args []string) (source, error) {
+	if err := o.connect(); err != nil {
+		return source{}, err
+	}
+	r, err := cp.Names.Lookup(ctx, o.filter, args, resolve.Member)
+	if err != nil {
+		return source{}, err
+	}
+	return o.sourceOf(ctx, cp, r)
 }
 
 func (o *options) sourceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (source, error) {

@@ -38,7 +38,7 @@ func resourceList(f *cmdutil.Factory) *cobra.Command {
 		Use: "list [TYPE]", Aliases: []string{"ls"}, Short: "List resources of one or all types", Args: cobra.MaximumNArgs(1),
 		Annotations: cmdutil.Formats("wide", "name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			all, err := listResources(ctx, cp.Names, filter, args)
+			all, err := cp.Names.ListMembers(ctx, filter, args...)
 			if err != nil {
 				return err
 			}
@@ -86,32 +86,6 @@ func showRetained(f *cmdutil.Factory, all []arm.Resource, environments map[strin
 		t.Add(r.Name, r.Type, environments[r.ID], owner, what, ui.GroupFromID(r.ID))
 	}
 	return ui.ShowList(f.Term, retained, t, "No retained resources found.")
-}
-
-// listResources lists the resources of the given types, or of all types if none are given.
-func listResources(ctx context.Context, res *resolve.Resolver, filter resolve.Filter, types []string) ([]arm.Resource, error) {
-	if len(types) == 0 {
-		var err error
-		if types, err = res.TypesInUse(ctx, filter.Group); err != nil {
-			return nil, err
-		}
-	}
-	var all []arm.Resource
-	for _, name := range types {
-		found, err := res.FindTypes(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		list, err := res.List(ctx, filter.Group, found...)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, list...)
-	}
-	slices.SortFunc(all, func(a, b arm.Resource) int {
-		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
-	})
-	return res.Select(ctx, filter, all)
 }
 
 func resourceShow(f *cmdutil.Factory) *cobra.Command {

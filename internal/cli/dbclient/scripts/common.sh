@@ -157,12 +157,6 @@ lineage() {
   ! is_empty || echo empty
 }
 
-# restore_new protects the data of a resource that was expected to have none.
-restore_new() {
-  is_empty || fail "The database is not empty. Nothing was changed."
-  restore
-}
-
 # save writes a backup. MongoDB would dump a database with a mistaken name without a word.
 save() {
   is_empty && echo "note: The database is empty. Check which database the resource's connection data names."

@@ -337,7 +337,10 @@ func (c *proxyCall) authorizeLive(ctx context.Context, object map[string]any) er
 }
 
 // hiddenMarks are the annotations and labels that Radial writes on the objects of a module. A provider would plan to remove them.
-var hiddenMarks = []string{OwnerKey, formerOwnerKey, radapp.AnnotationLastBackup, radapp.AnnotationLastProof, radapp.AnnotationFailedProof}
+var hiddenMarks = []string{
+	OwnerKey, formerOwnerKey, radapp.AnnotationLastBackup, radapp.AnnotationLastProof, radapp.AnnotationFailedProof,
+	radapp.AnnotationRestoreBegun, radapp.AnnotationRestoreFinished,
+}
 
 // unmarked removes those marks from an object of the owner.
 func (c *proxyCall) unmarked(object map[string]any) map[string]any {

@@ -1,0 +1,107 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/recipes"
+)
+
+// This file restores a database only if it is empty, as after the loss of its volume or its cluster.
+
+// Result says what [Cluster.Fill] has done with a database.
+type Result string
+
+// These are the results.
+const (
+	Restored Result = "Restored"
+	HasData  Result = "HasData"
+	Skipped  Result = "Skipped"
+	Failed   Result = "Failed"
+)
+
+// Filling is the outcome for one database.
+type Filling struct {
+	Result  Result  `json:"result"`
+	Backup  *Backup `json:"backup,omitempty"`
+	Message string  `json:"message"`
+}
+
+// MayHoldData reports whether a resource is a data service, or has created something that holds data.
+func MayHoldData(r *arm.Resource) bool {
+	isService := func(bundled recipes.Recipe) bool { return bundled.Storage && strings.EqualFold(bundled.Type, r.Type) }
+	status, _ := r.Properties["status"].(map[string]any)
+	outputs, _ := status["outputResources"].([]any)
+	return slices.ContainsFunc(recipes.Local(), isService) || slices.ContainsFunc(outputs, func(output any) bool {
+		fields, _ := output.(map[string]any)
+		id, err := core.ParseID(core.StringAt(fields, "id"))
+		return err == nil && dataloss.KindOf(id, "").Location != dataloss.Nowhere
+	})
+}
+
+// Fill restores an empty database from the newest backup that has data, among those whose names start with prefix.
+func (c *Cluster) Fill(ctx context.Context, s Server, from Location, prefix string) (Filling, error) {
+	earlier, err := c.finishedRestore(ctx, s)
+	if err != nil {
+		return Filling{}, err
+	}
+	all, err := c.List(ctx, s.namespace, from, s.name)
+	if err != nil {
+		return Filling{}, err
+	}
+	present, err := c.identify(ctx, s)
+	if err != nil {
+		return Filling{}, err
+	}
+
+	if earlier != nil && outcome(earlier).Type == batchv1.JobComplete { // The command that began it was interrupted.
+		s.restores.finished = s.restores.begun
+		c.record(ctx, s, radapp.AnnotationRestoreFinished)
+	}
+	f, err := planFilling(present, s.restores, all, prefix)
+	if err != nil || f.Result != Restored {
+		return f, err
+	}
+	return f, c.Restore(ctx, s.OnlyIfEmpty(), from, *f.Backup)
+}
+
+// restores has the times, as RFC 3339 in UTC, at which a restore into a server has last begun and finished. Both may be empty.
+type restores struct{ begun, finished string }
+
+// planFilling decides what becomes of a database with the present origin. One that is not empty is never changed. That is an error if
+// it is known to lack the data of its backups, because a client was faster or a restore has broken off.
+func planFilling(present Origin, last restores, all []Backup, prefix string) (Filling, error) {
+	all = slices.DeleteFunc(slices.Clone(all), func(b Backup) bool { return b.Empty })
+	if len(all) == 0 {
+		return Filling{Result: Skipped, Message: "No backup with data was found."}, nil
+	}
+
+	if present.Empty {
+		candidates := startingWith(all, prefix)
+		if len(candidates) == 0 {
+			return Filling{}, core.Errorf(core.CodeNotFound, "no backup with data starts with %q (see radial backup list)", prefix)
+		}
+		b, err := newest(candidates)
+		return Filling{Result: Restored, Backup: &b, Message: "It has the data of backup " + b.Name + "."}, err
+	}
+
+	others := slices.DeleteFunc(all, func(b Backup) bool { return present.differenceFrom(b.Origin) == "" })
+	switch {
+	case last.begun > last.finished:
+		return Filling{}, fmt.Errorf("it is not empty, and its restore of %s has not finished: restore it with --in-place", last.begun)
+	case len(others) == 0:
+		return Filling{Result: HasData, Message: "It is not empty, and was left as it is."}, nil
+	case last.finished != "":
+		return Filling{Result: HasData, Message: "It was restored at " + last.finished + ", and was left as it is."}, nil
+	}
+	return Filling{}, fmt.Errorf("it is not empty, but has other data than its backups: stop its clients, and restore it with "+
+		"--in-place --backup %s", others[len(others)-1].Name)
+}

@@ -1,0 +1,143 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/await"
+	"github.com/radial-project/radial/internal/cli/backups"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/dbclient"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// This file implements radial backup restore --all.
+
+// recipePatience keeps a Recipe that never becomes ready from holding up the other databases.
+const recipePatience = 10 * time.Minute
+
+// fillResult is one item of the output.
+type fillResult struct {
+	Resource string `json:"resource"`
+	backups.Filling
+}
+
+// Argument implements [ui.Named].
+func (r fillResult) Argument() string { return r.Resource }
+
+func (o *restoreOptions) checkAll(args []string) error {
+	switch {
+	case len(args) > 0, o.inPlace, o.into != "", o.newName != "", len(o.set)+len(o.parameters) > 0:
+		return exit.Usagef("--all fills the empty databases of an environment: use it without a resource, --in-place, --into, --new, " +
+			"--set and --parameter")
+	case o.filter.Environment == "":
+		return exit.Usagef("--all needs --environment")
+	}
+	o.filter.Namespace = o.kubernetes.Namespace
+	return o.checkLocation()
+}
+
+// restoreAll fills each empty database of an environment. The failure of one does not stop the others.
+func (o *restoreOptions) restoreAll(ctx context.Context, cp *cmdutil.ControlPlane) error {
+	if err := cp.Names.CheckEnvironment(ctx, o.filter); err != nil {
+		return err
+	}
+	all, err := cp.Names.ListMembers(ctx, o.filter)
+	if err != nil {
+		return err
+	}
+
+	var results []fillResult
+	var failed []string
+	t := ui.NewTable("RESOURCE", "TYPE", "GROUP", "RESULT", "MESSAGE")
+	for _, r := range all {
+		if !backups.MayHoldData(&r) {
+			continue
+		}
+		f, err := o.fill(ctx, cp, r)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+
+		summary := f.Message
+		if err != nil {
+			f.Result, f.Message = backups.Failed, err.Error()
+			summary = "See the error below."
+			failed = append(failed, fmt.Sprintf("%s in group %s: %v", r.Name, ui.GroupFromID(r.ID), err))
+		}
+		results = append(results, fillResult{Resource: r.ID, Filling: f})
+		t.Add(r.Name, r.Type, ui.GroupFromID(r.ID), string(f.Result), summary)
+	}
+
+	if len(results) == 0 {
+		return core.Errorf(core.CodeNotFound, "environment %s has no database that you may read: apply its Recipes first", o.filter.Environment)
+	}
+	if err := ui.ShowList(cp.Term, results, t, ""); err != nil || len(failed) == 0 {
+		return err
+	}
+	return fmt.Errorf("cannot restore %s, so do not start the clients yet:\n%s",
+		ui.Pluralize(len(failed), "database"), strings.Join(failed, "\n"))
+}
+
+func skipped(reason string) (backups.Filling, error) {
+	return backups.Filling{Result: backups.Skipped, Message: reason}, nil
+}
+
+func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, listed arm.Resource) (backups.Filling, error) {
+	if listed.Tags[radapp.TagRetained] != "" {
+		return skipped("It is retained, and nothing requests it.")
+	}
+	r, err := o.awaitProvisioning(ctx, cp, listed)
+	if err != nil {
+		return backups.Filling{}, err
+	}
+
+	switch {
+	case backups.HasSettings(r.Resource):
+	case !dbclient.Supports(r.Type), strings.HasSuffix(strings.ToLower(r.Type), "/rediscaches"):
+		return skipped("Radial has no backups of it.")
+	case !o.location.IsSet():
+		return skipped("Its recipe takes no backups. If you have taken some, name their place with --bucket or --claim.")
+	}
+	server, err := o.cluster.Server(ctx, cp, r)
+	if err != nil {
+		return backups.Filling{}, err
+	}
+	location := server.Location(o.location)
+	if !location.IsSet() {
+		return skipped("It has no place for backups.")
+	}
+
+	f, err := o.cluster.Fill(ctx, server, location, o.backup)
+	if err == nil && f.Result == backups.Restored {
+		cp.Term.PrintLine(fmt.Sprintf("Restored %s in namespace %s.", r.Name, server.Namespace()))
+		recordRestore(ctx, cp, r)
+	}
+	return f, err
+}
+
+// awaitProvisioning returns a resource once its Recipe is ready. Until then, a restored store describes the objects of the lost cluster.
+func (o *restoreOptions) awaitProvisioning(ctx context.Context, cp *cmdutil.ControlPlane, listed arm.Resource) (resolve.Resource, error) {
+	if owner := listed.Owner; owner != nil && owner.Kind == "Recipe" {
+		waiting, cancel := context.WithTimeout(ctx, recipePatience)
+		defer cancel()
+		inNamespace := o.kubernetes
+		inNamespace.Namespace = owner.Namespace
+		if err := await.Recipe(waiting, o.factory, &inNamespace, owner.Name); err != nil {
+			return resolve.Resource{}, fmt.Errorf("its Recipe %s/%s is not ready: %w", owner.Namespace, owner.Name, err)
+		}
+	}
+
+	r, err := cp.Names.Lookup(ctx, resolve.Filter{}, []string{listed.ID}, resolve.Member)
+	if err == nil && ui.State(*r.Resource) != string(core.StateSucceeded) {
+		err = fmt.Errorf("it is not provisioned, but %s (see radial why resource%s)", ui.State(*r.Resource), r.ID)
+	}
+	return r, err
+}
