@@ -25,8 +25,8 @@ type company struct {
 	// dir is the administrator's folder, which imitates a clone.
 	dir string
 	env []string
-	// hub is the address of the registry that mirrors the public ones.
-	hub string
+	// hub is the address of the registry that mirrors the public ones, and registry that of the company's own.
+	hub, registry string
 	// examples replaces the addresses in the pages that cannot be used as they are.
 	examples *strings.Replacer
 	// forward is the second terminal, in which kubectl forwards a port.
@@ -92,6 +92,11 @@ func (c *company) installCloudNativePG(tag string) {
 
 // newCompany changes the mounts and the network of the process, which must be isolated.
 func newCompany(t *testing.T) *company {
+	return newOffice(t).withCluster(t)
+}
+
+// newOffice returns a company that has everything but a cluster.
+func newOffice(t *testing.T) *company {
 	c := newTerminal(t)
 	podtest.PushImage(t, c.hub, "postgres:17", "library/postgres:17-trixie")
 	podtest.PushImage(t, c.hub, "redis:7.4", "library/redis:7.4-bookworm")
@@ -100,12 +105,19 @@ func newCompany(t *testing.T) *company {
 		mount --bind company.crt /etc/ssl/certs/ca-certificates.crt
 		echo 127.0.0.1 localhost "$(hostname)" registry.example.com radial.example.com >hosts
 		mount --bind hosts /etc/hosts`)
+	c.registry = ocitest.Private(t)
+	return c
+}
 
+// withCluster returns a copy of the company with a new cluster, which lasts until the end of t.
+func (c *company) withCluster(t *testing.T) *company {
+	c = new(*c)
+	c.T = t
 	cluster := clustertest.RealNode(t, c.mirrorFlags()...)
 	c.env = append(c.env, "KUBECONFIG="+cluster.Kubeconfig)
 	c.examples = strings.NewReplacer("sso.example.com", issuerAddress, "https://cluster.example.com", cluster.Config.Host)
 	c.run(routeServices)
-	c.startNginx(ocitest.Private(t))
+	c.startNginx(c.registry)
 
 	t.Cleanup(func() {
 		c.stopForwarding()
