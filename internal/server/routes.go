@@ -69,7 +69,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 		s.batchRoutes,
 		plan.API{Service: s.plans, Send: s.sendStored}.Routes,
 		types.Routes,
-		admin.API{Store: o.Store, Rotator: keys}.Routes,
+		admin.API{Store: o.Store, Rotator: keys, Installation: s.backupInstallation}.Routes,
 		resources.OperationRoutes,
 		s.projects.Routes,
 		s.deployments.Routes,

@@ -109,6 +109,8 @@ type Options struct {
 	RecoveryWindow *time.Duration
 	// KeepData is [application.Rules].KeepData.
 	KeepData bool
+	// StoreAddress identifies the backups of a server that has no cluster. It contains no password.
+	StoreAddress string
 	// StoreMark is [pause.Options].Mark.
 	StoreMark string
 	// Defaults gives a new installation the default environment. If it is nil, a new store stays empty.

@@ -2,6 +2,7 @@
 package admin
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"strconv"
@@ -20,6 +21,8 @@ import (
 type API struct {
 	Store   store.Store
 	Rotator *seal.KeyRotator
+	// Installation returns what a backup records of this server.
+	Installation func(context.Context) backup.Installation
 }
 
 // Routes adds the routes of keysets, audit records and backups.
@@ -43,7 +46,7 @@ func (s API) backupHandler() armhttp.Handler {
 		}
 
 		return armhttp.WriteDownload(w, "application/gzip", func(body io.Writer) error {
-			_, err := backup.Write(r.Context(), s.Store, body, time.Now(), nil)
+			_, err := backup.Write(r.Context(), s.Store, body, time.Now(), s.Installation(r.Context()), nil)
 			return err
 		})
 	}

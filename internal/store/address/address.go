@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -26,8 +27,9 @@ type Address struct {
 	URL string
 }
 
-// Parse parses a store address.
+// Parse parses a store address. One that a Secret has from a file may have a byte order mark and a line ending.
 func Parse(s string) (Address, error) {
+	s = strings.TrimRight(strings.TrimPrefix(s, "\ufeff"), "\r\n")
 	scheme, rest, ok := strings.Cut(s, ":")
 	switch {
 	case ok && scheme == "sqlite":
@@ -57,6 +59,14 @@ func (a Address) String() string {
 		return scheme + "://…"
 	}
 	return scheme + "://" + rest[strings.LastIndexByte(rest, '@')+1:]
+}
+
+// Absolute is like [Address.String], but does not depend on the working directory.
+func (a Address) Absolute() string {
+	if path, err := filepath.Abs(a.File); a.File != "" && err == nil {
+		return path
+	}
+	return a.String()
 }
 
 // Options configures a store. All fields are optional.

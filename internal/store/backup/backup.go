@@ -45,6 +45,8 @@ type Header struct {
 	Version int       `json:"version"`
 	Release string    `json:"release"`
 	Time    time.Time `json:"time"`
+	// Installation is missing up to release 0.5.0.
+	Installation Installation `json:"installation,omitempty"`
 	// Records is the number of records of each kind, for progress reporting.
 	Records map[store.Kind]int `json:"records"`
 }
@@ -81,7 +83,12 @@ type Summary struct {
 	Header
 	// SHA256 is the hex digest of the uncompressed content before the trailer.
 	SHA256 string `json:"sha256"`
+	// StoreCreated is that of [Origin]. It is set once the backup has been read.
+	StoreCreated time.Time `json:"storeCreated,omitzero"`
 }
+
+// Origin returns the origin of a backup that has been read.
+func (s Summary) Origin() Origin { return Origin{s.StoreCreated, s.Installation} }
 
 // Progress is called with the number of records processed so far. It may be nil.
 type Progress func(done, total int)
@@ -112,11 +119,11 @@ func versionFor(from Source) int {
 }
 
 // Write writes a snapshot of the store. Concurrent writes are neither blocked nor included.
-func Write(ctx context.Context, from Source, to io.Writer, now time.Time, p Progress) (Summary, error) {
+func Write(ctx context.Context, from Source, to io.Writer, now time.Time, in Installation, p Progress) (Summary, error) {
 	out := gzip.NewWriter(to)
 	w := &writer{sum: sha256.New()}
 	w.to = io.MultiWriter(out, w.sum)
-	s := Summary{Header: Header{Format: format, Version: versionFor(from), Release: core.Version, Time: now.UTC()}}
+	s := Summary{Header: Header{Format: format, Version: versionFor(from), Release: core.Version, Time: now.UTC(), Installation: in}}
 	done, total := 0, 0
 	err := from.Export(ctx, func(counts map[store.Kind]int) error {
 		s.Records = counts
@@ -185,7 +192,7 @@ func Restore(ctx context.Context, to Destination, from io.Reader, p Progress) (S
 	if err != nil && ctx.Err() == nil && r.done > 0 {
 		err = cmp.Or(r.findDamage(ctx), err)
 	}
-	return Summary{Header: r.header, SHA256: r.digest}, err
+	return Summary{Header: r.header, SHA256: r.digest, StoreCreated: r.storeCreated}, err
 }
 
 // Verify reads and validates a whole file as Restore would, without storing anything.
@@ -213,6 +220,8 @@ type reader struct {
 	header Header
 	done   int
 	digest string
+	// storeCreated is set with the first record.
+	storeCreated time.Time
 	// end is io.EOF or the damage at which reading has stopped, and nil before that.
 	end error
 }
@@ -299,6 +308,9 @@ func (r *reader) readRecord() (store.Record, error) {
 	}
 	r.sum.Write(line)
 	r.done++
+	if r.done == 1 && rec.Keyset != nil {
+		r.storeCreated = rec.Keyset.Created.UTC()
+	}
 	out := store.Record{
 		Keyset: rec.Keyset, Manifest: rec.Manifest, Resource: rec.Resource, Operation: rec.Operation, Message: rec.Message, Audit: rec.Audit,
 		Attachment: rec.Attachment,

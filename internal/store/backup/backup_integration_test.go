@@ -78,7 +78,7 @@ func populate(t *testing.T, s store.Store, steps int) {
 func writeBackup(t *testing.T, s store.Store) ([]byte, backup.Summary) {
 	t.Helper()
 	var file bytes.Buffer
-	sum, err := backup.Write(t.Context(), s, &file, now, nil)
+	sum, err := backup.Write(t.Context(), s, &file, now, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func (refusing) Import(_ context.Context, next func() (store.Record, error)) err
 func TestDamageIsReportedInPlaceOfItsConsequences(t *testing.T) {
 	var current, newer bytes.Buffer
 	records := fakeExport{{Keyset: &store.Keyset{Version: 1}}, {Keyset: &store.Keyset{Version: 2}}}
-	if _, err := backup.Write(t.Context(), records, &current, time.Time{}, nil); err != nil {
+	if _, err := backup.Write(t.Context(), records, &current, time.Time{}, "", nil); err != nil {
 		t.Fatal(err)
 	}
 	zipped := gzip.NewWriter(&newer)

@@ -27,7 +27,7 @@ func TestReadOnlyFollowsTheSchemaThatItFinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if sum, err := backup.Write(t.Context(), s, io.Discard, time.Now(), nil); err != nil || sum.Version != 1 {
+	if sum, err := backup.Write(t.Context(), s, io.Discard, time.Now(), "", nil); err != nil || sum.Version != 1 {
 		t.Errorf("the backup has format %d (%v), want 1", sum.Version, err)
 	}
 

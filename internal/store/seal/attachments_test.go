@@ -37,7 +37,7 @@ func TestAttachmentsSurviveRotationAndBackup(t *testing.T) {
 	}
 
 	var file bytes.Buffer
-	check(backup.Write(ctx, f.Store, &file, f.now, nil))
+	check(backup.Write(ctx, f.Store, &file, f.now, "", nil))
 	restored, err := sqlite.Open(ctx, filepath.Join(t.TempDir(), "restored.db"), sqlite.Options{})
 	check(nil, err)
 	defer restored.Close()

@@ -1,59 +1,66 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/backup"
 )
 
 // backupOptions holds the flags of radial server backup.
 type backupOptions struct {
-	store, to string
-	keep      int
+	store, to, bucketKeys string
+	keep                  int
 }
 
 func serverBackup(f *cmdutil.Factory) *cobra.Command {
 	var o backupOptions
 	c := &cobra.Command{
-		Use: "backup --to FILE", Short: "Back up a store to a file", Args: cobra.NoArgs,
+		Use: "backup --to FILE", Short: "Back up a store to a file or a bucket", Args: cobra.NoArgs,
 		Long: `Write a compressed, checksummed snapshot of the running control plane's store to a file. You must be
 an Owner of the whole installation.
 
 With --store, read that store directly. This changes nothing in it, and the release that last used
 the store can restore the backup.
 
+--keep counts and deletes only the backups that are known to come from this store and installation.
+
 Sensitive values stay encrypted, and the backup does not contain the server's key. You need both to
 restore, so back up the key too and store it separately.`,
 		Example: `  radial server backup --to radial.backup
   radial server backup --to /backups --keep 14
+  radial server backup --to https://s3.example.com/radial-store/production --bucket-keys ./keys
   RADIAL_STORE=postgres://... radial server backup --to - | upload`,
 		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), f) },
 	}
 	storeFlag(c, &o.store)
-	c.Flags().StringVar(&o.to, "to", "", "file to create, directory in which to create radial-TIME.backup, or - for standard output")
-	c.Flags().IntVar(&o.keep, "keep", 0, "number of backups to keep in that directory (default: all)")
+	bucketKeysFlag(c, &o.bucketKeys)
+	c.Flags().StringVar(&o.to, "to", "", "file to create, directory or bucket's URL for radial-TIME.backup, or - for standard output")
+	c.Flags().IntVar(&o.keep, "keep", 0, "number of this store's backups to keep there (default: all)")
 	cmdutil.RequireFlags(c, "to")
 	return c
 }
 
 func (o backupOptions) run(ctx context.Context, f *cmdutil.Factory) error {
-	if o.keep < 0 || (o.keep > 0 && !isDirectory(o.to)) {
-		return exit.Usagef("--keep needs a positive number, and an existing directory in --to")
+	to, name, err := openFolder(f, o.to, o.bucketKeys)
+	if err != nil {
+		return err
 	}
-	out := backupResult{File: o.to}
-	if isDirectory(o.to) {
-		out.File = filepath.Join(o.to, time.Now().UTC().Format(nameLayout))
+	if o.keep < 0 || (o.keep > 0 && name != "") {
+		return exit.Usagef("--keep needs a positive number, and an existing directory or a bucket in --to")
 	}
+	name = cmp.Or(name, time.Now().UTC().Format(nameLayout))
+	out := backupResult{File: to.locate(name)}
 
 	write := func(w io.Writer) error {
 		p, stop := countRecords(f.Term, "backing up")
@@ -66,11 +73,11 @@ func (o backupOptions) run(ctx context.Context, f *cmdutil.Factory) error {
 	if o.to == "-" {
 		return write(f.Term.Out)
 	}
-	if err := writeNewFile(out.File, write); err != nil {
+	if err := to.create(ctx, name, write); err != nil {
 		return err
 	}
 
-	if err := o.deleteOlder(ctx, f, out.File); err != nil {
+	if err := o.deleteOlder(ctx, f, to, name); err != nil {
 		return fmt.Errorf("wrote %s, but cannot delete older backups: %w", out.File, err)
 	}
 	return f.Term.ShowResult(out, "Backed up %s to %s: %s, sha256 %s.", out.Store, out.File, recordSummary(out.Records), out.SHA256)
@@ -81,7 +88,7 @@ func (o backupOptions) usesAPI(f *cmdutil.Factory) bool {
 }
 
 // deleteOlder applies --keep. The store of a paused control plane may be empty or old, so its backups must not displace the good ones.
-func (o backupOptions) deleteOlder(ctx context.Context, f *cmdutil.Factory, newest string) error {
+func (o backupOptions) deleteOlder(ctx context.Context, f *cmdutil.Factory, in folder, newest string) error {
 	if o.keep == 0 {
 		return nil
 	}
@@ -96,7 +103,13 @@ func (o backupOptions) deleteOlder(ctx context.Context, f *cmdutil.Factory, newe
 			return nil
 		}
 	}
-	return prune(newest, o.keep)
+
+	spared, err := prune(ctx, in, newest, o.keep)
+	if spared > 0 {
+		f.Term.PrintLine("Kept " + ui.Pluralize(spared, "backup") + " that may come from another store or installation. " +
+			"See radial server check --from, and delete what you no longer need.")
+	}
+	return err
 }
 
 // download copies a backup from the control plane to w, and verifies it on the way.
@@ -151,6 +164,6 @@ func (r *backupResult) export(ctx context.Context, f *cmdutil.Factory, storeName
 	defer from.Close() // Nothing was written, so the error can be ignored.
 
 	r.Store = a.String()
-	r.Summary, err = backup.Write(ctx, from, w, time.Now(), p)
+	r.Summary, err = backup.Write(ctx, from, w, time.Now(), backup.AtAddress(a.Absolute()), p)
 	return err
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -73,25 +74,33 @@ The check changes nothing, even in the store of an older release.`,
 		},
 	}
 	storeFlag(c, &storeName)
-	in.addFlags(c, "backup file or directory of backups to check instead of a store, or - for standard input")
+	in.addFlags(c, "backup file, directory or bucket's URL to check instead of a store, or - for standard input")
 	return c
 }
 
 // check verifies the backup in --from. In a directory, a damaged backup does not hide the others.
 func (in input) check(ctx context.Context, f *cmdutil.Factory) error {
-	files, failure := backupsAt(in.from)
-	for _, path := range files {
-		err := in.checkFile(ctx, f, path)
-		if err != nil && len(files) > 1 {
-			f.Term.PrintLine(ui.Printable(path + ": " + err.Error()))
+	from, name, err := openFolder(f, in.from, in.bucketKeys)
+	if err != nil {
+		return err
+	}
+	if name != "" {
+		return in.checkFile(ctx, f, from, name)
+	}
+
+	entries, failure := listBackups(ctx, from)
+	for _, e := range slices.Backward(entries) {
+		err := in.checkFile(ctx, f, from, e.name)
+		if err != nil && len(entries) > 1 {
+			f.Term.PrintLine(ui.Printable(from.locate(e.name) + ": " + err.Error()))
 		}
 		failure = cmp.Or(failure, err)
 	}
 	return failure
 }
 
-func (in input) checkFile(ctx context.Context, f *cmdutil.Factory, path string) error {
-	file, err := in.open(ctx, f, path)
+func (in input) checkFile(ctx context.Context, f *cmdutil.Factory, from folder, name string) error {
+	file, err := in.open(ctx, f, from, name)
 	if err != nil {
 		return err
 	}
@@ -103,6 +112,8 @@ func (in input) checkFile(ctx context.Context, f *cmdutil.Factory, path string) 
 	if err != nil {
 		return err
 	}
-	return f.Term.ShowResult(backupResult{File: path, Summary: sum}, "%s is intact: %s, created %s by release %s, sha256 %s.",
-		path, recordSummary(sum.Records), sum.Time.Local().Format(time.DateTime), sum.Release, sum.SHA256)
+
+	path := from.locate(name)
+	return f.Term.ShowResult(backupResult{File: path, Summary: sum}, "%s is intact: %s, created %s by release %s, sha256 %s. It is of %s.",
+		path, recordSummary(sum.Records), sum.Time.Local().Format(time.DateTime), sum.Release, sum.SHA256, sum.Origin())
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"time"
@@ -13,16 +14,18 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/address"
 	"github.com/radial-project/radial/internal/store/backup"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
 // input holds the flags that name a backup and its key.
-type input struct{ from, keyFile string }
+type input struct{ from, keyFile, bucketKeys string }
 
 func (in *input) addFlags(c *cobra.Command, fromUsage string) {
 	c.Flags().StringVar(&in.from, "from", "", fromUsage)
 	c.Flags().StringVar(&in.keyFile, "key-file", "", "file with the server's keys, which must open the backup (default: $RADIAL_KEY_FILE)")
+	bucketKeysFlag(c, &in.bucketKeys)
 	cmdutil.CompleteFiles(c, "from")
 	cmdutil.CompleteFiles(c, "key-file")
 }
@@ -30,35 +33,87 @@ func (in *input) addFlags(c *cobra.Command, fromUsage string) {
 func serverRestore(f *cmdutil.Factory) *cobra.Command {
 	var storeName string
 	var in input
-	var replace bool
+	var replace, ifEmpty bool
 	c := &cobra.Command{
 		Use: "restore --from FILE --store STORE", Short: "Restore a backup into an empty store", Args: cobra.NoArgs,
 		Long: `Restore a backup into a new SQLite file or an empty PostgreSQL database. The backup can come from
 either kind of store. The restore is atomic: a damaged backup changes nothing.
 
+Of a directory or a bucket, the newest backup is used. If the backups there are known to come from
+different stores or installations, you must name one.
+
 Stop the old control plane before you start one on the restored store, or both will manage the same
 clusters. For the steps with the chart, see docs/operate/backup.md.`,
 		Example: "  radial server restore --from radial-2026-03-01.backup --store sqlite:/var/lib/radial/radial.db",
-		RunE:    func(c *cobra.Command, _ []string) error { return in.restore(c.Context(), f, storeName, replace) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			a, err := storeAddress(f, storeName)
+			switch {
+			case err != nil:
+				return err
+			case ifEmpty && replace:
+				return exit.Usagef("--if-empty and --replace cannot be used together")
+			case ifEmpty:
+				return in.restoreIfEmpty(c.Context(), f, a)
+			}
+			return in.restore(c.Context(), f, a, replace)
+		},
 	}
 	storeFlag(c, &storeName)
-	in.addFlags(c, "backup file, directory whose newest backup to use, or - for standard input")
+	in.addFlags(c, "backup file, directory or bucket's URL whose newest backup to use, or - for standard input")
 	c.Flags().BoolVar(&replace, "replace", false, "take the place of an existing SQLite file, and keep that under another name")
+	c.Flags().BoolVar(&ifEmpty, "if-empty", false, "succeed without reading a backup if the store has data")
 	cmdutil.RequireFlags(c, "from")
 	return c
 }
 
-func (in input) restore(ctx context.Context, f *cmdutil.Factory, storeName string, replace bool) error {
-	a, err := storeAddress(f, storeName)
+// restoreIfEmpty can precede every start of every replica. A store with data needs neither the backups nor their keys.
+func (in input) restoreIfEmpty(ctx context.Context, f *cmdutil.Factory, a address.Address) error {
+	used, err := hasData(ctx, a)
 	if err != nil {
 		return err
 	}
-	files, err := backupsAt(in.from)
+
+	if !used {
+		err := in.restore(ctx, f, a, false)
+		if err == nil {
+			return nil
+		}
+		if filledByAnother, _ := hasData(ctx, a); !filledByAnother {
+			return err
+		}
+	}
+	return f.Term.ShowResult(backupResult{Store: a.String()}, "%s already has data, so nothing was restored.", a)
+}
+
+// hasData reports whether a store exists and has a record.
+func hasData(ctx context.Context, a address.Address) (bool, error) {
+	s, err := a.OpenReadOnly(ctx)
+	if core.IsCode(err, core.CodeNotFound) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	defer s.Close() // Nothing was written, so the error can be ignored.
+
+	found := errors.New("the store has a record")
+	err = s.Export(ctx, func(map[store.Kind]int) error { return nil }, func(store.Record) error { return found })
+	if errors.Is(err, found) {
+		return true, nil
+	}
+	return false, err
+}
+
+func (in input) restore(ctx context.Context, f *cmdutil.Factory, a address.Address, replace bool) error {
+	from, name, err := openFolder(f, in.from, in.bucketKeys)
+	if err == nil && name == "" {
+		name, err = newestBackup(ctx, from)
+	}
 	if err != nil {
 		return err
 	}
-	out := backupResult{Store: a.String(), File: files[len(files)-1]}
-	file, err := in.open(ctx, f, out.File)
+
+	out := backupResult{Store: a.String(), File: from.locate(name)}
+	file, err := in.open(ctx, f, from, name)
 	if err != nil {
 		return err
 	}
@@ -92,7 +147,7 @@ type backupFile struct {
 	key seal.KEK
 }
 
-func (in input) open(ctx context.Context, f *cmdutil.Factory, path string) (file backupFile, err error) {
+func (in input) open(ctx context.Context, f *cmdutil.Factory, from folder, name string) (file backupFile, err error) {
 	if keyFile := cmp.Or(in.keyFile, f.Getenv("RADIAL_KEY_FILE")); keyFile != "" {
 		file.key, err = seal.NewTextKEK(ctx, keyFile, func(context.Context) (string, error) {
 			content, err := os.ReadFile(keyFile)
@@ -103,7 +158,11 @@ func (in input) open(ctx context.Context, f *cmdutil.Factory, path string) (file
 		}
 	}
 
-	file.ReadCloser, err = openBackup(path, f.Term.In)
+	if in.from == "-" {
+		file.ReadCloser = io.NopCloser(f.Term.In)
+		return file, nil
+	}
+	file.ReadCloser, err = from.open(ctx, name)
 	return file, err
 }
 
@@ -111,7 +170,13 @@ func (b backupFile) restoreInto(ctx context.Context, to backup.Destination, p ba
 	if b.key != nil {
 		to = keyCheck{to, b.key}
 	}
-	return backup.Restore(ctx, to, b, p)
+
+	stream := &transfer{from: b}
+	sum, err := backup.Restore(ctx, to, stream, p)
+	if err != nil && stream.failure != nil {
+		return sum, core.Errorf(core.CodeUnavailable, "cannot read the backup to its end, and nothing was changed: %w", stream.failure)
+	}
+	return sum, err
 }
 
 // keyCheck ends an import at the first keyset that its key does not open.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,11 +19,12 @@ import (
 	"github.com/radial-project/radial/internal/testenv/servertest"
 )
 
-// run runs radial server with the control plane at url. Its output or its error must contain want.
+// run runs radial server with the control plane at url. Its output or its error must contain want. Its variables
+// are those with the prefix TEST_.
 func run(t *testing.T, url, args, want string) {
 	t.Helper()
 	var out bytes.Buffer
-	f := cmdutil.NewFactory(ui.IOStreams{Out: &out, Err: &out}, func(string) string { return "" })
+	f := cmdutil.NewFactory(ui.IOStreams{Out: &out, Err: &out}, func(name string) string { return os.Getenv("TEST_" + name) })
 	f.Server, f.Term.Output = url, "table"
 	c := NewCommand(f)
 	c.SetOut(io.Discard)
@@ -82,9 +84,9 @@ func TestBackupsOfARunningServerAreKeptUntilNewerOnesAreComplete(t *testing.T) {
 		t.Fatalf("%d files are left, want two backups and the manual one", len(kept))
 	}
 
-	files, err := backupsAt(".")
+	files, err := listBackups(t.Context(), directory("."))
 	must(t, err)
-	whole := kept[files[0]]
+	whole := kept[files[0].name]
 	for want, respond := range map[string]func(http.ResponseWriter){
 		"makes no backups": func(w http.ResponseWriter) { w.WriteHeader(http.StatusNotFound) },
 		"is damaged":       func(w http.ResponseWriter) { _, _ = io.WriteString(w, whole[:len(whole)-4]) },
@@ -188,4 +190,58 @@ func TestRestoreReplacesAStoreOnlyWithABackupThatTheKeysOpen(t *testing.T) {
 		}
 	}
 	t.Errorf("kept %q, want the replaced store with its log", kept)
+}
+
+func TestOnlyAStoresOwnBackupsAreCountedInADirectory(t *testing.T) {
+	dir := t.TempDir()
+	shareFolder(t, dir, dir)
+}
+
+// shareFolder lets a store, its drill and a new store back up to one location, whose files are in dir.
+func shareFolder(t *testing.T, location, dir string) {
+	backUp := func(store, want string, files int) {
+		t.Helper()
+		run(t, "", "backup --keep 1 --store "+store+" --to "+location, want)
+		if got := len(contents(t, dir+"/*")); got != files {
+			t.Fatalf("after a backup of %s there are %d files, want %d", store, got, files)
+		}
+	}
+
+	must(t, openStore(t)())
+	run(t, "", "restore --if-empty --store drill.db --from "+location, "there is no backup")
+	backUp("radial.db", "Backed up", 1)
+	backUp("radial.db", "Backed up", 1)
+	production := contents(t, dir+"/*")
+
+	run(t, "", "restore --if-empty --store drill.db --from "+location, "Restored")
+	run(t, "", "restore --if-empty --store drill.db --from missing", "nothing was restored")
+	backUp("drill.db", "Kept 1 backup that", 2)
+	backUp("drill.db", "Kept 1 backup that", 2)
+	run(t, "", "restore --store other.db --from "+location, "different stores or installations")
+
+	must(t, openStore(t)())
+	backUp("radial.db", "Kept 2 backups that", 3)
+	run(t, "", "check --from "+location, "It is of the store created")
+	for path, content := range production {
+		file := location + "/" + filepath.Base(path)
+		run(t, "", "backup --store radial.db --to "+file, "already exists")
+		run(t, "", "restore --store named.db --from "+file, "Restored")
+		if contents(t, path)[path] != content {
+			t.Error("the backup of the first store was changed")
+		}
+	}
+}
+
+func TestBucketIsNotContactedWithoutItsOwnKeys(t *testing.T) {
+	bucket := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the bucket got a request") }))
+	defer bucket.Close()
+	t.Chdir(t.TempDir())
+	must(t, os.WriteFile("accountName", []byte("two\nlines"), 0o600))
+
+	for args, want := range map[string]string{
+		"/b": "needs --bucket-keys", "/b --bucket-keys missing": "no such file", "/b --bucket-keys .": "must be one line",
+		"/": "must have the form", "/b?key=k": "must have the form",
+	} {
+		run(t, "", "check --from "+bucket.URL+args, want)
+	}
 }
