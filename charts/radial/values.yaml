@@ -234,9 +234,16 @@ store:
 backup:
   # A cron schedule, such as "0 3 * * *". Empty means no backups.
   schedule: ""
-  # Number of backups to keep.
+  # Number of this installation's backups to keep.
   keep: 14
-  # Existing PersistentVolumeClaim to write to. If empty, the chart creates one and retains it on uninstall.
+  # S3 bucket to write to, as https://HOST/BUCKET/PREFIX. No team's key may reach it.
+  bucket: ""
+  # Secret with the keys of that bucket (keys accountName, accountKey and, optionally, region).
+  existingSecret: ""
+  # Backup with which an empty store is filled before the server starts: newest, or the name of a file in the bucket. A store that has
+  # data is never changed.
+  restore: ""
+  # Existing PersistentVolumeClaim to write to without a bucket. If empty, the chart creates one and retains it on uninstall.
   existingClaim: ""
   size: 8Gi
   # Defaults to store.sqlite.storageClass.

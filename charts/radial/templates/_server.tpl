@@ -148,6 +148,14 @@ spec:
         {{- end }}
       {{- include "radial.pullSecrets" $root | nindent 6 }}
       {{- include "radial.replicaPlacement" . | nindent 6 }}
+      {{- with ($root.Values.backup).restore }}
+      {{- $from := print ($root.Values.backup.bucket | default "" | trimSuffix "/") "/" (ternary "" . (eq . "newest")) }}
+      initContainers:
+        - name: restore
+          args: [server, restore, --if-empty, {{ print "--from=" $from | quote }}]
+          terminationMessagePolicy: FallbackToLogsOnError
+          {{- include "radial.storeContainer" $ | nindent 10 }}
+      {{- end }}
       containers:
         - name: server
           image: {{ and $worker $root.Values.workers.image | default $image }}
@@ -232,6 +240,7 @@ spec:
           secret: {secretName: {{ .kubeconfigSecret }}, defaultMode: 0440}
         {{- end }}
         {{- include "radial.storeVolumes" $root | nindent 8 }}
+        {{- if ($root.Values.backup).restore }}{{ include "radial.bucketVolume" $root | nindent 8 }}{{ end }}
         {{- with $root.Values.server.tls.existingSecret }}
         - name: tls
           secret: {secretName: {{ . }}, defaultMode: 0440}

@@ -46,9 +46,8 @@ every server has stopped.
 {{- define "radial.maintenanceDeployment" -}}
 {{- $root := .root -}}
 {{- $values := $root.Values -}}
-{{- $sqlite := eq $values.store.kind "sqlite" -}}
-{{- $backups := and (eq .name "radial-server") (or ($values.backup).schedule ($values.backup).existingClaim) -}}
-{{- $config := include "radial.config" $root | fromYaml -}}
+{{- $backup := $values.backup | default dict -}}
+{{- $backups := and (eq .name "radial-server") (or (and $backup.schedule (not $backup.bucket)) $backup.existingClaim) -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -79,48 +78,70 @@ spec:
       {{- include "radial.placement" .place | nindent 6 }}
       containers:
         - name: maintenance
-          image: {{ include "radial.image" (dict "root" $root "name" "radial") }}
-          imagePullPolicy: {{ $values.image.pullPolicy }}
           args: [server, idle]
-          env:
-            - name: RADIAL_STORE
-              {{- if $sqlite }}
-              value: {{ quote $config.store }}
-              {{- else }}
-              valueFrom:
-                secretKeyRef: {name: {{ $values.store.postgres.existingSecret }}, key: {{ $values.store.postgres.key }}}
-              {{- end }}
-            {{- $key := $config.key | default $config.keyFile | trimPrefix "file://" }}
-            {{- if hasPrefix "/" $key }}
-            - {name: RADIAL_KEY_FILE, value: {{ quote $key }}}
-            {{- end }}
-            {{- include "radial.env" (dict "root" $root "env" $values.server.env) | trim | nindent 12 }}
-          resources: {{- include "radial.serverResources" . | nindent 12 }}
-          {{- /* The files of the store belong to the server's user. */}}
-          {{- if and (include "radial.workerValues" $root | fromYaml) $values.workers.sandbox.separateUser (not $values.openShift) }}
-          securityContext: {{- include "radial.workerSecurity" $root | nindent 12 }}
-          {{- else }}
-          securityContext: {{- include "radial.containerSecurity" $root | nindent 12 }}
-          {{- end }}
-          volumeMounts:
-            - {name: tmp, mountPath: /tmp}
-            {{- if $values.privateCA }}{{ include "radial.privateCAMount" . | nindent 12 }}{{ end }}
-            {{- if $sqlite }}
-            - {name: store, mountPath: /var/lib/radial}
-            {{- end }}
-            {{- if $values.keys.existingSecret }}
-            - {name: key, mountPath: /etc/radial/key, readOnly: true}
-            {{- end }}
+          {{- include "radial.storeContainer" . | nindent 10 }}
             {{- if $backups }}
             - {name: backups, mountPath: /backups}
             {{- end }}
       volumes:
         {{- include "radial.storeVolumes" $root | nindent 8 }}
+        {{- if $backup.bucket }}{{ include "radial.bucketVolume" $root | nindent 8 }}{{ end }}
         {{- if $values.privateCA }}{{ include "radial.privateCAVolume" . | nindent 8 }}{{ end }}
         {{- if $backups }}
         - name: backups
           persistentVolumeClaim: {claimName: {{ include "radial.backupClaim" $root }}}
         {{- end }}
+{{- end -}}
+
+{{- /* radial.storeContainer renders the fields of a container in which `radial server` opens the store. The mounts come last. */ -}}
+{{- define "radial.storeContainer" -}}
+{{- $root := .root -}}
+{{- $values := $root.Values -}}
+{{- $sqlite := eq $values.store.kind "sqlite" -}}
+{{- $config := include "radial.config" $root | fromYaml -}}
+image: {{ include "radial.image" (dict "root" $root "name" "radial") }}
+imagePullPolicy: {{ $values.image.pullPolicy }}
+env:
+  - name: RADIAL_STORE
+    {{- if $sqlite }}
+    value: {{ quote $config.store }}
+    {{- else }}
+    valueFrom:
+      secretKeyRef: {name: {{ $values.store.postgres.existingSecret }}, key: {{ $values.store.postgres.key }}}
+    {{- end }}
+  {{- $key := $config.key | default $config.keyFile | trimPrefix "file://" }}
+  {{- if hasPrefix "/" $key }}
+  - {name: RADIAL_KEY_FILE, value: {{ quote $key }}}
+  {{- end }}
+  {{- if ($values.backup).bucket }}
+  - {name: RADIAL_BUCKET_KEYS, value: /etc/radial-bucket}
+  {{- end }}
+  {{- include "radial.env" (dict "root" $root "env" $values.server.env) | trim | nindent 2 }}
+resources: {{- include "radial.serverResources" . | nindent 2 }}
+{{- /* The files of the store belong to the server's user. */}}
+{{- if and (include "radial.workerValues" $root | fromYaml) $values.workers.sandbox.separateUser (not $values.openShift) }}
+securityContext: {{- include "radial.workerSecurity" $root | nindent 2 }}
+{{- else }}
+securityContext: {{- include "radial.containerSecurity" $root | nindent 2 }}
+{{- end }}
+volumeMounts:
+  - {name: tmp, mountPath: /tmp}
+  {{- if $values.privateCA }}{{ include "radial.privateCAMount" . | nindent 2 }}{{ end }}
+  {{- if $sqlite }}
+  - {name: store, mountPath: /var/lib/radial}
+  {{- end }}
+  {{- if $values.keys.existingSecret }}
+  - {name: key, mountPath: /etc/radial/key, readOnly: true}
+  {{- end }}
+  {{- if ($values.backup).bucket }}
+  - {name: bucket, mountPath: /etc/radial-bucket, readOnly: true}
+  {{- end }}
+{{- end -}}
+
+{{- /* radial.bucketVolume is optional, so that a missing Secret keeps no server from starting, and a backup fails with the cause. */ -}}
+{{- define "radial.bucketVolume" -}}
+- name: bucket
+  secret: {secretName: {{ quote .Values.backup.existingSecret }}, defaultMode: 0440, optional: true}
 {{- end -}}
 
 {{- /* radial.storeVolumes renders the volumes that a process needs to open the store. */ -}}

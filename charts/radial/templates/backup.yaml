@@ -17,21 +17,37 @@ template:
       - name: backup
         image: {{ include "radial.image" (dict "root" . "name" "radial") }}
         imagePullPolicy: {{ .Values.image.pullPolicy }}
-        args: [server, backup, --to=/backups, --keep={{ .Values.backup.keep | default 14 | int }}]
+        {{- $to := "--to=/backups" }}
+        {{- with .Values.backup.bucket }}{{ $to = print "--to=" . | quote }}{{ end }}
+        args: [server, backup, {{ $to }}, --keep={{ .Values.backup.keep | default 14 | int }}]
         env:
           - {name: RADIAL_CONTEXTS, value: /etc/radial/contexts.yaml}
+          {{- if .Values.backup.bucket }}
+          - {name: RADIAL_BUCKET_KEYS, value: /etc/radial-bucket}
+          {{- include "radial.env" (dict "root" .) | trim | nindent 10 }}
+          {{- end }}
         resources:
           requests: {cpu: 10m, memory: 64Mi}
           limits: {memory: 512Mi}
         securityContext: {{- include "radial.containerSecurity" . | nindent 10 }}
         volumeMounts:
+          {{- if .Values.backup.bucket }}
+          - {name: tmp, mountPath: /tmp}
+          - {name: bucket, mountPath: /etc/radial-bucket, readOnly: true}
+          {{- else }}
           - {name: backups, mountPath: /backups}
+          {{- end }}
           - {name: context, mountPath: /etc/radial, readOnly: true}
           {{- if .Values.privateCA }}{{ include "radial.privateCAMount" . | nindent 10 }}{{ end }}
     volumes:
       {{- if .Values.privateCA }}{{ include "radial.privateCAVolume" . | nindent 6 }}{{ end }}
+      {{- if .Values.backup.bucket }}
+      - {name: tmp, emptyDir: {}}
+      {{- include "radial.bucketVolume" . | nindent 6 }}
+      {{- else }}
       - name: backups
         persistentVolumeClaim: {claimName: {{ include "radial.backupClaim" . }}}
+      {{- end }}
       - name: context
         projected:
           sources:
@@ -41,6 +57,14 @@ template:
             - configMap: {name: {{ . }}, items: [{key: ca.crt, path: ca.crt}]}
             {{- end }}
 {{- end -}}
+
+{{- with and .Values.server.enabled .Values.backup }}
+{{- if and .restore (not .bucket) }}{{ fail "backup.restore needs backup.bucket; for a claim, see docs/operate/backup.md" }}{{ end }}
+{{- if and .bucket (not .existingSecret) }}{{ fail "backup.bucket needs backup.existingSecret, the Secret with its keys" }}{{ end }}
+{{- if and .bucket (not (include "radial.config" $ | fromYaml).key) }}
+{{- fail "backup.bucket needs keys.existingSecret, because no backup opens without the key (docs/operate/secrets.md)" }}
+{{- end }}
+{{- end }}
 
 {{- if and .Values.server.enabled (.Values.backup).schedule }}
 {{- if and (eq .Values.store.kind "sqlite") (eq (include "radial.backupClaim" .) (include "radial.storeClaim" .)) }}
@@ -85,7 +109,7 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec: {{- $job | nindent 6 }}
-{{- if not .Values.backup.existingClaim }}
+{{- if not (or .Values.backup.bucket .Values.backup.existingClaim) }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

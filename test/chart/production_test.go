@@ -1,0 +1,32 @@
+//go:build integration
+
+package chart
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestDrillNeitherOpensProductionsStoreNorWritesToItsBucket(t *testing.T) {
+	t.Parallel()
+	const folder = "../../examples/production/"
+	out, errOut, err := helm(t.Context(), t, "template", chartDir, "-f", folder+"values.yaml", "-f", folder+"drill.yaml")
+	if err != nil {
+		t.Fatalf("%v\n%s", err, errOut)
+	}
+
+	objects := parse(t, out)
+	for _, o := range objects {
+		if text := fmt.Sprint(o.Object); o.GetKind() == "CronJob" || strings.Contains(text, "radial-database") {
+			t.Errorf("the drill has %s", text)
+		}
+	}
+	server := fmt.Sprint(find(t, objects, "Deployment", "radial-server").Object)
+	if !strings.Contains(server, "restore --if-empty --from=https://s3.example.com/radial-store/production/]") {
+		t.Errorf("the drill restores nothing: %s", server)
+	}
+	if mounts := strings.Count(server, "mountPath:/etc/radial-bucket"); mounts != 1 {
+		t.Errorf("%d containers have the bucket's keys, want only that of the restore", mounts)
+	}
+}
