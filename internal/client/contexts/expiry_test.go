@@ -30,9 +30,9 @@ func TestSavedCAIsAnnouncedBeforeItStopsWorking(t *testing.T) {
 		day  int
 		want string
 	}{
-		{"ca.crt", 44, ""},
-		{"ca.crt", 46, "get configmap radial-server-tls-ca"},
-		{"ca.crt", 61, "was good only until"},
+		{"ca.crt", 3604, ""},
+		{"ca.crt", 3606, "get configmap radial-server-tls-ca"},
+		{"ca.crt", 3621, "was good only until"},
 		{"company.crt", 330, ""},
 		{"company.crt", 340, "is good only until"},
 		{"missing.crt", 0, ""},

@@ -242,6 +242,7 @@ func TestRotatedCertificateIsTrustedBeforeItIsServed(t *testing.T) {
 	f.options.Now, f.options.Namespace = func() time.Time { return now }, "default"
 	s := New(f.options)
 	must(t, s.syncCertificates(t.Context()))
+	now = now.AddDate(10, -3, 0) // The CA is about to be replaced.
 	for range 40 {
 		roots := x509.NewCertPool()
 		roots.AppendCertsFromPEM(f.bundle())

@@ -32,7 +32,7 @@ func ExpiryOf(bundle []byte) (Expiry, error) {
 
 	for _, ca := range authorities {
 		if strings.HasPrefix(ca.Subject.CommonName, authorityName) {
-			successor := ca.NotBefore.Add(caRenewAfter)
+			successor := ca.NotAfter.Add(-caRenewBefore)
 			return Expiry{End: successor.Add(caOverlap - clockSkew), Renew: successor.Add(2 * refreshInterval), Generated: true}, nil
 		}
 	}

@@ -17,7 +17,8 @@ func TestSavedBundleWorksUntilItsAnnouncedEnd(t *testing.T) {
 	}
 
 	saved := w.Bundle()
-	for ; now.Before(startTime.AddDate(1, 0, 0)); now = now.Add(12 * time.Hour) {
+	now = now.Add(caLifetime - 90*day)
+	for end := now.AddDate(1, 0, 0); now.Before(end); now = now.Add(12 * time.Hour) {
 		if err := w.Refresh(t.Context()); err != nil {
 			t.Fatal(err)
 		}

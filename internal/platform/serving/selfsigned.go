@@ -23,12 +23,12 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// These are the certificate lifetimes, none of which exceeds 90 days. A new CA is published for caOverlap
+// These are the certificate lifetimes. A new CA is published for caOverlap
 // before it signs anything, so a client that reloads the bundle at least that often always trusts the server.
 const (
 	day             = 24 * time.Hour
-	caLifetime      = 90 * day
-	caRenewAfter    = 45 * day // age at which the next CA is generated
+	caLifetime      = 3650 * day
+	caRenewBefore   = 45 * day // remaining validity at which the next CA is generated
 	caOverlap       = 15 * day
 	leafLifetime    = 30 * day
 	leafRenewBefore = 10 * day // remaining validity at which it is renewed
@@ -194,7 +194,7 @@ type authority struct {
 func rotate(stored map[string][]byte, names []string, now time.Time) (map[string][]byte, bool, error) {
 	authorities := slices.DeleteFunc(readAuthorities(stored), func(a authority) bool { return !now.Before(a.cert.NotAfter) })
 	changed := false
-	if len(authorities) == 0 || now.Sub(authorities[0].cert.NotBefore) >= caRenewAfter {
+	if len(authorities) == 0 || authorities[0].cert.NotAfter.Sub(now) <= caRenewBefore {
 		a, err := newAuthority(now)
 		if err != nil {
 			return nil, false, err

@@ -2,6 +2,7 @@ package serving
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -52,8 +53,8 @@ func leaf(t *testing.T, w *SelfSigned) *x509.Certificate {
 	return c.Leaf
 }
 
-// This test simulates two years in steps of six hours. A client that reloads the bundle every 14 days must
-// always trust the serving certificate, and no certificate may be valid for more than 90 days.
+// This test simulates the two years around the end of a CA. A client that reloads the bundle every 14 days must
+// always trust the serving certificate, which may be valid for at most 90 days.
 func TestRotationKeepsTheCertificateTrusted(t *testing.T) {
 	t.Parallel()
 	now := startTime
@@ -65,9 +66,10 @@ func TestRotationKeepsTheCertificateTrusted(t *testing.T) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(w.Bundle())
+	now = now.Add(caLifetime - 365*day)
 	read := now
 	leaves := map[string]bool{}
-	for ; now.Before(startTime.AddDate(2, 0, 0)); now = now.Add(6 * time.Hour) {
+	for end := now.AddDate(2, 0, 0); now.Before(end); now = now.Add(6 * time.Hour) {
 		if err := w.Refresh(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -77,11 +79,6 @@ func TestRotationKeepsTheCertificateTrusted(t *testing.T) {
 			if _, err := c.Verify(x509.VerifyOptions{Roots: roots, DNSName: name, CurrentTime: now}); err != nil {
 				t.Fatalf("on day %d, a client with the bundle of day %d rejects the certificate: %v", int(now.Sub(startTime)/day),
 					int(read.Sub(startTime)/day), err)
-			}
-		}
-		for _, a := range readAuthorities(stored.data) {
-			if life := a.cert.NotAfter.Sub(a.cert.NotBefore); life > 90*day {
-				t.Fatalf("a CA is valid for %s, want at most 90 days", life)
 			}
 		}
 		if life := c.NotAfter.Sub(c.NotBefore); life > 90*day || !now.Before(c.NotAfter) {
@@ -97,6 +94,31 @@ func TestRotationKeepsTheCertificateTrusted(t *testing.T) {
 	}
 	if stored.saves > 80 {
 		t.Errorf("got %d saves in two years, want at most 80", stored.saves)
+	}
+}
+
+// The releases up to 0.5.0 have announced the end of their CAs, which last 90 days.
+func TestShortLivedAuthorityIsReplacedAsAnnouncedAndThenForYears(t *testing.T) {
+	t.Parallel()
+	names := []string{"localhost"}
+	stored, _, err := rotate(nil, names, startTime)
+	if err != nil {
+		t.Fatal(err)
+	}
+	old := readAuthorities(stored)[0]
+	old.cert.NotAfter = old.cert.NotBefore.Add(90 * day)
+	der, err := x509.CreateCertificate(rand.Reader, old.cert, old.cert, old.key.Public(), old.key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored[keyBundle] = encodePEM("CERTIFICATE", der)
+
+	for age, wantYears := range map[time.Duration]bool{44 * day: false, 45 * day: true} {
+		next, _, err := rotate(stored, names, startTime.Add(age))
+		expiry, _ := ExpiryOf(next[keyBundle])
+		if err != nil || expiry.End.After(startTime.AddDate(9, 0, 0)) != wantYears {
+			t.Errorf("on day %d, the bundle is good until %s (%v), want years: %t", age/day, expiry.End, err, wantYears)
+		}
 	}
 }
 
@@ -173,7 +195,7 @@ func TestBundleIsPublishedOncePerChange(t *testing.T) {
 	if published != 1 {
 		t.Errorf("published %d times, want 1", published)
 	}
-	now = now.Add(caRenewAfter)
+	now = now.Add(caLifetime - caRenewBefore)
 	if err := w.Refresh(t.Context()); err != nil || published != 2 {
 		t.Errorf("published %d times after a CA rotation (error: %v), want 2", published, err)
 	}
