@@ -238,12 +238,15 @@ WORKER ?= $(shell type apt-get dpkg-deb micromamba >/dev/null 2>&1 && echo 1)
 .PHONY: push
 push: ## Build all images, push them to REGISTRY, and print the helm command that installs them (PLATFORMS WORKER)
 	$(if $(REGISTRY),,$(error name a registry that your cluster can read, as in make push REGISTRY=registry.example.com/radial))
+	@echo "Repositories in $(REGISTRY):" $(filter-out radial-helm,$(notdir $(IMAGES))) $(if $(filter 1,$(WORKER)),radial-worker)
 	@$(MAKE) --no-print-directory $(if $(filter 1,$(WORKER)),worker-image,images) INSTALL_COMMAND=
 	@[ "$(WORKER)" = 1 ] || echo "Left out radial-worker, which only Terraform and image builds use. It needs Debian and micromamba."
+	@echo "The images run on $(PLATFORMS). For other nodes, push again with PLATFORMS='linux-amd64 linux-arm64'."
 	@printf 'Install Radial with:\n\n  %s\n' '$(INSTALL_COMMAND)'
 
 .PHONY: images
 images: $(BIN)/mkimage ## Build container images into dist/images, and push them to REGISTRY if it is set (PLATFORMS)
+	@rm -rf dist/programs # An image gets every platform that is in this folder.
 	@for p in $(PLATFORMS); do mkdir -p dist/programs/$$p && \
 	  (set -x && GOOS=$${p%-*} GOARCH=$${p#*-} $(BUILD) -ldflags "-s -w $(STAMP)" -o dist/programs/$$p/ $(IMAGES)) || exit 1; done
 	@for i in $(filter-out radial-helm,$(notdir $(IMAGES))); do $(BIN)/mkimage -program $$i -from dist/programs -version $(VERSION) \
