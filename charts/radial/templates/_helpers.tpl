@@ -131,7 +131,7 @@ livenessProbe:
   timeoutSeconds: 5
   failureThreshold: 3
 readinessProbe:
-  httpGet: {path: {{ .ready | default "/readyz" }}, port: {{ .port }}, scheme: {{ .scheme }}}
+  httpGet: {path: {{ .ready | default "/readyz" }}, port: {{ .readyPort | default .port }}, scheme: {{ .scheme }}}
   periodSeconds: 5
   timeoutSeconds: 5
   failureThreshold: 2
@@ -148,6 +148,18 @@ https://radial-server.{{ .Release.Namespace }}.svc:{{ .Values.server.service.por
 {{- /* radial.caConfigMap names the ConfigMap with the server's CA certificate. Empty means the system roots. */ -}}
 {{- define "radial.caConfigMap" -}}
 {{- .Values.server.tls.caConfigMap | default (ternary "radial-server-tls-ca" "" (empty .Values.server.tls.existingSecret)) -}}
+{{- end -}}
+
+{{- /*
+radial.traefik is "true" if Traefik may serve the Ingress, and must be told how to verify the generated certificate. Without a cluster, Helm
+knows no kinds, so the class alone decides.
+*/ -}}
+{{- define "radial.traefik" -}}
+{{- $class := (.Values.ingress).className | default "" -}}
+{{- $served := and (.Capabilities.APIVersions.Has "traefik.io/v1alpha1/ServersTransport") (regexMatch "^$|traefik" $class) -}}
+{{- $assumed := and (not (.Capabilities.APIVersions.Has "apps/v1/Deployment")) (contains "traefik" $class) -}}
+{{- $own := hasKey (.Values.server.service.annotations | default dict) "traefik.ingress.kubernetes.io/service.serverstransport" -}}
+{{- if and (.Values.ingress).enabled (or $served $assumed) (not $own) (not .Values.server.tls.existingSecret) }}true{{ end -}}
 {{- end -}}
 
 {{- /* radial.joinSecret names the Secret with the join token. It is empty unless the cluster is a registered member. */ -}}

@@ -182,7 +182,9 @@ spec:
           ports:
             - {name: api, containerPort: 8443}
             - {name: operator, containerPort: 9090}
-          {{- include "radial.probes" (dict "port" "operator" "scheme" "HTTPS") | nindent 10 }}
+          {{- /* The load balancer of GKE takes its health check from a readiness probe only if that is on the serving port. */}}
+          {{- $readyPort := ternary "operator" "api" (has "--api=false" .args) }}
+          {{- include "radial.probes" (dict "port" "operator" "readyPort" $readyPort "scheme" "HTTPS") | nindent 10 }}
           lifecycle:
             # Allow time for the pod to be removed from the Service's endpoints.
             preStop: {sleep: {seconds: 5}}

@@ -27,6 +27,19 @@ spec:
       http:
         paths:
           - {path: /, pathType: Prefix, backend: {service: {name: radial-server, port: {name: https}}}}
+{{- if include "radial.traefik" $ }}
+---
+apiVersion: traefik.io/v1alpha1
+kind: ServersTransport
+metadata:
+  name: radial-server
+  namespace: {{ $.Release.Namespace }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  serverName: radial-server.{{ $.Release.Namespace }}.svc
+  # Traefik reads a CA from a ConfigMap only since its version 3.4.
+  rootCAsSecrets: [radial-server-tls]
+{{- end }}
 {{- end }}
 {{- with and .Values.server.enabled (.Values.httpRoute).enabled .Values.httpRoute }}
 {{- if not .parentRefs }}{{ fail "httpRoute.enabled needs httpRoute.parentRefs, which names the HTTPS listener of a Gateway" }}{{ end }}

@@ -32,7 +32,13 @@ metadata:
   name: radial-server
   namespace: {{ .Release.Namespace }}
   labels: {{- include "radial.labels" $meta | nindent 4 }}
-  {{- with .Values.server.service.annotations }}
+  {{- $annotations := dict }}
+  {{- if (.Values.ingress).enabled }}{{ $_ := set $annotations "cloud.google.com/app-protocols" `{"https":"HTTPS"}` }}{{ end }}
+  {{- if include "radial.traefik" . }}
+  {{- $transport := print .Release.Namespace "-radial-server@kubernetescrd" }}
+  {{- $_ := set $annotations "traefik.ingress.kubernetes.io/service.serverstransport" $transport }}
+  {{- end }}
+  {{- with mergeOverwrite $annotations (.Values.server.service.annotations | default dict) }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
