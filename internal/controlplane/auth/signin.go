@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
@@ -35,11 +36,15 @@ func (h *Authorizer) DashboardIssuers() map[string]*Issuer {
 }
 
 // StartSignIn begins a sign-in of the dashboard. The server remembers nothing of it, so that any replica can finish it.
-func (i *Issuer) StartSignIn(redirectURI string) (wire.SignInStart, error) {
+func (i *Issuer) StartSignIn(ctx context.Context, redirectURI string) (wire.SignInStart, error) {
 	client, err := i.dashboardClient()
 	if err != nil {
 		return wire.SignInStart{}, err
 	}
+	if len(i.opts.Dashboard.Scopes) == 0 && slices.Contains(client.Scopes(), "groups") {
+		_ = client.CheckCode(ctx, redirectURI) // That scope may be another client's. The browser shows any other refusal.
+	}
+
 	start, err := client.StartCode(redirectURI)
 	if err != nil {
 		return start, core.Errorf(core.CodeBadRequest, "cannot sign in with %s: %w", i.opts.URL, err)

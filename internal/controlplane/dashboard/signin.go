@@ -41,7 +41,7 @@ func (s SignIn) start(w http.ResponseWriter, r *armhttp.Request) error {
 		return core.Errorf(core.CodeBadRequest, "redirectUri must be the address of the dashboard, which ends in /dashboard/")
 	}
 
-	start, err := issuer.StartSignIn(r.Query("redirectUri"))
+	start, err := issuer.StartSignIn(r.Context(), r.Query("redirectUri"))
 	if err != nil {
 		return err
 	}

@@ -53,6 +53,10 @@ type Client struct {
 	config oauth2.Config
 	http   *http.Client
 	entra  bool
+	// chosenScopes means that the registration names the scopes, so none may be left out.
+	chosenScopes bool
+	// deviceVerifier is set if the device flow that has begun uses PKCE.
+	deviceVerifier string
 }
 
 // New returns a client that sends its requests with httpClient.
@@ -74,7 +78,7 @@ func New(provider *oidc.Provider, httpClient *http.Client, r Registration) *Clie
 	if r.Secret != "" && len(discovery.Methods) > 0 && !slices.Contains(discovery.Methods, "client_secret_post") {
 		config.Endpoint.AuthStyle = oauth2.AuthStyleInHeader
 	}
-	return &Client{config: config, http: httpClient, entra: discovery.EntraCloud != ""}
+	return &Client{config: config, http: httpClient, entra: discovery.EntraCloud != "", chosenScopes: len(r.Scopes) > 0}
 }
 
 // defaultScopes returns the useful scopes that an issuer advertises, or the standard ones if it advertises none. Issuers may refuse a
@@ -92,6 +96,24 @@ func defaultScopes(supported []string) []string {
 	return scopes
 }
 
+// withAcceptedScopes calls begin, and again with fewer of the default scopes while the issuer refuses those. Keycloak advertises the
+// scopes of all its clients.
+func (c *Client) withAcceptedScopes(begin func() error) error {
+	all := c.config.Scopes
+	err := begin()
+	for _, omitted := range [][]string{{"groups"}, {oidc.ScopeOfflineAccess}, {"groups", oidc.ScopeOfflineAccess}} {
+		fewer := slices.DeleteFunc(slices.Clone(all), func(scope string) bool { return slices.Contains(omitted, scope) })
+		if CodeOf(err) == InvalidScope && !c.chosenScopes && len(fewer) == len(all)-len(omitted) {
+			c.config.Scopes = fewer
+			err = begin()
+		}
+	}
+	if err != nil {
+		c.config.Scopes = all
+	}
+	return err
+}
+
 // Scopes returns the scopes that the client requests.
 func (c *Client) Scopes() []string { return c.config.Scopes }
 
@@ -107,10 +129,10 @@ func (c *Client) StartCode(redirectURI string) (arm.SignInStart, error) {
 
 	start := arm.SignInStart{State: rand.Text(), Verifier: oauth2.GenerateVerifier()}
 	options := []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("redirect_uri", redirectURI), oauth2.S256ChallengeOption(start.Verifier)}
-	switch {
-	case !slices.Contains(c.config.Scopes, oidc.ScopeOfflineAccess):
+	if !slices.Contains(c.config.Scopes, oidc.ScopeOfflineAccess) {
 		options = append(options, oauth2.AccessTypeOffline) // Google has this in place of the scope.
-	case !c.entra: // The standard demands consent for that scope. Entra ID does not, and would refuse users who may not give it.
+	}
+	if !c.entra { // The standard and Google give a refresh token only with consent. Entra ID would refuse users who may not give it.
 		options = append(options, oauth2.ApprovalForce)
 	}
 	start.URL = c.config.AuthCodeURL(start.State, options...)
@@ -118,8 +140,16 @@ func (c *Client) StartCode(redirectURI string) (arm.SignInStart, error) {
 }
 
 // CheckCode returns a [Refusal] if the issuer rejects a flow before it asks who the user is, as for an unknown redirect URI. A browser
-// would show that to the user, but never tell the client.
-func (c *Client) CheckCode(ctx context.Context, start arm.SignInStart) error {
+// would show that to the user, but never tell the client. Afterwards, [Client.StartCode] leaves out the default scopes that were refused.
+func (c *Client) CheckCode(ctx context.Context, redirectURI string) error {
+	return c.withAcceptedScopes(func() error { return c.tryCode(ctx, redirectURI) })
+}
+
+func (c *Client) tryCode(ctx context.Context, redirectURI string) error {
+	start, err := c.StartCode(redirectURI)
+	if err != nil {
+		return err
+	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, start.URL, nil)
 	if err != nil {
 		return err
@@ -159,8 +189,21 @@ func (c *Client) Exchange(ctx context.Context, g arm.SignInGrant) (arm.SignInTok
 	}, g.Code, g.RefreshToken))
 }
 
-// StartDevice begins a device flow.
-func (c *Client) StartDevice(ctx context.Context) (*oauth2.DeviceAuthResponse, error) {
+// StartDevice begins a device flow. No standard gives that flow PKCE, so only an issuer that refuses the plain request gets a challenge.
+func (c *Client) StartDevice(ctx context.Context) (device *oauth2.DeviceAuthResponse, err error) {
+	err = c.withAcceptedScopes(func() (err error) {
+		c.deviceVerifier = ""
+		device, err = c.requestDevice(ctx)
+		if CodeOf(err) == "invalid_request" {
+			c.deviceVerifier = oauth2.GenerateVerifier()
+			device, err = c.requestDevice(ctx, oauth2.S256ChallengeOption(c.deviceVerifier))
+		}
+		return err
+	})
+	return device, err
+}
+
+func (c *Client) requestDevice(ctx context.Context, options ...oauth2.AuthCodeOption) (*oauth2.DeviceAuthResponse, error) {
 	endpoint, err := url.Parse(c.config.Endpoint.DeviceAuthURL)
 	if err != nil || !c.HasDeviceFlow() {
 		return nil, &Refusal{"unsupported_grant_type", "the issuer does not support device authorization"}
@@ -171,21 +214,24 @@ func (c *Client) StartDevice(ctx context.Context) (*oauth2.DeviceAuthResponse, e
 		config := c.config
 		switch {
 		case config.ClientSecret == "":
-			return config.DeviceAuth(ctx)
+			return config.DeviceAuth(ctx, options...)
 		case config.Endpoint.AuthStyle == oauth2.AuthStyleInParams:
-			return config.DeviceAuth(ctx, oauth2.SetAuthURLParam("client_secret", config.ClientSecret))
+			return config.DeviceAuth(ctx, append(options, oauth2.SetAuthURLParam("client_secret", config.ClientSecret))...)
 		}
 		endpoint.User = url.UserPassword(url.QueryEscape(config.ClientID), url.QueryEscape(config.ClientSecret))
 		config.Endpoint.DeviceAuthURL = endpoint.String()
-		return config.DeviceAuth(ctx)
+		return config.DeviceAuth(ctx, options...)
 	})
 }
 
 // AwaitDevice waits until the user has finished a device flow.
 func (c *Client) AwaitDevice(ctx context.Context, device *oauth2.DeviceAuthResponse) (arm.SignInTokens, error) {
 	return tokensOf(send(ctx, c, func(ctx context.Context) (*oauth2.Token, error) {
+		if c.deviceVerifier != "" {
+			return c.config.DeviceAccessToken(ctx, device, oauth2.VerifierOption(c.deviceVerifier))
+		}
 		return c.config.DeviceAccessToken(ctx, device)
-	}, device.DeviceCode))
+	}, device.DeviceCode, c.deviceVerifier))
 }
 
 // send makes a request of the library, whose secrets no error may quote. Some issuers accept a client's secret only in the form for

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
 
 	"github.com/radial-project/radial/api/arm"
 )
@@ -77,7 +78,7 @@ func TestSecretIsSentInTheFormThatTheIssuerAccepts(t *testing.T) {
 func TestEachIssuerIsAskedForARefreshTokenInItsWay(t *testing.T) {
 	for fields, want := range map[string]struct{ consent, offline bool }{
 		``:                                       {consent: true},
-		`"scopes_supported":["openid","email"],`: {offline: true},
+		`"scopes_supported":["openid","email"],`: {consent: true, offline: true},
 		`"cloud_instance_name":"entra.test",`:    {},
 	} {
 		start, err := newClient(t, "", fields, nil).StartCode("http://localhost:8000")
@@ -85,5 +86,46 @@ func TestEachIssuerIsAskedForARefreshTokenInItsWay(t *testing.T) {
 		if err != nil || consent != want.consent || offline != want.offline {
 			t.Errorf("%s: got %s, %v; want %+v", fields, start.URL, err, want)
 		}
+	}
+}
+
+func TestOnlyARefusedDefaultScopeIsLeftOut(t *testing.T) {
+	for refused, want := range map[string]string{"groups": "openid offline_access", "offline_access": "openid groups"} {
+		c := newClient(t, "", `"scopes_supported":["groups","offline_access"],`, func(w http.ResponseWriter, r *http.Request) {
+			if strings.Contains(r.FormValue("scope"), refused) {
+				http.Redirect(w, r, "/?error=invalid_scope", http.StatusFound)
+			}
+		})
+		chosen := *c
+		chosen.chosenScopes = true
+
+		if err := c.CheckCode(t.Context(), "http://localhost"); err != nil || strings.Join(c.Scopes(), " ") != want {
+			t.Errorf("without %s: got %v, %v; want %s", refused, c.Scopes(), err, want)
+		}
+		if err := chosen.CheckCode(t.Context(), "http://localhost"); CodeOf(err) != InvalidScope {
+			t.Errorf("with the chosen scope %s: got %v, want the refusal", refused, err)
+		}
+	}
+}
+
+func TestDeviceFlowUsesPKCEIfTheIssuerDemandsIt(t *testing.T) {
+	c := newClient(t, "", "", func(w http.ResponseWriter, r *http.Request) {
+		switch challenge := r.FormValue("code_challenge"); {
+		case challenge != "":
+			fmt.Fprintf(w, `{"device_code":%q,"interval":1}`, challenge)
+		case r.FormValue("device_code") == oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")):
+			fmt.Fprint(w, `{"access_token":"a","id_token":"i"}`)
+		default:
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"error":"invalid_request"}`)
+		}
+	})
+
+	device, err := c.StartDevice(t.Context())
+	if err == nil {
+		_, err = c.AwaitDevice(t.Context(), device)
+	}
+	if err != nil {
+		t.Error(err)
 	}
 }

@@ -58,12 +58,12 @@ func (s session) withBrowser(ctx context.Context) (arm.SignInTokens, error) {
 	}
 	defer listener.Close()
 
-	start, err := s.client.StartCode(redirect)
-	if err == nil {
-		err = s.client.CheckCode(ctx, start)
-	}
-	if err != nil {
+	if err := s.client.CheckCode(ctx, redirect); err != nil {
 		return arm.SignInTokens{}, unusableError{fmt.Errorf("the client may not use the browser with the redirect URI %s (%w)", redirect, err)}
+	}
+	start, err := s.client.StartCode(redirect)
+	if err != nil {
+		return arm.SignInTokens{}, err
 	}
 
 	fmt.Fprintf(s.out, "Sign in with your browser. If it does not open, go to\n%s\n", start.URL)
