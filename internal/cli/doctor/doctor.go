@@ -1,5 +1,6 @@
 // Package doctor finds out what is wrong with Radial in a cluster. Its checks run in parallel, store nothing and read
-// no Secret objects or logs. A check that the caller has no permission for is reported as skipped.
+// no logs, and Secret objects only for [Options].Production.
+// A check that the caller has no permission for is reported as skipped.
 package doctor
 
 import (
@@ -46,6 +47,8 @@ type Options struct {
 	Namespace string
 	// StuckAfter is how long work may be in progress before it is reported.
 	StuckAfter time.Duration
+	// Production adds the rows of the production checklist.
+	Production bool
 }
 
 // Report is the result of [Run].
@@ -105,6 +108,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.startWorkloadChecks(ctx)
 		e.startGitOpsChecks(ctx)
 		e.start(ctx, "unsupported kinds", e.checkUnsupported)
+		e.start(ctx, "bucket of the store", e.checkStoreBucket)
 	}
 	e.checks.Wait()
 	e.checkVersions()
@@ -119,6 +123,9 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	}
 	if e.serverUsable && clusterUsable {
 		e.recordError("teams", e.checkTeams(ctx))
+	}
+	if e.Production && e.layout.namespace != "" {
+		e.checkProduction(ctx)
 	}
 	e.report.Findings = fold(e.report.Findings)
 	slices.SortFunc(e.report.Skipped, func(a, b Skipped) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Check, b.Check)) })

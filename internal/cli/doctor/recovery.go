@@ -60,7 +60,7 @@ func (e *examination) noteKeepData() {
 			names = append(names, env.Name)
 		}
 	}
-	if len(names) == 0 {
+	if len(names) == 0 || e.Production { // The checklist has a finding for each.
 		return
 	}
 

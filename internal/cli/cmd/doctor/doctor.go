@@ -22,6 +22,7 @@ import (
 type doctorOptions struct {
 	cluster               cmdutil.KubernetesFlags
 	allNamespaces, strict bool
+	production            bool
 	stuckAfter            time.Duration
 }
 
@@ -37,8 +38,12 @@ The command changes nothing and reads no Secret of the cluster. To find secrets 
 calls listSecrets for the connections of containers. It lists the checks that you have no permission
 for. In developer mode, it examines the development cluster unless you select another one.
 
+--production also checks each row of docs/operate/production.md. It implies --strict and, without
+--namespace, all namespaces. It reads the Secrets of backups, to find a team that has the store's key.
+
 The exit code is 1 if an error is found, and 0 if there are at most warnings.`,
 		Example: `  radial doctor -n shop
+  radial doctor --production
   radial doctor -A --strict -o json`,
 		RunE: func(c *cobra.Command, _ []string) error { return runDoctor(c.Context(), f, o) },
 	}
@@ -46,11 +51,13 @@ The exit code is 1 if an error is found, and 0 if there are at most warnings.`,
 	o.cluster.AddNamespace(f, c, "namespace to examine (default: the kubeconfig context's namespace)")
 	c.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "examine all namespaces")
 	c.Flags().BoolVar(&o.strict, "strict", false, "also exit with 1 for warnings and skipped checks")
+	c.Flags().BoolVar(&o.production, "production", false, "also check the production checklist, strictly and by default in all namespaces")
 	c.Flags().DurationVar(&o.stuckAfter, "stuck-after", time.Minute, "report work that has been in progress for this long")
 	return c
 }
 
 func runDoctor(ctx context.Context, f *cmdutil.Factory, o doctorOptions) error {
+	o.strict = o.strict || o.production
 	options, err := o.resolve(f)
 	if err != nil {
 		return err
@@ -95,7 +102,7 @@ func (o doctorOptions) resolve(f *cmdutil.Factory) (options doctor.Options, _ er
 	} else if !developerMode {
 		err = nil // The cluster can be examined without signing in to the control plane.
 	}
-	if k.Namespace == "" && !o.allNamespaces {
+	if k.Namespace == "" && !o.allNamespaces && !o.production {
 		k.Namespace, _, _ = k.ClientConfig().Namespace() // An unusable kubeconfig becomes a finding.
 	}
 	return doctor.Options{
@@ -107,6 +114,6 @@ func (o doctorOptions) resolve(f *cmdutil.Factory) (options doctor.Options, _ er
 			return clients.Config, nil
 		},
 		Server:    func() (*client.Client, error) { return api, err },
-		Namespace: k.Namespace, StuckAfter: o.stuckAfter,
+		Namespace: k.Namespace, StuckAfter: o.stuckAfter, Production: o.production,
 	}, nil
 }

@@ -1,0 +1,173 @@
+package doctor
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
+
+	"github.com/radial-project/radial/api/radapp"
+)
+
+// destination is where a schedule writes: a bucket with the Secret of its keys, or a claim.
+type destination struct{ bucket, secret, claim string }
+
+// storeDestination reads the chart's CronJob.
+func storeDestination(schedule *batchv1.CronJob) (d destination) {
+	pod := schedule.Spec.JobTemplate.Spec.Template.Spec
+	for _, arg := range pod.Containers[0].Args {
+		if to, ok := strings.CutPrefix(arg, "--to="); ok && strings.Contains(to, "://") {
+			d.bucket = to
+		}
+	}
+	for _, v := range pod.Volumes {
+		if v.Secret != nil {
+			d.secret = v.Secret.SecretName
+		} else if v.PersistentVolumeClaim != nil {
+			d.claim = v.PersistentVolumeClaim.ClaimName
+		}
+	}
+	return d
+}
+
+// activeSchedule returns a CronJob, or nil if it is missing or suspended.
+func (e *examination) activeSchedule(ctx context.Context, namespace, name string) (*batchv1.CronJob, error) {
+	schedule, err := e.kube.BatchV1().CronJobs(namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil || ptr.Deref(schedule.Spec.Suspend, false) {
+		return nil, ignoreNotFound(err)
+	}
+	return schedule, nil
+}
+
+func (e *examination) checkStoreSchedule(ctx context.Context) error {
+	const reason, configure = "StoreNotBackedUp", "set the chart values backup.schedule and backup.bucket (docs/operate/backup.md)"
+	switch schedule, err := e.activeSchedule(ctx, e.layout.namespace, "radial-backup"); {
+	case err != nil:
+		return err
+	case schedule == nil:
+		e.warn(reason, installationObject, "its store has no scheduled backups", configure)
+	case storeDestination(schedule).claim == "radial-backups":
+		e.warn(reason, installationObject, "the backups of its store are on a volume that is lost with the cluster", configure)
+	case schedule.Status.LastSuccessfulTime == nil:
+		e.warn(reason, installationObject, "no backup of its store has succeeded yet",
+			"run kubectl -n "+schedule.Namespace+" create job first-backup --from=cronjob/radial-backup, and read that Job's log")
+	}
+	return nil
+}
+
+// eachBundledServer visits the backup settings of the bundled servers.
+func (e *examination) eachBundledServer(ctx context.Context, visit func(server Object, settings *corev1.ConfigMap) error) error {
+	list := func(ctx context.Context, o metav1.ListOptions) (*corev1.ConfigMapList, error) {
+		o.LabelSelector = "app.kubernetes.io/managed-by=radial"
+		return e.kube.CoreV1().ConfigMaps(e.Namespace).List(ctx, o)
+	}
+	return eachItem(ctx, list, func(o runtime.Object) error {
+		settings := o.(*corev1.ConfigMap)
+		if settings.Name != settings.Data["server"]+"-backup" {
+			return nil
+		}
+		return visit(Object{Kind: "StatefulSet", Namespace: settings.Namespace, Name: settings.Data["server"]}, settings)
+	})
+}
+
+// checkDatabases checks the volumes, the schedules and the proofs of bundled servers. Redis and RabbitMQ may hold nothing that lasts.
+func (e *examination) checkDatabases(ctx context.Context) error {
+	return e.eachBundledServer(ctx, func(server Object, settings *corev1.ConfigMap) error {
+		product := settings.Labels["app.kubernetes.io/name"]
+		if product == "redis" || product == "rabbitmq" {
+			return nil
+		}
+
+		set, err := e.kube.AppsV1().StatefulSets(server.Namespace).Get(ctx, server.Name, metav1.GetOptions{})
+		if err != nil {
+			return ignoreNotFound(err)
+		}
+		if len(set.Spec.VolumeClaimTemplates) == 0 {
+			e.warn("NoVolumes", server, "it has no volume, and loses its data with its pod",
+				"copy it into a new resource that sets the parameter storage (docs/guides/bundled-recipes.md#storage)")
+		}
+
+		switch schedule, err := e.activeSchedule(ctx, server.Namespace, settings.Name); {
+		case err != nil:
+			return err
+		case schedule == nil || settings.Data["bucket"] == "":
+			e.warn("DatabaseNotBackedUp", server, "it has no scheduled backups in a bucket",
+				"set the parameters backupBucket, backupSecret and backupSchedule (docs/guides/database-backups.md)")
+		case slices.Contains([]string{"postgresql", "mysql", "mongodb"}, product):
+			return e.checkEverProved(ctx, server, settings)
+		}
+		return nil
+	})
+}
+
+func (e *examination) checkEverProved(ctx context.Context, server Object, settings *corev1.ConfigMap) error {
+	if settings.Annotations[radapp.AnnotationLastProof] != "" {
+		return nil
+	}
+	schedule, err := e.activeSchedule(ctx, server.Namespace, server.Name+"-verify")
+	if err == nil && (schedule == nil || schedule.Status.LastSuccessfulTime == nil) {
+		e.warn("BackupNeverProved", server, "none of its backups has been proved",
+			"run radial backup verify "+settings.Annotations[radapp.AnnotationOwner])
+	}
+	return err
+}
+
+// checkStoreBucket warns of teams that may reach the store's backups. It compares keys only for the production checklist, because that
+// reads Secrets.
+func (e *examination) checkStoreBucket(ctx context.Context) error {
+	schedule, err := e.activeSchedule(ctx, e.layout.namespace, "radial-backup")
+	if apierrors.IsForbidden(err) { // It is no concern of a team's member.
+		return nil
+	} else if schedule == nil {
+		return err
+	}
+	store := storeDestination(schedule)
+	if store.bucket == "" {
+		return nil
+	}
+
+	const reason = "StoreBucketShared"
+	const separate = "give the store a bucket and a key of its own, because its backups hold every team's records (docs/operate/backup.md)"
+	storeKey := ""
+	if e.Production {
+		storeKey = e.accessKey(ctx, schedule.Namespace, store.secret)
+	}
+	return e.eachBundledServer(ctx, func(server Object, settings *corev1.ConfigMap) error {
+		if bucketOf(settings.Data["bucket"]) == bucketOf(store.bucket) {
+			e.warn(reason, server, "its backups are in the same bucket as those of Radial's store", separate)
+		} else if storeKey != "" && storeKey == e.accessKey(ctx, server.Namespace, settings.Data["bucketSecret"]) {
+			e.warn(reason, server, "its backups use the same key as those of Radial's store", separate)
+		}
+		return nil
+	})
+}
+
+// bucketOf returns the host and the bucket of an address, without its prefix.
+func bucketOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return address
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
+	return strings.ToLower(strings.TrimSuffix(u.Host, ":443")) + "/" + name
+}
+
+// accessKey returns the name of the key in a bucket's Secret, or "" if it has none.
+func (e *examination) accessKey(ctx context.Context, namespace, name string) string {
+	if name == "" {
+		return ""
+	}
+	secret, err := e.kube.CoreV1().Secrets(namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		e.recordError("keys of buckets", ignoreNotFound(err))
+		return ""
+	}
+	return strings.Trim(string(secret.Data["accountName"]), "\ufeff \t\r\n")
+}
