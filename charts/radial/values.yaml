@@ -18,7 +18,7 @@ cluster: local
 keepData: false
 
 # The environment "default", which offers the bundled recipes to every namespace. It is created only with a new store, and not if
-# the cluster shows an earlier one. Changing this value later has no effect.
+# the cluster shows an earlier one. To remove it later, run radial env delete default.
 defaultEnvironment:
   enabled: true
 

@@ -8,13 +8,13 @@ import (
 	"github.com/radial-project/radial/internal/server"
 )
 
-// defaultsOptions returns the options of the default environment, or nil if a new store gets none.
+// defaultsOptions returns the options of the default group and environment, or nil if a new store gets neither.
 func defaultsOptions(c options) *server.DefaultsOptions {
-	if !c.defaultEnvironment {
+	if !c.defaultEnvironment && !c.defaultGroup {
 		return nil
 	}
 
-	return &server.DefaultsOptions{HasStorageClass: func(ctx context.Context) (bool, error) {
+	return &server.DefaultsOptions{OnlyGroup: !c.defaultEnvironment, HasStorageClass: func(ctx context.Context) (bool, error) {
 		cluster, err := kubeconfig.Load(c.kubeconfig)
 		if err != nil {
 			return false, err

@@ -39,6 +39,7 @@ type options struct {
 	kubeconfig         string
 	cluster            string
 	defaultEnvironment bool
+	defaultGroup       bool
 	keepData           bool
 	members            []string
 	clusterTimeout     time.Duration
@@ -136,6 +137,7 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster that recipes run against; in a pod, defaults to "+
 		"the pod's cluster; without a cluster, recipes that create Kubernetes objects fail")
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "`name` of that cluster in resource IDs")
+	f.BoolVar(&c.defaultGroup, "default-group", false, "create the group default in a new store, also without --default-environment")
 	f.BoolVar(&c.defaultEnvironment, "default-environment", false,
 		"give a new store the default environment with the bundled recipes, unless --store-mark shows an earlier store")
 	f.BoolVar(&c.keepData, "keep-data", false,

@@ -22,6 +22,8 @@ const defaultsPending = "defaultsPending"
 
 // DefaultsOptions configures the environment that a new installation starts with.
 type DefaultsOptions struct {
+	// OnlyGroup creates the group default without that environment. Commands and files put environments there.
+	OnlyGroup bool
 	// HasStorageClass reports whether the cluster has a default StorageClass.
 	HasStorageClass func(ctx context.Context) (bool, error)
 }
@@ -86,6 +88,11 @@ func (s *Server) createDefaults(ctx context.Context, resources *resourceapi.API)
 		return nil
 	}
 
+	group := core.GroupID("default")
+	if s.o.Defaults.OnlyGroup {
+		return resources.EnsureScope(ctx, group, nil)
+	}
+
 	volumes, err := s.o.Defaults.HasStorageClass(ctx)
 	if err != nil {
 		return err
@@ -95,7 +102,6 @@ func (s *Server) createDefaults(ctx context.Context, resources *resourceapi.API)
 		s.o.Log.Warn("the cluster has no default StorageClass, so the databases of the default environment get no volumes")
 	}
 
-	group := core.GroupID("default")
 	if err := resources.EnsureScope(ctx, group, nil); err != nil {
 		return err
 	}

@@ -26,6 +26,7 @@ func TestDefaultEnvironmentIsCreatedOnce(t *testing.T) {
 	errInterrupted := errors.New("interrupted")
 	starts := map[string]*server.DefaultsOptions{
 		"off":         nil,
+		"group":       {OnlyGroup: true},
 		"on":          {HasStorageClass: func(context.Context) (bool, error) { return true, nil }},
 		"classless":   {HasStorageClass: func(context.Context) (bool, error) { return false, nil }},
 		"interrupted": {HasStorageClass: func(context.Context) (bool, error) { return false, errInterrupted }},
@@ -36,6 +37,7 @@ func TestDefaultEnvironmentIsCreatedOnce(t *testing.T) {
 		"on":                 "builtin:redis@sha256:",
 		"interrupted on":     "builtin:redis@sha256:",
 		"classless on":       `"storage":""`,
+		"group on":           "",
 		"off on":             "",
 		"interrupted off on": "",
 		"on delete on":       "",
@@ -55,6 +57,9 @@ func TestDefaultEnvironmentIsCreatedOnce(t *testing.T) {
 				}
 			}
 
+			if _, _, err := o.Store.Get(t.Context(), core.GroupID("default")); (err != nil) != strings.Contains(history, "off") {
+				t.Errorf("reading the group default: %v", err)
+			}
 			got, _, err := o.Store.Get(t.Context(), id)
 			if core.IsCode(err, core.CodeNotFound) != (want == "") || !strings.Contains(string(got.Properties), want) {
 				t.Errorf("the environment is %s (%v), want %q", got.Properties, err, want)

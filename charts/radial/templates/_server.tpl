@@ -44,6 +44,7 @@
 {{- if .Values.keepData }}{{ $_ := set $config "keepData" true }}{{ end -}}
 {{- $_ := set $config "storeMark" "radial" -}}
 {{- if (.Values.defaultEnvironment).enabled }}{{ $_ := set $config "defaultEnvironment" true }}{{ end -}}
+{{- if eq (toString (.Values.defaultEnvironment).enabled) "false" }}{{ $_ := set $config "defaultGroup" true }}{{ end -}}
 {{- range $k, $v := .Values.server.limits }}{{ $_ := set $config $k $v }}{{ end -}}
 {{- range $k, $v := .Values.server.config }}
 {{- if and (kindIs "map" $v) (hasKey $config $k) -}}
