@@ -6,6 +6,7 @@ package bundled
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -92,6 +93,7 @@ func nameOf(path string) string {
 }
 
 // StoreOnWrite makes environments and recipe packs store the templates that they register. Their first run may come after an upgrade.
+// The writer is warned of a template that only another installation has, as in an exported file.
 func (t Templates) StoreOnWrite(kinds map[string]resource.Kind) {
 	for name, kind := range kinds {
 		if !core.IsEnvironment(name) && !recipe.IsPack(name) {
@@ -105,24 +107,58 @@ func (t Templates) StoreOnWrite(kinds map[string]resource.Kind) {
 			}
 			return check(ctx, s)
 		}
+
+		review := kind.Review
+		kind.Review = func(ctx context.Context, r resource.Revision) (warnings []string, err error) {
+			if review != nil {
+				warnings, err = review(ctx, r)
+			}
+			return append(warnings, t.describeMissing(ctx, r.Properties["recipes"])...), err
+		}
 		kinds[name] = kind
 	}
 }
 
 // storeNamedIn stores each template of this release whose path occurs in a JSON value.
 func (t Templates) storeNamedIn(ctx context.Context, value any) error {
-	switch value := value.(type) {
-	case string:
-		if value != "" && value == t.paths[nameOf(value)] {
-			_, err := t.Read(ctx, value)
-			return err
+	for _, path := range pinnedPaths(value) {
+		if path != t.paths[nameOf(path)] {
+			continue
 		}
-	case map[string]any:
-		for _, field := range value {
-			if err := t.storeNamedIn(ctx, field); err != nil {
-				return err
-			}
+		if _, err := t.Read(ctx, path); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// describeMissing returns a warning for each path in a JSON value that names a version which this installation lacks.
+func (t Templates) describeMissing(ctx context.Context, value any) (warnings []string) {
+	for _, path := range pinnedPaths(value) {
+		current, known := t.paths[nameOf(path)]
+		if !known || path == current {
+			continue
+		}
+		if _, err := t.Read(ctx, path); core.IsCode(err, core.CodeRecipeDownload) {
+			warnings = append(warnings, fmt.Sprintf("this installation lacks the version %.40s…, so that recipe cannot run: "+
+				"replace its path with %s, or restore the store that had it", path, current))
+		}
+	}
+	return warnings
+}
+
+// pinnedPaths returns the paths of the form builtin:NAME@DIGEST in a JSON value, sorted and each once.
+func pinnedPaths(value any) (paths []string) {
+	switch value := value.(type) {
+	case string:
+		if strings.HasPrefix(value, recipes.BuiltinPrefix) && strings.Contains(value, "@") {
+			return []string{value}
+		}
+	case map[string]any:
+		for _, field := range value {
+			paths = append(paths, pinnedPaths(field)...)
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/bundled"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/testenv/servertest"
@@ -33,6 +34,15 @@ func TestRegisteredTemplatesOutliveTheirRelease(t *testing.T) {
 	}
 	if got, err := templates.Read(t.Context(), next); string(got) != "next" {
 		t.Errorf("after a rollback, the later template is %.40q (%v), want it unchanged", got, err)
+	}
+
+	kinds := map[string]resource.Kind{"applications.core/environments": {}}
+	upgraded.StoreOnWrite(kinds)
+	exported := map[string]any{"recipes": map[string]any{"stored": paths["redis"], "current": next, "lost": "builtin:redis@sha256:00"}}
+	warnings, err := kinds["applications.core/environments"].Review(t.Context(),
+		resource.Revision{Subject: resource.Subject{Properties: exported}})
+	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "replace its path with "+next) {
+		t.Errorf("got %q (%v), want one warning of the lost version", warnings, err)
 	}
 
 	for path, want := range map[string]string{
