@@ -18,6 +18,10 @@
         until you run `radial backup delete`, so a claim for backups needs room for twice as many.
     - topic: all
       text: >-
+        The store's earlier backups name no installation, so [they are no longer deleted](operate/backup.md#which-backups-are-deleted).
+        Leave room for twice `backup.keep`, or delete them yourself.
+    - topic: all
+      text: >-
         `radial env create default` replaces [the environment that the chart made](operate/chart.md#the-default-environment) if nobody has
         changed or used it. If a script ignores that command's failure and relies on the bundled recipes, remove the command.
     - topic: all
