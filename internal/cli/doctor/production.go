@@ -55,7 +55,8 @@ func (e *examination) checkServerSettings(ctx context.Context) error {
 			"move the key into a Secret, and keep a copy outside the cluster (docs/operate/secrets.md)")
 	}
 	if config.OIDCFile == "" {
-		e.warn("NoSignIn", installationObject, "it trusts no identity provider", "set the chart value server.oidcIssuers (docs/operate/access.md)")
+		e.warn("NoSignIn", installationObject, "it trusts no identity provider",
+			"set the chart value server.oidcIssuers (docs/operate/access.md)")
 	}
 
 	server, err := e.kube.AppsV1().Deployments(e.layout.namespace).Get(ctx, installation.ServerAccount, metav1.GetOptions{})
