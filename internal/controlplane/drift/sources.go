@@ -73,10 +73,12 @@ func (s *Service) compareSources(ctx context.Context, o *owner, recorded []recip
 			return err
 		}
 		live, err := cluster.Lookup(ctx, "v1", source.Kind, source.Namespace, source.Name)
-		if err != nil || live == nil {
+		if err != nil {
 			return err
 		}
-		current[i].Version = source.VersionOf(live, hashKey)
+		if live != nil {
+			current[i].Version = source.VersionOf(live, hashKey)
+		}
 	}
 	if slices.EqualFunc(current, recorded, func(a, b recipe.Source) bool { return a.Version == b.Version }) {
 		return nil

@@ -104,7 +104,7 @@ func (s API) describe(ctx context.Context, m member) (c arm.RotationClient, err 
 // inventory returns the objects of a resource. The Secrets from which its recipe has read results precede the others.
 func (m member) inventory(ownCluster string) (out arm.Rotation) {
 	for _, s := range m.opened.Decoded.Sources {
-		if s.Kind == "Secret" {
+		if s.Kind == "Secret" && !s.OnlyCopied {
 			out.Secrets = append(out.Secrets, arm.RotationSecret{
 				Cluster: core.ClusterFor(s.Scope.Cluster, "", ownCluster), Namespace: s.Namespace, Name: s.Name, UID: s.UID,
 				Followed: true, Keys: s.Keys,

@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
-// Source is a Secret or a ConfigMap from which a run has read results.
+// Source is a Secret or a ConfigMap from which a run has read results, or copied keys.
 type Source struct {
 	Scope     extension.Scope `json:"scope"`
 	Kind      string          `json:"kind"`
@@ -19,6 +19,8 @@ type Source struct {
 	UID       string          `json:"uid,omitempty"`
 	// Keys, if set, are the only keys that matter.
 	Keys []string `json:"keys,omitempty"`
+	// OnlyCopied reports that they went into another Secret, and into no result.
+	OnlyCopied bool `json:"onlyCopied,omitempty"`
 	// Version is the result of [Source.VersionOf] for what the run has read.
 	Version string `json:"version"`
 }

@@ -15,6 +15,11 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
+// copyKey names an existing Secret of the same namespace, from which the template has copied keys. The recipe runs again when they change.
+//
+//radial:annotation on Secrets in templates; by users
+const copyKey = "radapp.io/copy-of"
+
 // secretLog collects the Secrets that a run sees, to find those from which it takes results that others may change.
 type secretLog struct {
 	mu   sync.Mutex
@@ -35,14 +40,15 @@ func (l *secretLog) note(s deploy.Secret) {
 	}
 }
 
-// sourcesOf returns the existing Secrets, and the kept keys of the template's own, whose values are part of a result.
+// sourcesOf returns the existing Secrets, and the kept keys of the template's own, whose values are part of a result or a copy.
 func (l *secretLog) sourcesOf(result recipe.Result, hashKey []byte) (sources []recipe.Source) {
 	for _, name := range slices.Sorted(maps.Keys(l.seen)) {
 		s := l.seen[name]
-		keys := slices.DeleteFunc(foreignKeys(s), func(key string) bool {
+		isReturned := func(key string) bool {
 			value, _ := base64.StdEncoding.DecodeString(core.StringAt(s.Object, "data", key)) // The API server has encoded it.
-			return !connection.Contains([]any{result.Values, result.Secrets}, string(value))
-		})
+			return connection.Contains([]any{result.Values, result.Secrets}, string(value))
+		}
+		keys := slices.DeleteFunc(foreignKeys(s), func(key string) bool { return !isReturned(key) && !l.isCopied(name, key) })
 		if len(keys) == 0 {
 			continue
 		}
@@ -50,11 +56,23 @@ func (l *secretLog) sourcesOf(result recipe.Result, hashKey []byte) (sources []r
 		source := recipe.Source{
 			Scope: s.Scope, Kind: "Secret", Keys: keys, UID: core.StringAt(s.Object, "metadata", "uid"),
 			Namespace: core.StringAt(s.Object, "metadata", "namespace"), Name: core.StringAt(s.Object, "metadata", "name"),
+			OnlyCopied: !slices.ContainsFunc(keys, isReturned),
 		}
 		source.Version = source.VersionOf(s.Object, hashKey)
 		sources = append(sources, source)
 	}
 	return sources
+}
+
+// isCopied reports whether the template has written a declared copy of a key of the Secret with a path.
+func (l *secretLog) isCopied(original, key string) bool {
+	for name, s := range l.seen {
+		of := path.Join(path.Dir(name), core.StringAt(s.Object, "metadata", "annotations", copyKey))
+		if !s.Existing && of == original && core.StringAt(s.Object, "data", key) != "" {
+			return core.StringAt(l.seen[original].Object, "data", key) != ""
+		}
+	}
+	return false
 }
 
 // foreignKeys returns the keys of a Secret whose values the template does not decide.

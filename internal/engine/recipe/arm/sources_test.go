@@ -38,3 +38,20 @@ func TestSourcesAreTheKeysThatOthersDecideAndTheResultHas(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOriginalOfADeclaredCopyIsASource(t *testing.T) {
+	type fields = map[string]any
+	log := &secretLog{seen: map[string]deploy.Secret{}}
+	for _, name := range []string{"keys", "other"} {
+		data := fields{"key": "YQo=", "region": "", "unused": "Yg=="}
+		log.note(deploy.Secret{Existing: true, Object: fields{"metadata": fields{"name": name}, "data": data}})
+	}
+	log.note(deploy.Secret{Object: fields{
+		"metadata": fields{"name": "copy", "annotations": fields{copyKey: "keys"}}, "data": fields{"key": "YQ==", "region": "Yg=="},
+	}})
+
+	got := log.sourcesOf(recipe.Result{}, nil)
+	if len(got) != 1 || got[0].Name != "keys" || !slices.Equal(got[0].Keys, []string{"key"}) || !got[0].OnlyCopied {
+		t.Errorf("got the sources %+v, want only the copied key", got)
+	}
+}
