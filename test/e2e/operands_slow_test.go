@@ -77,7 +77,7 @@ func TestUndeletionFollowsOwnership(t *testing.T) {
 		s.radial("recovery", "undelete", "db")
 		s.wantData(1, want)
 		s.wantText(s.kubectl("get", "secret", "pg-app", "-o", "yaml"), s.kubectl("get", "cluster", "pg", "-o", "jsonpath={.metadata.uid}"))
-		s.entries(2)
+		s.wantText(fmt.Sprint(s.entries(2)), "its primary has already returned")
 	})
 
 	t.Run("the volumes of another operator's StatefulSet outlive their namespace", func(t *testing.T) {

@@ -147,6 +147,9 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		}
 		chosen, _ := cs.selectVolumes(ctx, r, volumes, nil, "") // An undeletion reports a cluster that does not answer.
 		e.CannotUndelete, e.Displaced = chosen.obstacle, r.Displaced
+		if chosen.obstacle != "" && cs.primariesHaveReturned(ctx, r, volumes) {
+			e.CannotUndelete = "its primary has already returned, and only the outdated volumes of its replicas are left"
+		}
 		if !st.allows(auth.Operate) || !may(ctx, auth.Operate, r.Resource.ID) {
 			e.CannotUndelete = "it needs the role Operator in resource group " + r.Group.ID.Name()
 		}

@@ -112,6 +112,23 @@ func (r *record) selectFor(o operand, available, wanted []placedVolume) selectio
 	return selection{returning: returning}
 }
 
+// primariesHaveReturned reports whether all volumes are those of replicas whose primary's volume has a new claim.
+func (cs *clusters) primariesHaveReturned(ctx context.Context, r *record, volumes []placedVolume) bool {
+	for _, v := range volumes {
+		i := slices.IndexFunc(r.Claims, func(c claim) bool { return c.UID == r.operandOf(v).Primary })
+		c, err := cs.get(ctx, v.cluster)
+		if i < 0 || err != nil || !r.operandOf(v).Final {
+			return false
+		}
+
+		primary, err := c.volumes.Read(ctx, r.Claims[i].Volume)
+		if err != nil || primary.ClaimUID == r.Claims[i].UID {
+			return false
+		}
+	}
+	return true
+}
+
 // offer lists the volumes of an operand that a user can choose from.
 func (r *record) offer(o operand, volumes []placedVolume) string {
 	var choices []string
