@@ -143,3 +143,22 @@ subjects:
   - kind: ServiceAccount
     name: radial-controller
     namespace: radial-system
+---
+# Kubernetes adds these rules to its role edit, with which radial backup then works for a database of CloudNativePG.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: radial-database-backups
+  labels:
+    app.kubernetes.io/part-of: radial
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  - apiGroups: [postgresql.cnpg.io]
+    resources: [backups]
+    verbs: [get, list, watch, create]
+  - apiGroups: [postgresql.cnpg.io]
+    resources: [clusters, scheduledbackups]
+    verbs: [get, list, watch]
+  - apiGroups: [barmancloud.cnpg.io]
+    resources: [objectstores]
+    verbs: [get, list, watch]

@@ -15,7 +15,7 @@ spec:
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
-      - apiGroups: ["", apps, batch, autoscaling, gateway.networking.k8s.io, dapr.io, postgresql.cnpg.io]
+      - apiGroups: ["", apps, batch, autoscaling, gateway.networking.k8s.io, dapr.io, postgresql.cnpg.io, barmancloud.cnpg.io]
         apiVersions: ["*"]
         resources: ["*"]
         operations: [CREATE, UPDATE, DELETE]

@@ -10,6 +10,10 @@
 - commit: "0cceae87"
   name: "0.5.0"
   notes:
+    - topic: all
+      text: >-
+        New databases of [CloudNativePG](guides/cloudnativepg.md) get the locale `en_US.utf8`, so set `locale` for an image without it. The
+        server may write that operator's `ScheduledBackup` and `ObjectStore`, and Kubernetes' role `edit` may create its `Backup`.
     - topic: data
       critical: true
       text: >-

@@ -29,7 +29,18 @@ type spec struct {
 // Progress returns what the operator says that it is doing, and whether it has given up.
 func (c Cluster) Progress() (text string, failed bool) {
 	reason := c.text("status", "phaseReason")
-	return strings.TrimSuffix(c.text("status", "phase")+": "+reason, ": "), strings.HasPrefix(reason, "Instance creation failed")
+	text = strings.TrimSuffix(c.text("status", "phase")+": "+reason, ": ")
+	if text != "" && c.RecoveryFolder() != "" && c.text("status", "currentPrimary") == "" {
+		text += fmt.Sprintf(" (for its recovery, see kubectl logs -n %s -l %s --all-containers --tail 50)",
+			c.text("metadata", "namespace"), c.RecoveryPods())
+	}
+	return text, strings.HasPrefix(reason, "Instance creation failed")
+}
+
+// Restarts reports whether the operator replaces the pods when the field at a path changes.
+func (Cluster) Restarts(path string) bool {
+	fields := []string{"spec.env", "spec.imageName", "spec.resources", "spec.affinity", "spec.plugins"}
+	return slices.ContainsFunc(fields, func(field string) bool { return strings.HasPrefix(path, field) })
 }
 
 // Unapplied names a part of the spec that the operator has not applied yet, or returns "". No object shows the parameters of

@@ -26,6 +26,9 @@ const (
 	roleLabel     = "cnpg.io/pvcRole"
 )
 
+// RecoverySelector selects the pods that fill the first volume of a cluster from a backup.
+const RecoverySelector = "cnpg.io/jobRole=full-recovery"
+
 // Cluster is a PostgreSQL server with its replicas.
 type Cluster map[string]any
 
@@ -33,6 +36,14 @@ func (c Cluster) text(path ...string) string { return core.StringAt(map[string]a
 
 // Selector selects the pods and the claims of the cluster.
 func (c Cluster) Selector() string { return ClusterLabel + "=" + c.text("metadata", "name") }
+
+// RecoveryPods selects the pods that recover the cluster. It is empty if there can be none.
+func (c Cluster) RecoveryPods() string {
+	if !c.StartsWithData() {
+		return ""
+	}
+	return c.Selector() + "," + RecoverySelector
+}
 
 // Hibernates reports whether the cluster is meant to have no pods.
 func (c Cluster) Hibernates() bool {

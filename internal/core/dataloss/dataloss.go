@@ -38,7 +38,7 @@ const KeepKey = "radapp.io/keep"
 var declaredKinds = []string{
 	"ConfigMap", "Service", "ServiceAccount", "LimitRange", "ResourceQuota", "*.apps", "*.batch",
 	"Component.dapr.io", "*.autoscaling", "*.policy", "*.rbac.authorization.k8s.io", "*.networking.k8s.io", "*.gateway.networking.k8s.io",
-	"*.admissionregistration.k8s.io", "*.monitoring.coreos.com",
+	"*.admissionregistration.k8s.io", "*.monitoring.coreos.com", "ObjectStore.barmancloud.cnpg.io",
 }
 
 // Of returns the content of an object. Its kind has the form "StatefulSet.apps". The object is nil if only its kind is known.
@@ -53,6 +53,10 @@ func Of(kind string, object map[string]any) Content {
 		return Declared
 	case "Secret": // The values of an empty one come from another program.
 		if object["data"] != nil && core.StringAt(object, "metadata", "annotations", KeepKey) == "" {
+			return Declared
+		}
+	case "ScheduledBackup.postgresql.cnpg.io": // Backups in a bucket outlive it, but it may own snapshots.
+		if core.StringAt(object, "spec", "method") != "volumeSnapshot" {
 			return Declared
 		}
 	case "Job.batch", "Pod": // One that has not finished would run again.

@@ -46,6 +46,12 @@ type Rollout interface {
 	ApplicationSecret() string
 	// Unapplied names a part of the spec that the operator has not applied yet, or returns "". The Secret may be nil.
 	Unapplied(pods, claims []unstructured.Unstructured, secret *unstructured.Unstructured) (string, error)
+	// RecoveryPods selects the pods that fill it from a backup, or is empty.
+	RecoveryPods() string
+	// Restarts reports whether a change of the field at a path, such as spec.imageName, restarts its servers.
+	Restarts(path string) bool
+	// MissingPlugin names a plugin that it needs and its operator lacks, or returns "". An empty namespace stands for all.
+	MissingPlugin(services func(namespace, fieldSelector string) []unstructured.Unstructured) string
 	// MustGrow reports whether the operator is going to raise the request of a claim, and SizeOf returns that size.
 	MustGrow(claim unstructured.Unstructured) bool
 	SizeOf(claim unstructured.Unstructured) string

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/runtime/redact"
@@ -301,7 +302,7 @@ func (it *Item) estimate(ctx context.Context, found change.Change, s extension.S
 	case c.Action == change.Update && len(c.Paths) == 0: // The target does not show the change.
 		c.Paths = []string{"properties"}
 	case c.Action == change.Update:
-		c.Detail = restartWarning(s.Before, c.Paths)
+		c.Detail = restartWarning(s.Ref.ID, s.Before, c.Paths)
 	}
 
 	it.noteRef(s, true)
@@ -331,8 +332,13 @@ func hidesValue(sent, shown any) bool {
 		slices.ContainsFunc(slices.Collect(maps.Keys(to)), func(name string) bool { return hidesValue(from[name], to[name]) })
 }
 
-// restartWarning describes what an update of the given paths does to the pods of a workload.
-func restartWarning(before map[string]any, paths []string) string {
+// restartWarning describes what an update of the given paths does to the pods of a workload or an operator.
+func restartWarning(id core.ID, before map[string]any, paths []string) string {
+	operator := dataloss.KindOf(id, "").Operator
+	if operator != nil && operator.Rollout != nil && slices.ContainsFunc(paths, operator.Rollout(before).Restarts) {
+		return "its pods restart, and clients cannot connect while the primary does"
+	}
+
 	field, _, _ := core.LookupPointer(before, "/spec/template/spec")
 	pod := jsonvalue.Object(field)
 	if pod["containers"] == nil || !slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(p, "spec.template.") }) {

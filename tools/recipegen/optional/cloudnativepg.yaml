@@ -1,7 +1,7 @@
 $schema: https://schema.management.azure.com/schemas/2019-04-01/deploymentTemplate.json#
 languageVersion: "2.0"
 contentVersion: 1.0.0.0
-metadata: {description: "A PostgreSQL cluster of the CloudNativePG operator, with failover and TLS."}
+metadata: {description: "A PostgreSQL cluster of the CloudNativePG operator, with failover, TLS and point-in-time recovery."}
 parameters:
   context: {type: object, metadata: {description: "The recipe context, supplied by Radial."}}
   image:
@@ -24,6 +24,52 @@ parameters:
     metadata: {description: "Storage class of the volumes. If empty, the cluster's default is used."}
   settings: {type: object, defaultValue: {}, metadata: {description: "Settings of PostgreSQL, such as max_connections."}}
   requireTls: {type: bool, defaultValue: false, metadata: {description: Whether the servers reject connections without TLS.}}
+  returnCa: {type: bool, defaultValue: false, metadata: {description: Whether clients get the servers' CA as the value caCertificate.}}
+  affinity: {type: object, defaultValue: {}, metadata: {description: "The Cluster's spec.affinity, such as a topologyKey or tolerations."}}
+  locale:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Collation and character type of a new cluster. If empty, it is en_US.utf8, or C.utf8 in a minimal image."}
+  backupBucket:
+    type: string
+    defaultValue: ""
+    metadata: {description: "URL of an S3 bucket for the archive, as https://HOST/BUCKET/PREFIX. A change restarts the servers."}
+  backupSecret:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Secret with the keys accountName, accountKey and region for backupBucket."}
+  backupSchedule:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Cron schedule of base backups, in UTC. If empty, there are none."}
+  backupKeep:
+    type: int
+    defaultValue: 7
+    minValue: 1
+    metadata: {description: "Days that stay recoverable, or weeks, months or years if the schedule names weekdays, days or months."}
+  backupDays:
+    type: int
+    defaultValue: 0
+    minValue: 0
+    metadata: {description: "Days that stay recoverable, whatever the schedule. If 0, backupKeep decides."}
+  restoreFrom:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Folder of an archive from which a new cluster is recovered, as radial backup list shows it."}
+  restoreTime:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Time at which the recovery stops, such as 2026-05-04T09:30:00Z. If empty, it replays the whole archive."}
+  restoreBackup:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Base backup with which the recovery begins. Without restoreTime, it stops at the end of that backup."}
+  restoreBucket: {type: string, defaultValue: "", metadata: {description: "Bucket of restoreFrom. If empty, it is backupBucket."}}
+  restoreSecret: {type: string, defaultValue: "", metadata: {description: "Secret for restoreBucket. If empty, it is backupSecret."}}
+  generatedSeed:
+    type: string
+    defaultValue: "[newGuid()]"
+    metadata: {description: Generated value from which the folder of a new cluster gets its name. Leave it unset.}
   generated:
     type: securestring
     defaultValue: "[concat(newGuid(), newGuid())]"
@@ -42,11 +88,16 @@ functions:
         output:
           type: object
           value:
-            database: "[parameters('spec').bootstrap.initdb.database]"
-            username: "[parameters('spec').bootstrap.initdb.owner]"
-            initSql: "[coalesce(tryGet(parameters('spec').bootstrap.initdb, 'postInitApplicationSQLRefs', 'secretRefs', 0, 'key'), '')]"
+            database: "[first(items(parameters('spec').bootstrap)).value.database]"
+            username: "[first(items(parameters('spec').bootstrap)).value.owner]"
+            initSql: >-
+              [coalesce(tryGet(coalesce(tryGet(parameters('spec').bootstrap, 'initdb'), variables('spec').bootstrap.initdb),
+              'postInitApplicationSQLRefs', 'secretRefs', 0, 'key'), '')]
             storageClass: "[coalesce(tryGet(parameters('spec').storage, 'storageClass'), '')]"
-            major version: "[first(split(last(split(first(split(parameters('spec').imageName, '@')), ':')), createArray('.', '-')))]"
+            major version: "[cluster.majorVersion(parameters('spec').imageName)]"
+      majorVersion:
+        parameters: [{name: image, type: string}]
+        output: {type: string, value: "[first(split(last(split(first(split(parameters('image'), '@')), ':')), createArray('.', '-')))]"}
       differences:
         parameters: [{name: before, type: object}]
         output:
@@ -64,6 +115,185 @@ functions:
           value: >-
             [if(empty(cluster.differences(parameters('before'))), parameters('value'),
             fail(format(variables('fixedProblem'), cluster.differences(parameters('before')))))]
+      # spec returns the whole spec. A cluster that has been recovered once is not recovered again when its Cluster is replaced,
+      # because the folder lacks all later rows.
+      spec:
+        parameters: &earlier [{name: cluster, type: object, nullable: true}, {name: record, type: object, nullable: true}]
+        output:
+          type: object
+          value: >-
+            [shallowMerge(createArray(variables('spec'), variables('options'),
+            if(and(variables('recovers'),
+            or(empty(parameters('record')), not(empty(tryGet(parameters('cluster'), 'spec', 'bootstrap', 'recovery'))))),
+            variables('recovery'), cluster.initialization(origin.find(parameters('cluster'), parameters('record')).locale)),
+            if(variables('archives'), archive.plugins(parameters('cluster'),
+            archive.prefix(origin.find(parameters('cluster'), parameters('record')).distribution)), createObject())))]
+      # C is the operator's default, and is left out so that the Clusters of earlier releases stay as they are.
+      initialization:
+        parameters: [{name: locale, type: string}]
+        output:
+          type: object
+          value:
+            bootstrap:
+              initdb: >-
+                [union(variables('spec').bootstrap.initdb, if(equals(parameters('locale'), 'C'), createObject(),
+                createObject('localeCollate', parameters('locale'), 'localeCType', parameters('locale'))))]
+
+  # The origin of a cluster's data is its locale, the distribution whose C library has sorted its indexes, and its recovery.
+  - namespace: origin
+    members:
+      find:
+        parameters: *earlier
+        output:
+          type: object
+          value: >-
+            [if(not(empty(parameters('record'))),
+            if(contains(parameters('record').data, 'origin'), base64ToJson(parameters('record').data.origin), variables('plainOrigin')),
+            if(empty(parameters('cluster')), variables('origin'), origin.of(parameters('cluster').spec)))]
+      of:
+        parameters: [{name: spec, type: object}]
+        output:
+          type: object
+          value:
+            locale: "[origin.locale(parameters('spec').bootstrap)]"
+            distribution: >-
+              [if(equals(origin.locale(parameters('spec').bootstrap), 'C'), '', origin.distribution(parameters('spec').imageName))]
+            recovery: >-
+              [if(contains(parameters('spec').bootstrap, 'recovery'),
+              concat(parameters('spec').externalClusters[0].plugin.parameters.serverName,
+              ' ', coalesce(tryGet(parameters('spec').bootstrap.recovery, 'recoveryTarget', 'backupID'), ''),
+              ' ', coalesce(tryGet(parameters('spec').bootstrap.recovery, 'recoveryTarget', 'targetTime'), '')), '')]
+      locale:
+        parameters: [{name: bootstrap, type: object}]
+        output:
+          type: string
+          value: >-
+            [if(contains(parameters('bootstrap'), 'recovery'), variables('locale'),
+            coalesce(tryGet(parameters('bootstrap'), 'initdb', 'localeCollate'), 'C'))]
+      distribution:
+        parameters: [{name: image, type: string}]
+        output:
+          type: string
+          value: "[join(intersection(variables('distributions'), split(last(split(first(split(parameters('image'), '@')), ':')), '-')), '')]"
+      sortsAlike:
+        parameters: [{name: distribution, type: string}]
+        output:
+          type: bool
+          value: "[or(empty(variables('distribution')), contains(createArray('', variables('distribution')), parameters('distribution')))]"
+      # check refuses a run that asks for another origin. The parameters of a recovery may go once it is complete.
+      check:
+        parameters: [{name: before, type: object}, {name: complete, type: bool}]
+        output:
+          type: bool
+          value: >-
+            [if(and(not(equals(parameters('before').recovery, variables('origin').recovery)),
+            or(variables('recovers'), not(parameters('complete')))), fail(variables('recoveryProblem')),
+            if(not(contains(createArray('', parameters('before').locale), variables('chosenLocale'))),
+            fail(format(variables('fixedProblem'), format('locale "{0}"', parameters('before').locale))),
+            if(origin.sortsAlike(parameters('before').distribution), true(),
+            fail(format(variables('fixedProblem'), format(variables('distributionRule'), parameters('before').distribution))))))]
+      record:
+        parameters: [{name: origin, type: object}]
+        output:
+          type: object
+          value: "[if(equals(parameters('origin'), variables('plainOrigin')), createObject(), createObject('origin', string(parameters('origin'))))]"
+
+  - namespace: archive
+    members:
+      # A folder is GROUP.NAME.DATABASE.USER.VERSION.SUFFIX, which tells what a recovery needs when only the bucket is left.
+      # The suffix begins with a hash of the bucket, so that a cluster never returns to a folder that lacks a part of its log.
+      prefix:
+        parameters: [{name: distribution, type: string}]
+        output:
+          type: string
+          value: >-
+            [format('{0}.{1}.{2}{3}.{4}', variables('folderOwner'), variables('folderLogin'), variables('fixed')['major version'],
+            if(empty(parameters('distribution')), '', concat('-', parameters('distribution'))), variables('bucketHash'))]
+      # word returns a name, or its hash if it does not suit the name of a folder.
+      word:
+        parameters: [{name: text, type: string}]
+        output:
+          type: string
+          value: >-
+            [if(empty(filter(range(0, length(parameters('text'))), lambda('i', or(greater(lambdaVariables('i'), 40),
+            not(contains('abcdefghijklmnopqrstuvwxyz0123456789_-', toLower(substring(parameters('text'), lambdaVariables('i'), 1)))))))),
+            parameters('text'), concat('--', uniqueString(parameters('text'))))]
+      # A running Cluster would overwrite a used folder. So it keeps its own, or gets one that only its present state can name.
+      plugins:
+        parameters: [{name: cluster, type: object, nullable: true}, {name: prefix, type: string}]
+        output:
+          type: object
+          value:
+            plugins:
+              - name: "[variables('plugin')]"
+                enabled: true
+                isWALArchiver: true
+                parameters:
+                  barmanObjectName: "[variables('archiveName')]"
+                  serverName: >-
+                    [if(empty(parameters('cluster')), concat(parameters('prefix'), variables('newSuffix')),
+                    if(startsWith(coalesce(tryGet(parameters('cluster').spec, 'plugins', 0, 'parameters', 'serverName'), ''),
+                    parameters('prefix')), parameters('cluster').spec.plugins[0].parameters.serverName,
+                    concat(parameters('prefix'),
+                    uniqueString(parameters('cluster').metadata.uid, string(tryGet(parameters('cluster').metadata, 'generation'))))))]
+
+  - namespace: bucket
+    members:
+      problem:
+        parameters: [{name: kind, type: string}, {name: url, type: string}, {name: secret, type: string}]
+        output:
+          type: string
+          value: >-
+            [if(or(not(contains(createArray('http:,', 'https:,'), join(take(split(parameters('url'), '/'), 2), ','))),
+            empty(tryGet(split(parameters('url'), '/'), 2)), empty(tryGet(split(parameters('url'), '/'), 3)),
+            greater(length(split(parameters('url'), createArray('@', '?', '#'))), 1)),
+            format('The parameter {0}Bucket must have the form https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without keys.',
+            parameters('kind')),
+            if(empty(parameters('secret')), format('The parameter {0}Bucket needs {0}Secret.', parameters('kind')), ''))]
+      # store returns the spec of an ObjectStore from which nothing is deleted.
+      store:
+        parameters: [{name: url, type: string}, {name: secret, type: string}]
+        output:
+          type: object
+          value:
+            configuration:
+              endpointURL: "[join(take(split(parameters('url'), '/'), 3), '/')]"
+              destinationPath: >-
+                [concat('s3://', join(filter(skip(split(parameters('url'), '/'), 3), lambda('p', not(empty(lambdaVariables('p'))))), '/'))]
+              s3Credentials:
+                accessKeyId: {name: "[parameters('secret')]", key: accountName}
+                secretAccessKey: {name: "[parameters('secret')]", key: accountKey}
+                region: {name: "[parameters('secret')]", key: region}
+              data: {compression: gzip, immediateCheckpoint: true}
+              wal: {compression: gzip}
+            instanceSidecarConfiguration: "[variables('sidecar')]"
+      # The plugin neither trims keys nor has defaults for them, so it reads a copy. That also returns with an undeleted
+      # database, and stands in for the user's Secret while that is missing.
+      keys:
+        parameters: [{name: name, type: string}, {name: secret, type: object, nullable: true}, {name: copy, type: object, nullable: true}]
+        output:
+          type: object
+          value: >-
+            [if(not(empty(bucket.key(parameters('secret'), 'accountKey', ''))), bucket.trimmed(parameters('secret')),
+            if(equals(tryGet(parameters('copy'), 'metadata', 'annotations', 'radapp.io/copy-of'), parameters('name')),
+            bucket.trimmed(parameters('copy')),
+            fail(format('Namespace {0} has no Secret {1} with the key accountKey: create it with the keys of the bucket.',
+            variables('namespace'), parameters('name')))))]
+      trimmed:
+        parameters: [{name: secret, type: object}]
+        output:
+          type: object
+          value:
+            accountName: "[bucket.key(parameters('secret'), 'accountName', 'radial')]"
+            accountKey: "[bucket.key(parameters('secret'), 'accountKey', '')]"
+            region: "[bucket.key(parameters('secret'), 'region', 'us-east-1')]"
+      key:
+        parameters: [{name: secret, type: object, nullable: true}, {name: key, type: string}, {name: default, type: string}]
+        output:
+          type: string
+          value: >-
+            [if(empty(tryGet(parameters('secret'), 'data', parameters('key'))), parameters('default'),
+            trim(replace(base64ToString(parameters('secret').data[parameters('key')]), variables('byteOrderMark'), '')))]
 variables:
   properties: "[coalesce(tryGet(parameters('context').resource, 'properties'), createObject())]"
   database: "[coalesce(tryGet(variables('properties'), 'database'), 'postgres_db')]"
@@ -81,13 +311,35 @@ variables:
     - >-
       [if(greater(max(length(base64(variables('username'))), length(base64(variables('database')))), 84),
       'The username or the database is too long for PostgreSQL: use at most 63 bytes.', '')]
+    - "[if(variables('archives'), bucket.problem('backup', parameters('backupBucket'), parameters('backupSecret')), '')]"
+    - >-
+      [if(empty(variables('schedule')), '', if(not(variables('archives')), 'The parameter backupSchedule needs backupBucket.',
+      if(equals(length(variables('schedule')), 5), '', 'The parameter backupSchedule must have five fields, such as "0 3 * * *".')))]
+    - >-
+      [if(variables('recovers'), bucket.problem('restore', variables('restoreBucket'), variables('restoreSecret')),
+      if(empty(variables('target')), '', 'The parameters restoreTime and restoreBackup need restoreFrom.'))]
+    # The operator would create a database that the folder lacks, and report the empty one as recovered.
+    - >-
+      [if(not(variables('recovers')), '', if(or(not(equals(length(variables('source')), 6)), contains(parameters('restoreFrom'), '/')),
+      'The parameter restoreFrom must be a folder that `radial backup list` shows.',
+      if(not(equals(join(take(skip(variables('source'), 2), 2), '.'), variables('folderLogin'))),
+      format('The folder of restoreFrom has the database {0} of the user {1}: set database and username as the old resource had them.',
+      variables('source')[2], variables('source')[3]),
+      if(and(equals(first(split(variables('source')[4], '-')), cluster.majorVersion(parameters('image'))),
+      origin.sortsAlike(origin.distribution(variables('source')[4]))), '',
+      format('The folder of restoreFrom needs PostgreSQL {0}: use a recipe that is registered with such an image.', variables('source')[4])))))]
   problem: "[trim(join(variables('problems'), ' '))]"
   fixedProblem: >-
     An existing cluster cannot change its {0}: take the change back, or move the data into a new resource with `radial resource copy`.
+  distributionRule: distribution "{0}", whose C library has sorted its indexes
+  recoveryProblem: >-
+    A recovery fills only a new resource: take the change of restoreFrom, restoreTime or restoreBackup back, and use another name or
+    delete this resource first.
   name: >-
     [if(empty(variables('problem')), concat('pg-', uniqueString(toLower(parameters('context').resource.id))), fail(variables('problem')))]
   labels: {app.kubernetes.io/name: postgresql, app.kubernetes.io/instance: "[variables('name')]", app.kubernetes.io/managed-by: radial}
-  suffix: "[format('.{0}.svc', parameters('context').runtime.kubernetes.namespace)]"
+  namespace: "[parameters('context').runtime.kubernetes.namespace]"
+  suffix: "[format('.{0}.svc', variables('namespace'))]"
   host: "[concat(variables('name'), '-rw', variables('suffix'))]"
   values:
     host: "[variables('host')]"
@@ -132,8 +384,81 @@ variables:
     # No object shows which configuration a server has. With this variable, a change replaces the pods, which a run waits for.
     env:
       - name: RADIAL_CONFIGURATION
-        value: "[uniqueString(string(variables('configuration')), string(empty(parameters('walStorage'))))]"
+        value: >-
+          [uniqueString(string(variables('configuration')), concat(string(empty(parameters('walStorage'))), parameters('backupBucket'),
+          if(empty(parameters('affinity')), '', string(parameters('affinity')))))]
+  options: >-
+    [union(if(empty(parameters('walStorage')), createObject(), variables('wal')),
+    if(empty(parameters('affinity')), createObject(), createObject('affinity', parameters('affinity'))))]
   fixed: "[cluster.fixed(variables('spec'))]"
+
+  chosenLocale: "[parameters('locale')]"
+  locale: "[if(empty(parameters('locale')), if(contains(parameters('image'), '-minimal'), 'C.utf8', 'en_US.utf8'), parameters('locale'))]"
+  distributions: [bullseye, bookworm, trixie, forky, jammy, noble, ubi8, ubi9, ubi10]
+  distribution: "[origin.distribution(parameters('image'))]"
+  origin: >-
+    [origin.of(shallowMerge(createArray(variables('spec'),
+    if(variables('recovers'), variables('recovery'), cluster.initialization(variables('locale'))))))]
+  plainOrigin: {locale: C, distribution: "", recovery: ""}
+
+  plugin: barman-cloud.cloudnative-pg.io
+  archives: "[not(empty(parameters('backupBucket')))]"
+  archiveName: "[concat(variables('name'), '-archive')]"
+  bucketHash: "[take(uniqueString(parameters('backupBucket')), 5)]"
+  newSuffix: "[uniqueString(parameters('generatedSeed'))]"
+  idParts: "[split(replace(toLower(parameters('context').resource.id), '.', '_'), '/')]"
+  folderOwner: "[concat(variables('idParts')[add(indexOf(variables('idParts'), 'resourcegroups'), 1)], '.', last(variables('idParts')))]"
+  folderLogin: "[concat(archive.word(variables('database')), '.', archive.word(variables('username')))]"
+  byteOrderMark: "[json('\"\\ufeff\"')]"
+  sidecar:
+    # Many buckets outside AWS refuse the checksums that its library sends by default.
+    env:
+      - {name: AWS_REQUEST_CHECKSUM_CALCULATION, value: when_required}
+      - {name: AWS_RESPONSE_CHECKSUM_VALIDATION, value: when_required}
+    # A quota that demands limits of the server demands them of the sidecar too.
+    resources: >-
+      [union(createObject('requests', createObject('cpu', '50m', 'memory', '128Mi')),
+      if(contains(parameters('resources'), 'limits'), createObject('limits', createObject('cpu', '1', 'memory', '1Gi')), createObject()))]
+  macros:
+    "@hourly": 0 * * * *
+    "@daily": 0 0 * * *
+    "@midnight": 0 0 * * *
+    "@weekly": 0 0 * * 0
+    "@monthly": 0 0 1 * *
+    "@yearly": 0 0 1 1 *
+    "@annually": 0 0 1 1 *
+  schedule: >-
+    [filter(split(coalesce(tryGet(variables('macros'), trim(parameters('backupSchedule'))), trim(parameters('backupSchedule'))), ' '),
+    lambda('f', not(empty(lambdaVariables('f')))))]
+  # The plugin keeps a period and not a number. This one is long enough for backupKeep scheduled backups.
+  daysPerBackup: >-
+    [if(empty(variables('schedule')), 0, if(not(contains('*?', coalesce(tryGet(variables('schedule'), 3), '*'))), 366,
+    if(not(contains('*?', coalesce(tryGet(variables('schedule'), 2), '*'))), 31, if(contains('*?', last(variables('schedule'))), 1, 7))))]
+  days: "[if(equals(parameters('backupDays'), 0), mul(parameters('backupKeep'), variables('daysPerBackup')), parameters('backupDays'))]"
+  retention: "[if(equals(variables('days'), 0), createObject(), createObject('retentionPolicy', format('{0}d', variables('days'))))]"
+
+  recovers: "[not(empty(parameters('restoreFrom')))]"
+  source: "[split(parameters('restoreFrom'), '.')]"
+  sourceName: "[concat(variables('name'), '-source')]"
+  restoreBucket: "[if(empty(parameters('restoreBucket')), parameters('backupBucket'), parameters('restoreBucket'))]"
+  restoreSecret: "[if(empty(parameters('restoreSecret')), parameters('backupSecret'), parameters('restoreSecret'))]"
+  target: >-
+    [union(if(empty(parameters('restoreBackup')), createObject(), createObject('backupID', parameters('restoreBackup'))),
+    if(not(empty(parameters('restoreTime'))), createObject('targetTime', parameters('restoreTime')),
+    if(empty(parameters('restoreBackup')), createObject(), createObject('targetImmediate', true()))))]
+  recovery:
+    bootstrap:
+      recovery: >-
+        [union(createObject('source', 'source', 'database', variables('database'), 'owner', variables('username'),
+        'secret', variables('initdb').secret),
+        if(empty(variables('target')), createObject(), createObject('recoveryTarget', variables('target'))))]
+    externalClusters:
+      - name: source
+        plugin:
+          name: "[variables('plugin')]"
+          enabled: true
+          isWALArchiver: false
+          parameters: {barmanObjectName: "[variables('sourceName')]", serverName: "[parameters('restoreFrom')]"}
 
   # The operator applies a new password. The pod ends when that works.
   rotation:
@@ -161,13 +486,32 @@ resources:
     import: kubernetes
     type: postgresql.cnpg.io/Cluster@v1
     properties: {metadata: {name: "[variables('name')]"}}
-  earlierRecord:
+  earlierRecord: &existing
     existing: true
     "@options": {nullIfNotFound: []}
     import: kubernetes
     type: core/Secret@v1
     properties: {metadata: {name: "[concat(variables('name'), '-fixed')]"}}
-  # All other objects depend on this one, so that a refused run changes none.
+  # These two do not exist. Reading them fails if the plugin's kind or the server's right is missing.
+  barmanCloudPlugin:
+    existing: true
+    "@options": {nullIfNotFound: []}
+    condition: "[or(variables('archives'), variables('recovers'))]"
+    import: kubernetes
+    type: barmancloud.cnpg.io/ObjectStore@v1
+    properties: {metadata: {name: "[variables('name')]"}}
+  scheduledBackups:
+    existing: true
+    "@options": {nullIfNotFound: []}
+    condition: "[not(empty(variables('schedule')))]"
+    import: kubernetes
+    type: postgresql.cnpg.io/ScheduledBackup@v1
+    properties: {metadata: {name: "[variables('name')]"}}
+  backupSecret: {<<: *existing, condition: "[variables('archives')]", properties: {metadata: {name: "[parameters('backupSecret')]"}}}
+  restoreSecret: {<<: *existing, condition: "[variables('recovers')]", properties: {metadata: {name: "[variables('restoreSecret')]"}}}
+  earlierArchiveKeys: {<<: *existing, condition: "[variables('archives')]", properties: {metadata: {name: "[variables('archiveName')]"}}}
+  earlierSourceKeys: {<<: *existing, condition: "[variables('recovers')]", properties: {metadata: {name: "[variables('sourceName')]"}}}
+  # All other objects depend on this one, so that a refused run changes none. Its user name is evaluated after all checks.
   login:
     import: kubernetes
     type: core/Secret@v1
@@ -181,7 +525,13 @@ resources:
         username: >-
           [cluster.check(if(not(empty(reference('earlierCluster'))), cluster.fixed(reference('earlierCluster').spec),
           if(empty(reference('earlierRecord')), createObject(), base64ToJson(reference('earlierRecord').data.fixed))),
-          variables('username'))]
+          last(createArray(
+          origin.check(origin.find(reference('earlierCluster'), reference('earlierRecord')), not(empty(reference('earlierRecord')))),
+          if(or(variables('archives'), variables('recovers')), reference('barmanCloudPlugin'), null()),
+          if(empty(variables('schedule')), null(), reference('scheduledBackups')),
+          if(variables('archives'), bucket.keys(parameters('backupSecret'), reference('backupSecret'), reference('earlierArchiveKeys')), null()),
+          if(variables('recovers'), bucket.keys(variables('restoreSecret'), reference('restoreSecret'), reference('earlierSourceKeys')), null()),
+          variables('username'))))]
         password: "[if(empty(variables('suppliedPassword')), parameters('generated'), variables('suppliedPassword'))]"
   init:
     condition: "[not(empty(variables('initSql')))]"
@@ -193,13 +543,82 @@ resources:
       stringData: >-
         [createObject(variables('initFile').key,
         format(variables('initScript'), replace(variables('username'), '"', '""'), variables('initSql')))]
+  archiveKeys:
+    condition: "[variables('archives')]"
+    import: kubernetes
+    type: core/Secret@v1
+    dependsOn: [login]
+    properties:
+      metadata:
+        name: "[variables('archiveName')]"
+        labels: "[variables('labels')]"
+        annotations: {radapp.io/copy-of: "[parameters('backupSecret')]", radapp.io/replace: "accountName,accountKey,region"}
+      stringData: "[bucket.keys(parameters('backupSecret'), reference('backupSecret'), reference('earlierArchiveKeys'))]"
+  archive:
+    condition: "[variables('archives')]"
+    import: kubernetes
+    type: barmancloud.cnpg.io/ObjectStore@v1
+    dependsOn: [archiveKeys]
+    properties:
+      metadata: {name: "[variables('archiveName')]", labels: "[variables('labels')]", annotations: &unawaited {radapp.io/ready-condition: none}}
+      spec: "[union(bucket.store(parameters('backupBucket'), variables('archiveName')), variables('retention'))]"
+  sourceKeys:
+    condition: "[variables('recovers')]"
+    import: kubernetes
+    type: core/Secret@v1
+    dependsOn: [login]
+    properties:
+      metadata:
+        name: "[variables('sourceName')]"
+        labels: "[variables('labels')]"
+        annotations: {radapp.io/copy-of: "[variables('restoreSecret')]", radapp.io/replace: "accountName,accountKey,region"}
+      stringData: "[bucket.keys(variables('restoreSecret'), reference('restoreSecret'), reference('earlierSourceKeys'))]"
+  source:
+    condition: "[variables('recovers')]"
+    import: kubernetes
+    type: barmancloud.cnpg.io/ObjectStore@v1
+    dependsOn: [sourceKeys]
+    properties:
+      metadata: {name: "[variables('sourceName')]", labels: "[variables('labels')]", annotations: *unawaited}
+      spec: "[bucket.store(variables('restoreBucket'), variables('sourceName'))]"
   cluster:
     import: kubernetes
     type: postgresql.cnpg.io/Cluster@v1
-    dependsOn: [login, init]
+    dependsOn: [login, init, archive, source]
     properties:
-      metadata: {name: "[variables('name')]", labels: "[variables('labels')]", annotations: {radapp.io/ready-timeout: 30m}}
-      spec: "[union(variables('spec'), if(empty(parameters('walStorage')), createObject(), variables('wal')))]"
+      metadata:
+        name: "[variables('name')]"
+        labels: "[variables('labels')]"
+        annotations: {radapp.io/ready-timeout: "[if(variables('recovers'), '6h', '30m')]"}
+      spec: "[cluster.spec(reference('earlierCluster'), reference('earlierRecord'))]"
+  # Only a new schedule backs up at once. Its name and its owner make it new for each folder, after the servers have restarted.
+  schedule:
+    condition: "[not(empty(variables('schedule')))]"
+    import: kubernetes
+    type: postgresql.cnpg.io/ScheduledBackup@v1
+    dependsOn: [cluster]
+    properties:
+      metadata:
+        name: "[concat(variables('name'), '-', variables('bucketHash'))]"
+        labels: "[variables('labels')]"
+        annotations: *unawaited
+        ownerReferences:
+          - {apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: "[variables('name')]", uid: "[reference('cluster').metadata.uid]"}
+      spec:
+        cluster: {name: "[variables('name')]"}
+        schedule: "[concat('0 ', join(variables('schedule'), ' '))]" # The operator's first field is the second.
+        immediate: true
+        target: primary # The backup of a replica is reported as complete long before its log is archived.
+        backupOwnerReference: self
+        method: plugin
+        pluginConfiguration: {name: "[variables('plugin')]"}
+  # The name comes from the Cluster, so that the Secret is read after the operator has made it.
+  ca:
+    existing: true
+    condition: "[parameters('returnCa')]"
+    import: kubernetes
+    type: core/Secret@v1
+    properties: {metadata: {name: "[concat(reference('cluster').metadata.name, '-ca')]"}}
   # This is a Secret because an undeletion brings those back with the volumes, before there is a Cluster to compare with.
   record:
     import: kubernetes
@@ -207,7 +626,9 @@ resources:
     dependsOn: [cluster]
     properties:
       metadata: {name: "[concat(variables('name'), '-fixed')]", labels: "[variables('labels')]"}
-      stringData: {fixed: "[string(variables('fixed'))]"}
+      stringData: >-
+        [union(createObject('fixed', string(variables('fixed'))),
+        origin.record(origin.find(reference('earlierCluster'), reference('earlierRecord'))))]
   connection:
     import: kubernetes
     type: core/Secret@v1
@@ -224,5 +645,7 @@ outputs:
   result:
     type: secureObject
     value:
-      values: "[union(variables('values'), if(greater(parameters('replicas'), 1), variables('replicaValues'), createObject()))]"
+      values: >-
+        [union(variables('values'), if(greater(parameters('replicas'), 1), variables('replicaValues'), createObject()),
+        if(parameters('returnCa'), createObject('caCertificate', base64ToString(reference('ca').data['ca.crt'])), createObject()))]
       secrets: *secrets

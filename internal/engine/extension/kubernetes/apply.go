@@ -56,7 +56,7 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 	if r.NoWait {
 		timeout = 0
 	}
-	if err := t.checkOperatorCanGrow(ctx, a); err != nil {
+	if err := t.checkOperator(ctx, a); err != nil {
 		return extension.State{}, err
 	}
 	SetOwner(a.object, r.Owner)

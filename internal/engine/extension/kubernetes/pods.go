@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/runtime/task"
@@ -85,7 +86,8 @@ func (t *Target) watchPods(ctx context.Context, o *unstructured.Unstructured, re
 }
 
 func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, report func(string)) {
-	if !workload.Owns(p.owner, pod) {
+	recovers := dataloss.RolloutOf(p.owner) != nil // Such a pod belongs to a Job of the operator.
+	if !recovers && !workload.Owns(p.owner, pod) {
 		return
 	}
 	delete(p.byPod, pod.GetName())
@@ -95,7 +97,9 @@ func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, repo
 	}
 	reason, message := problem.String(), problem.Detail
 	text := fmt.Sprintf("pod %s: %s", pod.GetName(), reason)
-	if message != "" && len(message) <= maxPodMessage {
+	if recovers {
+		text += fmt.Sprintf(" (see kubectl logs -n %s %s --all-containers)", pod.GetNamespace(), pod.GetName())
+	} else if message != "" && len(message) <= maxPodMessage {
 		text += ": " + message
 	}
 	if strings.Contains(message, "unbound immediate PersistentVolumeClaims") {
@@ -108,8 +112,12 @@ func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, repo
 	}
 }
 
-// podSelector selects the pods of a workload, a ReplicaSet or a pod. It returns false for other objects.
+// podSelector selects the pods of a workload, a ReplicaSet or a pod, or those that recover the resource of an operator. It
+// returns false for other objects.
 func podSelector(o *unstructured.Unstructured) (metav1.ListOptions, bool) {
+	if rollout := dataloss.RolloutOf(o); rollout != nil {
+		return metav1.ListOptions{LabelSelector: rollout.RecoveryPods()}, rollout.RecoveryPods() != ""
+	}
 	switch gk := o.GroupVersionKind().GroupKind(); {
 	case gk.String() == "Pod":
 		return metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("metadata.name", o.GetName()).String()}, true

@@ -79,7 +79,7 @@ func (t *Target) preview(ctx context.Context, r extension.Resource) (extension.S
 		if _, err := t.requireDeclared(ctx, a, r); err != nil {
 			return extension.State{}, err
 		}
-		if err := t.checkOperatorCanGrow(ctx, a); err != nil {
+		if err := t.checkOperator(ctx, a); err != nil {
 			return extension.State{}, err
 		}
 	}

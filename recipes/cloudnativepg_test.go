@@ -1,0 +1,128 @@
+package recipes_test
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/testenv/podtest"
+)
+
+const (
+	withArchive  = `backupBucket: "https://s3.test/b/p/", backupSecret: keys, `
+	withRecovery = withArchive + "restoreFrom: g.old.postgres_db.app.17-trixie.x, "
+)
+
+// operatorRecipe is the recipe for CloudNativePG. Its parameters are the entries of a map in YAML.
+type operatorRecipe struct {
+	*podtest.Recipe
+	t *testing.T
+}
+
+func newOperatorRecipe(t *testing.T) operatorRecipe {
+	r := operatorRecipe{podtest.NewRecipe(t, "cloudnativepg", "Radius.Data/postgreSqlDatabases", "ledger"), t}
+	r.PutSecret("keys", map[string]any{"accountKey": "\ufeffkey\r\n"})
+	return r
+}
+
+func (r operatorRecipe) try(entries string) error {
+	var parameters map[string]any
+	if err := yaml.Unmarshal([]byte("{"+entries+"}"), &parameters); err != nil {
+		r.t.Fatal(err)
+	}
+	_, err := r.Try(nil, parameters)
+	return err
+}
+
+func (r operatorRecipe) folderAfter(entries string) string {
+	if err := r.try(entries); err != nil {
+		r.t.Fatalf("%s: %v", entries, err)
+	}
+	return cloudnativepg.Cluster(r.Objects("Cluster")[0]).ArchiveFolder()
+}
+
+func (r operatorRecipe) text(kind string) string {
+	raw, _ := json.Marshal(r.Objects(kind)) // They were decoded from JSON.
+	return string(raw)
+}
+
+func TestCloudNativePGWritesWhatItsParametersSay(t *testing.T) {
+	for _, c := range []struct{ before, parameters, kind, want string }{
+		{"", "", "Cluster", `"localeCType":"en_US.utf8"`},
+		{"", "", "Cluster", `"name":"RADIAL_CONFIGURATION","value":"2edmdzggkugwa"`}, // Another value restarts every existing server.
+		{"", "", "ObjectStore", "null"},
+		{"", "image: 'pg:17-minimal-trixie'", "Cluster", `"localeCollate":"C.utf8"`},
+		{"locale: C", "image: 'pg:17-forky'", "Cluster", `"database":"postgres_db","owner"`},
+		{"", withArchive, "Secret", `"accountKey":"a2V5","accountName":"cmFkaWFs"`},
+		{"", withArchive, "ObjectStore", `"destinationPath":"s3://b/p","endpointURL":"https://s3.test"`},
+		{"", withArchive + "backupSchedule: '5  3 * * *'", "ScheduledBackup", `"schedule":"0 5 3 * * *"`},
+		{"", withArchive + "backupSchedule: '@weekly', backupKeep: 4", "ObjectStore", `"retentionPolicy":"28d"`},
+		{"", withArchive + "backupSchedule: '@hourly', backupDays: 2", "ObjectStore", `"retentionPolicy":"2d"`},
+		{"", withRecovery + "restoreBackup: b", "Cluster", `"recoveryTarget":{"backupID":"b","targetImmediate":true}`},
+		{withRecovery, withRecovery, "Cluster", `"bootstrap":{"recovery"`},
+		{withRecovery, withArchive, "Cluster", `"bootstrap":{"initdb"`},
+	} {
+		r := newOperatorRecipe(t)
+		if c.before != "" {
+			r.folderAfter(c.before)
+		}
+		r.folderAfter(c.parameters)
+		if got := r.text(c.kind); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestCloudNativePGRefusesBeforeItWrites(t *testing.T) {
+	for _, c := range []struct{ before, parameters, want string }{
+		{"", "backupSchedule: '@daily'", "needs backupBucket"},
+		{"", withArchive + "backupSchedule: '0 0 3 * * *'", "five fields"},
+		{"", "backupBucket: 's3://b/p', backupSecret: keys", "must have the form"},
+		{"", "backupBucket: 'https://s3.test/b'", "needs backupSecret"},
+		{withArchive, "backupBucket: 'https://s3.test/b', backupSecret: typo", "has no Secret typo"},
+		{"", "restoreTime: yesterday", "need restoreFrom"},
+		{"", withArchive + "restoreFrom: ledger", "must be a folder"},
+		{"", withArchive + "restoreFrom: g.old.shop.app.17.x", "has the database shop"},
+		{"", withRecovery + "image: 'pg:18-trixie'", "needs PostgreSQL 17-trixie"},
+		{"", withRecovery + "image: 'pg:17-forky'", "needs PostgreSQL 17-trixie"},
+		{withArchive, withRecovery, "only a new resource"},
+		{withRecovery, withRecovery + "restoreBackup: b", "only a new resource"},
+		{"locale: C", "locale: en_US.utf8", `its locale "C"`},
+		{"replicas: 1", "image: 'pg:17-forky'", `its distribution "trixie"`},
+	} {
+		r := newOperatorRecipe(t)
+		if c.before != "" {
+			r.folderAfter(c.before)
+		}
+		cluster, secrets := r.text("Cluster"), len(r.Objects("Secret"))
+		if err := r.try(c.parameters); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+		if r.text("Cluster") != cluster || len(r.Objects("Secret")) != secrets {
+			t.Errorf("%+v: the refused run has written objects", c)
+		}
+	}
+}
+
+func TestAFolderBelongsToOneClusterAndOneBucket(t *testing.T) {
+	r := newOperatorRecipe(t)
+	first := r.folderAfter(withArchive)
+	if !regexp.MustCompile(`^g\.ledger\.postgres_db\.app\.17-trixie\.\w+$`).MatchString(first) {
+		t.Errorf("got the folder %s", first)
+	}
+	if got := r.folderAfter(withArchive + "replicas: 1"); got != first {
+		t.Errorf("another run has moved from %s to %s", first, got)
+	}
+	if newOperatorRecipe(t).folderAfter(withArchive) == first {
+		t.Error("another Cluster of the same resource has the same folder")
+	}
+
+	r.folderAfter("backupBucket: 'https://s3.test/other', backupSecret: keys")
+	if r.folderAfter(withArchive) == first {
+		t.Error("the Cluster has returned to a folder that lacks a part of its log")
+	}
+}
