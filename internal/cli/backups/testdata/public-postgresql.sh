@@ -11,7 +11,7 @@ renew() {
 
 # fill loads a public file without its own database and owners.
 fill() {
-  sed -E '/^((DROP|CREATE) DATABASE |\\c |ALTER .* OWNER TO |COMMENT ON EXTENSION )/ d
+  sed -E '/^((DROP|CREATE) DATABASE |\\c |ALTER .* OWNER TO |COMMENT ON EXTENSION |REVOKE .* FROM rdsadmin)/ d
     s/\bgraphile_starter_visitor\b/other/; s/(TO|FROM|ROLE) (graphile_starter|postgres|prisma|discourse)\b/\1 CURRENT_USER/g' | sql
 }
 

@@ -233,11 +233,13 @@ check() {
 }
 
 # The database itself stays, because its owner may be unable to create it again. What an administrator has defined may refuse to be
-# dropped, so the routines of others go first, and tables last.
+# dropped, so the objects of other users go first, and tables last.
 wipe() {
+  local foreign='= DATABASE() AND definer <> CURRENT_USER()'
   sql -e "SELECT CONCAT('DROP ', kind, ' IF EXISTS ', $quoted, ';') FROM $contents WHERE kind <> 'TRIGGER'
-    ORDER BY kind = 'TABLE', hex NOT IN (
-      SELECT HEX(routine_name) FROM information_schema.routines WHERE routine_schema = DATABASE() AND definer <> CURRENT_USER())" |
+    ORDER BY kind = 'TABLE', hex NOT IN (SELECT HEX(routine_name) FROM information_schema.routines WHERE routine_schema $foreign
+      UNION ALL SELECT HEX(table_name) FROM information_schema.views WHERE table_schema $foreign
+      UNION ALL SELECT HEX(event_name) FROM information_schema.events WHERE event_schema $foreign)" |
     sql --init-command='SET NAMES utf8mb4, foreign_key_checks = 0, lock_wait_timeout = 60'
 }
 
