@@ -15,9 +15,11 @@ fill() {
     s/\bgraphile_starter_visitor\b/other/; s/(TO|FROM|ROLE) (graphile_starter|postgres|prisma|discourse)\b/\1 CURRENT_USER/g' | sql
 }
 
-# describe leaves out what is granted to other roles, which a copy does not carry.
+# describe leaves out the grants, which a copy does not carry. A dump revokes the use of the schema public also before it grants more.
 describe() {
-  pg_dump -h 127.0.0.1 | sed -E "/^(--|$|\\\\(un)?restrict |(ALTER DEFAULT .*)?GRANT )/ d; s/(TO|FROM|ROLE) $USERNAME\b/\1 owner/g"
+  sql -c "SELECT has_schema_privilege('public', 'public', 'USAGE')"
+  pg_dump -h 127.0.0.1 | sed -E "/^(--|$|\\\\(un)?restrict |(ALTER DEFAULT .*)?GRANT |REVOKE USAGE ON SCHEMA public )/ d
+    s/(TO|FROM|ROLE) $USERNAME\b/\1 owner/g"
 }
 
 migrate() {
