@@ -23,8 +23,10 @@ type Explanation struct {
 	Drift []Cause `json:"drift,omitempty"`
 	// Abandoned has a cause for each [Abandonment] of the subject, of its members and of what it uses.
 	Abandoned []Cause `json:"abandoned,omitempty"`
-	// Warnings has a cause for each examined database that has no volume.
+	// Warnings has what needs attention although it keeps nothing from being ready, such as a database without a volume.
 	Warnings []Cause `json:"warnings,omitempty"`
+	// Backups has the databases among the subject, its members and what it uses, those with a problem first.
+	Backups []ResourceBackups `json:"backups,omitempty"`
 	// Skipped says what could not be examined, and why.
 	Skipped []string `json:"skipped,omitempty"`
 }

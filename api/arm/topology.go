@@ -50,6 +50,8 @@ type TopologyNode struct {
 	Detail string `json:"detail,omitempty"`
 	// Images are those of the containers of a workload, or of the workloads that Radial created for a resource.
 	Images []ContainerImage `json:"images,omitempty"`
+	// Backups is set for a database with backups or a schedule for them. It does not affect the health.
+	Backups *BackupStatus `json:"backups,omitempty"`
 	// Edges lead to the nodes that this one uses or has created. A target may be absent from the topology.
 	Edges []TopologyEdge `json:"edges,omitempty"`
 	// Revision changes whenever the node's resource, object or events do, so that clients can read its details again.

@@ -23,3 +23,27 @@ const (
 	//radial:annotation on the backup settings of a bundled server; by `radial backup`
 	AnnotationRestoreFinished = "radapp.io/restore-finished"
 )
+
+// ConditionBackedUp is present if the database of a Recipe has backups or a schedule for them. Its message has the times of the last
+// good backup and the last proof. It does not affect Ready.
+const ConditionBackedUp = "BackedUp"
+
+// That condition is true with the first of these reasons, and unknown with the others.
+const (
+	ReasonBackupCurrent      = "BackupCurrent"
+	ReasonBackupPending      = "BackupPending"
+	ReasonBackupNotScheduled = "BackupNotScheduled"
+)
+
+// It is false with these reasons.
+const (
+	ReasonBackupFailed     = "BackupFailed"
+	ReasonBackupOverdue    = "BackupOverdue"
+	ReasonBackupStopped    = "BackupStopped"
+	ReasonBackupUnreadable = "BackupUnreadable"
+	ReasonArchivingFailed  = "ArchivingFailed"
+	ReasonNoBaseBackup     = "NoBaseBackup"
+	ReasonProofFailed      = "ProofFailed"
+	ReasonProofOverdue     = "ProofOverdue"
+	ReasonProofStopped     = "ProofStopped"
+)

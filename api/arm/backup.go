@@ -1,0 +1,75 @@
+package arm
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// BackupStatusPath is the path of a [BackupStatusList], as far as the caller may read its resources.
+const BackupStatusPath = "/planes/radius/local/providers/System.Resources/backupStatuses"
+
+// BackupStatusList is the response of [BackupStatusPath], ordered by id. It omits the resources with neither backups nor a schedule.
+type BackupStatusList struct {
+	Value []ResourceBackups `json:"value"`
+}
+
+// ResourceBackups names a resource with the status of its backups.
+type ResourceBackups struct {
+	// ResourceID, Application and Environment are ids.
+	ResourceID  string       `json:"resourceId"`
+	Application string       `json:"application,omitempty"`
+	Environment string       `json:"environment,omitempty"`
+	Owner       *Owner       `json:"owner,omitempty"`
+	Status      BackupStatus `json:"status"`
+}
+
+// BackupStatus says how the backups of a resource are doing. It is also in properties.status.backups of that resource.
+type BackupStatus struct {
+	Scheduled bool `json:"scheduled,omitempty"`
+	// LastBackup is when the last good backup ended, and LastProof when a backup was last restored on trial.
+	LastBackup time.Time `json:"lastBackup,omitzero"`
+	LastProof  time.Time `json:"lastProof,omitzero"`
+	// Problem is the worst one. It is zero if nothing needs attention.
+	Problem BackupProblem `json:"problem,omitzero"`
+}
+
+// BackupProblem is why backups or their proofs need attention.
+type BackupProblem struct {
+	// Reason identifies the kind of problem for scripts, and Message describes it.
+	Reason   string `json:"reason"`
+	Message  string `json:"message"`
+	NextStep string `json:"nextStep"`
+}
+
+// HasProblem reports whether the backups need attention.
+func (s BackupStatus) HasProblem() bool { return s.Problem.Reason != "" }
+
+// Summary describes the problem, the last backup and the last proof in one line.
+func (s BackupStatus) Summary() string {
+	text := "no good backup is known"
+	if !s.LastBackup.IsZero() {
+		text = "the last good backup is from " + s.LastBackup.Format(time.RFC3339)
+	}
+	if !s.LastProof.IsZero() {
+		text += ", and the last proof is from " + s.LastProof.Format(time.RFC3339)
+	}
+
+	switch {
+	case s.HasProblem():
+		return s.Problem.Message + "; " + text
+	case !s.Scheduled:
+		return text + "; no backup is scheduled"
+	case s.LastBackup.IsZero():
+		return text + "; the first one is scheduled"
+	}
+	return text
+}
+
+// BackupStatusOf returns the status in the properties of a resource, which may be zero.
+func BackupStatusOf(r *Resource) (s BackupStatus) {
+	if status, _ := r.Properties["status"].(map[string]any); status["backups"] != nil {
+		raw, _ := json.Marshal(status["backups"]) // It was decoded from JSON, which the server wrote from this type.
+		_ = json.Unmarshal(raw, &s)
+	}
+	return s
+}
