@@ -135,30 +135,43 @@ func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
 		happened := strings.Replace(m.Summary, "moves", "has moved", 1)
 		all = append(all, arm.Abandonment{
 			Name: name, ResourceID: r.ID.String(), Connection: m.Connection, From: m.From.String(), Time: m.Time,
-			Message: fmt.Sprintf("%s %s. %s. To accept the move, %s", r.ID.Name(), happened, m.wayBack(r.Owner), accept),
+			Message: fmt.Sprintf("%s %s. %s. To accept the move, %s", r.ID.Name(), happened, m.wayBack(r), accept),
 		})
 	}
 	return all
 }
 
-func (m Move) wayBack(owner core.Owner) string {
+func (m Move) wayBack(r core.Resource) string {
 	const undelete = "If `radial recovery list` then still has the earlier data, run `radial recovery undelete`"
 	switch {
+	case m.Lost && len(m.Left) > 0:
+		return "Its earlier data is gone: " + RestoreAdvice(r)
 	case m.Lost:
 		return "Its earlier data is gone: restore it from a backup"
 	case m.Displaced:
 		return "What was written in the meantime is kept: see `radial recovery list`"
 	case m.Database != "":
 		return "To go back, take back the change"
+	case m.replacesVolumes():
+		return "If `radial recovery list` still has the earlier data, run `radial recovery undelete`. Otherwise " + RestoreAdvice(r)
 	case len(m.Left) > 0:
 		return "Take back the change that caused this, if any. " + undelete
 	case m.From.IsZero():
 		return "No data was copied. To go back, give it the values of that server again"
-	case owner.IsZero():
+	case r.Owner.IsZero():
 		return "To go back, take back the change. " + undelete
 	}
 	return "To go back, take back the change. " + undelete +
 		". A Recipe keeps its data under another name with spec.continues"
+}
+
+// RestoreAdvice says how a resource whose volumes are gone gets its data back.
+func RestoreAdvice(r core.Resource) string {
+	advice := "restore it from a backup with `radial backup restore " + r.ID.String() + " --in-place`"
+	if !r.Environment.IsZero() {
+		advice += ", or fill all empty databases with `radial backup restore --all -e " + r.Environment.Name() + "`"
+	}
+	return advice
 }
 
 // describe names a resource that may have a namesake in another group.

@@ -1,6 +1,7 @@
 package abandonment
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -51,4 +52,17 @@ func TestAConnectionThatFollowsACopyAbandonsNothing(t *testing.T) {
 	want("a switch from another resource", leave("other"), 1)
 	target.Observe(stores("data=b"), start)
 	want("a switch after the copy's volume was lost", leave("old"), 1)
+}
+
+func TestReplacedVolumesLeadToARestore(t *testing.T) {
+	for remaining, undeletable := range map[string]bool{"old": true, "another": false} {
+		s := State{Stores: []Store{{Name: "shop/data-db", Members: []string{"old"}}}}
+		s.Observe([]Store{{Name: "shop/data-db", Members: []string{"new"}}}, time.Now())
+		s.NoteLost([]string{remaining})
+
+		got := s.Shown(core.Resource{})[0].Message
+		if !strings.Contains(got, "radial backup restore") || strings.Contains(got, "undelete") != undeletable {
+			t.Errorf("with the volume %q, got %q", remaining, got)
+		}
+	}
 }

@@ -93,6 +93,18 @@ func (m Move) ledOnlyTo(stores []Store) bool {
 	return len(m.To) > 0 && !slices.ContainsFunc(m.To, func(name string) bool { return !slices.Contains(names, name) })
 }
 
+// replacesVolumes reports whether the new claims of a move have the names of the earlier ones. No change of the recipe has then caused it.
+func (m Move) replacesVolumes() bool { return !anyOutside(m.Left) && m.ledOnlyTo(m.Left) }
+
+// NoteLost marks the moves whose claims were replaced, unless one of the volumes with some members still has their data.
+func (s *State) NoteLost(remaining []string) {
+	for i, m := range s.Moves {
+		if m.replacesVolumes() && !m.HasLeft(remaining) {
+			s.Moves[i].Lost = true
+		}
+	}
+}
+
 // extendMoves lets a move whose new stores are gone lead on to the next empty ones. It returns the gone stores that no move has led to.
 func (s *State) extendMoves(gone []Store, empty []string) []Store {
 	for i, m := range s.Moves {

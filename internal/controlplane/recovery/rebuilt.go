@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 )
@@ -37,8 +38,8 @@ func (r *run) followRebuild(ctx context.Context) error {
 	}
 
 	if len(lost) > 0 {
-		r.lostInRebuild = fmt.Sprintf("cluster %q was rebuilt, and the data of claim %s did not come back, so it starts empty: "+
-			"restore it from a backup", rebuilt[0].Cluster, core.Truncate(strings.Join(lost, ", "), 300))
+		r.lostInRebuild = fmt.Sprintf("cluster %q was rebuilt, and the data of claim %s did not come back, so it starts empty: %s",
+			rebuilt[0].Cluster, core.Truncate(strings.Join(lost, ", "), 300), abandonment.RestoreAdvice(r.resource))
 	}
 	return r.restoreMissingPasswords(ctx, last, withData)
 }
