@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -32,4 +33,15 @@ func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
 	}
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)) // The status is enough for an error.
 	return nil, c.responseError(resp, body)
+}
+
+// BackupStatuses returns the state of the databases' backups. A server of an earlier release knows none.
+func (c *Client) BackupStatuses(ctx context.Context) ([]arm.ResourceBackups, error) {
+	var list arm.BackupStatusList
+	_, err := c.callJSON(ctx, http.MethodGet, arm.BackupStatusPath, nil, nil, nil, &list)
+	switch core.CodeOf(err).Status() {
+	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed:
+		return nil, nil
+	}
+	return list.Value, err
 }

@@ -22,6 +22,10 @@ func (s *Server) observer() extension.Resolver {
 }
 
 func (s *Server) inspectCluster(ctx context.Context, name string) (diagnose.Cluster, error) {
+	return s.observeCluster(ctx, name)
+}
+
+func (s *Server) observeCluster(ctx context.Context, name string) (*kubernetes.Target, error) {
 	return connectThrough(ctx, s.observer(), name)
 }
 

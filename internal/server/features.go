@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/backupmonitor"
 	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/controlplane/cascade"
 	"github.com/radial-project/radial/internal/controlplane/credential"
@@ -63,6 +64,13 @@ func (s *Server) newDrift() *drift.Service {
 	return drift.New(drift.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Types: o.Types, Resources: s.resources,
 		Stacks: s.deployments, Resolver: o.Deployments.Resolver, Confine: o.Deployments.Confine, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
+	})
+}
+
+func (s *Server) newBackupMonitor() *backupmonitor.Service {
+	o := s.o
+	return backupmonitor.New(backupmonitor.Options{
+		Store: o.Store, Feed: o.Feed, Provider: s.provider, Connect: s.observeCluster, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
 	})
 }
 
@@ -137,7 +145,7 @@ func (s *Server) explanationAPI(resources *resourceapi.API) explanation.API {
 	api := explanation.API{
 		Store: s.o.Store, Types: s.o.Types, Provider: s.provider, Plans: s.plans, Topology: s.topology,
 		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation, Pause: s.pause.Status,
-		Abandoned: s.recovery.Abandoned,
+		Abandoned: s.recovery.Abandoned, Backups: s.backups.List,
 	}
 	if s.o.Installation != nil {
 		api.ServiceCluster = s.o.Installation.Cluster

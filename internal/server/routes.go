@@ -63,6 +63,7 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 		password.API{Store: o.Store, Provider: s.provider, Refreshes: refresh.New(s.resources), Admit: s.plans.AdmitRotation,
 			CheckPause: s.pause.Check}.Routes,
 		s.recovery.Routes,
+		s.backups.Routes,
 		s.pause.Routes,
 		offer.API{Store: o.Store, Types: o.Types, Recipes: o.Recipes, Provider: s.provider}.Routes,
 		constraint.API{Provider: s.provider, Rules: s.rules, Resources: s.resources, Auth: o.Auth}.Routes,

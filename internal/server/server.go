@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/application"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/backupmonitor"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/bundled"
@@ -166,6 +167,7 @@ type Server struct {
 	drift    *drift.Service
 	cascades *cascade.Service
 	recovery *recovery.Service
+	backups  *backupmonitor.Service
 	pause    *pause.Service
 	workers  *worker.Pool
 	routes   armhttp.Routes[auth.Endpoint]
@@ -291,6 +293,7 @@ func (s *Server) createServices() (err error) {
 		Resumed: s.pause.Resumed,
 	})
 	s.drift = s.newDrift()
+	s.backups = s.newBackupMonitor()
 	s.recovery = recovery.New(o.Recipes, recovery.Options{
 		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: s.provider, Plans: s.plans, Stacks: s.deployments,
 		Resolver: o.Deployments.Resolver, Cluster: o.Deployments.Base.Cluster, Auth: o.Auth, Confine: o.Deployments.Confine,
@@ -349,7 +352,7 @@ func (s *Server) Work(ctx context.Context) {
 	background.Supervise(ctx, func(ctx context.Context) { s.whatIfQueue().Serve(ctx, s.o.Log, s.whatIf().Answer) })
 	background.Supervise(ctx, s.driftAPI().ServeChecks)
 	background.Supervise(ctx, func(ctx context.Context) { // These loops change clusters, or start operations.
-		s.pause.RunUnlessPaused(ctx, s.projects.SyncStatus, recipes.Rollouts.Run, s.drift.Run, s.recovery.Run,
+		s.pause.RunUnlessPaused(ctx, s.projects.SyncStatus, recipes.Rollouts.Run, s.drift.Run, s.recovery.Run, s.backups.Run,
 			func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) },
 			func(ctx context.Context) { refresh.Run(ctx, refreshes) })
 	})

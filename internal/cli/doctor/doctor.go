@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -76,6 +77,7 @@ type examination struct {
 	dynamic  dynamic.Interface
 	metadata metadata.Interface
 	survey   *diagnose.Survey
+	cluster  diagnose.Cluster
 	clock    *apitime.Clock
 	api      *client.Client
 	layout   layout
@@ -83,6 +85,7 @@ type examination struct {
 	serverVersion, controllerVersion, member string
 	serverUsable                             bool
 	environments                             []arm.Resource
+	recipes                                  []*radapp.Recipe
 
 	checks   sync.WaitGroup
 	mu       sync.Mutex // guards the lists in report, and literals
@@ -101,6 +104,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.start(ctx, "holding of rollouts", e.checkHolding)
 		e.start(ctx, "controller", e.checkController)
 		e.start(ctx, "server pods", e.checkServerPods)
+		e.start(ctx, "backups of the store", e.checkStoreBackups)
 		e.start(ctx, "permissions", e.checkPermissions)
 		e.start(ctx, "namespace", e.checkNamespace)
 		e.start(ctx, "Recipes", e.checkRecipes)
@@ -112,6 +116,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	}
 	e.checks.Wait()
 	e.checkVersions()
+	e.recordError("backups", e.checkBackups(ctx))
 	if e.serverUsable {
 		e.recordError("member clusters", e.checkMembers(ctx))
 		e.recordError("rules", e.checkRules(ctx))
@@ -214,7 +219,8 @@ func (e *examination) connect(ctx context.Context) (info version.Info, err error
 	if err != nil {
 		return info, err
 	}
-	e.survey = diagnose.NewSurvey(surveyedCluster{cluster.Target(""), e}, requestTimeout)
+	e.cluster = cluster.Target("")
+	e.survey = diagnose.NewSurvey(surveyedCluster{e.cluster, e}, requestTimeout)
 	raw, err := e.kube.Discovery().RESTClient().Get().AbsPath("/version").MaxRetries(0).DoRaw(ctx)
 	if err == nil && (json.Unmarshal(raw, &info) != nil || info.GitVersion == "") {
 		err = fmt.Errorf("%s is not a Kubernetes API server", cfg.Host)

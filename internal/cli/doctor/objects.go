@@ -47,6 +47,7 @@ func (e *examination) checkRecipes(ctx context.Context) error {
 			return err
 		}
 		e.checkRecipe(&r)
+		e.recipes = append(e.recipes, &r)
 		return nil
 	})
 	if apierrors.IsNotFound(err) {
@@ -63,6 +64,10 @@ func (e *examination) checkRecipe(r *radapp.Recipe) {
 		e.add(Finding{Reason: c.Reason, Object: object, Cause: "its changes wait until Radial resumes", NextStep: cause.NextStep,
 			breaks: dependency(object.String()), needs: []dependency{needsServer}, inferred: &cause})
 		return
+	}
+
+	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionDataAbandoned); c != nil {
+		e.add(Finding{Severity: Warning, Reason: c.Reason, Object: object, Cause: c.Message, NextStep: diagnose.NextStep(c.Reason, object)})
 	}
 
 	var f Finding

@@ -63,7 +63,9 @@ func (e *examination) checkWorkload(ctx context.Context, w *workload.Workload) {
 		e.add(f)
 	} else if managed {
 		if f := e.rolloutProblem(ctx, w); f != nil {
-			if owner != "" {
+			if owner != "" && w.Kind.Runs == workload.OnSchedule {
+				f.breaks = scheduleDependency(owner)
+			} else if owner != "" {
 				f.breaks = resourceDependency(owner)
 			}
 			e.add(*f)

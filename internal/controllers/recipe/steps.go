@@ -294,6 +294,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	p.reportAbandonment(ctx, out.Resource)
 	p.reportNoVolume(ctx, out.Resource)
 	p.reportRefusal(ctx, out.Resource)
+	p.reportBackups(ctx, out.Resource)
 	if out.Diverged {
 		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "ResourceDiverged", "Provision",
 			"the resource changed while the controller was stopped, or a backup was restored; the recipe runs again to match the cluster")

@@ -54,20 +54,53 @@ func (p *pass) reportRefusal(ctx context.Context, live *arm.Resource) {
 	}
 }
 
-// setWarning sets a condition that does not affect Ready, with an event for each new reason. Without a message, it removes it.
-func (p *pass) setWarning(ctx context.Context, kind, reason, message string) {
-	conditions := &p.recipe.Status.Conditions
-	if message == "" {
-		meta.RemoveStatusCondition(conditions, kind)
+// reportBackups does the same for the condition BackedUp.
+func (p *pass) reportBackups(ctx context.Context, live *arm.Resource) {
+	if live == nil {
 		return
 	}
 
-	// With prefetched responses the status cannot be written, and the reconcile that follows sends the event.
-	if last := condition(p.recipe, kind); (last == nil || last.Reason != reason) && client.PrefetchedFrom(ctx) == nil {
-		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, reason, "Provision", "%s", core.Truncate(message, maxNote))
+	backups := arm.BackupStatusOf(live)
+	c := metav1.Condition{Type: radapp.ConditionBackedUp, Status: metav1.ConditionUnknown, Message: backups.Summary()}
+	switch {
+	case backups == arm.BackupStatus{}:
+		meta.RemoveStatusCondition(&p.recipe.Status.Conditions, c.Type)
+		return
+	case backups.HasProblem():
+		c.Status, c.Reason = metav1.ConditionFalse, backups.Problem.Reason
+		c.Message += ". To mend it, " + backups.Problem.NextStep
+		p.warnIfNew(ctx, c)
+	case !backups.Scheduled:
+		c.Reason = radapp.ReasonBackupNotScheduled
+	case backups.LastBackup.IsZero():
+		c.Reason = radapp.ReasonBackupPending
+	default:
+		c.Status, c.Reason = metav1.ConditionTrue, radapp.ReasonBackupCurrent
 	}
-	meta.SetStatusCondition(conditions, metav1.Condition{
-		Type: kind, Status: metav1.ConditionTrue, Reason: reason, Message: message,
-		ObservedGeneration: p.recipe.Generation, LastTransitionTime: metav1.NewTime(p.r.Now()),
-	})
+	p.putCondition(c)
+}
+
+// setWarning sets a condition that does not affect Ready, with an event for each new reason. Without a message, it removes it.
+func (p *pass) setWarning(ctx context.Context, kind, reason, message string) {
+	if message == "" {
+		meta.RemoveStatusCondition(&p.recipe.Status.Conditions, kind)
+		return
+	}
+
+	c := metav1.Condition{Type: kind, Status: metav1.ConditionTrue, Reason: reason, Message: message}
+	p.warnIfNew(ctx, c)
+	p.putCondition(c)
+}
+
+// warnIfNew sends an event unless the Recipe has the condition with the same reason.
+func (p *pass) warnIfNew(ctx context.Context, c metav1.Condition) {
+	// With prefetched responses the status cannot be written, and the reconcile that follows sends the event.
+	if last := condition(p.recipe, c.Type); (last == nil || last.Reason != c.Reason) && client.PrefetchedFrom(ctx) == nil {
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, c.Reason, "Provision", "%s", core.Truncate(c.Message, maxNote))
+	}
+}
+
+func (p *pass) putCondition(c metav1.Condition) {
+	c.ObservedGeneration, c.LastTransitionTime = p.recipe.Generation, metav1.NewTime(p.r.Now())
+	meta.SetStatusCondition(&p.recipe.Status.Conditions, c)
 }

@@ -86,7 +86,8 @@ func routeCases(operation string) []routeCase {
 	add("POST", withAnyRole, system+"/plans/p/approve", system+"/plans/p/reject", system+"/plans/p/apply")
 	add("GET", withAnyRole, system+"/deletedResources", system+"/recovery") // Each entry decides who may use it.
 	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge", system+"/deletedResources/e/forget")
-	add("GET", withAnyRole, system+"/abandonedData") // Its handler filters the resources.
+	add("GET", withAnyRole, system+"/abandonedData")  // Its handler filters the resources.
+	add("GET", withAnyRole, system+"/backupStatuses") // So does this one.
 	add("POST", shopWriters, system+"/abandonedData/a/acknowledge?id="+shop+extenders+"db")
 	add("POST", shopWriters, system+"/abandonedData/copied?id="+shop+extenders+"db")
 	add("GET", withAnyRole, system+"/recovery/placements") // Its handler filters the resources.

@@ -35,6 +35,8 @@ type API struct {
 	Pause func(context.Context) (wire.Pause, error)
 	// Abandoned lists the moves to empty volumes that the caller may see.
 	Abandoned func(context.Context) ([]wire.Abandonment, error)
+	// Backups lists the state of the backups that the caller may see.
+	Backups func(context.Context) ([]wire.ResourceBackups, error)
 	// ShowOperation returns an operation as the caller may see it.
 	ShowOperation func(context.Context, core.Operation) wire.Operation
 	// ServiceCluster is the cluster in which services run, if they are enabled.
@@ -72,9 +74,7 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 		err = s.AddDrift(ctx, s.Types.CanonicalID(id), &explanation)
 	}
 	if err == nil && (core.IsApplication(id.Type()) || core.IsEnvironment(id.Type())) {
-		var moves []wire.Abandonment
-		moves, err = s.Abandoned(ctx)
-		diagnose.AddAbandoned(&explanation, s.Types.CanonicalID(id), moves)
+		err = s.explainMembers(ctx, s.Types.CanonicalID(id), &explanation)
 	}
 	if err == nil {
 		err = s.explainPlans(ctx, &explanation)
@@ -89,6 +89,19 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	diagnose.AddPause(&explanation, pause)
 	w.Header().Set("Cache-Control", "no-store")
 	return armhttp.WriteJSON(w, http.StatusOK, explanation)
+}
+
+// explainMembers adds what endangers the data of the members of an application or an environment.
+func (s API) explainMembers(ctx context.Context, subject core.ID, e *wire.Explanation) error {
+	moves, err := s.Abandoned(ctx)
+	if err != nil {
+		return err
+	}
+	diagnose.AddAbandoned(e, subject, moves)
+
+	backups, err := s.Backups(ctx)
+	diagnose.AddBackups(e, subject, backups)
+	return err
 }
 
 // explainPlans adds the waiting plans of the resources in an explanation, and of the stacks that manage them.

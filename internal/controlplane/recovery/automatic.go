@@ -120,7 +120,7 @@ func (r *run) wouldContinue(ctx context.Context, last *record) bool {
 
 // isNew reports whether no run has given the resource any objects that could have replaced its earlier volumes.
 func (r *run) isNew() bool {
-	onlyReturned := !isProvisioned(statusOf(r.resource)) && !slices.ContainsFunc(r.outputs, hasVolumes) &&
+	onlyReturned := !statusOf(r.resource).IsProvisioned() && !slices.ContainsFunc(r.outputs, hasVolumes) &&
 		!deployment.IsStack(r.resource.ID) && slices.ContainsFunc(r.outputs, recipe.MayHaveOutsideData)
 	return onlyReturned || !slices.ContainsFunc(r.outputs, resource.IsManaged)
 }

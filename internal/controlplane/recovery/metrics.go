@@ -2,41 +2,9 @@ package recovery
 
 import (
 	"context"
-	"sync/atomic"
-	"time"
-
-	"golang.org/x/sync/singleflight"
 
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
-
-// scrapePatience is how long a scrape waits for the counts.
-const scrapePatience = 500 * time.Millisecond
-
-// dataCounter returns the function that each scrape calls. While the store is slow or down, it returns the last counts, so that the
-// alerts stay and the other metrics arrive.
-func (s *Service) dataCounter() func() telemetry.DataCounts {
-	var reading singleflight.Group
-	var last atomic.Pointer[telemetry.DataCounts]
-	last.Store(&telemetry.DataCounts{})
-	read := func() (any, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-		defer cancel()
-		counts, err := s.countData(ctx)
-		if err == nil {
-			last.Store(&counts)
-		}
-		return nil, err
-	}
-
-	return func() telemetry.DataCounts {
-		select {
-		case <-reading.DoChan("", read):
-		case <-time.After(scrapePatience):
-		}
-		return *last.Load()
-	}
-}
 
 func (s *Service) countData(ctx context.Context) (counts telemetry.DataCounts, _ error) {
 	all, err := s.abandoned.Get(ctx)

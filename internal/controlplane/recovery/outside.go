@@ -39,7 +39,7 @@ func outsideStores(parts []recipe.OutsideData, stale resource.Stale) (stores []a
 
 // findUnobserved reads the data that an earlier release has provisioned, before the run can replace it.
 func (r *run) findUnobserved(ctx context.Context) {
-	if status := statusOf(r.resource); isProvisioned(status) && status.Data.Addresses == nil && status.AppliedRequest == "" {
+	if status := statusOf(r.resource); status.IsProvisioned() && status.Data.Addresses == nil && status.AppliedRequest == "" {
 		r.unobserved, _ = r.o.Resources.OutsideDataOf(ctx, r.resource, r.outputs) // The run reports a state that cannot be read.
 	}
 }

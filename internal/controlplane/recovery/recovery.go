@@ -128,7 +128,7 @@ func New(drivers recipe.Recoverer, o Options) *Service {
 	s.orphanTable = records.Table[orphan]{Type: orphanType, Noun: "move", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
 	s.orphans = records.NewCache(s.orphanTable, func(r records.Record[orphan]) orphan { return r.Summary })
 
-	o.Metrics.CountData(s.dataCounter())
+	o.Metrics.CountData(telemetry.LastKnown(s.countData))
 	return s
 }
 

@@ -47,7 +47,7 @@ func (r *run) isUnclaimed(u *unstructured.Unstructured, from *record) bool {
 
 // explainRefusedReturn adds the way to an empty database to the failure of a run, which may be nil, that has earlier data.
 func (r *run) explainRefusedReturn(ctx context.Context, failure *core.Error) *core.Error {
-	if failure == nil || r.predecessor == nil || isProvisioned(statusOf(r.resource)) {
+	if failure == nil || r.predecessor == nil || statusOf(r.resource).IsProvisioned() {
 		return failure
 	}
 	if claims, _ := r.unclaimedReturns(ctx, r.predecessor); len(claims) == 0 {

@@ -92,7 +92,7 @@ func (r *run) wantedObjects(ctx context.Context, from *record) (wanted []core.ID
 		return nil, err
 	}
 	changes, err := r.preview(ctx)
-	if err != nil && !errors.Is(err, recipe.ErrNoPreview) && isProvisioned(statusOf(r.resource)) {
+	if err != nil && !errors.Is(err, recipe.ErrNoPreview) && statusOf(r.resource).IsProvisioned() {
 		return nil, err // The run would fail too. If it did not, it might start empty.
 	}
 

@@ -200,24 +200,23 @@ func (r *run) observeRun(
 	}
 
 	observed.Time = r.o.Now().UTC()
-	observed.First, observed.KeepsData = !isProvisioned(before), r.settings.KeepsRemovedData()
+	observed.First, observed.KeepsData = !before.IsProvisioned(), r.settings.KeepsRemovedData()
 	observed.Unused = !observed.First && status.Data.IsUnused(observed.Time)
 	if !before.Existing && status.Data.Origin == nil {
 		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
 	}
 	observed.Database = core.StringAt(status.ComputedValues, "database")
-	return status.Data.ObserveRun(observed), nil
-}
-
-// isProvisioned reports whether a run of a resource has succeeded.
-func isProvisioned(s resource.Status) bool {
-	return s.Drift != nil || s.LastRun != nil || len(s.ComputedValues) > 0
+	warning := status.Data.ObserveRun(observed)
+	if r.lostInRebuild != "" {
+		status.Data.NoteLost(nil)
+	}
+	return warning, nil
 }
 
 // recordedStores returns the stores of a resource whose status has none. If an earlier release has provisioned it, they are in its
 // record. For its first run, they are those that remain of a deleted resource of its id.
 func (r *run) recordedStores(ctx context.Context, known []*record, before resource.Status) ([]abandonment.Store, error) {
-	provisioned := isProvisioned(before)
+	provisioned := before.IsProvisioned()
 	for _, earlier := range known {
 		if earlier.Resource.is(r.resource) != provisioned {
 			continue
@@ -257,7 +256,7 @@ func (k *reconciler) observeClaims(
 
 		if !done {
 			var err error
-			done, err = k.observeClaimsOf(ctx, r, v.ClaimUID)
+			done, err = k.observeClaimsOf(ctx, r, v.ClaimUID, volumes)
 			failure = cmp.Or(failure, err)
 		}
 		observed[v.ClaimUID] = done
@@ -271,7 +270,7 @@ func (k *reconciler) observeClaims(
 }
 
 // observeClaimsOf compares the claims of the resource of a record with its status, unless that has the claim with a UID.
-func (k *reconciler) observeClaimsOf(ctx context.Context, r *record, uid string) (done bool, _ error) {
+func (k *reconciler) observeClaimsOf(ctx context.Context, r *record, uid string, volumes []placedVolume) (done bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	stored, live, err := k.o.Store.Get(ctx, r.Resource.ID)
@@ -314,6 +313,8 @@ func (k *reconciler) observeClaimsOf(ctx context.Context, r *record, uid string)
 	}
 
 	data.Observe(current, k.o.Now().UTC())
+	remaining := slices.DeleteFunc(slices.Clone(volumes), func(v placedVolume) bool { return v.Reclaimed })
+	data.NoteLost(r.membersOf(remaining))
 	err = k.o.Provider.SaveData(ctx, stored, data)
 	return err == nil, err
 }

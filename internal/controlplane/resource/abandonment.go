@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
-	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/store"
@@ -198,22 +197,7 @@ func (p *Provider) isReliedOn(ctx context.Context, target, except core.ID) (bool
 
 // SaveData stores the state of an idle resource's data, unless the resource has changed since it was read.
 func (p *Provider) SaveData(ctx context.Context, stored core.Resource, data abandonment.State) error {
-	status, err := ReadStatus(stored)
-	if err != nil {
-		return err
-	}
-	status.Data = data
-
-	// Like a report of drift, this changes no value, so controllers go on comparing the entity tag from before it.
-	if status.Drift == nil {
-		status.Drift = &baseline.State{}
-	}
-	if !store.SameWrite(status.Drift.ETag, stored.ETag) {
-		status.Drift.ETag = stored.ETag
-	}
-
-	edges, _ := p.Outline(stored)
-	return p.SaveStatus(ctx, &Opened{Resource: stored, Decoded: status, Edges: edges}, nil)
+	return p.SaveObserved(ctx, stored, func(s *Status) { s.Data = data })
 }
 
 // recordUsage stores what the controller of a Recipe knows about its data.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/internal/controlplane/admission"
+	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -60,4 +61,24 @@ func (p *Provider) SaveStatus(ctx context.Context, r *Opened, op *core.Operation
 	}
 	_, err = p.Admitter.Commit(ctx, c, clearance)
 	return err
+}
+
+// SaveObserved changes what the status of an idle resource says about its objects, unless the resource has changed since it was read.
+func (p *Provider) SaveObserved(ctx context.Context, stored core.Resource, change func(*Status)) error {
+	status, err := ReadStatus(stored)
+	if err != nil {
+		return err
+	}
+	change(&status)
+
+	// Like a report of drift, this changes no value, so controllers go on comparing the entity tag from before it.
+	if status.Drift == nil {
+		status.Drift = &baseline.State{}
+	}
+	if !store.SameWrite(status.Drift.ETag, stored.ETag) {
+		status.Drift.ETag = stored.ETag
+	}
+
+	edges, _ := p.Outline(stored)
+	return p.SaveStatus(ctx, &Opened{Resource: stored, Decoded: status, Edges: edges}, nil)
 }

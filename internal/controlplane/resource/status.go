@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
 	"github.com/radial-project/radial/internal/controlplane/driftpolicy"
@@ -58,6 +59,8 @@ type Status struct {
 	Drift *baseline.State `json:"drift,omitempty"`
 	// Data says which volumes the resource uses, and which data it or its connections have left.
 	Data abandonment.State `json:"data,omitzero"`
+	// Backups is what package backupmonitor has last seen.
+	Backups arm.BackupStatus `json:"backups,omitzero"`
 	// Write is what the last write has added to the policy for drift.
 	Write driftpolicy.Write `json:"write,omitzero"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.
@@ -98,6 +101,11 @@ func (s Status) Encode() (json.RawMessage, error) {
 		return nil, err
 	}
 	return raw, nil
+}
+
+// IsProvisioned reports whether a run of the resource has succeeded.
+func (s Status) IsProvisioned() bool {
+	return s.Drift != nil || s.LastRun != nil || len(s.ComputedValues) > 0
 }
 
 // SecretName returns the name of the Secret that has the secrets of the resource's recipe, or "".

@@ -78,6 +78,9 @@ func (p *Provider) toWireWithOutputs(
 	if moves := status.Data.Shown(r); len(moves) > 0 {
 		wire["abandoned"] = asJSON(moves)
 	}
+	if status.Backups != (arm.BackupStatus{}) {
+		wire["backups"] = asJSON(status.Backups)
+	}
 	if len(status.HeldPacks) > 0 {
 		wire["heldPacks"] = heldPackIDs(status)
 	}

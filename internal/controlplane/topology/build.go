@@ -59,6 +59,7 @@ func setRevision(n *arm.TopologyNode, versions ...string) {
 func (b builder) resource(r *record) *node {
 	n := partOf(r, r.id.String(), r.id.Name(), r.id.Type(), r.layer)
 	b.node.record, n.Edges = r, slices.Clone(r.edges)
+	n.Backups = r.backups
 	state := liveState{health: ready}
 	if r.ownerKey != "" {
 		n.Cluster, n.Namespace, n.Owner = r.owner.Cluster, r.owner.Namespace, r.owner.Kind+"/"+r.owner.Name

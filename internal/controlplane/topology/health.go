@@ -108,7 +108,8 @@ func isNeeded(to core.ID, kind core.EdgeKind, outputs []string) bool {
 // health is the own health of a node, which disregards all other nodes.
 type health struct {
 	value, reason, detail string
-	// busy is true while an operation of the node's resource runs. listed is true for an object that Radial does not manage.
+	// busy is true while an operation of the node's resource runs. listed is true for an object that Radial does not manage, or
+	// that only backups need.
 	busy, listed bool
 	// dangling is true for a workload that is held for a Recipe that does not exist, which waiting does not mend.
 	dangling bool
@@ -266,6 +267,10 @@ func objectHealth(c claim, state liveState) health {
 		h = failed("It does not exist in the cluster.")
 	}
 	h.listed = c.relation == listed
+	if c.link.forBackups && c.by.state == core.StateSucceeded && h.value != arm.HealthReady {
+		// A release waits for the health of its application, so the status of the backups reports this instead.
+		h.value, h.listed = arm.HealthUnknown, true
+	}
 	return h
 }
 

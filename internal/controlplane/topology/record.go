@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/backupstate"
 )
 
 // maxEdges limits the connections, and separately the objects, of one resource.
@@ -45,6 +46,7 @@ type record struct {
 	outputs, needs  []string
 	urls            []graph.URLConnection
 	recipe          *recipeRun
+	backups         *arm.BackupStatus
 	// links lead to the outputs, and to the other targets of edges that are not resources.
 	links []link
 	// truncated is true if some edges or links exceeded maxEdges.
@@ -78,6 +80,8 @@ type link struct {
 	output bool
 	// workload is true if that object is of a kind that has containers.
 	workload bool
+	// forBackups is true if only the resource's backups need that object.
+	forBackups bool
 	// requests are the ids of the cloud requests that the object depends on.
 	requests []string
 	// part is set if the object is the resource's cloud identity or one of its grants.
@@ -91,6 +95,7 @@ type storedStatus struct {
 	Existing     bool
 	Recipe       *struct{ Name, TemplateKind, TemplatePath string }
 	Identity     *arm.WorkloadIdentity
+	Backups      *arm.BackupStatus
 }
 
 func isResource(id core.ID) bool { return strings.EqualFold(id.Plane.Type, localPlane.Plane.Type) }
@@ -129,6 +134,7 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 	rec.urls = limit(slices.Compact(rec.urls), &rec.truncated)
 	rec.addLinks(limit(outputs, &rec.truncated), limit(edges, &rec.truncated))
 	rec.addIdentity(status.Identity)
+	rec.backups = status.Backups
 	return rec
 }
 
@@ -156,9 +162,14 @@ func limit[T any](list []T, truncated *bool) []T {
 
 // addLinks sets the edges and links. The owner gets neither, because the resource's own node represents it.
 func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
+	ids := make([]core.ID, len(outputs))
+	for i, o := range outputs {
+		ids[i] = o.ID
+	}
+
 	linked := map[string]bool{r.ownerKey: true}
 	for i, o := range outputs {
-		l := link{id: r.outputs[i], key: o.ID.Key(), relation: listed, output: true}
+		l := link{id: r.outputs[i], key: o.ID.Key(), relation: listed, output: true, forBackups: backupstate.ServesOnlyBackups(o.ID, ids)}
 		if s, ok := watchKeyOf(o.ID); ok {
 			l.workload = workload.KindOf(s.group, s.kind) != nil
 		}

@@ -156,6 +156,7 @@ type inquiry struct {
 	skipped   []string
 	abandoned []arm.Cause
 	warnings  []arm.Cause
+	backups   []arm.ResourceBackups
 	// visits holds the examinations by key, and visited counts them.
 	visits  map[string][]*visit
 	visited int
@@ -198,7 +199,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	for _, fact := range cloudFacts(first.resource) {
 		out.Cloud = append(out.Cloud, boundCause(fact))
 	}
-	out.Warnings = q.warnings
+	out.Warnings, out.Backups = q.warnings, q.backups
 	slices.Sort(q.skipped)
 	out.Skipped = q.skipped
 	if more := len(out.Skipped) - maxSkipped; more > 0 {

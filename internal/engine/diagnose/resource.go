@@ -70,11 +70,13 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 	l.ID, l.Kind, l.Name, l.resource = r.ID, r.Type, r.Name, r
 	q.noteAbandoned(abandonedBy(id, r))
 	q.noteWarnings(warningsOf(r))
+	q.noteBackups(arm.ResourceBackups{ResourceID: r.ID, Status: arm.BackupStatusOf(r)})
 	state := core.State(core.StringAt(r.Properties, "provisioningState"))
 	if state != core.StateSucceeded && hasType(id, typeBucket, typeCredential) {
 		return q.examineStorage(ctx, p, l, id, r)
 	}
 	all := q.examineParts(ctx, p, id, r)
+	all.outputs = q.withoutSideWork(r, all.outputs, state == core.StateSucceeded)
 	if state != core.StateSucceeded && state != "" {
 		return q.explainState(ctx, l, r, operations, all)
 	}

@@ -62,6 +62,7 @@ func Text(e arm.Explanation) string {
 	for _, c := range e.Warnings {
 		fmt.Fprintf(&b, "\nWarning: %s: %s\n", Describe(c), c.Message)
 	}
+	b.WriteString(BackupsText(e.Backups))
 	if len(e.Drift) > 0 {
 		b.WriteString("\nChanged outside Radial (see radial drift):\n")
 	}

@@ -19,7 +19,10 @@ var symptoms = map[string]bool{
 	reasonJobRunning: true, "BackoffLimitExceeded": true, "DeadlineExceeded": true,
 }
 
-const reasonJobRunning = string(workload.ReasonJobRunning)
+const (
+	reasonJobRunning  = string(workload.ReasonJobRunning)
+	reasonJobNotReady = "JobNotReady"
+)
 
 // ObjectOf names a workload.
 func ObjectOf(w *workload.Workload) Object {
@@ -201,7 +204,7 @@ func (q *inquiry) examineLatestJob(ctx context.Context, l link, w *workload.Work
 	if reason := state.root().Reason; state.ready || reason == reasonJobRunning || reason == reasonStarting {
 		return l.isReady("its latest Job " + latest.GetName() + " has no problem")
 	}
-	return l.because("JobNotReady", "its latest Job has a problem", state)
+	return l.because(reasonJobNotReady, "its latest Job has a problem", state)
 }
 
 // refusedPods returns the reason why the API server has rejected a workload's pods, or nil.

@@ -41,6 +41,7 @@ type Metrics struct {
 	keptBytes prometheus.Gauge
 	overLimit prometheus.Gauge
 	data      dataCollector
+	backups   backupCollector
 	paused    prometheus.Gauge
 	// spaceUsed has a series for each of spaceUsers.
 	spaceUsed  *prometheus.GaugeVec
@@ -105,7 +106,7 @@ func NewMetrics() *Metrics {
 	}
 	build := f.gauge("build_info", "Always 1, labeled with the versions of Radial and Go.", "version", "goversion")
 	build.WithLabelValues(core.Version, runtime.Version()).Set(1)
-	r.MustRegister(&m.data)
+	r.MustRegister(&m.data, &m.backups)
 	m.startAtZero()
 	r.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m

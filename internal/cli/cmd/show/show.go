@@ -38,6 +38,9 @@ type summary struct {
 	Pending []string            `json:"pending,omitempty"`
 	Objects []arm.ClusterObject `json:"objects,omitempty"`
 	Skipped []string            `json:"skipped,omitempty"`
+	// Backups is set for a database, and MemberBackups for an application or an environment.
+	Backups       *arm.BackupStatus     `json:"backups,omitempty"`
+	MemberBackups []arm.ResourceBackups `json:"memberBackups,omitempty"`
 }
 
 // NewCommand returns radial show.
@@ -139,12 +142,18 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	if s.Objects, s.Skipped = objects.Objects, objects.Skipped; err != nil {
 		s.Skipped = []string{"its pods: " + err.Error()}
 	}
+	if err := s.addBackups(ctx, cp.API, r.Resource); err != nil {
+		s.Skipped = append(s.Skipped, "its backups: "+err.Error())
+	}
 	return s, ctx.Err()
 }
 
 func (s summary) text() string {
+	lastBackup, lastProof := s.backupTimes()
 	text := ui.Fields("Name", s.Name, "Type", s.Type, "Application", ui.NameFromID(s.Application),
-		"Environment", ui.NameFromID(s.Environment), "Group", s.Group, "Owner", s.Owner, "Health", s.Health, "Reason", s.Reason)
+		"Environment", ui.NameFromID(s.Environment), "Group", s.Group, "Owner", s.Owner, "Health", s.Health, "Reason", s.Reason,
+		"Last backup", lastBackup, "Last proof", lastProof)
+	text += s.backupsText()
 	members, podTable := ui.NewTable("MEMBER", "TYPE", "HEALTH", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
 	for _, m := range s.Members {
 		members.Add(m.Name, m.Type, m.Health, ui.OneLine(cmp.Or(m.Reason, m.Detail)))

@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"context"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -39,6 +40,15 @@ func (t *Target) InspectAll(
 		return nil, t.c.apiError(ctx, err, "list", gk.Kind+" objects")
 	}
 	return list.Items, nil
+}
+
+// LacksSecret reports whether a Secret is known not to exist. It asks only for metadata, and only for an unrestricted target.
+func (t *Target) LacksSecret(ctx context.Context, namespace, name string) bool {
+	if t.guard != extension.Unrestricted {
+		return false
+	}
+	request := t.c.rest.Get().AbsPath("/api/v1").Namespace(namespace).Resource("secrets").Name(name)
+	return apierrors.IsNotFound(request.SetHeader("Accept", "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1").Do(ctx).Error())
 }
 
 // CheckRead returns the refusal of a guard, if it does not allow reading an object.

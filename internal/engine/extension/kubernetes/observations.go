@@ -60,8 +60,9 @@ func Address(ref extension.Ref) (schema.GroupKind, types.NamespacedName, error) 
 
 // OwnedObjects lists and watches the metadata of the objects of one kind that have an owner in Radial.
 type OwnedObjects struct {
-	c  *Cluster
-	in collectionOf
+	c     *Cluster
+	in    collectionOf
+	label string
 }
 
 // OwnedObjects returns the objects of a kind in a namespace, or in all if that is empty. They are not guarded, so the target
@@ -71,7 +72,13 @@ func (t *Target) OwnedObjects(ctx context.Context, gk schema.GroupKind, namespac
 		return OwnedObjects{}, core.Errorf(core.CodeForbidden, "cannot observe cluster %q with the authority of a confined run", t.c.name)
 	}
 	gvk, k, err := t.c.lookupAny(ctx, gk.WithVersion("v1"))
-	return OwnedObjects{t.c, collectionOf{gvk, k.resource, namespace}}, err
+	return OwnedObjects{t.c, collectionOf{gvk, k.resource, namespace}, OwnerKey}, err
+}
+
+// WithLabel selects by another label than that of an owner, for the objects that owned ones create.
+func (o OwnedObjects) WithLabel(key string) OwnedObjects {
+	o.label = key
+	return o
 }
 
 // Polled reports whether a watch would consist of calls of its own in the store.
@@ -84,7 +91,7 @@ func (o OwnedObjects) Polled(ctx context.Context) (bool, error) {
 
 func (o OwnedObjects) request() *rest.Request {
 	return o.c.rest.Get().AbsPath(pathOf(o.in.gvk.GroupVersion())).NamespaceIfScoped(o.in.namespace, o.in.namespace != "").
-		Resource(o.in.resource).Param("labelSelector", OwnerKey)
+		Resource(o.in.resource).Param("labelSelector", o.label)
 }
 
 // List returns the objects, and the version from which to watch them.

@@ -1,0 +1,110 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/backupstate"
+	"github.com/radial-project/radial/internal/engine/diagnose"
+)
+
+const (
+	// storeBackupName names the chart's CronJob and its ConfigMap.
+	storeBackupName = "radial-backup"
+	// maxBackupNotes limits the databases without a problem whose last backups are named.
+	maxBackupNotes = 10
+)
+
+// scheduleDependency names the CronJobs of a resource, on which only its backups depend.
+func scheduleDependency(id string) dependency { return "schedule of " + resourceDependency(id) }
+
+// checkBackups reports the state of the databases' backups. The Recipes speak for the resources that the server has not listed.
+func (e *examination) checkBackups(ctx context.Context) (err error) {
+	var listed []arm.ResourceBackups
+	if e.serverUsable {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		listed, err = e.api.BackupStatuses(ctx)
+	}
+
+	var notes []string
+	for _, b := range listed {
+		if b.Status.HasProblem() {
+			f := backupFinding(Object{Kind: "Resource", Name: b.ResourceID}, b.Status)
+			f.needs = []dependency{scheduleDependency(b.ResourceID)}
+			e.addForOwner(f, b.Owner)
+		} else if b.Owner == nil || e.Namespace == "" || e.Namespace == b.Owner.Namespace {
+			notes = append(notes, fmt.Sprintf("%s in group %s: %s", ui.NameFromID(b.ResourceID), ui.GroupFromID(b.ResourceID), b.Status.Summary()))
+		}
+	}
+
+	for _, r := range e.recipes {
+		c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionBackedUp)
+		object := Object{Kind: "Recipe", Namespace: r.Namespace, Name: r.Name}
+		switch {
+		case c == nil:
+		case slices.ContainsFunc(listed, func(b arm.ResourceBackups) bool { return strings.EqualFold(b.ResourceID, r.Status.Resource) }):
+		case c.Status == metav1.ConditionFalse:
+			e.add(Finding{Severity: Warning, Reason: c.Reason, Object: object, Cause: c.Message, NextStep: "do what the message says",
+				needs: []dependency{scheduleDependency(r.Status.Resource)}})
+		default:
+			notes = append(notes, diagnose.Clean(object.String()+": "+c.Message))
+		}
+	}
+
+	if more := len(notes) - maxBackupNotes; more > 0 {
+		notes = append(notes[:maxBackupNotes], fmt.Sprintf("the backups of %d more databases have no problem", more))
+	}
+	e.report.Notes = append(e.report.Notes, notes...)
+	return err
+}
+
+// checkStoreBackups reports the state of the backups that the chart has scheduled for Radial's own store.
+func (e *examination) checkStoreBackups(ctx context.Context) error {
+	namespace := e.layout.namespace
+	objects, err := backupstate.Read(ctx, withoutSecrets{e.cluster}, backupstate.Parts{
+		Settings: core.KubernetesID(core.LocalCluster, namespace, "", "ConfigMap", storeBackupName),
+		Backups:  core.KubernetesID(core.LocalCluster, namespace, "batch", "CronJob", storeBackupName),
+	})
+	if err != nil || (objects.Settings == nil && objects.Backups.CronJob == nil) {
+		return err
+	}
+
+	status, _ := backupstate.Decide(objects, arm.BackupStatus{}, e.clock.Now())
+	if !status.HasProblem() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.report.Notes = append(e.report.Notes, "Radial's store: "+status.Summary())
+		return nil
+	}
+
+	f := backupFinding(Object{Kind: "CronJob", Namespace: namespace, Name: storeBackupName}, status)
+	f.Cause = "it backs up Radial's store, and " + f.Cause
+	switch cronJob := objects.Backups.CronJob; {
+	case cronJob == nil:
+		f.NextStep = e.layout.reinstall()
+	case cronJob.Spec.Suspend != nil && *cronJob.Spec.Suspend:
+		f.NextStep = "unless the chart is in maintenance, " + f.NextStep
+	}
+	e.add(f)
+	return nil
+}
+
+func backupFinding(object Object, s arm.BackupStatus) Finding {
+	return Finding{Severity: Warning, Reason: s.Problem.Reason, Object: object, Cause: s.Summary(), NextStep: s.Problem.NextStep}
+}
+
+// withoutSecrets keeps the promise that no check asks for a Secret. A missing one shows when a pod needs it.
+type withoutSecrets struct{ diagnose.Cluster }
+
+// LacksSecret implements [backupstate.Reader].
+func (withoutSecrets) LacksSecret(context.Context, string, string) bool { return false }

@@ -1,0 +1,69 @@
+//go:build integration && slow
+
+package e2e
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+// awaitBackups waits for a reason of the condition BackedUp, beside which the Recipe must be ready.
+func (s dataSite) awaitBackups(reason string) {
+	s.Helper()
+	const reasons = `jsonpath={.status.conditions[?(@.type=="Ready")].reason} {.status.conditions[?(@.type=="BackedUp")].reason}`
+	wait.For(s, reason, func() error {
+		got := strings.TrimSpace(s.kubectl("get", "recipe/db", "-o", reasons))
+		return wait.Unless(got == "Ready "+reason, "the reasons are %q", got)
+	})
+}
+
+func (s dataSite) mustSay(command, want string) {
+	s.Helper()
+	if a := s.i.run(s.T, append(strings.Fields(command), "-n", s.name, s.kubeconfigFlag())...); !strings.Contains(a.out, want) {
+		s.Errorf("radial %s does not say %q:\n%s%s", command, want, a.out, a.err)
+	}
+}
+
+func (s dataSite) failRunOf(cronJob string) {
+	job := decode[batchv1.Job](s.T, s.kubectl("create", "job", "run", "--from", cronJob, "--dry-run=client", "-o", "json"))
+	job.Spec.BackoffLimit = new(int32(0))
+	job.Spec.Template.Annotations = map[string]string{"fakenode/fate": "fail"}
+	manifest, _ := json.Marshal(job) // It was decoded from JSON.
+	s.apply("%s", manifest)
+}
+
+func TestTheStateOfBackupsIsToldAndHoldsNothing(t *testing.T) {
+	s := dataSite{t, newInstallation(t), "shop"}
+	s.i.mustRun(t, "env", "create", s.name, "--from", "default")
+	s.database("db", "parameters: {backupSchedule: '0 3 29 2 *'}")
+	s.awaitBackups(radapp.ReasonBackupPending)
+	cronJob := strings.TrimSpace(s.kubectl("get", "cronjobs", "-o", "name"))
+	_, name, _ := strings.Cut(cronJob, "/")
+
+	s.failRunOf(cronJob)
+	s.awaitBackups(radapp.ReasonBackupFailed)
+	s.connect("db")
+	s.awaitReady("deployment/web")
+	s.mustSay("why deployment/web", "web is ready")
+	for _, command := range []string{"why deployment/web", "show recipe/db", "doctor"} {
+		s.mustSay(command, "the last backup has failed")
+	}
+
+	later := time.Now().Add(time.Minute).UTC().Format(time.RFC3339)
+	s.kubectl("annotate", "configmap", name, radapp.AnnotationLastBackup+"="+later, radapp.AnnotationLastProof+"="+later)
+	s.awaitBackups(radapp.ReasonBackupCurrent)
+	s.mustSay("why recipe/db", "the last proof is from "+later)
+	s.radial("drift", "check", "postgreSqlDatabases", "db", "--exit-code")
+
+	s.kubectl("delete", cronJob)
+	s.awaitBackups(radapp.ReasonBackupStopped)
+	s.mustSay("why deployment/web", "web is ready")
+	s.radial("wait", "app/"+s.name, "--timeout", wait.Timeout.String())
+}
