@@ -55,3 +55,10 @@ test('abandoned data marks its resource and what contains that', () => {
   const marked = [...withMarks(nodes, { drift: [], plans: [], abandoned }).values()].filter((node) => node.abandoned);
   expect(marked.map(({ name }) => name)).toEqual(['staging', 'shop', 'api']);
 });
+
+test('a problem of backups marks its database and what contains that, and changes no health', () => {
+  const backups = { problem: { reason: 'BackupFailed', message: '', nextStep: '' } };
+  const failing = new Map(nodes).set('/api', { ...nodes.get('/api')!, backups });
+  const marked = [...withMarks(failing, { drift: [], plans: [] })].filter(([, node]) => node.unprotected);
+  expect(marked.map(([key, { health }]) => health === nodes.get(key)!.health)).toEqual([true, true, true]);
+});

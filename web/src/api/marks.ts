@@ -12,6 +12,8 @@ export interface MarkedNode extends TopologyNode {
   plans?: string[];
   /** The node or one of its members has moved from its data to empty volumes. */
   abandoned?: boolean;
+  /** The databases whose backups have a problem, among the node and its members. */
+  unprotected?: TopologyNode[];
 }
 
 export interface Marks {
@@ -40,7 +42,8 @@ export function withMarks(
   nodes: ReadonlyMap<string, TopologyNode>,
   { drift, plans, abandoned = [] }: Marks,
 ): ReadonlyMap<string, MarkedNode> {
-  if (!drift.length && !plans.length && !abandoned.length) return nodes;
+  const databases = [...nodes.values()].filter(({ backups }) => backups?.problem);
+  if (!drift.length && !plans.length && !abandoned.length && !databases.length) return nodes;
   const marked = new Map<string, MarkedNode>(nodes);
   const change = (id: string | undefined, fields: (node: MarkedNode) => Partial<MarkedNode>) => {
     const node = marked.get(keyOf(id));
@@ -59,6 +62,11 @@ export function withMarks(
   }
   for (const { resourceId, application, environment } of abandoned) {
     for (const id of [resourceId, application, environment]) change(id, () => ({ abandoned: true }));
+  }
+  for (const database of databases) {
+    for (const id of [database.id, database.application, database.environment]) {
+      change(id, ({ unprotected = [] }) => ({ unprotected: [...unprotected, database] }));
+    }
   }
   for (const plan of plans) {
     // A plan of an earlier release names only its target.

@@ -31,6 +31,19 @@ export interface Autoscaling {
   maxInstances?: number;
 }
 
+export interface BackupProblem {
+  reason: string;
+  message: string;
+  nextStep: string;
+}
+
+export interface BackupStatus {
+  scheduled?: boolean;
+  lastBackup?: string;
+  lastProof?: string;
+  problem?: BackupProblem;
+}
+
 export interface Catalog {
   types: CatalogType[];
   warnings?: string[];
@@ -296,6 +309,7 @@ export interface Explanation {
   drift?: Cause[];
   abandoned?: Cause[];
   warnings?: Cause[];
+  backups?: ResourceBackups[];
   skipped?: string[];
 }
 
@@ -513,6 +527,14 @@ export interface Resource {
   systemData?: unknown;
   properties: Record<string, unknown>;
   owner?: Owner;
+}
+
+export interface ResourceBackups {
+  resourceId: string;
+  application?: string;
+  environment?: string;
+  owner?: Owner;
+  status: BackupStatus;
 }
 
 export interface ResourceExtension {
@@ -781,6 +803,7 @@ export interface TopologyNode {
   reason?: string;
   detail?: string;
   images?: ContainerImage[];
+  backups?: BackupStatus;
   edges?: TopologyEdge[];
   revision?: string;
 }

@@ -2,8 +2,9 @@
 <script lang="ts">
   import Health from '../components/Health.svelte';
   import Name from '../components/Name.svelte';
+  import Time from '../components/Time.svelte';
   import { clip } from '../forms/text.ts';
-  import { marksOf, type Application } from './applications.ts';
+  import { lastBackupOf, marksOf, type Application } from './applications.ts';
   import { linkTo } from './links.ts';
   import Marks from './Marks.svelte';
   import Problems from './Problems.svelte';
@@ -32,6 +33,7 @@
   <tbody>
     {#each applications as application (application.key)}
       {const { node, name, health, problems } = $derived(application)}
+      {const lastBackup = $derived(lastBackupOf(application))}
       <tr>
         <th scope="row">
           <a href={linkTo(application)} class={{ outside: !node }} title={clip(name)}><Name text={clip(name)} /></a>
@@ -39,7 +41,11 @@
         </th>
         <td><Health value={health} /></td>
         <td class="content">
-          <div class="row"><Versions {application} /><Marks node={marksOf(application)} /></div>
+          <div class="row">
+            <Versions {application} />
+            {#if lastBackup}<small class="muted">Last backup: <Time value={lastBackup} /></small>{/if}
+            <Marks node={marksOf(application)} />
+          </div>
           <Problems {problems} link={(id) => linkTo(application, id)} />
         </td>
         <td class="resources muted">{resourcesOf(application)}</td>

@@ -3,6 +3,7 @@
   import { nameOf } from '../api/client.ts';
   import Health from '../components/Health.svelte';
   import Paged from '../components/Paged.svelte';
+  import Time from '../components/Time.svelte';
   import { clip } from '../forms/text.ts';
   import { mainVersionOf } from '../graph/versions.ts';
   import { address } from '../shell/address.svelte.ts';
@@ -67,6 +68,10 @@
                   {#if node.layer === 'environment'}<Tally applications={graph.applicationsIn(key)} />{:else}<Health
                       value={node.health}
                     /> <small>{node.reason ?? node.detail}</small>{/if}
+                  {#if node.backups?.lastBackup}<small>
+                      Last backup: <Time value={node.backups.lastBackup} />
+                    </small>{/if}
+                  {#if node.backups?.lastProof}<small>Last proof: <Time value={node.backups.lastProof} /></small>{/if}
                   <Marks {node} />
                 </td>
                 <td>

@@ -134,9 +134,10 @@ export function filterApplications(applications: Application[], health: string, 
 /** The titles of the orders, by the value of the parameter `sort`. */
 export const orders = { '': 'Worst first', name: 'By name', size: 'Largest first' };
 
-/** Returns a number that is higher for worse health. It is 0 only if the application is ready and no plan waits for it. */
+/** Returns a number that is higher for worse health. It is 0 only if the application is ready and no plan or backup needs a person. */
 export function urgencyOf(application: Application): number {
-  return 2 * severityOf(application.health) + Number(Boolean(marksOf(application).plans?.length));
+  const { plans, unprotected } = marksOf(application);
+  return 2 * severityOf(application.health) + Number(Boolean(plans?.length || unprotected?.length));
 }
 
 export function sortApplications(applications: Application[], order: string): Application[] {
@@ -157,5 +158,12 @@ export function runnersOf({ members }: Application): MarkedNode[] {
 
 /** Returns the marks of an application, or those of the members that belong to none. */
 export function marksOf({ node, members, health, environment }: Application) {
-  return node ?? { id: environment, health, plans: [...new Set(members.flatMap(({ plans = [] }) => plans))] };
+  if (node) return node;
+  const plans = [...new Set(members.flatMap(({ plans = [] }) => plans))];
+  return { id: environment, health, plans, unprotected: members.flatMap(({ unprotected = [] }) => unprotected) };
+}
+
+/** Returns the time of the oldest among the last backups of an application, unless a scheduled one is still missing. */
+export function lastBackupOf({ members }: Application): string | undefined {
+  return members.flatMap(({ backups }) => (backups ? (backups.lastBackup ?? '') : [])).sort()[0];
 }

@@ -2,18 +2,10 @@
 <script lang="ts">
   import { nameOf } from '../api/client.ts';
   import type { Explanation } from '../api/types.gen.ts';
-  import Command from '../components/Command.svelte';
-  import { commandsIn } from '../components/commands.ts';
   import NodeLink from '../overview/NodeLink.svelte';
+  import NextStep from './NextStep.svelte';
 
   let { explanation }: { explanation: Explanation } = $props();
-
-  const nextStep = $derived(explanation.nextStep ?? '');
-  const commands = $derived(commandsIn(nextStep));
-  // The box of the only command completes a sentence that ends with it.
-  const advice = $derived(
-    commands.length === 1 && nextStep.endsWith(commands[0]!) ? nextStep.slice(0, -commands[0]!.length) : nextStep,
-  );
 </script>
 
 {#if explanation.ready}
@@ -32,13 +24,10 @@
     {/each}
   </ol>
 {/if}
-{#if nextStep}
-  <div class="notice" role="note" aria-label="Next step">
-    <strong>Next step</strong>
-    <div class="sentence">{advice}</div>
-    {#each commands as command (command)}<Command text={command} />{/each}
-  </div>
-{/if}
+{#if explanation.nextStep}<NextStep text={explanation.nextStep} />{/if}
+{#each explanation.warnings ?? [] as { kind, name, message }, i (i)}
+  <p><strong class="warn">Warning:</strong> {nameOf(kind)} {name}: {message}</p>
+{/each}
 {#if explanation.cloud?.length}
   <h3>In the cloud</h3>
   <ul class="entries" aria-label="In the cloud">
@@ -86,10 +75,5 @@
   }
   .sentence::first-letter {
     text-transform: uppercase;
-  }
-  .notice {
-    white-space: normal;
-    background: var(--background);
-    border-left-color: var(--accent);
   }
 </style>

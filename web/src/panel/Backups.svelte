@@ -1,0 +1,32 @@
+<!-- @component Shows the last backup and the last proof of a database, and what is wrong with them. -->
+<script lang="ts">
+  import type { BackupStatus } from '../api/types.gen.ts';
+  import Time from '../components/Time.svelte';
+  import NextStep from './NextStep.svelte';
+
+  let { status }: { status: BackupStatus } = $props();
+  const times = $derived({ 'Last good backup': status.lastBackup, 'Last proof': status.lastProof });
+</script>
+
+<section aria-label="Backups">
+  <h3>Backups</h3>
+  <dl>
+    {#each Object.entries(times) as [title, time] (title)}
+      <dt>{title}</dt>
+      <dd>
+        {#if time}<Time value={time} />{:else}None is known{/if}
+      </dd>
+    {/each}
+  </dl>
+  {#if !status.scheduled}<p class="muted">No backup is scheduled.</p>{/if}
+  {#if status.problem}
+    <p class="warn">{status.problem.message}.</p>
+    <NextStep text={status.problem.nextStep} />
+  {/if}
+</section>
+
+<style>
+  p::first-letter {
+    text-transform: uppercase;
+  }
+</style>
