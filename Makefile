@@ -122,7 +122,7 @@ $(BIN)/buildkit/buildkitd: tools/buildkit/go.mod tools/buildkit/go.sum
 
 .PHONY: tools
 tools: $(if $(filter 1,$(CONTAINERS)),buildkit)
-tools: $(TOOLS) postgresql older-kubernetes helm3 argocd neovim opentofu ## Build or install the test tools, such as helm, registry and PostgreSQL
+tools: $(TOOLS) postgresql older-kubernetes helm3 argocd neovim opentofu promtool ## Build or install the test tools, such as helm, registry and PostgreSQL
 
 .PHONY: older-kubernetes
 older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
@@ -139,6 +139,10 @@ argocd: ## Install Argo CD from conda-forge into bin/, if micromamba is availabl
 .PHONY: neovim
 neovim: ## Install Neovim from conda-forge into bin/, if micromamba is available
 	@tools/conda-package.sh $(BIN)/neovim nvim $(NEOVIM)
+
+.PHONY: promtool
+promtool: ## Unpack Debian's promtool into bin/, for the tests of the alerts
+	@tools/promtool.sh $(BIN)
 
 .PHONY: flux
 flux: $(BIN)/flux/kustomize-controller ## Build Flux's source-, kustomize- and helm-controller into bin/flux/ (minutes)

@@ -97,7 +97,7 @@ test-programs: ## Build and install what tests with the tag integration need
 	@tools/install.sh bash-completion
 
 .PHONY: ci-programs
-ci-programs: test-programs programs opentofu helm3 older-kubernetes databases released
+ci-programs: test-programs programs opentofu promtool helm3 older-kubernetes databases released
 	@tools/install.sh pgbouncer
 
 .PHONY: slow-programs

@@ -6,15 +6,20 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/VictoriaMetrics/metricsql"
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	_ "sigs.k8s.io/controller-runtime/pkg/controller"
 	controllermetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func controllerMetrics(t *testing.T) map[string]metric {
@@ -63,7 +68,7 @@ func checkExpression(t *testing.T, where, expression string, known map[string]me
 			}
 		case *metricsql.FuncExpr:
 			// The parser accepts functions that Prometheus does not have.
-			if !slices.Contains([]string{"rate", "increase", "histogram_quantile", "absent", "time"}, e.Name) {
+			if !slices.Contains([]string{"rate", "increase", "histogram_quantile", "absent", "time", "changes", "predict_linear"}, e.Name) {
 				t.Errorf("%s uses %s, which is not among the known Prometheus functions", where, e.Name)
 			}
 		}
@@ -73,10 +78,24 @@ func checkExpression(t *testing.T, where, expression string, known map[string]me
 	}
 }
 
+// clusterMetrics has the labels of the metrics that the alerts need from kube-state-metrics and the kubelet.
+var clusterMetrics = map[string]string{
+	"kube_configmap_info":                      "configmap",
+	"kube_cronjob_next_schedule_time":          "cronjob",
+	"kube_cronjob_spec_suspend":                "cronjob",
+	"kube_cronjob_status_last_schedule_time":   "cronjob",
+	"kube_cronjob_status_last_successful_time": "cronjob",
+	"kubelet_volume_stats_available_bytes":     "persistentvolumeclaim",
+	"kubelet_volume_stats_capacity_bytes":      "persistentvolumeclaim",
+}
+
 func allMetrics(t *testing.T) map[string]metric {
 	all := serverMetrics(t)
 	for name, m := range controllerMetrics(t) {
 		all[name] = m
+	}
+	for name, labels := range clusterMetrics {
+		all[name] = metric{name: name, labels: labels}
 	}
 	return all
 }
@@ -107,6 +126,29 @@ func TestAlertsUseExistingMetricsAndAreDocumented(t *testing.T) {
 	}
 	if seen < 5 {
 		t.Errorf("got %d alerts, want at least 5", seen)
+	}
+}
+
+func TestAlertsFireInPrometheus(t *testing.T) {
+	t.Parallel()
+	promtool, err := proctest.FindProgram("promtool")
+	if err != nil {
+		t.Skip("promtool is not installed: run `make promtool`")
+	}
+
+	objects := render(t, "radial-system", `{monitoring: {rules: {enabled: true}}, store: {sqlite: {existingClaim: own-store}}}`)
+	rules, _ := json.Marshal(find(t, objects, "PrometheusRule", "radial").Object["spec"]) // It was decoded from YAML.
+	tests, err := os.ReadFile("testdata/alerts.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{"rules.yaml": {Data: rules}, "alerts.yaml": {Data: tests}}); err != nil {
+		t.Fatal(err)
+	}
+
+	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", filepath.Join(dir, "alerts.yaml")).CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }
 

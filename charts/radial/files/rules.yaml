@@ -139,6 +139,60 @@ groups:
           description: >-
             {{ $labels.resource }} keeps {{ $value | humanize1024 }}B in {{ $labels.environment }}. Nothing is deleted early.
             Run radial recovery list to see its entries, and radial recovery purge to free the space.
+      - alert: RadialBackupFailing
+        expr: max by (environment, resource) (radial_backup_problem{reason!~"Proof.*"}) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: The backups of a database fail or are overdue
+          description: Run radial why {{ $labels.resource }} for the cause and the last good backup.
+      - alert: RadialBackupNotProved
+        expr: max by (environment, resource) (radial_backup_problem{reason=~"Proof.*"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The proof of a database's backups has failed or is overdue
+          description: The backups may not be restorable. Run radial backup verify {{ $labels.resource }} for the cause.
+      # The last run has not succeeded, a run was not started, or the CronJob is suspended or deleted. A run may take an hour.
+      - alert: RadialStoreBackupFailing
+        expr: >-
+          count by (namespace) (
+          (kube_cronjob_status_last_schedule_time{cronjob="radial-backup"}
+          unless kube_cronjob_status_last_successful_time >= kube_cronjob_status_last_schedule_time
+          unless changes(kube_cronjob_status_last_successful_time{cronjob="radial-backup"}[15m]) > 0)
+          or kube_cronjob_next_schedule_time{cronjob="radial-backup"} < time() - 300
+          or kube_cronjob_spec_suspend{cronjob="radial-backup"} > 0
+          or (kube_configmap_info{configmap="radial-backup"} unless on (namespace) kube_cronjob_spec_suspend{cronjob="radial-backup"}))
+        for: 1h
+        labels: {severity: critical}
+        annotations:
+          summary: The backups of Radial's store fail or are overdue
+          description: Run radial doctor, which examines the CronJob radial-backup in namespace {{ $labels.namespace }}.
+      - alert: RadialDiskAlmostFull
+        expr: >-
+          min by (namespace, persistentvolumeclaim) (kubelet_volume_stats_available_bytes{persistentvolumeclaim=~
+          "radial-store|radial-backups|(data-)?(mongodb|mysql|neo4j|objectstorage|pg|postgresql|rabbitmq|redis)-[a-z0-9]{13}-.+"}
+          / kubelet_volume_stats_capacity_bytes) < 0.1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of a database, of its backups or of Radial's store is almost full
+          description: >-
+            The claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has {{ $value | humanizePercentage }} left.
+            Enlarge it before writes fail.
+      - alert: RadialDiskFillingUp
+        expr: >-
+          min by (namespace, persistentvolumeclaim) (kubelet_volume_stats_available_bytes{persistentvolumeclaim=~
+          "radial-store|radial-backups|(data-)?(mongodb|mysql|neo4j|objectstorage|pg|postgresql|rabbitmq|redis)-[a-z0-9]{13}-.+"}
+          / kubelet_volume_stats_capacity_bytes < 0.3
+          and predict_linear(kubelet_volume_stats_available_bytes[6h], 4 * 86400) < 0)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of a database, of its backups or of Radial's store will be full within four days
+          description: >-
+            The claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has {{ $value | humanizePercentage }} left.
+            Enlarge it, or find out what fills it.
       - alert: RadialControllerAbsent
         expr: absent(controller_runtime_reconcile_total{controller="deployment"})
         for: 10m

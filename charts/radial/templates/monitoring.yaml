@@ -55,7 +55,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- .Files.Get "files/rules.yaml" | nindent 2 }}
+  {{- $claims := printf "%s|%s" (include "radial.storeClaim" .) (include "radial.backupClaim" .) }}
+  {{- .Files.Get "files/rules.yaml" | replace "radial-store|radial-backups" $claims | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard.enabled }}
 ---
