@@ -45,6 +45,7 @@ func TestFindsEachFaultInAChartInstallation(t *testing.T) {
 	f.step("a healthy cluster has no findings and is only read", testHealthy)
 	f.step("a tenant sees its own problems and what was skipped", testPartialPermissions)
 	f.step("objects", testObjects)
+	f.step("the backups of the store", testStoreBackups)
 	f.step("the control plane", testControlPlane)
 	f.step("a stopped server explains what waits for it", func(f fixture) {
 		f.Namespace = f.cluster.Namespace(f, "outage")
@@ -118,6 +119,16 @@ func testHealthy(f fixture) {
 	f.Namespace = "typo"
 	f.expect("NamespaceNotFound")
 	f.with(func(c *rest.Config) { *c = *clustertest.WithToken(c, "expired") }).expect("ClusterRefused")
+}
+
+func testStoreBackups(f fixture) {
+	f.kubectl("-n platform create configmap radial-backup")
+	f.contains(f.expect("BackupStopped:radial-backup"), "does not exist", "helm -n platform upgrade custom")
+	f.kubectl("-n platform create cronjob radial-backup --image=example.test/radial --schedule=@yearly")
+	f.contains(f.expect(), "the first one is scheduled")
+	f.kubectl(`-n platform patch cronjob radial-backup --subresource=status -p {"status":{"lastSuccessfulTime":"2020-01-01T00:00:00Z"}}`)
+	f.contains(f.expect("BackupOverdue:radial-backup"), "the last good backup is from 2020")
+	f.kubectl("-n platform delete configmap,cronjob radial-backup")
 }
 
 func testPartialPermissions(f fixture) {

@@ -206,11 +206,11 @@ func (r *run) observeRun(
 		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
 	}
 	observed.Database = core.StringAt(status.ComputedValues, "database")
-	warning := status.Data.ObserveRun(observed)
+	leftUnused = status.Data.ObserveRun(observed)
 	if r.lostInRebuild != "" {
 		status.Data.NoteLost(nil)
 	}
-	return warning, nil
+	return leftUnused, nil
 }
 
 // recordedStores returns the stores of a resource whose status has none. If an earlier release has provisioned it, they are in its

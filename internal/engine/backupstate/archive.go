@@ -12,9 +12,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/cloudnativepg"
 )
-
-const barmanPlugin = "barman-cloud.cloudnative-pg.io"
 
 // operatorParser reads the schedules of CloudNativePG, which begin with the second.
 var operatorParser = cron.NewParser(cron.Second | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.DowOptional | cron.Descriptor)
@@ -68,7 +67,7 @@ type recoveryWindow struct {
 // destination returns the ObjectStore and the folder of the cluster's archive. Both are empty if it has none.
 func (c *cluster) destination() (store, folder string) {
 	for _, plugin := range c.Spec.Plugins {
-		if plugin.Name == barmanPlugin && ptr.Deref(plugin.Enabled, true) {
+		if plugin.Name == cloudnativepg.BarmanPlugin && ptr.Deref(plugin.Enabled, true) {
 			return plugin.Parameters["barmanObjectName"], cmp.Or(plugin.Parameters["serverName"], c.Name)
 		}
 	}

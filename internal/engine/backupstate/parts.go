@@ -21,7 +21,7 @@ var (
 	podKind             = schema.GroupKind{Kind: "Pod"}
 	cronJobKind         = schema.GroupKind{Group: "batch", Kind: "CronJob"}
 	scheduledBackupKind = schema.GroupKind{Group: cloudnativepg.Kind.Group, Kind: "ScheduledBackup"}
-	objectStoreKind     = schema.GroupKind{Group: "barmancloud.cnpg.io", Kind: "ObjectStore"}
+	objectStoreKind     = schema.GroupKind{Group: cloudnativepg.ObjectStores.Group, Kind: "ObjectStore"}
 )
 
 // These follow the name of a bundled server in the names of its objects.
