@@ -169,16 +169,20 @@ func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, er
 
 // List returns the backups of a server, or all backups if server is empty, from the oldest to the newest.
 func (c *Cluster) List(ctx context.Context, namespace string, in Location, server string) ([]Backup, error) {
+	log, err := c.runList(ctx, namespace, in, in.ListPod(server))
+	return Parse(log), err
+}
+
+// runList returns the log of a pod that lists backups.
+func (c *Cluster) runList(ctx context.Context, namespace string, in Location, pod corev1.PodTemplateSpec) (string, error) {
 	if err := c.checkRights(ctx, namespace); err != nil {
-		return nil, err
+		return "", err
 	}
-	pod := in.ListPod(server)
 	c.suitOpenShift(pod.Spec.SecurityContext)
 	job := newJob(namespace, pod)
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = "radial-backup-list-", new(int64(deadlineSeconds))
 	job.Spec.TTLSecondsAfterFinished = new(int32(60)) // Only this command needs its log, and its pod keeps a claim in use.
-	log, err := c.run(ctx, job, "listing the backups in "+in.String())
-	return Parse(log), err
+	return c.run(ctx, job, "listing the backups in "+in.String())
 }
 
 // suitOpenShift removes the ids from a pod if the cluster is OpenShift, which refuses those that it has not assigned.

@@ -49,6 +49,9 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 			if s.server, err = o.cluster.WithLoginSecret(ctx, s.server, loginSecret); err != nil {
 				return err
 			}
+			if s.archive != nil {
+				return o.createBaseBackup(ctx, s)
+			}
 			b, err := o.cluster.Create(ctx, s.server, s.location)
 			if err != nil {
 				return err
@@ -86,7 +89,11 @@ command lists all backups there and needs no control plane.`,
 			if err != nil {
 				return err
 			}
-			return showBackups(f.Term, s, all)
+			archived, err := o.listBaseBackups(c.Context(), s, "")
+			if err != nil {
+				return err
+			}
+			return showBackups(f.Term, s, all, archived)
 		},
 	}
 	o.addFlags(c)
@@ -94,7 +101,7 @@ command lists all backups there and needs no control plane.`,
 	return c
 }
 
-func showBackups(term *ui.Terminal, s source, all []backups.Backup) error {
+func showBackups(term *ui.Terminal, s source, all []backups.Backup, archived []backups.BaseBackup) error {
 	if s.server.PrunesBlindly() {
 		term.PrintLine("Warning: " + s.name + " has an earlier recipe, whose schedule lets the backups of an empty database displace " +
 			"the good ones. Ask for the current one (see radial recipe rollout).")
@@ -111,6 +118,11 @@ func showBackups(term *ui.Terminal, s source, all []backups.Backup) error {
 		}
 		t.Add(b.Name, ui.NameFromID(b.Resource), ui.FormatTime(b.Time), ui.FormatSize(b.Bytes), data, b.Kept,
 			ui.GroupFromID(b.Resource), b.Server, b.Image)
+	}
+	for _, b := range archived {
+		all = append(all, b.Backup)
+		t.Add(b.Path(), ui.NameFromID(b.Resource), ui.FormatTime(b.Time), ui.FormatSize(b.Bytes), b.Data, "",
+			ui.GroupFromID(b.Resource), b.Server, "")
 	}
 	return ui.ShowList(term, all, t, fmt.Sprintf("No backups found in %s.", s.location))
 }

@@ -48,6 +48,9 @@ func (o *deleteOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 	if err != nil {
 		return err
 	}
+	if s.archive != nil {
+		return exit.Usagef("%s has an archive, from which Radial deletes nothing: lower backupKeep, or name a dump with --bucket", s.name)
+	}
 	all, err := o.list(ctx, s, "")
 	if err != nil {
 		return err

@@ -25,6 +25,10 @@ type restoreOptions struct {
 	inPlace, all, yes bool
 	newName           string
 	set, parameters   []string
+
+	point backups.RecoveryPoint
+	// recovers is set once it is known that the new resource gets its data from an archive.
+	recovers bool
 }
 
 // restoreResult is the output of radial backup restore.
@@ -47,6 +51,7 @@ func backupRestore(f *cmdutil.Factory) *cobra.Command {
 By default the data goes into a new resource with the settings of the old one, which is not
 changed. If a Recipe object owns the old resource, the command creates a Recipe. --in-place and
 --into overwrite the data of an existing resource, which keeps its user and password.
+The archive of CloudNativePG fills only a new resource, up to its end or to --time.
 
 For a resource that was deleted, name the place of its backups with --bucket or --claim.
 
@@ -69,6 +74,7 @@ data, and names the others. It overwrites nothing, so it is safe to repeat.`,
 	flags.StringVar(&o.newName, "new", "", "name of the new resource (default: NAME-restored, or NAME if that was deleted)")
 	flags.StringArrayVar(&o.set, "set", nil, "property of the new resource as path=value; the value may be JSON (may be repeated)")
 	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "recipe parameter of the new resource as name=value (may be repeated)")
+	o.addRecoveryFlags(flags)
 	c.Flag("environment").Usage = "environment of the old and the new resource, or with an id or --group only of the new one"
 	cmdutil.ConfirmFlag(c, &o.yes)
 	return c
@@ -109,6 +115,9 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 	}
 	from, err := o.findOrigin(ctx, cp, args)
 	if err != nil {
+		return err
+	}
+	if done, err := o.tryArchive(ctx, cp, from); done {
 		return err
 	}
 	target, err := o.existingTarget(ctx, cp, from)

@@ -37,6 +37,8 @@ func (o *restoreOptions) checkAll(args []string) error {
 	case len(args) > 0, o.inPlace, o.into != "", o.newName != "", len(o.set)+len(o.parameters) > 0:
 		return exit.Usagef("--all fills the empty databases of an environment: use it without a resource, --in-place, --into, --new, " +
 			"--set and --parameter")
+	case o.point != backups.RecoveryPoint{}:
+		return exit.Usagef("--time and --folder recover one resource: use them without --all")
 	case o.filter.Environment == "":
 		return exit.Usagef("--all needs --environment")
 	}
@@ -100,6 +102,8 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 	}
 
 	switch {
+	case backups.HasArchive(r.Resource):
+		return skipped(backups.RecoveryAdvice(r.Resource))
 	case backups.HasSettings(r.Resource):
 	case !dbclient.Supports(r.Type), strings.HasSuffix(strings.ToLower(r.Type), "/rediscaches"):
 		return skipped("Radial has no backups of it.")

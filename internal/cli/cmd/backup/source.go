@@ -98,6 +98,8 @@ type source struct {
 	// resource is nil if the resource does not exist, and server is then zero.
 	resource *resolve.Resource
 	server   backups.Server
+	// archive is set if CloudNativePG backs the resource up, and the flags name no other place.
+	archive *backups.Archive
 
 	namespace string
 	location  backups.Location
@@ -128,6 +130,9 @@ func (o *options) existingSource(ctx context.Context, cp *cmdutil.ControlPlane, 
 }
 
 func (o *options) sourceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (source, error) {
+	if !o.location.IsSet() && backups.HasArchive(r.Resource) {
+		return o.archiveOf(ctx, r)
+	}
 	server, err := o.cluster.Server(ctx, cp, r)
 	if err != nil {
 		return source{}, err
@@ -137,6 +142,9 @@ func (o *options) sourceOf(ctx context.Context, cp *cmdutil.ControlPlane, r reso
 	switch {
 	case s.location.IsSet():
 		return s, nil
+	case backups.IsCloudNativePG(r.Resource):
+		return s, core.Errorf(core.CodeConflict, "%s has no place for backups: use --bucket or --claim, "+
+			"or set its recipe's parameter backupBucket", r.Name)
 	case server.IsBundled():
 		return s, core.Errorf(core.CodeConflict, "%s has no place for backups: use --bucket or --claim, "+
 			"or set its recipe's parameter backupBucket, backupClaim or backupSchedule", r.Name)
@@ -177,6 +185,9 @@ func (o *options) findSource(ctx context.Context, filter resolve.Filter, args []
 
 // list returns the backups of the source, or those of a server if one is named.
 func (o *options) list(ctx context.Context, s source, server string) ([]backups.Backup, error) {
+	if s.archive != nil {
+		return nil, nil // Its dumps are used only with --bucket.
+	}
 	if server == "" && s.resource != nil {
 		server = s.server.Name()
 	}

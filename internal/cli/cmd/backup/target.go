@@ -30,9 +30,8 @@ import (
 func (o *restoreOptions) createTarget(ctx context.Context, cp *cmdutil.ControlPlane, from source, b backups.Backup) (
 	*resolve.Resource, error,
 ) {
-	name, create := cmp.Or(o.newName, from.name+"-restored"), o.createResource
+	name, create := o.targetName(from), o.createResource
 	if from.resource == nil {
-		name = cmp.Or(o.newName, from.name)
 		if id, err := core.ParseID(b.Resource); err == nil && (from.typeName == "" || resolve.IsType(from.typeName, id.Type())) {
 			from.typeName = id.Type() // The user may have given no type, or a short one with several meanings.
 		}
@@ -47,11 +46,24 @@ func (o *restoreOptions) createTarget(ctx context.Context, cp *cmdutil.ControlPl
 	return &r, err
 }
 
-func nameTaken(name string) error {
+func (o *restoreOptions) targetName(from source) string {
+	if from.resource == nil {
+		return cmp.Or(o.newName, from.name)
+	}
+	return cmp.Or(o.newName, from.name+"-restored")
+}
+
+func (o *restoreOptions) nameTaken(name string) error {
+	if o.recovers {
+		return core.Errorf(core.CodeConflict, "%s already exists: choose another name with --new", name)
+	}
 	return core.Errorf(core.CodeConflict, "%s already exists: choose another name with --new, or overwrite its data with --into %[1]s", name)
 }
 
-func notProvisioned(name string, err error) error {
+func (o *restoreOptions) notProvisioned(name string, err error) error {
+	if o.recovers {
+		return fmt.Errorf("the new resource %s is not recovered yet: %w", name, err)
+	}
 	return fmt.Errorf("the new resource %s is not provisioned, and nothing was restored (use --into %[1]s once it is): %w", name, err)
 }
 
@@ -79,14 +91,14 @@ func (o *restoreOptions) createResource(ctx context.Context, cp *cmdutil.Control
 	written, err := cp.API.Put(ctx, id, t.Version(), body, client.Precondition{IfNoneMatch: "*"})
 	switch {
 	case core.IsCode(err, core.CodePrecondition):
-		return id, nameTaken(name)
+		return id, o.nameTaken(name)
 	case core.IsCode(err, core.CodeInvalidContent):
 		return id, fmt.Errorf("%w (set the properties of the new resource with --set)", err)
 	case err != nil:
 		return id, err
 	}
 	if err := cp.Wait(ctx, "provisioning "+name, written.Token); err != nil {
-		return id, notProvisioned(name, err)
+		return id, o.notProvisioned(name, err)
 	}
 	return id, nil
 }
@@ -197,7 +209,7 @@ func (o *restoreOptions) createRecipe(ctx context.Context, _ *cmdutil.ControlPla
 		_, err = recipes.Create(ctx, recipe, metav1.CreateOptions{})
 	}
 	if apierrors.IsAlreadyExists(err) {
-		return core.ID{}, nameTaken(name)
+		return core.ID{}, o.nameTaken(name)
 	} else if err != nil {
 		return core.ID{}, fmt.Errorf("cannot copy the Recipe %s/%s (declare a second Recipe, and restore with --into): %w",
 			owner.Namespace, owner.Name, err)
@@ -206,7 +218,7 @@ func (o *restoreOptions) createRecipe(ctx context.Context, _ *cmdutil.ControlPla
 	inNamespace := o.kubernetes
 	inNamespace.Namespace = owner.Namespace
 	if err := await.Recipe(ctx, o.factory, &inNamespace, name); err != nil {
-		return core.ID{}, notProvisioned(name, err)
+		return core.ID{}, o.notProvisioned(name, err)
 	}
 	if recipe, err = recipes.Get(ctx, name, metav1.GetOptions{}); err != nil {
 		return core.ID{}, err

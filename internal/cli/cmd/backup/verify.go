@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 )
@@ -44,6 +45,9 @@ func (o *verifyOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 	s, err := o.existingSource(ctx, cp, args)
 	if err != nil {
 		return err
+	}
+	if s.archive != nil {
+		return exit.Usagef("%s has an archive, which a recovery proves: run radial backup restore, or verify a dump with --bucket", s.name)
 	}
 	product, err := s.server.VerifiableProduct()
 	if err != nil {
