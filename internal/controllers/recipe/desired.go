@@ -159,3 +159,23 @@ func providerID(resourceType string) core.ID {
 	}
 	return id
 }
+
+// withCommonProperties declares the properties that every type has, if the Recipe sets them. A value of another form, such as a number of
+// connections, stays a parameter of the recipe. They count as composed, because earlier releases passed them to the recipe too.
+func withCommonProperties(t client.Type, recipe *radapp.Recipe) client.Type {
+	params, _ := parameters(recipe) // The desired state reports the error.
+	connections, _ := params["connections"].(map[string]any)
+	lacksSource := func(c any) bool { return core.StringAt(c, "source") == "" }
+	common := map[string]bool{
+		"connections":   len(connections) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(connections)), lacksSource),
+		"codeReference": core.StringAt(params, "codeReference") != "",
+	}
+
+	for name, isSet := range common {
+		if isSet && t.Declared != nil && !t.Declared[name] {
+			t.Declared, t.Composed = maps.Clone(t.Declared), append(slices.Clip(t.Composed), name)
+			t.Declared[name] = true
+		}
+	}
+	return t
+}

@@ -235,7 +235,7 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if t, err = p.keepRecipeParameters(ctx, t); err != nil {
+	if t, err = p.keepRecipeParameters(ctx, withCommonProperties(t, p.recipe)); err != nil {
 		return err
 	}
 	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
