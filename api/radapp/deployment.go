@@ -94,10 +94,17 @@ const (
 )
 
 // LabelBypassHold lets a workload roll out with the variables that its pod template has, if it is "true". It is meant for
-// an outage of the controller, which removes the label when it is back.
+// an outage of the controller or its webhook. The controller removes it after the next change of the template, or after ten minutes.
 //
 //radial:label on workloads other than Jobs; by users
 const LabelBypassHold = "radapp.io/bypass-hold"
+
+// Reasons of the events with which the controller reports a use of [LabelBypassHold].
+const (
+	EventHoldBypassed = "HoldBypassed"
+	// EventApprovalSkipped means that the pod template has rolled out although a plan for it was not approved.
+	EventApprovalSkipped = "ApprovalSkipped"
+)
 
 // WorkloadFinalizer blocks the deletion of a workload until the control plane has accepted the deletion of its
 // container resource.
@@ -168,8 +175,8 @@ func Rendered(annotations map[string]string) bool {
 }
 
 // DeploymentStatus is the status of an adopted Deployment, stored as one line of JSON in the annotation
-// radapp.io/status. The annotation may be lost, copied or forged, so it is informational and the controller
-// verifies whatever it uses.
+// radapp.io/status. The annotation may be lost, copied or forged, so the controller takes nothing from it that
+// would give the workload's writer more rights.
 //
 // +kubebuilder:object:generate=false
 type DeploymentStatus struct {
@@ -194,6 +201,14 @@ type DeploymentStatus struct {
 	// BlockedBy lists the connections whose Recipes keep the rollout held, by name. It is also missing from a status
 	// that was truncated, or that a controller without this field has written.
 	BlockedBy []BlockingRecipe `json:"blockedBy,omitempty"`
+	// AvailableTemplates has hashes of the last pod templates that were available before another replaced them.
+	AvailableTemplates []string `json:"availableTemplates,omitempty"`
+	// Scheduled means that the workload is a CronJob that has had its connection data.
+	Scheduled bool `json:"scheduled,omitempty"`
+	// HelmRevision is where the search for the newest revision of the workload's Helm release starts.
+	HelmRevision int32 `json:"helmRevision,omitempty"`
+	// RollbackRevision is the Helm revision that returns a held Deployment to the pod template that was available last.
+	RollbackRevision int32 `json:"rollbackRevision,omitempty"`
 }
 
 // BlockingRecipe is a Recipe that a workload waits for.

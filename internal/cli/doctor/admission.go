@@ -143,7 +143,7 @@ func (e *examination) probeHolding(ctx context.Context) *Finding {
 	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "cannot create resource"):
 		e.skip("trial rollout", forbidden)
 		return nil
-	case !strings.Contains(err.Error(), `failed calling webhook "`+installation.Holding+`"`):
+	case !setup.IsWebhookFailure(err):
 		e.skip("trial rollout", err.Error()) // Quotas and other admission rules may reject the probe.
 		return nil
 	case strings.Contains(err.Error(), "x509:"):

@@ -88,9 +88,10 @@ type examination struct {
 	recipes                                  []*radapp.Recipe
 
 	checks   sync.WaitGroup
-	mu       sync.Mutex // guards the lists in report, and literals
+	mu       sync.Mutex // guards the lists in report, literals and bypasses
 	report   Report
 	literals []literals
+	bypasses []bypass
 }
 
 // Run examines a cluster and its control plane. It fails only if ctx is done.
@@ -117,6 +118,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	e.checks.Wait()
 	e.checkVersions()
 	e.recordError("backups", e.checkBackups(ctx))
+	e.noteBypasses()
 	if e.serverUsable {
 		e.recordError("member clusters", e.checkMembers(ctx))
 		e.recordError("rules", e.checkRules(ctx))

@@ -74,3 +74,8 @@ func (in installer) removeWebhook(ctx context.Context, objects []*unstructured.U
 	}
 	return removed, nil
 }
+
+// IsWebhookFailure reports whether a write was rejected because the API server could not call Radial's webhook.
+func IsWebhookFailure(err error) bool {
+	return err != nil && strings.Contains(err.Error(), `failed calling webhook "`+installation.Holding+`"`)
+}

@@ -192,6 +192,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 		return arm.Explanation{}, core.Errorf(core.CodeNotFound, "%s does not exist", Describe(first.Cause))
 	}
 	q.checkLink(ctx, first)
+	q.noteBypasses(ctx, first)
 	out := arm.Explanation{Ready: first.ready, Events: q.chainEvents(ctx, first), Drift: driftIn(first), Abandoned: q.abandoned}
 	for l := first; l != nil; l = l.cause {
 		out.Chain, out.NextStep, out.Operation = append(out.Chain, boundCause(l.Cause)), bound(l.nextStep), cmp.Or(l.operation, out.Operation)

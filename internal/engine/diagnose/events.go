@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -48,6 +49,7 @@ var quotable = map[string]func() *regexp.Regexp{
 	"ScalingReplicaSet": wholeMessage, "SuccessfulCreate": wholeMessage, "SuccessfulDelete": wholeMessage,
 	"Completed": wholeMessage, "SawCompletedJob": wholeMessage, "BackoffLimitExceeded": wholeMessage, "DeadlineExceeded": wholeMessage,
 	"FailedBinding": wholeMessage, "WaitForFirstConsumer": wholeMessage, "ExternalProvisioning": wholeMessage,
+	radapp.EventHoldBypassed: wholeMessage, radapp.EventApprovalSkipped: wholeMessage,
 	"Killing":            lazyregexp.New(`^(?:Stopping container [a-z0-9-]+|Container [a-z0-9-]+ failed \w+ probe)`),
 	"Unhealthy":          lazyregexp.New(`^(?:Readiness|Liveness|Startup) probe (?:failed|errored)`),
 	"Evicted":            lazyregexp.New(`^The node was low on resource: [a-z-]+`),
