@@ -44,12 +44,23 @@ spec:
     - name: recreates
       expression: >-
         [oldObject, object].map(o, dyn(o).spec.?strategy.?type.orValue('') == 'Recreate' && !dyn(o).spec.?paused.orValue(false))
+    # During a hold, the controller's status names the Helm revision that was available last, if there is one.
+    - name: rollbackRevision
+      expression: >-
+        string(oldObject.metadata.?annotations[?'radapp.io/status'].orValue('')).find('"rollbackRevision":[0-9]+').find('[0-9]+')
   validations:
     # A held template has no ReplicaSet, so kubectl takes the running revision for it and would replace that one's pods.
     - expression: >-
         request.kind.kind != 'Deployment' || variables.undos[1].all(t, variables.undos[0].exists(earlier, earlier >= t))
       message: >-
         Radial holds this rollout, so the running revision is not the one to undo; go back with helm rollback, or ask radial why
+      messageExpression: >-
+        'Radial holds this rollout, so the running revision is not the one to undo; ' + (variables.rollbackRevision != '' ?
+          'go back with helm rollback ' + string(oldObject.metadata.annotations['meta.helm.sh/release-name']) + ' ' +
+            variables.rollbackRevision + ' -n ' + string(oldObject.metadata.annotations['meta.helm.sh/release-namespace']) :
+          'go back with helm rollback, or ask radial why. In an emergency, start the held rollout with the connection data that it has, ' +
+            'after which an undo is accepted: kubectl -n ' + request.namespace + ' label deployment/' + request.name +
+            ' radapp.io/bypass-hold=true')
     # Only a write that the webhook has missed gets here. Kubernetes would stop the old pods, and could not start the new ones.
     - expression: "request.kind.kind != 'Deployment' || variables.mark == '' || variables.recreates != [false, true]"
       message: >-

@@ -42,6 +42,16 @@
       text: >-
         `radial recipe register` previews the affected resources for up to a minute, and may ask at a terminal; `--yes` answers. Values
         that 0.5.0 has saved in a Secret `NAME-saved-…` do not return by themselves when their Recipe is removed.
+    - topic: all
+      text: >-
+        [A rollback and a CronJob](reference/holding.md#rollbacks-and-cronjobs) no longer wait for a Recipe's change, because that caused
+        outages which the promise about bad days rules out. So a CronJob can run the image of a release whose Recipe is refused, and Helm 3
+        can report success for an earlier image with a refused Recipe. Run `radial wait recipe/NAME` after Helm to notice that. A hold from
+        before the upgrade goes on, and of the earlier pod templates only those that run during the upgrade count as available.
+    - topic: all
+      text: >-
+        A running controller leaves the label `radapp.io/bypass-hold` until the next change of the pod template, or for ten minutes.
+        Remove a label that you no longer need, or the next release is not held.
 
 - commit: "02c46e28"
   name: "0.4.0"

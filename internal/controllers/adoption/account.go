@@ -32,21 +32,21 @@ func (w *Snapshot) serviceAccount() string {
 // mark returns the value of [radapp.AnnotationIdentityOf] for the workload.
 func (w *Snapshot) mark() string { return w.kind.Kind + "/" + w.Name }
 
-// findAccount sets the pass's ServiceAccount, or blocks the rollout if it cannot get an identity. This precedes the request for
+// findAccount sets the pass's ServiceAccount, or notes why it cannot get an identity. This precedes the request for
 // one, so that nothing is created in vain.
 func (p *pass) findAccount(ctx context.Context) (err error) {
 	account, name := new(corev1.ServiceAccount), p.current.serviceAccount()
 	if name == identity.DefaultAccount {
-		p.refuseAccount("the " + p.r.kind.Kind + " runs as ServiceAccount default, so every pod in the namespace would get its roles; " +
+		p.noteAccountProblem("the " + p.r.kind.Kind + " runs as ServiceAccount default, so every pod in the namespace would get its roles; " +
 			"give it a ServiceAccount of its own")
 		return nil
 	}
 	switch err = p.r.Reader.Get(ctx, client.ObjectKey{Namespace: p.key.Namespace, Name: name}, account); {
 	case apierrors.IsNotFound(err):
-		p.refuseAccount("ServiceAccount " + name + " does not exist; create it")
+		p.noteAccountProblem("ServiceAccount " + name + " does not exist; create it")
 		return nil
 	case apierrors.IsForbidden(err):
-		p.refuseAccount("the controller may not read ServiceAccount " + name + "; " + updateRole)
+		p.noteAccountProblem("the controller may not read ServiceAccount " + name + "; " + updateRole)
 		return nil
 	case err != nil:
 		return err
@@ -55,7 +55,7 @@ func (p *pass) findAccount(ctx context.Context) (err error) {
 		return err
 	}
 	if problem := accountProblem(p.current, account, p.access.holder, p.access.needs[0].grants[0].Kind); problem != "" {
-		p.refuseAccount(problem)
+		p.noteAccountProblem(problem)
 		return nil
 	}
 	p.access.account = account
@@ -83,9 +83,9 @@ func otherIdentity(account *corev1.ServiceAccount, annotation string) string {
 		"or decline the connection's roles with %s<connection>: %s", account.Name, annotation, radapp.AnnotationIAM, identity.None)
 }
 
-// refuseAccount blocks the rollout. The delay until the next look at the account grows with the wait.
-func (p *pass) refuseAccount(message string) {
-	p.report.block(radapp.PhraseFailed, radapp.ReasonServiceAccountUnusable, message)
+// noteAccountProblem records why the account is unusable. The delay until the next look at the account grows with the wait.
+func (p *pass) noteAccountProblem(message string) {
+	p.facts.accountProblem = message
 	delay := serverBackoff.Initial
 	if since := p.session.unreadySince; !since.IsZero() {
 		delay = min(max(delay, p.r.now().Sub(since)/4), serverBackoff.Max)
@@ -111,7 +111,7 @@ func (p *pass) otherHolder(ctx context.Context, account *corev1.ServiceAccount) 
 	return kindName + " " + name, nil
 }
 
-// checkBinding blocks the rollout if binding the account would overwrite what somebody else has set.
+// checkBinding notes a problem if binding the account would overwrite what somebody else has set.
 func (p *pass) checkBinding() {
 	account, wanted := p.access.account, p.access.identity.Annotations
 	if p.access.holder != "" {
@@ -121,7 +121,7 @@ func (p *pass) checkBinding() {
 	}
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {
 		if have := account.Annotations[key]; have != "" && have != wanted[key] && !ownsAlone(account, metadataPath.managed("annotations", key)) {
-			p.refuseAccount(otherIdentity(account, key))
+			p.noteAccountProblem(otherIdentity(account, key))
 			return
 		}
 	}
@@ -129,7 +129,7 @@ func (p *pass) checkBinding() {
 
 // bindAccount gives the ServiceAccount the annotations of the identity, and takes them from one that is no longer used.
 func (p *pass) bindAccount(ctx context.Context) error {
-	if !p.decision.inject && !p.current.finished {
+	if !p.plan.inject && !p.current.finished {
 		return nil
 	}
 	if p.outage != nil { // A recalled identity may be forged, so only the server's word changes a ServiceAccount.
@@ -221,7 +221,7 @@ func ownsAlone(o metav1.Object, field fieldpath.Path) bool {
 
 // labelJob adds the label to a Job's pod template. Kubernetes allows that only while the Job is suspended and has never started.
 func (p *pass) labelJob(ctx context.Context) error {
-	if !p.decision.inject || !p.injection.Label || hasLabel(p.current.template) {
+	if !p.plan.inject || !p.injection.Label || hasLabel(p.current.template) {
 		return nil
 	}
 	labels := map[string]string{identity.AzureLabel: "true"}

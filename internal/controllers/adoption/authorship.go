@@ -10,35 +10,36 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
-// A rollout that was written together with a change of its Recipe waits for that change. Any other goes ahead with the data that
-// was delivered last. Helm's revisions say what was written together. For other tools, the managed fields say who wrote when.
+// This file finds out whether a rollout was written together with a change of its Recipe. Helm's revisions say what was written
+// together. For other tools, the managed fields say who wrote when.
 
 // sameApply is the longest time between two writes of one tool that counts as one apply. Managed fields have whole seconds.
 const sameApply = 2 * time.Second
 
 // belongsToChange reports whether the held rollout came with a change that a Recipe has had since the delivered spec.
 func (p *pass) belongsToChange(ctx context.Context, recipe *radapp.Recipe, delivered specDigest) (bool, error) {
-	if p.hook.revision != nil {
-		return p.hook.followsChange(recipe), nil
+	if p.facts.hook.revision.Known() {
+		return p.facts.hook.followsChange(recipe), nil
 	}
 	if err := p.refresh(ctx); err != nil {
 		return false, err
 	}
 
-	id := helmReleaseOf(p.current)
-	mayShareRelease := id == helmReleaseOf(recipe) || radapp.IsHook(recipe.Annotations)
-	if id.name != "" && mayShareRelease {
+	id := helmstorage.ReleaseOf(p.current)
+	mayShareRelease := id == helmstorage.ReleaseOf(recipe) || radapp.IsHook(recipe.Annotations)
+	if id.Name != "" && mayShareRelease {
 		history := p.r.helmHistory(id)
-		latest, err := history.latest(ctx, p.r.now())
+		latest, err := history.Latest(ctx, p.r.now())
 		if err != nil || !p.current.rewrittenAt().IsZero() {
 			return false, err
 		}
-		if latest != nil {
+		if latest.Known() {
 			p.report.requeueWithin(helmRecheck)
-			return changedTogether(history.records(ctx, latest), p.current, client.ObjectKeyFromObject(recipe), delivered)
+			return changedTogether(history.Records(ctx, latest), p.current, client.ObjectKeyFromObject(recipe), delivered)
 		}
 	}
 
@@ -51,7 +52,9 @@ func (p *pass) belongsToChange(ctx context.Context, recipe *radapp.Recipe, deliv
 
 // changedTogether reports whether the revision that last changed a workload also changed a Recipe, and no revision since then has
 // returned to the delivered spec. records begins with the newest revision.
-func changedTogether(records iter.Seq2[helmRecord, error], w *Snapshot, recipe client.ObjectKey, delivered specDigest) (bool, error) {
+func changedTogether(
+	records iter.Seq2[helmstorage.Record, error], w *Snapshot, recipe client.ObjectKey, delivered specDigest,
+) (bool, error) {
 	var newerWorkload specFields
 	var newerSpec specDigest
 	live := rolloutFields(w)
@@ -59,8 +62,8 @@ func changedTogether(records iter.Seq2[helmRecord, error], w *Snapshot, recipe c
 		if err != nil {
 			return false, err
 		}
-		fields := rolloutFields(record.workload(w))
-		spec := digestOf(record.withHooks().recipes()[recipe], recipe.Namespace)
+		fields := rolloutFields(workloadIn(record, w))
+		spec := digestOf(recipesIn(record.WithHooks())[recipe], recipe.Namespace)
 
 		changes := newerWorkload.differences(fields)
 		written := slices.ContainsFunc(changes, func(pointer string) bool { return !live.sameAt(pointer, fields) })
@@ -99,11 +102,14 @@ func appliedTogether(template, recipe []metav1.ManagedFieldsEntry) bool {
 // rewrittenAt returns when another writer has changed the pod template after Helm's last write, or zero if none has. The snapshot
 // must have its managedFields.
 func (w *Snapshot) rewrittenAt() time.Time {
-	byHelm := lastWrite(writersOf(w, fieldPath{"metadata", "annotations", annotationHelmRelease}))
-	if last := lastWrite(writersOf(w, w.kind.template)); last.After(byHelm) {
+	if last := lastWrite(writersOf(w, w.kind.template)); last.After(w.writtenByHelmAt()) {
 		return last
 	}
 	return time.Time{}
+}
+
+func (w *Snapshot) writtenByHelmAt() time.Time {
+	return lastWrite(writersOf(w, fieldPath{"metadata", "annotations", annotationHelmRelease}))
 }
 
 // writersOf returns the entries of the managers, other than the controller, that own a field or something below it.

@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 )
 
 var sharedDB = kube.ObjectKey{Namespace: "shop", Name: "db"}
@@ -17,7 +19,7 @@ func recipeManifest(spec string) string {
 }
 
 func recipeFields(spec string) specFields {
-	return helmRecord{Namespace: "shop", Manifest: recipeManifest(spec)}.recipes()[sharedDB]
+	return recipesIn(helmstorage.Record{Namespace: "shop", Manifest: recipeManifest(spec)})[sharedDB]
 }
 
 func TestRolloutWaitsOnlyForTheChangeOfItsOwnRevision(t *testing.T) {
@@ -40,11 +42,11 @@ func TestRolloutWaitsOnlyForTheChangeOfItsOwnRevision(t *testing.T) {
 		"a workload that never changed":               {"S:a XL:a", "a", false},
 		"a pruned history":                            {"XL:b XL:b", "b", true},
 	} {
-		records := func(yield func(helmRecord, error) bool) {
+		records := func(yield func(helmstorage.Record, error) bool) {
 			for _, revision := range slices.Backward(strings.Fields(c.revisions)) {
 				size, image, _ := strings.Cut(revision, ":")
 				manifest := recipeManifest("parameters: {size: "+size+"}") + "---\n" + deploymentKind.manifest("", pod(image))
-				if !yield(helmRecord{Namespace: "shop", Manifest: manifest}, nil) {
+				if !yield(helmstorage.Record{Namespace: "shop", Manifest: manifest}, nil) {
 					return
 				}
 			}
@@ -102,27 +104,6 @@ func TestDigestTellsAChangeFromAnotherDatabase(t *testing.T) {
 		before, after := digestOf(recipeFields(c.before), "shop"), digestOf(recipeFields(c.after), "shop")
 		if (before.Inputs == after.Inputs) != c.sameInputs || before.sameDatabase(after) != c.sameDatabase {
 			t.Errorf("got %+v and %+v for %+v", before, after, c)
-		}
-	}
-}
-
-func TestRevisionAwaitsOnlyTheHookThatItRuns(t *testing.T) {
-	for _, c := range []struct {
-		status, event, phase string
-		want                 bool
-	}{
-		{"pending-upgrade", "pre-upgrade", "Running", true},
-		{"pending-upgrade", "post-upgrade", "", false},
-		{"failed", "pre-upgrade", "Failed", false},
-		{"failed", "pre-upgrade", "Running", false},
-		{"pending-rollback", "pre-upgrade", "Running", false},
-		{"uninstalling", "pre-delete", "Running", true},
-		{"deployed", "test", "Running", true},
-	} {
-		k := helmHookRecord{Kind: "Job", Name: "migrate", Events: []string{c.event}}
-		k.LastRun.Phase = c.phase
-		if record := (helmRecord{Hooks: []helmHookRecord{k}}); record.awaits("migrate", c.status) != c.want || record.awaits("other", c.status) {
-			t.Errorf("wrong answer for %+v", c)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package adoption
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -18,13 +17,8 @@ import (
 
 // This file finds the data of each connection: at the server, or among the earlier deliveries if only that keeps the workload going.
 
-const (
-	// maxRunDelay is how long a running recipe delays a rollout that is no part of its change. Most runs end sooner, and then one
-	// rollout serves both.
-	maxRunDelay = time.Minute
-	// serverPatience is how long a held rollout that has other data waits for a server that does not answer.
-	serverPatience = 5 * time.Second
-)
+// serverPatience is how long a held rollout that has other data waits for a server that does not answer.
+const serverPatience = 5 * time.Second
 
 // connectionData is the data of a workload's connections, by their names.
 type connectionData struct {
@@ -39,15 +33,23 @@ func isOutage(err error) bool {
 	return core.IsCode(err, core.CodeUnavailable) || core.IsCode(err, core.CodeInternal)
 }
 
-// readConnections finds the data of each connection. planInjection reports what is missing.
+// readConnections gathers the data that each connection could get. The later steps prepare the rollout with the data that the decision is
+// going to choose.
 func (p *pass) readConnections(ctx context.Context) error {
-	p.data = connectionData{complete: true, values: map[string]map[string]any{}, stated: map[string][]arm.Grant{}}
-	for i := range p.recipes {
-		v := &p.recipes[i]
-		if err := p.findData(ctx, v); err != nil {
+	p.facts.now, p.facts.held = p.r.now(), p.current.held()
+	for _, v := range p.recipes {
+		if err := p.findData(ctx, &v); err != nil {
 			return err
 		}
+		p.facts.connections = append(p.facts.connections, v)
+	}
 
+	p.recipes = p.facts.chooseData()
+	p.data = connectionData{complete: true, values: map[string]map[string]any{}, stated: map[string][]arm.Grant{}}
+	for i, v := range p.recipes {
+		if v.source == recalled {
+			p.recipes[i].id, _ = p.r.resourceOf(v.recipe)
+		}
 		p.data.complete = p.data.complete && v.data.usable()
 		p.data.values[v.Name] = v.data.values
 		p.data.stated[v.Name] = v.data.Grants
@@ -55,79 +57,62 @@ func (p *pass) readConnections(ctx context.Context) error {
 	return nil
 }
 
-// findData sets the data of a connection, if there is any that the workload may use.
+// findData sets the [dataFacts] of a connection, as far as they can matter.
 func (p *pass) findData(ctx context.Context, v *recipeView) error {
 	if v.recipe == nil {
-		return p.keepData(ctx, v)
+		return p.findRunningData(ctx, v)
 	}
-	if remaining := runDelay(v.recipe, p.r.now()); remaining > 0 {
-		p.report.requeueWithin(remaining)
+	if p.facts.runDelay(v.recipe) > 0 {
 		return nil
 	}
 
 	// The server is also asked while the Recipe is not Ready, because it may deny access.
-	live, err := p.askServer(ctx, v)
-	v.err = err
-	switch {
-	case v.cause == "" && core.IsCode(err, core.CodeForbidden):
-		return p.revokeDeliveries(ctx, v.recipe)
-	case v.cause == "" && err == nil:
-		v.data = live
-		p.r.deliveries().add(p.key.Namespace, live)
-		return nil
-	case v.cause == "" && !isOutage(err), core.IsCode(err, core.CodeUnauthorized):
+	v.live, v.err = p.askServer(ctx, v)
+	if v.confirmed() {
+		p.r.deliveries().add(p.key.Namespace, v.live)
 		return nil
 	}
-	return p.recallData(ctx, v, live)
-}
-
-// recallData gives a connection the data of its last delivery, unless the workload depends on a change since then. live is what
-// the server has for a Recipe whose change it has not applied.
-func (p *pass) recallData(ctx context.Context, v *recipeView, live delivery) error {
-	last, err := p.lastDelivery(ctx, v.recipe)
-	if err != nil {
-		return err
-	}
-	isProvisioned := v.recipe.Spec.Values == nil && v.recipe.Spec.ValuesFrom == nil
-	if !last.usable() && isProvisioned && v.etag != "" {
-		last = live
-		last.Spec.Inputs = "" // The spec that it came from is unknown.
-	}
-
-	// After a move to another environment, the answer of the server is not about the resource that the data came from.
-	moved := last.Spec.Target != digestOfRecipe(v.recipe).Target
-	denied := core.IsCode(v.err, core.CodeForbidden) || recipeDenied(v.recipe)
-	if denied && !moved {
-		return p.revokeDeliveries(ctx, v.recipe)
-	}
-
-	// A Recipe that fails only at its own Secret still brings its resource up to date, such as with a new password.
-	if live.usable() && v.etag != "" && !moved {
-		live.Spec = last.Spec
-		last = live
-		p.r.deliveries().add(p.key.Namespace, last)
-	}
-
-	wanted := p.hook.specAfterRelease(v.recipe)
-	lost := core.IsCode(v.err, core.CodeNotFound) && !moved
-	if !last.usable() || last.Spec.Target != wanted.Target || lost || !resourceRemains(v.recipe) {
-		return p.keepData(ctx, v)
-	}
-	if p.current.held() && last.Spec.Inputs != wanted.Inputs {
-		if waits, err := p.belongsToChange(ctx, v.recipe, last.Spec); waits || err != nil {
+	if v.mayRecall() {
+		if err := p.findLastData(ctx, v); err != nil {
 			return err
 		}
 	}
 
-	v.data = last
-	v.source = recalled
-	v.id, _ = p.r.resourceOf(v.recipe)
+	switch {
+	case v.denied():
+		return p.revokeDeliveries(ctx, v.recipe)
+	case p.facts.held && v.last.usable() && v.last.Spec.Inputs != p.facts.hook.specAfterRelease(v.recipe).Inputs:
+		var err error
+		v.cameWithChange, err = p.belongsToChange(ctx, v.recipe, v.last.Spec)
+		return err
+	}
+	return p.findRunningData(ctx, v)
+}
+
+// findLastData finds the newest data of a Recipe that the server has not confirmed.
+func (p *pass) findLastData(ctx context.Context, v *recipeView) (err error) {
+	if v.last, err = p.lastDelivery(ctx, v.recipe); err != nil {
+		return err
+	}
+	isProvisioned := v.recipe.Spec.Values == nil && v.recipe.Spec.ValuesFrom == nil
+	if !v.last.usable() && isProvisioned && v.etag != "" {
+		v.last = v.live
+		v.last.Spec.Inputs = "" // The spec that it came from is unknown.
+	}
+
+	// A Recipe that fails only at its own Secret still brings its resource up to date, such as with a new password.
+	if v.live.usable() && v.etag != "" && !v.moved() && !v.denied() {
+		spec := v.last.Spec
+		v.last = v.live
+		v.last.Spec = spec
+		p.r.deliveries().add(p.key.Namespace, v.last)
+	}
 	return nil
 }
 
-// keepData leaves a running workload the data that it has of a Recipe which is gone or names another database, so that new data of
-// its other connections still reaches its pods. A missing Recipe of another namespace may have withdrawn its consent.
-func (p *pass) keepData(ctx context.Context, v *recipeView) error {
+// findRunningData finds the data that a workload with other connections has of a Recipe. A missing Recipe of another namespace may have
+// withdrawn its consent, so its data is not read.
+func (p *pass) findRunningData(ctx context.Context, v *recipeView) error {
 	w := p.current
 	mayLackConsent := v.recipe == nil && v.key.Namespace != w.Namespace
 	if len(p.recipes) == 1 || w.held() || mayLackConsent || parseStatus(w).ServiceAccount != "" {
@@ -137,8 +122,7 @@ func (p *pass) keepData(ctx context.Context, v *recipeView) error {
 	secrets, err := p.readSecrets(ctx, w.secrets)
 	for _, s := range secrets {
 		if d := recordOf(s).Connections[v.Name]; d.Recipe == v.key.String() {
-			v.data = d
-			v.source = kept
+			v.running = d
 		}
 	}
 	return err
@@ -201,35 +185,15 @@ func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeVi
 	return d, nil
 }
 
-// reportConnections reports the connections whose data is missing or unconfirmed.
-func (p *pass) reportConnections() {
-	p.report.addRecipeProblems(p.recipes)
-	for _, v := range p.recipes {
-		switch {
-		case v.source == recalled && v.cause != "":
-			p.report.warn(radapp.ConditionConnectionUnconfirmed, v.cause+", so the workload has the data that was delivered last")
-		case v.source == recalled:
-			p.continueWithoutServer(v.err)
-		case v.cause != "", v.err == nil:
-		case core.IsCode(v.err, core.CodeUnavailable):
-			p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(v.err))
-		default:
-			p.retryLater(radapp.ReasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(v.err).Message))
-		}
-	}
-	p.report.blocked = p.report.blocked || !p.data.complete
-}
-
-// planInjection plans the variables. Missing data blocks the rollout.
+// planInjection plans the variables, if every connection has data.
 func (p *pass) planInjection(ctx context.Context) error {
-	p.reportConnections()
 	if !p.intent.Connected() || !p.data.complete {
 		return nil
 	}
 
 	key, err := p.r.hashKey(ctx)
 	if err != nil {
-		p.retryLater(radapp.ReasonConnectionFailed, core.AsError(err).Message)
+		p.facts.keyErr = err
 		return nil
 	}
 
@@ -264,6 +228,7 @@ func (p *pass) planInjection(ctx context.Context) error {
 	p.injection = planVariables(p.key.Name, p.intent, p.current.template, variables, connection.Hash(key, scope, variables))
 	p.injection.Label = azure
 	p.injection.References = providerReferences(p.recipes)
+	p.facts.noContainer = p.injection.NoTarget
 	p.report.addInjectionProblems(p.injection)
 	return nil
 }

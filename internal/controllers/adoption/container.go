@@ -1,13 +1,13 @@
 package adoption
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
@@ -56,37 +56,23 @@ func (p *pass) track() {
 	p.r.Waker.Track(p.r.wakerKey(p.key), s.record.Operation != nil || !s.unreadySince.IsZero(), ids...)
 }
 
-// applyContainer creates or updates the container resource. A failure is recorded in the report and the
-// reconcile continues.
+// applyContainer creates or updates the container resource. A failure is a fact for the decision, so the reconcile continues.
 func (p *pass) applyContainer(ctx context.Context) error {
 	if p.outage != nil {
-		p.reportServerError(p.outage)
+		p.noteServerError(p.outage)
 		return nil
 	}
 
 	out, err := p.pair(ctx)
 	if err != nil {
-		p.reportServerError(err)
+		p.noteServerError(err)
 		return nil
 	}
+
 	p.report.requeueWithin(out.RetryAfter)
-	switch {
-	case out.State != pairing.Failed:
-		p.report.updating = out.State == pairing.InProgress
-	case out.Err.Code == core.CodeNameConflict:
-		p.report.block(radapp.PhraseFailed, radapp.ReasonNameConflict, out.Err.Message)
-	case out.Err.Code == arm.CodeGrantRefused:
-		p.report.block(radapp.PhraseFailed, radapp.ReasonGrantRefused, out.Err.Message)
-	case out.Err.Code == arm.CodeGrantFailed: // The rollout may start if the identity still has all its roles.
-		p.report.fail(radapp.PhraseFailed, radapp.ReasonGrantFailed, out.Err.Message)
-	case out.Err.Code == core.CodeApprovalRequired:
-		p.report.block(radapp.PhraseWaiting, radapp.ReasonWaitingForApproval, out.Err.Message)
-	case out.Err.Code == core.CodePlanRejected:
-		p.report.block(radapp.PhraseFailed, radapp.ReasonPlanRejected, out.Err.Message)
-	case out.Err.Code == core.CodeForbidden:
-		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, out.Err.Message)
-	default: // The control plane did not refuse the workload, so its rollout may start.
-		p.report.fail(radapp.PhraseFailed, radapp.ReasonContainerFailed, out.Err.Message)
+	p.report.updating = out.State == pairing.InProgress
+	if out.State == pairing.Failed {
+		p.facts.server.failure = out.Err
 	}
 	return nil
 }
@@ -136,61 +122,18 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 	return out, err
 }
 
-// reportServerError reports a control plane error that is not the outcome of an operation.
-func (p *pass) reportServerError(err error) {
-	switch e := core.AsError(err); core.CodeOf(err) {
-	case core.CodeNotFound: // The change stream requeues the workload when the environment appears.
-		p.report.block(radapp.PhraseWaiting, radapp.ReasonEnvironmentNotFound, e.Message)
-	case core.CodeConflict:
-		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentAmbiguous, e.Message)
-	case core.CodeBadRequest:
-		p.report.block(radapp.PhraseFailed, radapp.ReasonInvalidAnnotation, e.Message)
-	case core.CodeForbidden:
-		p.report.block(radapp.PhraseFailed, radapp.ReasonEnvironmentRefused, e.Message)
-		p.report.requeueWithin(time.Minute)
-	case core.CodeUnauthorized:
-		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
-	default:
-		p.outage = err
-		p.reportOutage(err)
-	}
-}
-
-// serverRefusals are the reasons with which the server denies a workload its rollout. An outage lifts none of them.
-var serverRefusals = []string{
-	radapp.ReasonEnvironmentRefused, radapp.ReasonGrantRefused, radapp.ReasonNameConflict, radapp.ReasonWaitingForApproval,
-	radapp.ReasonPlanRejected,
-}
-
-// reportOutage lets a workload go ahead without the server if it has all its data. Its container resource is updated later.
-func (p *pass) reportOutage(err error) {
+// noteServerError records a control plane error that is not the outcome of an operation.
+func (p *pass) noteServerError(err error) {
 	// A rollback restores the annotation of an earlier revision, so the session knows better.
 	last := workloadStatus(radapp.ParseDeploymentStatus(map[string]string{radapp.AnnotationStatus: p.session.lastStatus}))
-	neverAdopted := len(p.recipes) == 0 && !p.session.paired()
-	switch ready := last.ready(); {
-	case slices.Contains(serverRefusals, ready.Reason):
-		p.report.block(last.Phrase, ready.Reason, ready.Message)
-		p.report.requeueWithin(p.session.nextDelay())
-	case !p.data.complete, neverAdopted:
-		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(err))
-	default:
-		p.continueWithoutServer(err)
-	}
-}
+	server := &p.facts.server
+	server.err = cmp.Or(server.err, err)
+	server.paired, server.reported = p.session.paired(), last.cause()
 
-// continueWithoutServer warns that the server has not confirmed the workload's data, and requeues the workload with backoff.
-func (p *pass) continueWithoutServer(err error) {
-	if !p.report.withoutServer {
-		p.report.withoutServer = true
-		p.report.warn(radapp.ConditionConnectionUnconfirmed, unavailableMessage(err))
-		p.report.requeueWithin(p.session.nextDelay())
+	answers := []core.Code{core.CodeNotFound, core.CodeConflict, core.CodeBadRequest, core.CodeForbidden, core.CodeUnauthorized}
+	if !slices.Contains(answers, core.CodeOf(err)) {
+		p.outage = err
 	}
-}
-
-// retryLater blocks the rollout after a temporary failure and requeues the workload with backoff.
-func (p *pass) retryLater(reason, message string) {
-	p.report.block(radapp.PhraseWaiting, reason, message)
-	p.report.requeueWithin(p.session.nextDelay())
 }
 
 // unavailableMessage returns the same message for every kind of connection failure, so that an outage produces

@@ -2,12 +2,13 @@
 // an Applications.Core/containers resource, injects connection data into the pod template, and releases the
 // rollouts that the admission policy holds.
 //
-// A reconcile takes a snapshot of the workload (snapshot.go), makes a decision without side effects (decide.go)
-// and carries it out in a list of named steps (reconcile.go). release.go releases a held rollout, and stop.go
-// stops managing a workload. kind.go has the pause rules of each kind, and job.go connects Jobs. grants.go waits for a
-// workload's cloud identity, and account.go binds its ServiceAccount. revisionhold.go holds what a pause cannot, and
-// helmrelease.go waits for the Recipes of a Helm release. connections.go finds the data of each connection, also without the server,
-// and hookrelease.go ties a hook to its release.
+// A reconcile is a list of named steps (reconcile.go). They take a snapshot of the workload (snapshot.go) and gather facts (facts.go),
+// from which one pure function decides whether the rollout starts (decide.go). The remaining steps carry that out.
+//
+// connections.go finds the data of each connection, also without the server, and grants.go the workload's cloud identity.
+// helmrelease.go reads what a Helm release has yet to write, and hookrelease.go ties a hook to its release. available.go recognizes a
+// rollback. release.go releases a held rollout, and stop.go stops managing a workload. kind.go has the pause rules of each kind,
+// revisionhold.go holds what a pause cannot, and job.go connects Jobs.
 // docs/reference/kinds/deployment.md lists the fields that are written.
 package adoption
 
@@ -28,7 +29,6 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
-	"k8s.io/utils/lru"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -41,6 +41,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -93,16 +94,15 @@ type Reconciler struct {
 	cachedKinds, waitingRecipes sync.Map
 	// listings has the running listings of referrers, by namespace.
 	listings singleflight.Group
-	// Only the parent uses deliveryCache and replicaSets.
+	// Only the parent uses deliveryCache, helmHistories and replicaSets.
 	deliveryCache deliveryCache
+	helmHistories helmstorage.Histories
 	replicaSets   replicaSetWatches
 
 	mu         sync.Mutex
 	sessions   map[types.NamespacedName]*session
 	key        []byte
 	tombstones pairing.Queue
-	// In the parent, helmHistories has a *helmHistory for each helmReleaseID that was searched lately.
-	helmHistories *lru.Cache
 }
 
 // session is the in-memory state of a workload between reconciles. After a restart it is rebuilt from the
@@ -131,7 +131,15 @@ type session struct {
 	// hookResource is the container resource for which a hook Job has a tombstone.
 	hookResource core.ID
 	// hookRelease is the Helm release of a hook Job, once it has been found.
-	hookRelease helmReleaseID
+	hookRelease helmstorage.Release
+	// available, scheduled, helmRevision and rollback are recorded in the status. The session knows better, because kubectl rollout undo
+	// restores an earlier annotation. podsChecked is true once the pods from before the session have been considered for available.
+	available    availableTemplates
+	podsChecked  bool
+	scheduled    bool
+	helmRevision int32
+	rollback     rollbackTarget
+	bypass       bypassState
 	// stalledVersion identifies the workload and its Recipes while they need a correction, which is reported from stallsAt on.
 	stalledVersion string
 	stallsAt       time.Time
@@ -189,6 +197,8 @@ func (r *Reconciler) session(o client.Object) *session {
 	status := parseStatus(o)
 	s := &session{uid: o.GetUID(), lastStatus: o.GetAnnotations()[radapp.AnnotationStatus], reported: map[string]bool{}}
 	s.defaults = status.Defaults
+	s.available.earlier = status.AvailableTemplates
+	s.scheduled, s.helmRevision = status.Scheduled, status.HelmRevision
 	s.record = pairing.Record{Resource: status.Container, APIVersion: containerVersion}
 	if op := status.Operation; op != nil {
 		s.record.Operation = &pairing.Operation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind, Target: status.Container}
@@ -286,6 +296,7 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 		For(r.kind.newObject(), builder.WithPredicates(r.workloadPredicate())).
 		Watches(r.kind.newObject(), handler.EnqueueRequestsFromMapFunc(r.notifyRecipes)).
 		Watches(r.kind.newObject(), r.secretUrgency()).
+		Watches(r.kind.newObject(), r.availability()).
 		Watches(r.kind.newObject(), r.hookDeletions()).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
 		Watches(&radapp.Recipe{}, r.deliveries().evictions()).
@@ -330,7 +341,7 @@ func (r *Reconciler) workloadPredicate() predicate.Predicate {
 		specChanged := before.UID != now.UID || before.pause != now.pause || before.observedHash != now.observedHash
 		endChanged := before.finished != now.finished || (before.DeletionTimestamp == nil) != (now.DeletionTimestamp == nil)
 		holdChanged := before.Annotations[radapp.AnnotationHeld] != now.Annotations[radapp.AnnotationHeld] ||
-			now.Labels[radapp.LabelBypassHold] != ""
+			before.Labels[radapp.LabelBypassHold] != now.Labels[radapp.LabelBypassHold]
 		statusOverwritten := before.Annotations[radapp.AnnotationStatus] != now.Annotations[radapp.AnnotationStatus] &&
 			!r.wroteStatus(e.ObjectNew)
 		scaledWhileHeld := before.Generation != now.Generation && (now.replicaSetRefused() || now.reportedStalled())

@@ -2,181 +2,347 @@ package adoption
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
-// The functions in this file are pure: they use neither a cluster nor a clock.
+// This file has every rule by which a rollout starts or waits. Its functions are pure: they use neither a cluster nor a clock.
 
-// decision describes what a reconcile does to a managed workload.
+const (
+	// maxRunDelay is how long a running recipe delays a rollout that is no part of its change. Most runs end sooner, and then one
+	// rollout serves both.
+	maxRunDelay = time.Minute
+	// maxUrgentDelay is how long a rollback or a CronJob gives Helm to write a change, and then the recipe to apply it.
+	maxUrgentDelay = 10 * time.Second
+	// maxHelmDelay limits how long a pending revision delays new data for a workload that it has not changed. A revision
+	// stays pending if Helm is killed.
+	maxHelmDelay = 10 * time.Minute
+	// unknownHelmDelay is how long a Helm whose revisions are unknown gets to write its Recipes after a workload.
+	unknownHelmDelay = 5 * time.Second
+)
+
+// action is what happens to a rollout.
+type action string
+
+const (
+	// actionRelease injects the current data and ends a hold. actionUseEarlierData does so with data that the server has not confirmed.
+	actionRelease        action = "release"
+	actionUseEarlierData action = "use earlier data"
+	// actionWait leaves the workload as it is. So does actionFail, whose cause waiting does not remove.
+	actionWait action = "wait"
+	actionFail action = "fail"
+)
+
+// decision says whether a workload gets its data, and why not.
 type decision struct {
-	// inject means that the connection data is written and a held rollout is then released.
-	inject bool
-	// outdated means that the pod template differs from the injection.
-	outdated bool
-	// missedHold means that admission let a rollout start without connection data.
-	missedHold bool
-	// grace is the remaining time before an unready status is written.
-	grace time.Duration
+	action action
+	// cause is zero if the workload is Ready. A rollout can start despite some causes.
+	cause
+	// retry means that a request must be repeated with backoff. recheck, if not zero, is when the facts may differ without an event.
+	retry   bool
+	recheck time.Duration
 }
 
-// decide chooses what to do with a workload that has not been Ready for the duration unready.
-func decide(w *Snapshot, in workload.Intent, inj injection, rep *report, unready time.Duration) decision {
-	d := decision{
-		outdated:   !inj.appliedTo(w.Name, w.template),
-		missedHold: w.pause == notPaused && !w.held() && in.Connected() && !injectedBefore(w.Name, in, w.template),
-	}
-	if !rep.ready() {
-		d.grace = max(unreadyGrace-unready, 0)
-	}
-	// An operation on the container resource usually finishes in milliseconds, and then one patch both releases
-	// the rollout and reports Ready. A slow operation does not delay the rollout.
-	awaitOperation := rep.updating && d.grace > 0
-	d.inject = !rep.blocked && !awaitOperation
+func (d decision) proceeds() bool { return d.action != actionWait && d.action != actionFail }
+
+func waitFor(reason workload.Reason, message string) decision {
+	return decision{action: actionWait, cause: cause{radapp.PhraseWaiting, reason, message}}
+}
+
+func failWith(reason workload.Reason, message string) decision {
+	return decision{action: actionFail, cause: cause{radapp.PhraseFailed, reason, message}}
+}
+
+func (d decision) withRetry() decision {
+	d.retry = true
 	return d
 }
 
-// injection describes the variables that each container of a pod template must read from the connection Secret.
-// The zero value injects nothing.
-type injection struct {
-	// Secret is the name of the connection Secret. It includes Hash, the hash of the Secret's content.
-	Secret string
-	Hash   string
-	// Variables maps each container that receives variables to their sorted names.
-	Variables map[string][]string
-	// References has the sources of the variables that come from another Secret.
-	References map[string]corev1.SecretKeySelector
-	// Overridden are variables that the user set, as "container: NAME".
-	Overridden []string
-	// Skipped has a message for each variable that would prevent a process from starting.
-	Skipped []string
-	// Unknown lists the names in radapp.io/containers that match no container.
-	Unknown []string
-	// NoTarget means that none of the named containers exists, so nothing would receive the data.
-	NoTarget bool
-	// Label means that the pods need the label of Azure Workload Identity.
-	Label bool
+func (d decision) withRecheck(after time.Duration) decision {
+	d.recheck = after
+	return d
 }
 
-// source returns the key of a Secret that a variable must refer to.
-func (inj injection) source(variable string) corev1.SecretKeySelector {
-	return cmp.Or(inj.References[variable], keyOfSecret(inj.Secret, variable))
-}
+// onlyReported returns the cause without its effect on the rollout.
+func (d decision) onlyReported() decision { return decision{cause: d.cause} }
 
-// planVariables decides which of the given variables each container receives.
-func planVariables(workload string, in workload.Intent, template *corev1.PodTemplateSpec, data map[string]string, hash string) injection {
-	if !in.Connected() {
-		return injection{}
+// Any of the rules can stop a rollout. Their order only chooses the cause to report if there are several.
+var rules = []func(facts) decision{hookRule, accountRule, operationRule, serverRule, jobRule, grantRule, dataRule, injectionRule, helmRule}
+
+// decide says what happens to a rollout.
+func decide(f facts) decision {
+	f.connections = f.chooseData()
+
+	var d decision
+	for _, rule := range rules {
+		next := rule(f)
+		d.action = cmp.Or(d.action, next.action)
+		d.cause = cmp.Or(d.cause, next.cause)
+		d.retry = d.retry || next.retry
+		d.recheck = sooner(d.recheck, next.recheck)
 	}
-	inj := injection{Hash: hash, Secret: connection.SecretName(workload, hash), Variables: map[string][]string{}}
-	names, skipped := connection.Usable(data)
-	inj.Skipped = skipped
-	all := containersOf(template)
-	for _, want := range in.Containers {
-		if !slices.ContainsFunc(all, func(c podContainer) bool { return c.Name == want }) {
-			inj.Unknown = append(inj.Unknown, want)
+
+	switch {
+	case f.hook.byArgo && f.stalled: // Argo CD gives up its sync, and leaves the Job behind.
+		return failWith(radapp.ReasonHookCannotConnect, d.message)
+	case !d.proceeds():
+	case slices.ContainsFunc(f.connections, func(v recipeView) bool { return v.source != fromServer }):
+		d.action = actionUseEarlierData
+	default:
+		d.action = actionRelease
+	}
+	return d
+}
+
+// urgent reports whether waiting would prolong or cause an outage: a rollback may replace crashing pods, and a held CronJob runs nothing.
+func (f facts) urgent() bool { return f.held && (f.rollback || f.scheduled) }
+
+// runDelay returns how much longer the run of a Recipe delays the rollout.
+func (f facts) runDelay(recipe *radapp.Recipe) time.Duration {
+	if f.urgent() {
+		return runDelay(recipe, f.now, maxUrgentDelay)
+	}
+	return runDelay(recipe, f.now, maxRunDelay)
+}
+
+// chooseData returns the connections with the data that each may use.
+func (f facts) chooseData() []recipeView {
+	chosen := slices.Clone(f.connections)
+	for i, v := range chosen {
+		chosen[i].data, chosen[i].source = f.dataOf(v)
+	}
+	return chosen
+}
+
+// dataOf returns data that is not usable if the connection must wait.
+func (f facts) dataOf(v recipeView) (delivery, dataSource) {
+	switch {
+	case v.recipe == nil:
+		return f.keptData(v)
+	case f.runDelay(v.recipe) > 0, v.denied():
+		return delivery{}, noData
+	case v.confirmed():
+		return v.live, fromServer
+	case !v.mayRecall():
+		return delivery{}, noData
+	case !v.last.usable(), v.last.Spec.Target != f.hook.specAfterRelease(v.recipe).Target, v.resourceGone():
+		return f.keptData(v)
+	case f.held && v.cameWithChange && !f.passesChange(v):
+		return delivery{}, noData
+	}
+	return v.last, recalled
+}
+
+// passesChange reports whether a rollout may start before the change that it came with.
+func (f facts) passesChange(v recipeView) bool {
+	// Data from an unknown spec may be that of another database. Another recipe replaces the database, unless it has failed.
+	knownSpec := v.last.Spec.Inputs != ""
+	replaced := v.last.Spec.Recipe != digestOfRecipe(v.recipe).Recipe && !recipeNeedsCorrection(v.recipe)
+	return f.urgent() && knownSpec && !replaced && !v.awaitsApproval()
+}
+
+// keptData leaves a running workload the data that it has of a Recipe which is gone or names another database, so that new data of
+// its other connections still reaches its pods.
+func (f facts) keptData(v recipeView) (delivery, dataSource) {
+	if f.held || !v.running.usable() {
+		return delivery{}, noData
+	}
+	return v.running, kept
+}
+
+func lacksData(v recipeView) bool { return !v.data.usable() }
+
+// hookRule fails a hook whose release has ended, or whose data cannot come while its release waits for it.
+func hookRule(f facts) decision {
+	if earlier := f.hook.failure; earlier.reason != "" {
+		return failWith(earlier.reason, earlier.message)
+	}
+	if release := f.hook.abandonedBy; release != "" {
+		return failWith(radapp.ReasonHookAbandoned,
+			"Helm release "+release+" failed, was rolled back or was removed while this hook was held, so the hook never starts")
+	}
+
+	for _, v := range f.connections {
+		if obstacle := f.hook.obstacle(v); obstacle != "" {
+			return failWith(radapp.ReasonHookCannotConnect, fmt.Sprintf("connection %s: %s (docs/guides/migrations.md)", v.Name, obstacle))
 		}
 	}
-	inj.NoTarget = len(in.Containers) > 0 && len(inj.Unknown) == len(in.Containers)
-	for _, c := range all {
-		if !in.Selects(c.Name) {
+	return decision{}
+}
+
+func accountRule(f facts) decision {
+	if f.accountProblem == "" {
+		return decision{}
+	}
+	return failWith(radapp.ReasonServiceAccountUnusable, f.accountProblem)
+}
+
+// serverRule judges a request that the control plane has refused or not answered.
+func serverRule(f facts) decision {
+	if f.server.err == nil {
+		return decision{}
+	}
+
+	switch e := core.AsError(f.server.err); e.Code {
+	case core.CodeNotFound: // The change stream requeues the workload when the environment appears.
+		return waitFor(radapp.ReasonEnvironmentNotFound, e.Message)
+	case core.CodeConflict:
+		return failWith(radapp.ReasonEnvironmentAmbiguous, e.Message)
+	case core.CodeBadRequest:
+		return failWith(radapp.ReasonInvalidAnnotation, e.Message)
+	case core.CodeForbidden:
+		return failWith(radapp.ReasonEnvironmentRefused, e.Message).withRecheck(time.Minute)
+	case core.CodeUnauthorized:
+		return waitForServer(f.server.err)
+	}
+	return judgeOutage(f)
+}
+
+// operationRule judges the failed operation of the container resource. Only a refusal stops the rollout.
+func operationRule(f facts) decision {
+	e := f.server.failure
+	if e == nil {
+		return decision{}
+	}
+
+	switch e.Code {
+	case core.CodeApprovalRequired:
+		return waitFor(radapp.ReasonWaitingForApproval, e.Message)
+	case core.CodePlanRejected:
+		return failWith(radapp.ReasonPlanRejected, e.Message)
+	case core.CodeNameConflict:
+		return failWith(radapp.ReasonNameConflict, e.Message)
+	case core.CodeForbidden:
+		return failWith(radapp.ReasonEnvironmentRefused, e.Message)
+	case arm.CodeGrantRefused:
+		return failWith(radapp.ReasonGrantRefused, e.Message)
+	case arm.CodeGrantFailed: // The identity may still have all its roles.
+		return failWith(radapp.ReasonGrantFailed, e.Message).onlyReported()
+	}
+	return failWith(radapp.ReasonContainerFailed, e.Message).onlyReported()
+}
+
+// judgeOutage lets a workload go ahead without the server if it has all its data. An outage lifts no earlier refusal.
+func judgeOutage(f facts) decision {
+	switch last := f.server.reported; last.reason {
+	case radapp.ReasonWaitingForApproval:
+		return waitFor(last.reason, last.message).withRetry()
+	case radapp.ReasonEnvironmentRefused, radapp.ReasonGrantRefused, radapp.ReasonNameConflict, radapp.ReasonPlanRejected:
+		return failWith(last.reason, last.message).withRetry()
+	}
+
+	neverAdopted := len(f.connections) == 0 && !f.server.paired
+	if neverAdopted || slices.ContainsFunc(f.connections, lacksData) {
+		return waitForServer(f.server.err)
+	}
+	return decision{retry: true}
+}
+
+func waitForServer(err error) decision {
+	return waitFor(radapp.ReasonServerUnavailable, unavailableMessage(err)).withRetry()
+}
+
+func jobRule(f facts) decision {
+	if len(f.unconnected) == 0 {
+		return decision{}
+	}
+	return failWith(radapp.ReasonJobImmutable, unconnectedMessage(f.unconnected)+"; delete the Job and create it again with its annotations")
+}
+
+// grantRule waits until the workload's identity has every role that its connections need.
+func grantRule(f facts) decision {
+	switch {
+	case f.missingGrant == "":
+		return decision{}
+	case f.server.err != nil:
+		return waitForServer(f.server.err)
+	}
+	return waitFor(radapp.ReasonGrantPending, "waiting for "+f.missingGrant)
+}
+
+// dataRule waits until every connection has data.
+func dataRule(f facts) decision {
+	d := decision{cause: recipesCause(f.connections)}
+	waits := false
+	for _, v := range f.connections {
+		unread := v.cause == "" && v.err != nil
+		if unread && v.source != recalled {
+			d.cause = cmp.Or(d.cause, v.readFailure())
+			waits = true
+		}
+		if v.recipe != nil {
+			d.recheck = sooner(d.recheck, f.runDelay(v.recipe))
+		}
+		d.retry = d.retry || unread
+		waits = waits || lacksData(v)
+	}
+
+	if waits && d.phrase == radapp.PhraseFailed {
+		d.action = actionFail
+	} else if waits {
+		d.action = actionWait
+	}
+	return d
+}
+
+func injectionRule(f facts) decision {
+	switch {
+	case f.keyErr != nil:
+		return waitFor(radapp.ReasonConnectionFailed, core.AsError(f.keyErr).Message).withRetry()
+	case f.noContainer:
+		return failWith(radapp.ReasonNoSuchContainer, "none of the containers in "+radapp.AnnotationContainers+
+			" exists in the pod template, so nothing would receive the connection data; list at least one that does")
+	}
+	return decision{}
+}
+
+// helmRule waits until the Recipes have the changes of the newest revision, because Helm writes them after the workloads. It cannot wait
+// for the end of the release, which may wait for the rollout.
+func helmRule(f facts) decision {
+	h := f.helm
+	if h.release == "" {
+		return decision{}
+	}
+
+	sinceWrite := f.now.Sub(h.writtenAt)
+	if !h.latest.Known() && h.rewrittenAt.IsZero() && sinceWrite.Abs() < unknownHelmDelay {
+		message := "the revisions of Helm release " + h.release + " cannot be read, so Helm gets a few seconds to write its Recipes"
+		return waitFor(radapp.ReasonHelmReleaseIncomplete, message).withRecheck(unknownHelmDelay - sinceWrite)
+	}
+	if !f.inUnfinishedRevision() {
+		return decision{}
+	}
+
+	for _, v := range f.connections {
+		if v.recipe == nil {
 			continue
 		}
-		own := make(map[string]bool)
-		for _, e := range c.Env {
-			if !isInjected(workload, e) && !isCopied(workload, template, e) {
-				own[e.Name] = true
-			}
-		}
-		injected, overridden := connection.Partition(names, func(name string) bool { return own[name] })
-		for _, name := range overridden {
-			inj.Overridden = append(inj.Overridden, c.Name+": "+name)
-		}
-		if len(injected) > 0 {
-			inj.Variables[c.Name] = injected
+
+		change, live := h.changes[v.key], fieldsOf(v.recipe.Spec)
+		sameDatabase := digestOf(change.appliedTo(live), v.key.Namespace).sameDatabase(digestOfRecipe(v.recipe))
+		passes := f.urgent() && sameDatabase && sinceWrite >= maxUrgentDelay
+		if change.missingFrom(live) && !passes {
+			return waitFor(radapp.ReasonHelmReleaseIncomplete, fmt.Sprintf(
+				"revision %d of Helm release %s is %s and has not written its change of Recipe %s; "+
+					"if Helm has ended, upgrade or roll back the release",
+				h.latest.Number, h.release, h.latest.Status(), v.key.Name)).withRecheck(helmRecheck)
 		}
 	}
-	return inj
+	return decision{}
 }
 
-// appliedTo reports whether a template has the injection's hash, all of its variables and no other injected
-// ones. A rollout is released only when this is true.
-func (inj injection) appliedTo(workload string, template *corev1.PodTemplateSpec) bool {
-	if template.Annotations[connection.HashAnnotation] != inj.Hash || inj.Label && !hasLabel(template) {
-		return false
+// inUnfinishedRevision reports whether the rollout belongs to a revision that Helm has not completed. A revision that has failed, or
+// whose Helm was killed, keeps a hold until another writer changes the pod template.
+func (f facts) inUnfinishedRevision() bool {
+	v := f.helm.latest
+	if !f.held {
+		return v.Pending() && f.now.Sub(v.CreationTimestamp.Time) < maxHelmDelay
 	}
-	for _, c := range containersOf(template) {
-		want := inj.Variables[c.Name]
-		var have []string
-		for _, e := range c.Env {
-			if !isInjected(workload, e) {
-				continue
-			}
-			if secretRef(e).Name != inj.source(e.Name).Name {
-				return false
-			}
-			have = append(have, e.Name)
-		}
-		slices.Sort(have)
-		if !slices.Equal(have, want) {
-			return false
-		}
-	}
-	return true
-}
-
-// injectedBefore reports whether a template has connection data from an earlier injection, even if it is
-// outdated. This distinguishes a rollout that admission missed from a workload whose data has changed.
-func injectedBefore(workload string, in workload.Intent, template *corev1.PodTemplateSpec) bool {
-	hash := template.Annotations[connection.HashAnnotation]
-	switch hash {
-	case "":
-		return false
-	case connection.EmptyHash:
-		return true // The connections had no data.
-	}
-	for _, c := range containersOf(template) {
-		if !in.Selects(c.Name) {
-			continue
-		}
-		for _, e := range c.Env {
-			if isInjected(workload, e) && e.ValueFrom.SecretKeyRef.Name == connection.SecretName(workload, hash) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// refersAhead reports whether a variable of the container uses $(NAME) of an
-// injected variable that is not listed before it.
-func (inj injection) refersAhead(c podContainer) bool {
-	listed := make(map[string]bool)
-	for _, e := range c.Env {
-		value := strings.ReplaceAll(e.Value, "$$", " ") // $$ is an escaped dollar sign.
-		for _, rest := range strings.Split(value, "$(")[1:] {
-			if name, _, ok := strings.Cut(rest, ")"); ok && !listed[name] && slices.Contains(inj.Variables[c.Name], name) {
-				return true
-			}
-		}
-		listed[e.Name] = true
-	}
-	return false
-}
-
-// misordered returns the containers in which Kubernetes would not expand a reference to an injected variable.
-func (inj injection) misordered(w *Snapshot) []string {
-	var names []string
-	for _, c := range w.containers {
-		if inj.refersAhead(c) {
-			names = append(names, c.Name)
-		}
-	}
-	return names
+	return v.Unfinished() && f.helm.rewrittenAt.Before(v.CreationTimestamp.Time)
 }

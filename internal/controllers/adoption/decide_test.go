@@ -1,32 +1,175 @@
 package adoption
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
-func TestDecisionWaitsForDataButNotForSlowOperations(t *testing.T) {
-	blocked := report{reason: radapp.ReasonRecipeNotReady, blocked: true}
-	for name, c := range map[string]struct {
-		changes []change
-		report  report
-		unready time.Duration
-		want    decision
+// circumstance changes the facts about a held rollout whose one connection v is Ready.
+type circumstance func(f *facts, v *recipeView)
+
+func factsWith(t *testing.T, circumstances []circumstance) facts {
+	t.Helper()
+	f := facts{now: time.Unix(1e9, 0), held: true}
+	v := recipeView{Connection: workload.Connection{Name: "db", Recipe: "db"}, key: sharedDB, recipe: &radapp.Recipe{}}
+	v.recipe.Namespace, v.recipe.Name = sharedDB.Namespace, sharedDB.Name
+	v.recipe.Spec.Type = "A.B/c"
+	v.recipe.Status.Conditions = []metav1.Condition{{Type: radapp.ConditionReady, Reason: radapp.ReasonReady}}
+	v.live = delivery{Spec: digestOfRecipe(v.recipe), values: map[string]any{"host": "a"}}
+	v.last = v.live
+
+	for _, c := range circumstances {
+		c(&f, &v)
+	}
+	f.connections = []recipeView{v}
+	return f
+}
+
+func recipeIs(reason string, since time.Duration) circumstance {
+	return func(f *facts, v *recipeView) {
+		v.reason, v.cause = radapp.ReasonRecipeNotReady, "it is not Ready"
+		v.recipe.Status.Conditions[0].Reason = reason
+		v.recipe.Status.Conditions[0].LastTransitionTime = metav1.NewTime(f.now.Add(-since))
+	}
+}
+
+// helmHasYetToWrite describes a revision that has written the workload some time ago, but not its spec of the Recipe.
+func helmHasYetToWrite(status, spec string, since time.Duration) circumstance {
+	return func(f *facts, _ *recipeView) {
+		f.helm = helmFacts{release: "app", latest: helmstorage.Revision{Number: 2}, writtenAt: f.now.Add(-since)}
+		f.helm.latest.Labels = map[string]string{"status": status}
+		f.helm.latest.CreationTimestamp = metav1.NewTime(f.helm.writtenAt)
+		f.helm.changes = map[kube.ObjectKey]recipeChange{sharedDB: {desired: recipeFields(spec), earlier: []specFields{recipeFields("")}}}
+	}
+}
+
+// The cases are those of docs/reference/holding.md, and of the guides to outages, GitOps and migrations.
+func TestDecisionFollowsTheManual(t *testing.T) {
+	type given = []circumstance
+	answer := func(code core.Code) circumstance {
+		return func(f *facts, _ *recipeView) { f.server.failure = &core.Error{Code: code} }
+	}
+	unknownHelm := func(since time.Duration) circumstance {
+		return func(f *facts, _ *recipeView) { f.helm = helmFacts{release: "app", writtenAt: f.now.Add(-since)} }
+	}
+	var (
+		outage      = core.Errorf(core.CodeUnavailable, "down")
+		rollback    = func(f *facts, _ *recipeView) { f.rollback = true }
+		cronJob     = func(f *facts, _ *recipeView) { f.scheduled = true }
+		notHeld     = func(f *facts, v *recipeView) { f.held, v.running = false, v.last }
+		serverDown  = func(f *facts, v *recipeView) { f.server.err, v.err = outage, outage }
+		together    = func(_ *facts, v *recipeView) { v.cameWithChange = true }
+		undelivered = func(_ *facts, v *recipeView) { v.last = delivery{} }
+		unknownSpec = func(_ *facts, v *recipeView) { v.last.Spec.Inputs = "" }
+		moved       = func(_ *facts, v *recipeView) { v.recipe.Spec.Environment = "other" }
+		otherRecipe = func(_ *facts, v *recipeView) { v.recipe.Spec.Recipe = "other" }
+		denied      = func(_ *facts, v *recipeView) { v.err = core.Errorf(core.CodeForbidden, "no") }
+		lost        = func(_ *facts, v *recipeView) { v.err = core.Errorf(core.CodeNotFound, "no") }
+		newRole     = func(f *facts, _ *recipeView) { f.missingGrant = "a role" }
+		badAccount  = func(f *facts, _ *recipeView) { f.accountProblem = "it is missing" }
+		noContainer = func(f *facts, _ *recipeView) { f.noContainer = true }
+		wasWaiting  = func(f *facts, _ *recipeView) { f.server.reported.reason = radapp.ReasonWaitingForApproval }
+		hotfix      = func(f *facts, _ *recipeView) { f.helm.rewrittenAt = f.now }
+		abandoned   = func(f *facts, _ *recipeView) { f.hook.abandonedBy = "app" }
+		argoStalls  = func(f *facts, _ *recipeView) { f.hook.byArgo, f.stalled = true, true }
+
+		refused     = recipeIs(radapp.ReasonInvalidSpec, 0)
+		unapproved  = recipeIs(radapp.ReasonWaitingForApproval, 0)
+		unsent      = recipeIs(radapp.ReasonServerUnavailable, 0)
+		starts      = recipeIs(radapp.ReasonProvisioning, 0)
+		runs        = recipeIs(radapp.ReasonProvisioning, maxUrgentDelay)
+		runsLong    = recipeIs(radapp.ReasonProvisioning, maxRunDelay)
+		helmResizes = helmHasYetToWrite("pending-upgrade", "parameters: {size: M}", 0)
+		helmFailed  = helmHasYetToWrite("failed", "parameters: {size: M}", time.Hour)
+		helmMoves   = helmHasYetToWrite("pending-upgrade", "parameters: {database: b}", time.Hour)
+	)
+	gone := func(_ *facts, v *recipeView) {
+		v.recipe = nil
+		v.reason, v.cause = radapp.ReasonRecipeNotFound, "it is missing"
+	}
+	firstHook := func(f *facts, _ *recipeView) {
+		f.hook = hook{events: []string{"pre-upgrade"}, revision: f.helm.latest, changes: f.helm.changes}
+		f.helm = helmFacts{}
+	}
+
+	const earlier, notReady, forHelm = "use earlier data", "wait RecipeNotReady", "wait HelmReleaseIncomplete"
+	for _, c := range []struct {
+		name  string
+		given given
+		// urgent is the decision for a rollback and for a CronJob, where it differs.
+		want, urgent string
 	}{
-		"complete data is injected":         {held(), report{}, 0, decision{inject: true}},
-		"missing data is awaited":           {held(), blocked, 0, decision{grace: unreadyGrace}},
-		"a new operation is awaited":        {held(), report{updating: true}, unreadyGrace / 2, decision{grace: unreadyGrace / 2}},
-		"a slow operation is not awaited":   {held(), report{updating: true}, unreadyGrace, decision{inject: true}},
-		"a failed container does not block": {held(), report{reason: radapp.ReasonContainerFailed}, time.Hour, decision{inject: true}},
-		"admission missed the rollout":      {unpaused(), blocked, time.Hour, decision{missedHold: true}},
-		"the user's pause needs no hold":    {userPaused(), blocked, time.Hour, decision{}},
+		{"all is well", nil, "release", ""},
+		{"the server is down", given{serverDown}, earlier, ""},
+		{"an earlier change is refused", given{refused}, earlier, ""},
+		{"an earlier change awaits approval", given{unapproved}, earlier, ""},
+		{"an earlier change runs", given{runs}, notReady, earlier},
+		{"an earlier change runs for long", given{runsLong}, earlier, ""},
+
+		{"its change is refused", given{together, refused}, notReady, earlier},
+		{"its change has just begun", given{together, starts}, notReady, ""},
+		{"its change runs for long", given{together, runsLong}, notReady, earlier},
+		{"its change needs the server", given{together, unsent, serverDown}, "wait ServerUnavailable", earlier},
+		{"its change awaits approval", given{together, unapproved}, notReady, ""},
+		{"its change runs another recipe", given{together, otherRecipe, runsLong}, notReady, ""},
+		{"its change names a wrong recipe", given{together, otherRecipe, refused}, notReady, earlier},
+		{"the data is of an unknown spec", given{together, refused, unknownSpec}, notReady, ""},
+
+		{"a first install", given{runsLong, undelivered}, notReady, ""},
+		{"a first install without the server", given{serverDown, undelivered}, "wait ServerUnavailable", ""},
+		{"another database", given{moved, refused}, notReady, ""},
+		{"the resource is lost", given{refused, lost}, notReady, ""},
+		{"the Recipe is gone", given{gone}, "wait RecipeNotFound", ""},
+		{"the Recipe of running pods is gone", given{gone, notHeld}, earlier + " RecipeNotFound", ""},
+		{"access is denied", given{denied}, "wait ConnectionFailed", ""},
+		{"access to a refused Recipe is denied", given{refused, denied}, notReady, ""},
+
+		{"a new role", given{refused, newRole}, "wait GrantPending", ""},
+		{"a new role without the server", given{serverDown, newRole}, "wait ServerUnavailable", ""},
+		{"a refused role", given{answer(arm.CodeGrantRefused)}, "fail GrantRefused", ""},
+		{"a failed role", given{answer(arm.CodeGrantFailed), newRole}, "wait GrantFailed", ""},
+		{"an unusable account", given{badAccount}, "fail ServiceAccountUnusable", ""},
+		{"no selected container", given{noContainer}, "fail NoSuchContainer", ""},
+		{"the image needs approval", given{answer(core.CodeApprovalRequired)}, "wait WaitingForApproval", ""},
+		{"the image was rejected", given{answer(core.CodePlanRejected)}, "fail PlanRejected", ""},
+		{"an outage during an approval", given{serverDown, wasWaiting}, "wait WaitingForApproval", ""},
+		{"the container resource has failed", given{answer(core.CodeInternal)}, "release ContainerFailed", ""},
+
+		{"Helm is writing", given{helmResizes}, forHelm, ""},
+		{"Helm has failed midway", given{helmFailed}, forHelm, "release"},
+		{"Helm was killed before another database", given{helmMoves}, forHelm, ""},
+		{"a hotfix after a killed Helm", given{helmMoves, hotfix}, "release", ""},
+		{"new data long after a killed Helm", given{helmMoves, notHeld}, "release", ""},
+		{"an unknown Helm is writing", given{unknownHelm(0)}, forHelm, ""},
+		{"an unknown Helm has had its time", given{unknownHelm(unknownHelmDelay)}, "release", ""},
+
+		{"a hook before a resize", given{helmResizes, firstHook}, "release", ""},
+		{"a hook before another database", given{helmMoves, firstHook}, "fail HookCannotConnect", ""},
+		{"a hook before its Recipe", given{helmResizes, firstHook, gone}, "fail HookCannotConnect", ""},
+		{"a hook after its release", given{abandoned}, "fail HookAbandoned", ""},
+		{"a stalled hook of Argo CD", given{gone, argoStalls}, "fail HookCannotConnect", ""},
 	} {
-		w := observe(deployment(c.changes...))
-		if got := decide(w, workload.ParseIntent(w.Annotations), injection{}, &c.report, c.unready); got != c.want {
-			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		check := func(subject, want string, more ...circumstance) {
+			d := decide(factsWith(t, slices.Concat(c.given, more)))
+			if got := strings.TrimSpace(fmt.Sprint(d.action, " ", d.reason)); got != want {
+				t.Errorf("%s: %s gets %q, want %q", c.name, subject, got, want)
+			}
 		}
+		check("a new template", c.want)
+		check("a rollback", cmp.Or(c.urgent, c.want), rollback)
+		check("a CronJob", cmp.Or(c.urgent, c.want), cronJob)
 	}
 }

@@ -116,21 +116,21 @@ func (p *pass) requestAccess(desired pairing.Desired) bool {
 	return true
 }
 
-// awaitGrants holds the rollout until the workload's identity has every role that its connections need.
-func (p *pass) awaitGrants(ctx context.Context) error {
+// readGrants finds out whether the workload's identity has every role that its connections need.
+func (p *pass) readGrants(ctx context.Context) error {
 	if p.access.account == nil {
 		return nil
 	}
 	if p.outage != nil {
-		return p.recallIdentity(ctx, p.outage)
+		return p.recallIdentity(ctx)
 	}
 
 	switch missing, err := p.readIdentity(ctx); {
 	case err != nil:
-		p.reportServerError(err)
-		return p.recallIdentity(ctx, err)
+		p.noteServerError(err)
+		return p.recallIdentity(ctx)
 	case missing != "":
-		p.report.block(radapp.PhraseWaiting, radapp.ReasonGrantPending, "waiting for "+missing)
+		p.facts.missingGrant = missing
 	default:
 		p.checkBinding()
 	}
@@ -138,18 +138,19 @@ func (p *pass) awaitGrants(ctx context.Context) error {
 }
 
 // recallIdentity lets a workload keep the identity that it has while the server is down, if that has all the roles.
-func (p *pass) recallIdentity(ctx context.Context, outage error) error {
+func (p *pass) recallIdentity(ctx context.Context) error {
 	id, err := p.lastIdentity(ctx)
 	if err != nil {
 		return err
 	}
-
-	bound := p.access.account.Annotations[radapp.AnnotationIdentityOf] != ""
-	if !bound || missingFrom(id, p.current.serviceAccount(), p.access.needs) != "" {
-		p.retryLater(radapp.ReasonServerUnavailable, unavailableMessage(outage))
-		return nil
+	if bound := p.access.account.Annotations[radapp.AnnotationIdentityOf] != ""; !bound {
+		id = nil
 	}
-	p.access.identity = id
+
+	p.facts.missingGrant = missingFrom(id, p.current.serviceAccount(), p.access.needs)
+	if p.facts.missingGrant == "" {
+		p.access.identity = id
+	}
 	return nil
 }
 
@@ -186,7 +187,7 @@ func (p *pass) retireGrants(ctx context.Context) (err error) {
 	if len(a.replaced) == 0 && !a.former {
 		return nil
 	}
-	if !w.finished && (!p.decision.inject || w.held() || !w.rolledOut()) {
+	if !w.finished && (!p.plan.inject || w.held() || !w.rolledOut()) {
 		p.report.requeueWithin(serverBackoff.Max) // The end of the rollout requeues the workload sooner.
 		return nil
 	}

@@ -45,7 +45,7 @@ func (p *pass) maintainHeldReplicas(ctx context.Context) error {
 		p.r.replicaSets.stop(p.key)
 		return nil
 	}
-	if p.decision.grace > 0 {
+	if p.plan.grace > 0 {
 		return nil
 	}
 
@@ -89,11 +89,7 @@ func (p *pass) scaleFromZero(ctx context.Context, d *appsv1.Deployment, sets []*
 		return nil
 	}
 
-	revision := func(s *appsv1.ReplicaSet) int {
-		n, _ := strconv.Atoi(s.Annotations[annotationRevision])
-		return n
-	}
-	last := slices.MaxFunc(sets, func(a, b *appsv1.ReplicaSet) int { return cmp.Compare(revision(a), revision(b)) })
+	last := newestReplicaSet(sets)
 
 	// Without the annotations, Kubernetes would take the scaling for unfinished and never roll out again.
 	surge, _ := rollingLimits(d)
@@ -103,6 +99,14 @@ func (p *pass) scaleFromZero(ctx context.Context, d *appsv1.Deployment, sets []*
 	metav1.SetMetaDataAnnotation(&scaled.ObjectMeta, annotationMaxReplicas, strconv.Itoa(replicas+surge))
 	patch := client.MergeFromWithOptions(last, client.MergeFromWithOptimisticLock{})
 	return p.r.Client.Patch(ctx, scaled, patch, client.FieldOwner(FieldManager))
+}
+
+func newestReplicaSet(sets []*appsv1.ReplicaSet) *appsv1.ReplicaSet {
+	revision := func(s *appsv1.ReplicaSet) int {
+		n, _ := strconv.Atoi(s.Annotations[annotationRevision])
+		return n
+	}
+	return slices.MaxFunc(sets, func(a, b *appsv1.ReplicaSet) int { return cmp.Compare(revision(a), revision(b)) })
 }
 
 // rollingLimits returns how many pods a Deployment may have above and below its replicas.

@@ -4,69 +4,59 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 )
 
-// Helm writes a release's workloads before its Recipes. A rollout therefore waits until the Recipes have the changes of the
-// newest revision. It cannot wait for the end of the release, which may wait for the rollout.
+// helmRecheck is when a rollout that waits for Helm is examined again without an event. Secrets are not watched.
+const helmRecheck = 5 * time.Second
 
-const (
-	// helmRecheck is when a rollout that waits for Helm is examined again without an event. Secrets are not watched.
-	helmRecheck = 5 * time.Second
-	// maxHelmDelay limits how long a pending revision delays new data for a workload that it has not changed. A revision
-	// stays pending if Helm is killed.
-	maxHelmDelay = 10 * time.Minute
-	// maxObjectText is the size of the largest document of a release that is parsed. A rollout does not wait for a larger Recipe.
-	maxObjectText = 256 << 10
-)
+// helmHistory returns the history of a release, which all of its workloads share.
+func (r *Reconciler) helmHistory(release helmstorage.Release) *helmstorage.History {
+	return cmp.Or(r.parent, r).helmHistories.Of(r.Reader, release)
+}
 
-// awaitHelmRelease blocks a rollout while the workload's Helm release has yet to change one of its Recipes.
-func (p *pass) awaitHelmRelease(ctx context.Context) error {
-	w, id := p.current, helmReleaseOf(p.current)
-	rollsOut := w.held() || w.kind != jobKind && !p.injection.appliedTo(w.Name, w.template)
-	if id.name == "" || p.report.blocked || !rollsOut {
+// readHelmRelease gathers the [helmFacts].
+func (p *pass) readHelmRelease(ctx context.Context) error {
+	w, release := p.current, helmstorage.ReleaseOf(p.current)
+	rollsOut := w.held() || (w.kind != jobKind && !p.injection.appliedTo(w.Name, w.template))
+	inRelease := func(v recipeView) bool { return v.recipe != nil && helmstorage.ReleaseOf(v.recipe) == release }
+	if release.Name == "" || !p.data.complete || !rollsOut || !slices.ContainsFunc(p.recipes, inRelease) {
 		return nil
 	}
-	var recipes []*radapp.Recipe
-	for _, v := range p.recipes {
-		if v.recipe != nil && helmReleaseOf(v.recipe) == id {
-			recipes = append(recipes, v.recipe)
-		}
-	}
-	if len(recipes) == 0 {
-		return nil
-	}
-	history := p.r.helmHistory(id)
-	latest, err := history.latest(ctx, p.r.now())
+
+	history := p.r.helmHistory(release)
+	latest, err := history.Latest(ctx, p.r.now())
 	if err != nil {
-		return fmt.Errorf("cannot read Helm release %s: %w", id.name, err)
-	}
-	if err := p.confirmRecipes(ctx); err != nil || latest == nil {
 		return err
 	}
-	if unfinished, err := p.isPartOf(ctx, latest); err != nil || !unfinished {
+	if err := p.confirmRecipes(ctx); err != nil {
 		return err
 	}
-	unwritten, err := history.unwrittenRecipe(ctx, latest, recipes)
-	if unwritten != "" {
-		p.report.block(radapp.PhraseWaiting, radapp.ReasonHelmReleaseIncomplete, fmt.Sprintf(
-			"revision %d of Helm release %s is %s and has not written its change of Recipe %s; "+
-				"if Helm has ended, upgrade or roll back the release",
-			latest.number, id.name, latest.status(), unwritten))
-		p.report.requeueWithin(helmRecheck)
+
+	h := &p.facts.helm
+	h.release, h.latest = release.Name, latest
+	if latest.Known() && !latest.Unfinished() {
+		return nil
+	}
+	if h.changes, err = recipeChanges(history.Records(ctx, latest)); err != nil {
+		return err
+	}
+	if h.changes == nil {
+		h.latest = helmstorage.Revision{}
+	}
+
+	if w.held() {
+		err = p.refresh(ctx)
+		h.writtenAt, h.rewrittenAt = p.current.writtenByHelmAt(), p.current.rewrittenAt()
 	}
 	return err
 }
@@ -92,91 +82,41 @@ func (p *pass) confirmRecipes(ctx context.Context) error {
 	return nil
 }
 
-// isPartOf reports whether the rollout belongs to a revision that Helm has not completed. A revision that has failed, or whose Helm
-// was killed, keeps a hold until another writer changes the pod template.
-func (p *pass) isPartOf(ctx context.Context, v *helmRevision) (bool, error) {
-	switch {
-	case !p.current.held():
-		return v.pending() && p.r.now().Sub(v.CreationTimestamp.Time) < maxHelmDelay, nil
-	case !v.pending() && v.status() != "failed":
-		return false, nil
-	}
-
-	if err := p.refresh(ctx); err != nil {
-		return false, err
-	}
-	return p.current.rewrittenAt().Before(v.CreationTimestamp.Time), nil
-}
-
-// unwrittenRecipe returns the name of a Recipe that lacks a change which revision v makes, or "".
-func (h *helmHistory) unwrittenRecipe(ctx context.Context, v *helmRevision, recipes []*radapp.Recipe) (string, error) {
-	changes, err := h.recipeChanges(ctx, v)
-	for _, live := range recipes {
-		if changes[client.ObjectKeyFromObject(live)].missingFrom(fieldsOf(live.Spec)) {
-			return live.Name, nil
-		}
-	}
-	return "", err
-}
-
-// recipeChanges returns what revision v does to each of its Recipes.
-func (h *helmHistory) recipeChanges(ctx context.Context, v *helmRevision) (map[client.ObjectKey]recipeChange, error) {
-	record, err := h.read(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	changes := map[client.ObjectKey]recipeChange{}
-	for key, spec := range record.recipes() {
-		changes[key] = recipeChange{desired: spec, serverSide: record.ApplyMethod == "ssa"}
-	}
-
-	preceding, err := h.preceding(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	for _, revision := range preceding {
-		record, err := h.read(ctx, revision)
-		if err != nil {
+// recipeChanges returns what the first of the records does to each of its Recipes, or nil if that is unknown. It reads on until the
+// revision that Helm compares it with.
+func recipeChanges(records iter.Seq2[helmstorage.Record, error]) (changes map[client.ObjectKey]recipeChange, _ error) {
+	rollsBack := false
+	for record, err := range records {
+		if err != nil || (changes == nil && !record.Known()) {
 			return nil, err
 		}
-		for key, spec := range record.recipes() {
+
+		if changes == nil {
+			changes = map[client.ObjectKey]recipeChange{}
+			for key, spec := range recipesIn(record) {
+				changes[key] = recipeChange{desired: spec, serverSide: record.ApplyMethod == "ssa"}
+			}
+			rollsBack = record.Revision.Operation() == "rollback"
+			continue
+		}
+
+		for key, spec := range recipesIn(record) {
 			if change, ok := changes[key]; ok {
 				change.earlier = append(change.earlier, spec)
 				changes[key] = change
 			}
 		}
+		if rollsBack || record.Revision.Status() == "deployed" {
+			break
+		}
 	}
 	return changes, nil
 }
 
-// objects yields the key and the JSON of each object of a kind in a revision.
-func (r helmRecord) objects(kind schema.GroupKind) iter.Seq2[client.ObjectKey, json.RawMessage] {
-	return func(yield func(client.ObjectKey, json.RawMessage) bool) {
-		var yaml document.KubernetesYAML
-		for text := range strings.SplitSeq(r.Manifest, "\n---") {
-			var raw json.RawMessage
-			if len(text) > maxObjectText || !strings.Contains(text, kind.Kind) || yaml.Unmarshal([]byte(text), &raw) != nil {
-				continue
-			}
-
-			var o struct {
-				metav1.TypeMeta
-				Metadata struct{ Namespace, Name string }
-			}
-			if json.Unmarshal(raw, &o) != nil || o.GroupVersionKind().GroupKind() != kind {
-				continue
-			}
-			if !yield(client.ObjectKey{Namespace: cmp.Or(o.Metadata.Namespace, r.Namespace), Name: o.Metadata.Name}, raw) {
-				return
-			}
-		}
-	}
-}
-
-// recipes returns the specs of the Recipes in a revision. One that the API server would refuse equals no stored spec.
-func (r helmRecord) recipes() map[client.ObjectKey]specFields {
+// recipesIn returns the specs of the Recipes in a revision. One that the API server would refuse equals no stored spec.
+func recipesIn(r helmstorage.Record) map[client.ObjectKey]specFields {
 	specs := map[client.ObjectKey]specFields{}
-	for key, raw := range r.objects(radapp.GroupVersion.WithKind("Recipe").GroupKind()) {
+	for key, raw := range r.Objects(radapp.GroupVersion.WithKind("Recipe").GroupKind()) {
 		var o struct{ Spec radapp.RecipeSpec }
 		if json.Unmarshal(raw, &o) != nil {
 			o.Spec = radapp.RecipeSpec{}
@@ -186,9 +126,9 @@ func (r helmRecord) recipes() map[client.ObjectKey]specFields {
 	return specs
 }
 
-// workload returns a workload as a revision declares it, or nil if it does not.
-func (r helmRecord) workload(live *Snapshot) *Snapshot {
-	for key, raw := range r.objects(live.kind.GroupKind()) {
+// workloadIn returns a workload as a revision declares it, or nil if it does not.
+func workloadIn(r helmstorage.Record, live *Snapshot) *Snapshot {
+	for key, raw := range r.Objects(live.kind.GroupKind()) {
 		if key == client.ObjectKeyFromObject(live.object) {
 			declared, _ := live.kind.decode(raw) // Helm cannot have written what cannot be decoded.
 			return declared

@@ -5,6 +5,7 @@ package adoption
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -129,4 +130,33 @@ func (s *system) checkOneRollout(t *testing.T, helm helmRelease) {
 		t.Errorf("the strategy Recreate is lost: %s", marshal(w.object))
 	}
 	want("after a failed Recipe")
+}
+
+func TestGitOpsRefusedRecipeFailsHelm3AndARefusedUndoPrintsTheWayBack(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	helm, started := helmWaiters["Helm 3"](t, s), s.watchPods(t)
+	release := func(version int, more string) []string {
+		pod := fmt.Sprintf(`containers: [{name: web, image: "app:%d", ports: [{containerPort: 80}]}]`, version)
+		return []string{existingRecipe(1, more), deploymentKind.manifest("", pod)}
+	}
+	helm.sync(t, release(1, ""))
+	helm.sync(t, release(2, ""))
+
+	// After the retry, Helm's previous revision is no way back.
+	for range 2 {
+		helm.wantTimeout(t, "with a refused Recipe", release(3, ", recipe: missing")...)
+	}
+	s.awaitHeldByRefusal(t, deploymentKind)
+
+	out, _ := s.kubectl(t, "", "-n", s.ns, "rollout", "undo", "deployment/deployment")
+	_, command, _ := strings.Cut(strings.TrimSpace(out), "go back with helm ")
+	if command != "rollback app 2 -n "+s.ns {
+		t.Fatalf("want a rollback to revision 2 in: %s", out)
+	}
+	helm.run(t, strings.Fields(command)...)
+	s.awaitAvailable(t, deploymentKind)
+	if pods := started(); len(pods) != 2 {
+		t.Errorf("got the pods %v, want only those of the first two images", pods)
+	}
 }

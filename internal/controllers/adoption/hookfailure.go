@@ -12,33 +12,25 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // A hook that must not start gets the condition Failed, which ends its tool's wait. Deleting it would look like a success to Helm.
 
-func isHookFailure(reason string) bool {
+func isHookFailure(reason workload.Reason) bool {
 	return reason == radapp.ReasonHookAbandoned || reason == radapp.ReasonHookCannotConnect
 }
 
-// refuseHook decides that the hook never starts. That replaces any other cause but an earlier such decision.
-func (p *pass) refuseHook(reason, message string) {
-	if !isHookFailure(p.report.reason) {
-		p.report.reason = ""
-		p.report.block(radapp.PhraseFailed, reason, message)
-	}
-}
-
-// recallHookFailure repeats the decision of an earlier pass that the hook never starts, and reports whether there was one.
+// recallHookFailure notes the decision of an earlier pass that the hook never starts, and reports whether there was one.
 func (p *pass) recallHookFailure() bool {
 	w := p.current
 	status := parseStatus(w)
-	ready := status.ready()
 	isCopy := status.ObservedHash != w.observedHash
-	if !isHookFailure(ready.Reason) || (isCopy && !w.finished) {
+	if !isHookFailure(status.cause().reason) || (isCopy && !w.finished) {
 		return false
 	}
 
-	p.refuseHook(ready.Reason, ready.Message)
+	p.facts.hook.failure = status.cause()
 	return true
 }
 
@@ -55,16 +47,6 @@ func (w *Snapshot) jobWasSuspended() bool {
 }
 
 func isSuspension(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSuspended }
-
-// checkHook refuses a hook whose data cannot come while its release waits for it.
-func (p *pass) checkHook(context.Context) error {
-	for _, v := range p.recipes {
-		if obstacle := p.hook.obstacle(v); obstacle != "" {
-			p.refuseHook(radapp.ReasonHookCannotConnect, fmt.Sprintf("connection %s: %s (docs/guides/migrations.md)", v.Name, obstacle))
-		}
-	}
-	return nil
-}
 
 // obstacle says why the hook can never get the right data of a connection, or returns "". It is pure.
 func (h hook) obstacle(v recipeView) string {
@@ -101,8 +83,8 @@ func (h hook) obstacle(v recipeView) string {
 
 // followsDeletion reports whether the hook runs after the objects of its release were deleted. By then, nothing may lead to a release.
 func (h hook) followsDeletion() bool {
-	if h.revision != nil {
-		return h.revision.status() == "uninstalling" && h.runsAt("post")
+	if h.revision.Known() {
+		return h.revision.Operation() == "delete" && h.runsAt("post")
 	}
 
 	isPostDelete := slices.Contains(h.events, "post-delete") || slices.Contains(h.events, "postdelete")
@@ -112,10 +94,7 @@ func (h hook) followsDeletion() bool {
 // failHook carries out a refusal. The status annotation comes first, so that a new process completes it. Without its held annotation,
 // the Job stays suspended for good. Kubernetes may record that suspension before the failure is written.
 func (p *pass) failHook(ctx context.Context) error {
-	if p.hook.byArgo && p.report.stalled { // Argo CD gives up its sync, and leaves the Job behind.
-		p.refuseHook(radapp.ReasonHookCannotConnect, p.report.message)
-	}
-	if !isHookFailure(p.report.reason) || p.current.jobStarted() {
+	if !isHookFailure(p.decision.reason) || p.current.jobStarted() {
 		return nil
 	}
 

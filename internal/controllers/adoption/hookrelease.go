@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 )
 
 // Helm does not mark a hook with its release, and the controller may not list Secrets. It therefore collects likely names, and
@@ -20,24 +20,22 @@ import (
 
 const annotationArgoHook = "argocd.argoproj.io/hook"
 
-// hookOperations maps the status of a revision to the operation whose hooks Helm runs during it.
-var hookOperations = map[string]string{
-	"pending-install": "install", "pending-upgrade": "upgrade", "pending-rollback": "rollback", "uninstalling": "delete",
-}
-
 // hook is what a pass knows about a hook Job that waits for its start. It is zero for every other workload.
 type hook struct {
 	// events are those of the annotation, in lower case.
 	events []string
 	byArgo bool
 	// revision is the Helm revision that waits for the Job, if it was found, and changes is what it does to Recipes.
-	revision *helmRevision
+	revision helmstorage.Revision
 	changes  map[client.ObjectKey]recipeChange
+	// abandonedBy names the Job's release if that no longer waits for it. failure is the cause for which an earlier pass has failed it.
+	abandonedBy string
+	failure     cause
 }
 
 // runsAt reports whether the hook is one of its revision's stage "pre" or "post". It may be one of both.
 func (h hook) runsAt(stage string) bool {
-	return h.revision != nil && slices.Contains(h.events, stage+"-"+hookOperations[h.revision.status()])
+	return h.revision.Known() && slices.Contains(h.events, stage+"-"+h.revision.Operation())
 }
 
 // specAfterRelease returns the spec that a Recipe has once the hook's release has written it. For other workloads, that is its own.
@@ -85,12 +83,12 @@ func (p *pass) findHook(ctx context.Context) error {
 	}
 
 	if byArgo {
-		p.hook = hook{events: hookEvents(cmp.Or(w.Annotations[annotationArgoHook], events)), byArgo: true}
+		p.facts.hook = hook{events: hookEvents(cmp.Or(w.Annotations[annotationArgoHook], events)), byArgo: true}
 		return nil
 	}
-	p.hook = hook{events: hookEvents(events)}
+	p.facts.hook = hook{events: hookEvents(events)}
 	if err := p.findHookRelease(ctx); err != nil {
-		return fmt.Errorf("cannot read the Helm release of the hook: %w", err)
+		return fmt.Errorf("cannot find the Helm release of the hook: %w", err)
 	}
 	return p.confirmRecipes(ctx)
 }
@@ -106,44 +104,47 @@ func (w *Snapshot) writtenBy(tool string) bool {
 	})
 }
 
-// findHookRelease sets the revision that waits for the hook, or fails the hook if its release has moved on. A hook whose release
+// findHookRelease sets the revision that waits for the hook, or notes that its release has moved on. A hook whose release
 // cannot be found is left to start.
 func (p *pass) findHookRelease(ctx context.Context) error {
 	s := p.session
-	if s.hookRelease.name == "" { // Each pass searches again, because the Recipe that ends the hold may be the first trace.
+	if s.hookRelease.Name == "" { // Each pass searches again, because the Recipe that ends the hold may be the first trace.
 		id, err := p.searchHookRelease(ctx)
-		if id.name == "" || err != nil {
+		if id.Name == "" || err != nil {
 			return err
 		}
 		s.hookRelease = id
 	}
 
 	history := p.r.helmHistory(s.hookRelease)
-	revision, err := history.awaiting(ctx, p.current, p.r.now())
+	latest, err := history.Latest(ctx, p.r.now())
 	if err != nil {
 		return err
 	}
-	if revision == nil {
-		p.refuseHook(radapp.ReasonHookAbandoned, fmt.Sprintf(
-			"Helm release %s failed, was rolled back or was removed while this hook was held, so the hook never starts", s.hookRelease.name))
+	record, err := history.Read(ctx, latest)
+	if err != nil {
+		return err
+	}
+	if !record.Awaits(p.key.Name) {
+		p.facts.hook.abandonedBy = s.hookRelease.Name
 		return nil
 	}
 
 	p.report.requeueWithin(helmRecheck)
-	p.hook.revision = revision
-	if revision.pending() {
-		p.hook.changes, err = history.recipeChanges(ctx, revision)
+	p.facts.hook.revision = latest
+	if latest.Pending() {
+		p.facts.hook.changes, err = recipeChanges(history.Records(ctx, latest))
 	}
 	return err
 }
 
 // searchHookRelease returns the release that has created the Job, or the zero id.
-func (p *pass) searchHookRelease(ctx context.Context) (helmReleaseID, error) {
-	tried := map[helmReleaseID]bool{{}: true}
-	for _, find := range []func(context.Context) ([]helmReleaseID, error){p.relatedReleases, p.releasesInNamespace, p.releasesInName} {
+func (p *pass) searchHookRelease(ctx context.Context) (helmstorage.Release, error) {
+	tried := map[helmstorage.Release]bool{{}: true}
+	for _, find := range []func(context.Context) ([]helmstorage.Release, error){p.relatedReleases, p.releasesInNamespace, p.releasesInName} {
 		candidates, err := find(ctx)
 		if err != nil {
-			return helmReleaseID{}, err
+			return helmstorage.Release{}, err
 		}
 
 		for _, id := range candidates {
@@ -151,31 +152,31 @@ func (p *pass) searchHookRelease(ctx context.Context) (helmReleaseID, error) {
 				continue
 			}
 			tried[id] = true
-			if created, err := p.r.helmHistory(id).created(ctx, p.current, p.r.now()); created || err != nil {
+			if created, err := p.createdBy(ctx, id); created || err != nil {
 				return id, err
 			}
 		}
 	}
-	return helmReleaseID{}, nil
+	return helmstorage.Release{}, nil
 }
 
 // relatedReleases returns the releases of the Job's Recipes, and those that its customary labels name.
-func (p *pass) relatedReleases(context.Context) (ids []helmReleaseID, _ error) {
+func (p *pass) relatedReleases(context.Context) (ids []helmstorage.Release, _ error) {
 	for _, v := range p.recipes {
 		if v.recipe != nil && v.key.Namespace == p.key.Namespace {
-			ids = append(ids, helmReleaseOf(v.recipe))
+			ids = append(ids, helmstorage.ReleaseOf(v.recipe))
 		}
 	}
 
 	w := p.current
 	for _, labels := range []map[string]string{w.Labels, w.template.Labels} {
-		ids = append(ids, w.releaseNamed(labels["app.kubernetes.io/instance"]), w.releaseNamed(labels["release"]))
+		ids = append(ids, helmstorage.ReleaseBeside(w, labels["app.kubernetes.io/instance"]), helmstorage.ReleaseBeside(w, labels["release"]))
 	}
 	return ids, nil
 }
 
 // releasesInNamespace returns the releases of the workloads beside the Job.
-func (p *pass) releasesInNamespace(ctx context.Context) (ids []helmReleaseID, _ error) {
+func (p *pass) releasesInNamespace(ctx context.Context) (ids []helmstorage.Release, _ error) {
 	for _, kind := range kinds {
 		var list metav1.PartialObjectMetadataList
 		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
@@ -185,7 +186,7 @@ func (p *pass) releasesInNamespace(ctx context.Context) (ids []helmReleaseID, _ 
 		}
 
 		for i := range list.Items {
-			ids = append(ids, helmReleaseOf(&list.Items[i]))
+			ids = append(ids, helmstorage.ReleaseOf(&list.Items[i]))
 		}
 	}
 	return ids, nil
@@ -193,7 +194,7 @@ func (p *pass) releasesInNamespace(ctx context.Context) (ids []helmReleaseID, _ 
 
 // releasesInName returns the new releases that are named like the namespace, or like the start of the Job's name. Before its first
 // hooks have run, a release has no other objects.
-func (p *pass) releasesInName(ctx context.Context) (ids []helmReleaseID, _ error) {
+func (p *pass) releasesInName(ctx context.Context) (ids []helmstorage.Release, _ error) {
 	names := []string{p.key.Namespace}
 	for i, c := range p.key.Name {
 		if c == '-' {
@@ -202,93 +203,39 @@ func (p *pass) releasesInName(ctx context.Context) (ids []helmReleaseID, _ error
 	}
 
 	for _, name := range names {
-		history := helmHistory{reader: p.r.Reader, id: p.current.releaseNamed(name)}
-		first, err := history.revision(ctx, 1)
+		id := helmstorage.ReleaseBeside(p.current, name)
+		first, err := p.r.helmHistory(id).Revision(ctx, 1)
 		if err != nil {
 			return nil, err
 		}
-		if first != nil {
-			ids = append(ids, history.id)
+		if first.Known() {
+			ids = append(ids, id)
 		}
 	}
 	return ids, nil
 }
 
-func (w *Snapshot) releaseNamed(name string) helmReleaseID {
-	return helmReleaseID{w.Namespace, name, w.Labels[labelFluxNamespace]}.orZero()
-}
-
-// awaiting returns the newest revision if it waits for a hook Job, and nil otherwise.
-func (h *helmHistory) awaiting(ctx context.Context, job *Snapshot, now time.Time) (*helmRevision, error) {
-	latest, err := h.latest(ctx, now)
-	if latest == nil || err != nil {
-		return nil, err
-	}
-
-	record, err := h.read(ctx, latest)
-	if err != nil || !record.awaits(job.Name, latest.status()) {
-		return nil, err
-	}
-	return latest, nil
-}
-
-// created reports whether a revision of the release was running a hook of the Job's name when the Job was created.
-func (h *helmHistory) created(ctx context.Context, job *Snapshot, now time.Time) (bool, error) {
-	latest, err := h.latest(ctx, now)
-	if latest == nil || err != nil {
+// createdBy reports whether a revision of a release was running a hook of the Job's name when the Job was created.
+func (p *pass) createdBy(ctx context.Context, id helmstorage.Release) (bool, error) {
+	history := p.r.helmHistory(id)
+	latest, err := history.Latest(ctx, p.r.now())
+	if err != nil {
 		return false, err
 	}
 
-	createdAt := job.CreationTimestamp.Time
-	for v, err := range h.revisions(ctx, latest) {
-		if err != nil {
-			return false, err
-		}
-		record, err := h.read(ctx, v)
+	createdAt := p.current.CreationTimestamp.Time
+	for record, err := range history.Records(ctx, latest) {
 		if err != nil {
 			return false, err
 		}
 
-		wasActive := record.awaits(job.Name, v.status()) || !lastWrite(v.ManagedFields).Before(createdAt)
-		if wasActive && slices.ContainsFunc(record.Hooks, func(k helmHookRecord) bool { return k.isJob(job.Name) }) {
+		wasActive := record.Awaits(p.key.Name) || !lastWrite(record.Revision.ManagedFields).Before(createdAt)
+		if wasActive && record.HasHook(p.key.Name) {
 			return true, nil
 		}
-		if v.CreationTimestamp.Time.Before(createdAt) {
+		if record.Revision.CreationTimestamp.Time.Before(createdAt) {
 			break
 		}
 	}
 	return false, nil
-}
-
-// helmHookRecord is a hook in a revision. Helm stores the phase Running before it creates the hook's object.
-type helmHookRecord struct {
-	Kind     string   `json:"kind"`
-	Name     string   `json:"name"`
-	Events   []string `json:"events"`
-	Manifest string   `json:"manifest"`
-	LastRun  struct {
-		Phase string `json:"phase"`
-	} `json:"last_run"`
-}
-
-func (k helmHookRecord) isJob(name string) bool { return k.Kind == jobKind.Kind && k.Name == name }
-
-// withHooks returns the record with its hooks among the objects of its manifest.
-func (r helmRecord) withHooks() helmRecord {
-	documents := []string{r.Manifest}
-	for _, k := range r.Hooks {
-		documents = append(documents, k.Manifest)
-	}
-	r.Manifest = strings.Join(documents, "\n---\n")
-	return r
-}
-
-// awaits reports whether a revision with the given status waits for a hook Job. A rollback copies the phases of its target, so the
-// hook's events must fit the status too.
-func (r helmRecord) awaits(job, status string) bool {
-	operation := cmp.Or(hookOperations[status], "test")
-	return slices.ContainsFunc(r.Hooks, func(k helmHookRecord) bool {
-		isDue := slices.ContainsFunc(k.Events, func(e string) bool { return strings.HasSuffix(e, operation) })
-		return k.isJob(job) && k.LastRun.Phase == "Running" && isDue
-	})
 }

@@ -26,7 +26,7 @@ func (k *workloadKind) missedHoldMessage() string {
 
 // holdMissedRollout pauses a workload that admission should have paused, if its data cannot be injected yet.
 func (p *pass) holdMissedRollout(ctx context.Context) error {
-	if !p.decision.missedHold || p.decision.inject || p.current.cannotHold {
+	if !p.plan.missedHold || p.plan.inject || p.current.cannotHold {
 		return nil
 	}
 	if err := p.hold(ctx); err != nil {
@@ -49,12 +49,12 @@ func (p *pass) hold(ctx context.Context) error {
 
 // applyTemplate makes the pod template refer to the connection Secret.
 func (p *pass) applyTemplate(ctx context.Context) error {
-	if !p.decision.inject {
+	if !p.plan.inject {
 		return nil
 	}
 	var err error
 	switch {
-	case p.decision.outdated:
+	case p.plan.outdated:
 		p.session.secretsRetired = false
 		err = p.writeVariables(ctx)
 	case len(p.injection.Overridden) > 0:
@@ -70,7 +70,7 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 	if err != nil {
 		return p.reportFailure(ctx, "cannot set the connection variables", err)
 	}
-	if p.decision.outdated && p.decision.missedHold {
+	if p.plan.outdated && p.plan.missedHold {
 		p.event(corev1.EventTypeWarning, reasonHeldLate, p.r.kind.missedHoldMessage()+" The variables have now been injected")
 	}
 	if names := p.injection.misordered(p.current); len(names) > 0 {
@@ -84,7 +84,7 @@ func (p *pass) applyTemplate(ctx context.Context) error {
 // writeVariables gives the pod template exactly the variables of the injection.
 func (p *pass) writeVariables(ctx context.Context) error {
 	inj := p.injection
-	if w := p.current; w.pause == notPaused && !w.held() && !w.cannotHold && len(inj.misordered(w)) > 0 {
+	if w := p.current; w.pause == notPaused && !w.held() && !w.cannotHold && !w.bypassesHold() && len(inj.misordered(w)) > 0 {
 		// Adding and ordering are two writes, and must be one rollout.
 		if err := p.hold(ctx); err != nil {
 			return err

@@ -110,14 +110,17 @@ func (p *pass) checkJobContainers(context.Context) error {
 	if len(names) == 0 {
 		return nil
 	}
-	cause := "container " + strings.Join(names, ", ") + " was created without connections, " +
-		"and Kubernetes does not allow changing a Job's containers"
-	if !connected {
-		p.report.block(radapp.PhraseFailed, radapp.ReasonJobImmutable, cause+"; delete the Job and create it again with its annotations")
+	if connected {
+		p.report.warn(radapp.ConditionContainersNotConnected, unconnectedMessage(names)+"; the Job runs with the data in its other containers")
 	} else {
-		p.report.warn(radapp.ConditionContainersNotConnected, cause+"; the Job runs with the data in its other containers")
+		p.facts.unconnected = names
 	}
 	return nil
+}
+
+func unconnectedMessage(containers []string) string {
+	return "container " + strings.Join(containers, ", ") + " was created without connections, " +
+		"and Kubernetes does not allow changing a Job's containers"
 }
 
 // applyJobSecret keeps the Secret current for as long as the Job may start pods.
@@ -126,7 +129,7 @@ func (p *pass) applyJobSecret(ctx context.Context) error {
 		p.r.secrets.Forget(p.key)
 		return nil
 	}
-	if !p.decision.inject {
+	if !p.plan.inject {
 		return nil
 	}
 	return p.reportSecretFailure(ctx, p.writeJobSecret(ctx))

@@ -24,12 +24,13 @@ func TestJobIsBlockedOnlyIfNoSelectedContainerIsConnected(t *testing.T) {
 		}
 		p := &pass{current: observe(job), intent: workload.ParseIntent(job.GetAnnotations())}
 		must(t, p.checkJobContainers(t.Context()))
-		got := p.report.reason
+		d := decide(p.facts)
+		got := string(d.reason)
 		for _, condition := range p.report.warnings {
 			got += condition.Type
 		}
-		if got != c.want || p.report.blocked != (c.want == radapp.ReasonJobImmutable) {
-			t.Errorf("%s: got %q (blocked: %t), want %q", name, got, p.report.blocked, c.want)
+		if got != c.want || d.proceeds() == (c.want == radapp.ReasonJobImmutable) {
+			t.Errorf("%s: got %q (%s), want %q", name, got, d.action, c.want)
 		}
 	}
 }

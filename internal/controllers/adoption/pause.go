@@ -165,14 +165,19 @@ func Release(ctx context.Context, c client.Client, kind string, key client.Objec
 		if err := p.read(ctx); err != nil || !p.current.held() {
 			return err
 		}
-		ops := releaseOps(p.current)
-		if p.current.marked {
-			ops = append(ops, op{Op: "remove", Path: markPointer})
-		}
-		err := p.patchPause(ctx, ops...)
+		err := p.endHold(ctx)
 		if err == nil && p.current.held() {
 			return ErrStillHeld
 		}
 		return err
 	})
+}
+
+// endHold ends a hold, whatever the pod template has. The current snapshot must have its managedFields.
+func (p *pass) endHold(ctx context.Context) error {
+	ops := releaseOps(p.current)
+	if p.current.marked {
+		ops = append(ops, op{Op: "remove", Path: markPointer})
+	}
+	return p.patchPause(ctx, ops...)
 }

@@ -18,7 +18,7 @@ import (
 // connection. The rollout does not show this, because it is complete without them.
 func (p *pass) checkRemainingPods(ctx context.Context) error {
 	w := p.current
-	if !p.decision.inject || !p.intent.Connected() || !w.leavesPods() || w.kind.row.FromTyped(w.object).Rollout.AllUpdated {
+	if !p.plan.inject || !p.intent.Connected() || !w.leavesPods() || w.kind.row.FromTyped(w.object).Rollout.AllUpdated {
 		return nil
 	}
 	selection, err := selectedBy(w.object)

@@ -36,17 +36,18 @@ type recipeView struct {
 	// why is the Recipe's own explanation, if it has one.
 	why string
 
-	// data is what the workload gets, if it is usable. err is why the server has not provided it.
+	dataFacts
+	// data is what the workload gets, if it is usable.
 	data   delivery
 	source dataSource
-	err    error
 }
 
 // dataSource says where the data of a connection comes from.
 type dataSource int
 
 const (
-	fromServer dataSource = iota
+	noData dataSource = iota
+	fromServer
 	// recalled data is that of the last delivery, with which the workload may roll out.
 	recalled
 	// kept data is what the running pods have. It only accompanies new data of other connections.
@@ -63,6 +64,70 @@ func (v recipeView) explain(earlier []recipeView) string {
 		return v.cause + ", for the same reason as " + earlier[i].Recipe
 	}
 	return v.cause + ": " + v.why
+}
+
+// awaited returns the connections whose Recipes are not Ready, and that do not go on with earlier data.
+func awaited(recipes []recipeView) []recipeView {
+	return slices.DeleteFunc(slices.Clone(recipes), func(v recipeView) bool { return v.cause == "" || v.source == recalled })
+}
+
+// recipesCause describes the Recipes that a workload waits for. It is zero if there are none.
+func recipesCause(recipes []recipeView) cause {
+	recipes = awaited(recipes)
+	if len(recipes) == 0 {
+		return cause{}
+	}
+
+	c := cause{phrase: radapp.PhraseWaiting, reason: radapp.ReasonRecipeNotReady}
+	var messages []string
+	for i, v := range recipes {
+		messages = append(messages, v.explain(recipes[:i]))
+		if v.reason != radapp.ReasonRecipeNotReady {
+			c.reason = workload.Reason(v.reason)
+		}
+	}
+	if c.reason == radapp.ReasonInvalidAnnotation {
+		c.phrase = radapp.PhraseFailed
+	}
+	c.message = strings.Join(messages, "; ")
+	return c
+}
+
+// readFailure describes why the server has not provided the data of a Ready Recipe.
+func (v recipeView) readFailure() cause {
+	if core.IsCode(v.err, core.CodeUnavailable) {
+		return waitForServer(v.err).cause
+	}
+	return cause{radapp.PhraseWaiting, radapp.ReasonConnectionFailed, fmt.Sprintf("connection %s: %s", v.Name, core.AsError(v.err).Message)}
+}
+
+// confirmed reports whether the Recipe is Ready, and the server has provided its data.
+func (v recipeView) confirmed() bool { return v.cause == "" && v.err == nil }
+
+// mayRecall reports whether the data is unconfirmed only because the Recipe is not Ready or the server is down.
+func (v recipeView) mayRecall() bool {
+	return (v.cause != "" || isOutage(v.err)) && !core.IsCode(v.err, core.CodeUnauthorized)
+}
+
+// moved reports whether the Recipe names another database than the last delivery. The server's answer is then not about that one.
+func (v recipeView) moved() bool { return v.last.Spec.Target != digestOfRecipe(v.recipe).Target }
+
+// denied reports whether the namespace has lost its access to the data that it has received.
+func (v recipeView) denied() bool {
+	forbidden := core.IsCode(v.err, core.CodeForbidden)
+	if v.cause == "" {
+		return forbidden
+	}
+	return (forbidden || recipeDenied(v.recipe)) && !v.moved()
+}
+
+// resourceGone reports whether the resource of the last delivery is lost, or is about to be deleted.
+func (v recipeView) resourceGone() bool {
+	return (core.IsCode(v.err, core.CodeNotFound) && !v.moved()) || !resourceRemains(v.recipe)
+}
+
+func (v recipeView) awaitsApproval() bool {
+	return v.recipe != nil && recipeReason(v.recipe) == radapp.ReasonWaitingForApproval
 }
 
 // findRecipes looks up the Recipes of all connections.
@@ -97,7 +162,7 @@ func (r *Reconciler) findRecipe(ctx context.Context, from string, c workload.Con
 		return v, err
 	}
 	// A Recipe that does not allow the namespace is reported as missing, so that its existence is not revealed.
-	if missing := err != nil; missing || !allows(recipe, from) {
+	if err != nil || !allows(recipe, from) {
 		v.reason = radapp.ReasonRecipeNotFound
 		v.cause = fmt.Sprintf("connection %s: Recipe %s not found in namespace %s; create it, or correct the annotation %s%s",
 			c.Name, key.Name, key.Namespace, radapp.AnnotationConnection, c.Name)
@@ -204,20 +269,20 @@ func recipeRuns(r *radapp.Recipe) bool {
 	return reason == "" || reason == radapp.ReasonProvisioning || reason == radapp.ReasonDeleting || reason == radapp.ReasonWaitingForHandover
 }
 
-// runDelay returns how much longer the run of a Recipe delays every rollout.
-func runDelay(r *radapp.Recipe, now time.Time) time.Duration {
+// runDelay returns how much longer the run of a Recipe delays a rollout that waits for it up to a limit.
+func runDelay(r *radapp.Recipe, now time.Time, limit time.Duration) time.Duration {
 	ready := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionReady)
 	switch {
 	case !recipeRuns(r):
 		return 0
 	case ready == nil, r.Status.ObservedGeneration != r.Generation:
-		return maxRunDelay
+		return limit
 	case isRetainedHook(r): // It may be making a new resource, which the data of its predecessor does not fit.
-		return maxRunDelay
+		return limit
 	case r.Status.Operation != nil:
-		return maxRunDelay - now.Sub(r.Status.Operation.Started.Time)
+		return limit - now.Sub(r.Status.Operation.Started.Time)
 	}
-	return maxRunDelay - now.Sub(ready.LastTransitionTime.Time)
+	return limit - now.Sub(ready.LastTransitionTime.Time)
 }
 
 // recipeNeedsCorrection reports whether the current spec of a Recipe was refused or has failed.

@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	radial "github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -50,15 +51,17 @@ type pass struct {
 	// container is the workload's resource, if the pass has read it.
 	container *arm.Resource
 
-	hook      hook
 	recipes   []recipeView
 	uses      map[string]any
 	data      connectionData
 	access    access
 	variables map[string]string
 	injection injection
-	decision  decision
-	report    report
+
+	facts    facts
+	decision decision
+	plan     writePlan
+	report   report
 }
 
 type step struct {
@@ -66,22 +69,25 @@ type step struct {
 	do   func(*pass, context.Context) error
 }
 
-// A pass runs one of these lists in order, until a step returns an error.
+// A pass runs one of these lists in order, until a step returns an error. The steps before the decision gather its facts, and those
+// after it carry it out.
 var (
 	manageSteps = []step{
-		{"bypass", (*pass).endBypass},
+		{"bypass", (*pass).followBypass},
 		{"defaults", (*pass).resolveDefaults},
 		{"recipes", (*pass).findRecipes},
 		{"finalizer", (*pass).addFinalizer},
+		{"past", (*pass).readPast},
 		{"data", (*pass).readConnections},
 		{"access", (*pass).planAccess},
 		{"container", (*pass).applyContainer},
 		{"abandoned data", (*pass).reportAbandonment},
-		{"grants", (*pass).awaitGrants},
+		{"grants", (*pass).readGrants},
 		{"connections", (*pass).planInjection},
-		{"helm", (*pass).awaitHelmRelease},
-		{"stall", (*pass).detectStall},
+		{"helm", (*pass).readHelmRelease},
 		{"decision", (*pass).decide},
+		{"skipped approval", (*pass).reportSkippedApproval},
+		{"rollback target", (*pass).findRollbackTarget},
 		{"hold", (*pass).holdMissedRollout},
 		{"account", (*pass).bindAccount},
 		{"secret", (*pass).applySecret},
@@ -97,15 +103,13 @@ var (
 		{"recipes", (*pass).findRecipes},
 		{"hook release", (*pass).findHook},
 		{"data", (*pass).readConnections},
-		{"hook data", (*pass).checkHook},
 		{"access", (*pass).planAccess},
 		{"finalizer", (*pass).guardJobDeletion},
 		{"container", (*pass).applyContainer},
 		{"template", (*pass).checkJobContainers},
-		{"grants", (*pass).awaitGrants},
+		{"grants", (*pass).readGrants},
 		{"connections", (*pass).planInjection},
-		{"helm", (*pass).awaitHelmRelease},
-		{"stall", (*pass).detectStall},
+		{"helm", (*pass).readHelmRelease},
 		{"decision", (*pass).decide},
 		{"hook failure", (*pass).failHook},
 		{"account", (*pass).bindAccount},
@@ -145,6 +149,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	w := observe(o)
 	p := &pass{r: r, key: req.NamespacedName, session: r.session(o), intent: workload.ParseIntent(w.Annotations), initial: w, current: w}
 	p.namespace = pairing.Namespace{Reader: r.Reader, Name: req.Namespace}
+	if release := helmstorage.ReleaseOf(w); release.Name != "" {
+		r.helmHistory(release).Resume(p.session.helmRevision)
+	}
 	return r.Waker.Reconcile(ctx, r.wakerKey(p.key), func() []arm.BatchRead { return p.plannedReads(ctx) }, p.reconcile)
 }
 
@@ -212,10 +219,17 @@ func (p *pass) addFinalizer(ctx context.Context) error {
 
 // decide turns what the earlier steps found into the decision that the later steps carry out.
 func (p *pass) decide(context.Context) error {
-	for _, f := range p.intent.Problems {
-		p.report.warn(radapp.ConditionUnknownAnnotation, f.Message)
+	if p.current.held() != p.facts.held {
+		return errStale
 	}
-	p.decision = decide(p.current, p.intent, p.injection, &p.report, p.session.unreadyFor(&p.report, p.r.now()))
+
+	p.decision = decide(p.facts)
+	if p.facts.stalled = p.detectStall(); p.facts.stalled { // How long a cause has lasted is known only once the cause is.
+		p.decision = decide(p.facts)
+	}
+	p.reportDecision()
+
+	p.plan = planWrites(p.decision, p.current, p.intent, p.injection, &p.report, p.session.unreadyFor(&p.report, p.r.now()))
 	p.track() // An operation may have started or finished.
 	return nil
 }

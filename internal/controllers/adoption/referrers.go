@@ -51,11 +51,9 @@ func podSourceOf(o runtime.Object) (podSource, bool) {
 	case *appsv1.ReplicaSet:
 		return podSource{o, apps.WithKind("ReplicaSet"), &o.Spec.Template.Spec, ptr.Deref(o.Spec.Replicas, 1) > 0}, true
 	case *appsv1.ControllerRevision:
-		var patch struct {
-			Spec struct{ Template corev1.PodTemplateSpec }
+		if template := revisionTemplate(o); template != nil {
+			return podSource{o, apps.WithKind("ControllerRevision"), &template.Spec, false}, true
 		}
-		err := json.Unmarshal(o.Data.Raw, &patch)
-		return podSource{o, apps.WithKind("ControllerRevision"), &patch.Spec.Template.Spec, false}, err == nil
 	case *batchv1.Job:
 		return podSource{o, jobKind.GroupVersionKind, &o.Spec.Template.Spec, !jobFinished(o)}, true
 	case *batchv1.CronJob:
@@ -65,6 +63,21 @@ func podSourceOf(o runtime.Object) (podSource, bool) {
 		return podSource{o, corev1.SchemeGroupVersion.WithKind("Pod"), &o.Spec, true}, !ended
 	}
 	return podSource{}, false
+}
+
+// revisionTemplate returns the pod template of a ReplicaSet or a ControllerRevision, or nil if it stores something else.
+func revisionTemplate(revision client.Object) *corev1.PodTemplateSpec {
+	if set, ok := revision.(*appsv1.ReplicaSet); ok {
+		return &set.Spec.Template
+	}
+
+	var patch struct {
+		Spec struct{ Template corev1.PodTemplateSpec }
+	}
+	if json.Unmarshal(revision.(*appsv1.ControllerRevision).Data.Raw, &patch) != nil {
+		return nil
+	}
+	return &patch.Spec.Template
 }
 
 // eachPodSource reads a list in pages and visits its items. empty is a list without items.

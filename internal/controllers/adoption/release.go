@@ -17,7 +17,7 @@ import (
 // Deployments, one patch does both.
 func (p *pass) releaseAndReport(ctx context.Context) error {
 	w := p.current
-	release := p.decision.inject && w.held()
+	release := p.plan.inject && w.held()
 	serverDown := p.report.withoutServer || p.report.reason == radapp.ReasonServerUnavailable
 	switch {
 	case release:
@@ -32,8 +32,8 @@ func (p *pass) releaseAndReport(ctx context.Context) error {
 	case serverDown && !w.held() && !w.marked && w.reportedReady():
 		// The injected data is still valid, and a server's restart is no reason to write to every workload.
 		return nil
-	case p.decision.grace > 0 && !w.reportedStalled():
-		p.report.requeueWithin(p.decision.grace)
+	case p.plan.grace > 0 && !w.reportedStalled():
+		p.report.requeueWithin(p.plan.grace)
 		return nil
 	}
 	if !w.releasesInOnePatch() {
@@ -101,6 +101,7 @@ func (p *pass) writeStatusAndRelease(ctx context.Context, release bool) (workloa
 	}
 	status := p.report.status(w, p.session.record, p.r.now())
 	status.Defaults = p.session.defaults
+	p.recordPast(&status)
 	text, complete := status.fit(w.Annotations)
 	if !complete {
 		status.Conditions = append(status.Conditions, metav1.Condition{Type: reasonStatusTruncated, Reason: reasonStatusTruncated,

@@ -1,7 +1,6 @@
 package adoption
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -18,8 +17,6 @@ type report struct {
 	parents pairing.Parents
 	// updating means that an operation on the container resource is running.
 	updating bool
-	// blocked means that nothing may be injected or released.
-	blocked bool
 	// withoutServer means that the workload goes ahead although the server is down.
 	withoutServer bool
 	// stalled means that the workload has needed a correction for a while.
@@ -43,12 +40,6 @@ func (rep *report) fail(phrase radapp.Phrase, reason, message string) {
 	}
 }
 
-// block records a cause that also keeps the rollout held.
-func (rep *report) block(phrase radapp.Phrase, reason, message string) {
-	rep.fail(phrase, reason, message)
-	rep.blocked = true
-}
-
 // writeFailed records a write that the cluster refused. It keeps the rollout held,
 // so it replaces any other reason.
 func (rep *report) writeFailed(err error) {
@@ -67,32 +58,58 @@ func (rep *report) warn(kind, message string) {
 }
 
 // requeueWithin schedules a reconcile after d unless an earlier one is scheduled. It ignores zero.
-func (rep *report) requeueWithin(d time.Duration) {
-	if d > 0 && (rep.requeueAfter == 0 || d < rep.requeueAfter) {
-		rep.requeueAfter = d
+func (rep *report) requeueWithin(d time.Duration) { rep.requeueAfter = sooner(rep.requeueAfter, d) }
+
+// sooner returns next if it is a shorter delay than the one so far. Zero stands for none.
+func sooner(soFar, next time.Duration) time.Duration {
+	if next > 0 && (soFar == 0 || next < soFar) {
+		return next
+	}
+	return soFar
+}
+
+// reportDecision adds the decision to the report, with the warnings about unconfirmed data.
+func (p *pass) reportDecision() {
+	d, rep := p.decision, &p.report
+	rep.fail(d.phrase, string(d.reason), d.message)
+	rep.stalled = p.facts.stalled
+	rep.addBlockingRecipes(p.recipes)
+	rep.requeueWithin(d.recheck)
+	if d.retry {
+		rep.requeueWithin(p.session.nextDelay())
+	}
+
+	if p.outage != nil && d.proceeds() {
+		rep.warnOfOutage(p.outage)
+	}
+	for _, v := range p.recipes {
+		switch {
+		case v.source != recalled:
+		case v.cause == "":
+			rep.warnOfOutage(v.err)
+		default:
+			rep.warn(radapp.ConditionConnectionUnconfirmed, v.cause+", so the workload has the data that was delivered last")
+		}
+	}
+	for _, f := range p.intent.Problems {
+		rep.warn(radapp.ConditionUnknownAnnotation, f.Message)
 	}
 }
 
-// addRecipeProblems lists the Recipes that the workload waits for.
-func (rep *report) addRecipeProblems(recipes []recipeView) {
-	recipes = slices.DeleteFunc(slices.Clone(recipes), func(v recipeView) bool { return v.source == recalled })
-	var reason string
-	var causes []string
-	for i, v := range recipes {
-		if v.cause != "" {
-			causes = append(causes, v.explain(recipes[:i]))
-			if reason == "" || v.reason != radapp.ReasonRecipeNotReady {
-				reason = v.reason
-			}
-		}
-		if v.cause != "" && v.reason != radapp.ReasonInvalidAnnotation && v.Valid() {
+// warnOfOutage says once that the server has not confirmed the workload's data.
+func (rep *report) warnOfOutage(err error) {
+	if !rep.withoutServer {
+		rep.withoutServer = true
+		rep.warn(radapp.ConditionConnectionUnconfirmed, unavailableMessage(err))
+	}
+}
+
+// addBlockingRecipes lists the Recipes that the workload waits for.
+func (rep *report) addBlockingRecipes(recipes []recipeView) {
+	for _, v := range awaited(recipes) {
+		if v.reason != radapp.ReasonInvalidAnnotation && v.Valid() {
 			rep.blockedBy = append(rep.blockedBy, radapp.BlockingRecipe{Connection: v.Name, Recipe: v.key.String(), Reason: v.reason})
 		}
-	}
-	if reason == radapp.ReasonInvalidAnnotation {
-		rep.fail(radapp.PhraseFailed, reason, strings.Join(causes, "; "))
-	} else if reason != "" {
-		rep.fail(radapp.PhraseWaiting, reason, strings.Join(causes, "; "))
 	}
 }
 
@@ -100,10 +117,6 @@ func (rep *report) addInjectionProblems(inj injection) {
 	if len(inj.Unknown) > 0 {
 		rep.warn(radapp.ConditionUnknownContainer, radapp.AnnotationContainers+" names "+strings.Join(inj.Unknown, ", ")+
 			", which the pod template does not have")
-	}
-	if inj.NoTarget {
-		rep.block(radapp.PhraseFailed, radapp.ReasonNoSuchContainer, "none of the containers in "+radapp.AnnotationContainers+
-			" exists in the pod template, so nothing would receive the connection data; list at least one that does")
 	}
 	for _, message := range inj.Skipped {
 		rep.warn(radapp.ConditionVariablesSkipped, message)

@@ -35,9 +35,9 @@ func TestStatusNamesTheBlockingRecipes(t *testing.T) {
 		c := workload.ParseIntent(d.Annotations).Connections[i]
 		recipes = append(recipes, recipeView{Connection: c, key: c.Key(d.Namespace), reason: reason, cause: reason})
 	}
-	var rep report
-	rep.addRecipeProblems(recipes)
-	status := rep.status(observe(d), pairing.Record{}, time.Time{})
+	p := &pass{recipes: recipes, decision: decide(facts{connections: recipes})}
+	p.reportDecision()
+	status := p.report.status(observe(d), pairing.Record{}, time.Time{})
 	if want := []radapp.BlockingRecipe{
 		{Connection: "b", Recipe: "payments/failed", Reason: radapp.ReasonRecipeNotReady},
 		{Connection: "c", Recipe: "shop/missing", Reason: radapp.ReasonRecipeNotFound},

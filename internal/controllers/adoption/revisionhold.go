@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -43,7 +44,7 @@ func holdsRevision(old, w *Snapshot) bool {
 }
 
 // annotationHelmRelease is on every object that Helm installs, except for hooks.
-const annotationHelmRelease = "meta.helm.sh/release-name"
+const annotationHelmRelease = helmstorage.AnnotationRelease
 
 // holdsWithoutPause reports whether admission holds only the revision of a Deployment, because Helm does not wait for a
 // paused one. old is nil for a create.
@@ -106,27 +107,27 @@ func releaseRevisionOps(w *Snapshot) []op {
 // dropRevertedRecreate keeps a release from restoring the strategy Recreate that only a revision during the hold has asked for.
 // Admission cannot see the return to a rolling update, because the hold has already set that.
 func (p *pass) dropRevertedRecreate(ctx context.Context) error {
-	w, id := p.current, helmReleaseOf(p.current)
-	if !p.decision.inject || !w.savesRecreate() || id.name == "" {
+	w, id := p.current, helmstorage.ReleaseOf(p.current)
+	if !p.plan.inject || !w.savesRecreate() || id.Name == "" {
 		return nil
 	}
 
 	history := p.r.helmHistory(id)
-	latest, err := history.latest(ctx, p.r.now())
-	if latest == nil || err != nil {
+	latest, err := history.Latest(ctx, p.r.now())
+	if err != nil {
 		return err
 	}
-	record, err := history.read(ctx, latest)
-	if declared := record.workload(w); declared == nil || declared.recreates() {
+	record, err := history.Read(ctx, latest)
+	if declared := workloadIn(record, w); declared == nil || declared.recreates() {
 		return err
 	}
 
 	// Unless a revision has declared it, the strategy is another writer's.
-	for record, err := range history.records(ctx, latest) {
+	for record, err := range history.Records(ctx, latest) {
 		if err != nil {
 			return err
 		}
-		if declared := record.workload(w); declared != nil && declared.recreates() {
+		if declared := workloadIn(record, w); declared != nil && declared.recreates() {
 			return p.jsonPatch(ctx, []op{revisionMarkOp(w, strings.TrimSuffix(w.revisionMark(), recreateSuffix))})
 		}
 	}

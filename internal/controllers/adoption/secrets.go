@@ -72,7 +72,7 @@ func (p *pass) readSecrets(ctx context.Context, names []string) (secrets []*core
 
 // applySecret makes sure that the injection's Secret exists and is monitored.
 func (p *pass) applySecret(ctx context.Context) error {
-	if !p.decision.inject {
+	if !p.plan.inject {
 		return nil
 	}
 	if len(p.injection.Variables) == 0 {
@@ -124,7 +124,7 @@ func (p *pass) ensureSecret(ctx context.Context, s *corev1.Secret) error {
 		data[name] = []byte(value)
 	}
 	// Data that returns to earlier values must be recorded as the newest.
-	returned := slices.Contains(p.session.unusedSecrets, s.Name) && p.decision.outdated
+	returned := slices.Contains(p.session.unusedSecrets, s.Name) && p.plan.outdated
 	switch err := p.r.Reader.Get(ctx, client.ObjectKeyFromObject(s), s); {
 	case apierrors.IsNotFound(err):
 		s.Data = data

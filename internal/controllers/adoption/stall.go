@@ -1,7 +1,6 @@
 package adoption
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -18,12 +17,12 @@ import (
 const stallDelay = 30 * time.Second
 
 // needsCorrection reports whether the workload waits for something that only a person can change. It is pure.
-func needsCorrection(rep *report, recipes []recipeView) bool {
-	if rep.reason == "" || isHookFailure(rep.reason) {
+func needsCorrection(c cause, recipes []recipeView) bool {
+	if c.reason == "" || isHookFailure(c.reason) {
 		return false
 	}
 
-	needed := rep.phrase == radapp.PhraseFailed || rep.reason == radapp.ReasonEnvironmentNotFound
+	needed := c.phrase == radapp.PhraseFailed || c.reason == radapp.ReasonEnvironmentNotFound
 	for _, v := range recipes {
 		switch {
 		case v.cause == "", v.source == recalled:
@@ -36,12 +35,12 @@ func needsCorrection(rep *report, recipes []recipeView) bool {
 	return needed
 }
 
-// detectStall marks the report once the same version of the workload and of its Recipes has needed a correction for [stallDelay].
-func (p *pass) detectStall(context.Context) error {
+// detectStall reports whether the same version of the workload and of its Recipes has needed a correction for [stallDelay].
+func (p *pass) detectStall() bool {
 	w, s := p.current, p.session
-	if w.finished || !needsCorrection(&p.report, p.recipes) {
+	if w.finished || !needsCorrection(p.decision.cause, p.recipes) {
 		s.stalledVersion = ""
-		return nil
+		return false
 	}
 
 	version := w.observedHash
@@ -61,9 +60,8 @@ func (p *pass) detectStall(context.Context) error {
 	}
 
 	remaining := s.stallsAt.Sub(p.r.now())
-	p.report.stalled = remaining <= 0
 	p.report.requeueWithin(remaining)
-	return nil
+	return remaining <= 0
 }
 
 // reportedStalled avoids decoding the status, because every event needs the answer.

@@ -19,6 +19,8 @@ const (
 	// reasonHeldLate means that admission did not hold a rollout, so pods may have started without
 	// their variables.
 	reasonHeldLate = "HeldLate"
+	// reasonBypassEnded means that the controller has removed the label radapp.io/bypass-hold.
+	reasonBypassEnded = "BypassEnded"
 	// reasonTombstone means that a deletion is deferred until the server accepts it.
 	reasonTombstone = "DeletionDeferred"
 )
