@@ -181,15 +181,17 @@ azurerm: opentofu ## Install the provider azurerm from conda-forge into bin/ (40
 	@cd $(BIN)/azurerm/plugins 2>/dev/null || exit 0; rm -rf registry.opentofu.org; cp -al registry.terraform.io registry.opentofu.org
 	@[ ! -d $(BIN)/azurerm ] || cp -al $(BIN)/opentofu/plugins/registry.opentofu.org $(BIN)/azurerm/plugins/
 
-# internal/testenv/podtest runs the pods of the bundled recipes with these. Only MongoDB 5.0 comes with a shell.
-.PHONY: databases
-databases: ## Install the servers of the bundled recipes from conda-forge into bin/ (1.5 GB), if micromamba is available
+# internal/testenv/podtest runs the pods of the bundled recipes with these. No test in CI needs mongosh.
+.PHONY: databases database-servers
+databases: database-servers ## Install the servers of the bundled recipes and mongosh into bin/ (2 GB), if micromamba is available
+	@tools/mongosh.sh $(BIN)/databases/mongosh 2.12.0 $(NODEJS)
+	@[ ! -d $(BIN)/databases/mongosh ] || ln -sf databases/mongosh/bin/mongosh $(BIN)/mongosh
+database-servers:
 	@tools/conda-package.sh $(BIN)/databases/postgresql-17 postgresql 17.10
 	@tools/conda-package.sh $(BIN)/databases/postgresql-18 postgresql 18.4
 	@tools/conda-package.sh $(BIN)/databases/mysql-8.4 mysql-server 8.4.2 mysql-client 8.4.2
 	@tools/conda-package.sh $(BIN)/databases/mongodb-7.0 mongodb 7.0.34
 	@tools/conda-package.sh $(BIN)/databases/mongo-tools mongo-tools 100.13.0
-	@tools/conda-package.sh $(BIN)/databases/mongo-shell mongodb 5.0.3
 	@tools/conda-package.sh $(BIN)/databases/redis-7.4 redis-server 7.4.7
 	@tools/conda-package.sh $(BIN)/databases/rabbitmq-4.2 rabbitmq-server 4.2.5
 	@tools/conda-package.sh $(BIN)/databases/rclone rclone 1.73.3

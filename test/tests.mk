@@ -97,11 +97,11 @@ test-programs: ## Build and install what tests with the tag integration need
 	@tools/install.sh bash-completion
 
 .PHONY: ci-programs
-ci-programs: test-programs programs opentofu promtool helm3 older-kubernetes databases released
+ci-programs: test-programs programs opentofu promtool helm3 older-kubernetes database-servers released
 	@tools/install.sh pgbouncer
 
 .PHONY: slow-programs
-slow-programs: ci-programs tools $(BIN)/prebuilt/devcluster
+slow-programs: ci-programs databases tools $(BIN)/prebuilt/devcluster
 slow-programs: $(if $(filter 1,$(CONTAINERS)),real-node-programs) ## Build and install what tests with the tag slow need
 
 .PHONY: browser

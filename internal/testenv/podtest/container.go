@@ -42,7 +42,7 @@ func (p *Pod) startContainer(spec corev1.Container) (*container, error) {
 	root, programs := filepath.Join(p.dir, "root"), p.images[spec.Image]
 	mounts, mountErr := p.mounts(spec, int(ptr.Deref(pod.FSGroup, 0)))
 	env, envErr := p.environment(spec)
-	if err := errors.Join(mountErr, envErr, p.writeRoot(root, user, group), programs.writeAdapters(root)); err != nil {
+	if err := errors.Join(mountErr, envErr, p.writeRoot(root, user, group), programs.writePrograms(root, "")); err != nil {
 		return nil, err
 	}
 	if len(spec.Command) == 0 {
@@ -148,7 +148,7 @@ func (c *container) probe(probe *corev1.Probe) (err error) {
 	case probe.Exec != nil:
 		_, err = c.exec(probe.Exec.Command)
 	case probe.TCPSocket != nil:
-		_, err = c.exec([]string{"bash", "-c", `: <"/dev/tcp/$0/$1"`, c.address, probe.TCPSocket.Port.String()})
+		_, err = c.exec([]string{"/bin/bash", "-c", `: <"/dev/tcp/$0/$1"`, c.address, probe.TCPSocket.Port.String()})
 	default:
 		err = fmt.Errorf("a probe other than exec and tcpSocket: %w", errUnsupported)
 	}

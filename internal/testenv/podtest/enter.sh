@@ -10,7 +10,7 @@ umask 022
 
 bind() {
   mkdir -p "$root${2%/*}"
-  if [ -d "$1" ]; then mkdir -p "$root$2"; else touch "$root$2"; fi
+  if [ -d "$1" ]; then mkdir -p "$root$2"; elif [ ! -e "$root$2" ]; then touch "$root$2"; fi
   mount --no-mtab --bind -o "$3" "$1" "$root$2"
 }
 

@@ -1,7 +1,8 @@
 package podtest
 
 import (
-	_ "embed"
+	"errors"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -12,40 +13,51 @@ import (
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
-// mongoshAdapter takes the place of mongosh, which neither Debian nor conda-forge has.
-//
-//go:embed mongosh.sh
-var mongoshAdapter string
+// These list the machine's tools that a stand-in has, by the distribution of the official image.
+const (
+	alpine = `sh awk base64 basename cat chmod comm cp cut date dd df dirname du env expr false find getconf getent grep gzip head id ldd ln
+		ls md5sum mkdir mkfifo mktemp mv nproc od paste readlink rm rmdir sed seq sha256sum sleep sort stat sync tail tee timeout touch tr
+		true uname uniq wc xargs`
+	oracleLinux = alpine + " bash join locale stdbuf"
+	debian      = oracleLinux + " cmp diff hostname setsid tar"
+)
 
-// image holds what takes the place of a container image.
+// condaRoots is the file with the root certificates in a conda prefix. Stand-ins have none, like the images of PostgreSQL and Redis.
+const condaRoots = "ssl/cacert.pem"
+
+// image holds what takes the place of a container image. Its PATH has only programs that the official image has too.
 type image struct {
 	// installed lists conda prefixes and single programs, relative to the directory of the built programs.
 	installed []string
-	// firstInPath lists folders of the first prefix that precede its bin.
-	firstInPath []string
-	env         []string
-	adapters    map[string]string // scripts, by the name of the program that they replace
-	stopSignal  syscall.Signal
+	// programs holds patterns of files in the prefixes, and tools the names of files in /usr/bin. Spaces separate them.
+	programs, tools string
+	env             []string
+	stopSignal      syscall.Signal
 }
+
+const postgresPrograms = "bin/pg_* bin/pgbench bin/postgres bin/psql bin/initdb bin/createdb bin/dropdb bin/vacuumdb bin/openssl"
 
 // images lists the supported images by the last part of their names. The Makefile's target databases installs them.
 var images = map[string]image{
-	"postgres:17": {installed: []string{"databases/postgresql-17"}, stopSignal: syscall.SIGINT},
-	"postgres:18": {installed: []string{"databases/postgresql-18"}, stopSignal: syscall.SIGINT},
-	"mysql:8.4":   {installed: []string{"databases/mysql-8.4"}},
-	"redis:7.4":   {installed: []string{"databases/redis-7.4"}},
+	"postgres:17": {installed: []string{"databases/postgresql-17"}, programs: postgresPrograms, tools: debian, stopSignal: syscall.SIGINT},
+	"postgres:18": {installed: []string{"databases/postgresql-18"}, programs: postgresPrograms, tools: debian, stopSignal: syscall.SIGINT},
+	"mysql:8.4": {
+		installed: []string{"databases/mysql-8.4"}, tools: oracleLinux,
+		programs: "bin/mysql bin/mysqld bin/mysqladmin bin/mysqldump bin/mysql_tzinfo_to_sql bin/openssl",
+	},
+	"redis:7.4": {installed: []string{"databases/redis-7.4"}, programs: "bin/redis-*", tools: debian},
 	"mongo:7.0": {
-		installed: []string{"databases/mongodb-7.0", "databases/mongo-tools", "databases/mongo-shell"},
-		adapters:  map[string]string{"mongosh": mongoshAdapter},
+		installed: []string{"databases/mongodb-7.0", "databases/mongo-tools", "databases/mongosh"}, tools: debian,
+		programs: "bin/mongo?* bin/bsondump bin/openssl",
 	},
 	// The scripts in bin would change to a directory of the prefix. The emulator must not spin while it is idle.
 	"rabbitmq:4.2": {
-		installed: []string{"databases/rabbitmq-4.2"}, firstInPath: []string{"lib/rabbitmq/sbin", "lib/erlang/bin"},
+		installed: []string{"databases/rabbitmq-4.2"}, programs: "lib/rabbitmq/sbin/* lib/erlang/bin/*", tools: debian + " ps",
 		// Schedulers that spin or wait for each other make a start take minutes on a busy machine.
 		env: []string{"RABBITMQ_LOG_BASE=/tmp", "ERL_AFLAGS=+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"},
 	},
-	"rclone:1.73":      {installed: []string{"databases/rclone"}},
-	"versitygw:v1.8.0": {installed: []string{"versitygw"}},
+	"rclone:1.73":      {installed: []string{"databases/rclone"}, programs: "bin/rclone", tools: alpine},
+	"versitygw:v1.8.0": {installed: []string{"versitygw"}, programs: ".", tools: alpine},
 }
 
 // findImage returns an image with absolute paths, and skips the test if it is not installed.
@@ -76,33 +88,44 @@ func findImage(t testing.TB, name string) image {
 func (i image) mounts() (args []string) {
 	for _, dir := range i.installed {
 		args = append(args, dir, dir, "ro")
+		roots := filepath.Join(dir, condaRoots)
+		if _, err := os.Stat(roots); err == nil {
+			args = append(args, os.DevNull, roots, "ro")
+		}
 	}
 	return args
 }
 
 func (i image) environment() []string {
-	dirs := []string{"/adapters"}
-	for _, dir := range i.firstInPath {
-		dirs = append(dirs, filepath.Join(i.installed[0], dir))
-	}
-	for _, installed := range i.installed {
-		if info, err := os.Stat(installed); err == nil && info.IsDir() {
-			dirs = append(dirs, filepath.Join(installed, "bin"))
-		} else {
-			dirs = append(dirs, filepath.Dir(installed))
-		}
-	}
-	return append([]string{"LANG=C.UTF-8", "PATH=" + strings.Join(dirs, ":") + ":/usr/bin:/bin"}, i.env...)
+	return append([]string{"LANG=C.UTF-8", "PATH=/programs"}, i.env...)
 }
 
-func (i image) writeAdapters(root string) error {
-	if err := os.Mkdir(filepath.Join(root, "adapters"), 0o755); err != nil {
-		return err
+// writePrograms fills the folder of the PATH, for a container that has the prefixes below the folder parent. A program of a prefix gets
+// a script instead of a link, because some find their files by the path with which they were started.
+func (i image) writePrograms(root, parent string) error {
+	dir := filepath.Join(root, "programs")
+	err := os.Mkdir(dir, 0o755)
+	for name := range strings.FieldsSeq(i.tools) {
+		err = errors.Join(err, os.Symlink("/usr/bin/"+name, filepath.Join(dir, name)))
 	}
-	for name, script := range i.adapters {
-		if err := os.WriteFile(filepath.Join(root, "adapters", name), []byte(script), 0o755); err != nil {
-			return err
+
+	for _, prefix := range i.installed {
+		for pattern := range strings.FieldsSeq(i.programs) {
+			files, globErr := filepath.Glob(filepath.Join(prefix, pattern))
+			err = errors.Join(err, globErr)
+			for _, file := range files {
+				script := fmt.Appendf(nil, "#!/bin/sh\nexec %q \"$@\"\n", parent+file)
+				err = errors.Join(err, writeScript(filepath.Join(dir, filepath.Base(file)), script))
+			}
 		}
 	}
-	return nil
+	return err
+}
+
+// writeScript replaces a file without following a link, which would lead to one of the machine's tools.
+func writeScript(name string, script []byte) error {
+	if err := os.RemoveAll(name); err != nil {
+		return err
+	}
+	return os.WriteFile(name, script, 0o755)
 }

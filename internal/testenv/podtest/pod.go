@@ -254,7 +254,7 @@ func (p *Pod) Exec(script string, args ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	out, err := running.exec(append([]string{"bash", "-euo", "pipefail", "-c", script, "bash"}, args...))
+	out, err := running.exec(append([]string{"/bin/bash", "-euo", "pipefail", "-c", script, "bash"}, args...))
 	return strings.TrimSpace(out), err
 }
 

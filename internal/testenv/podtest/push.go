@@ -21,16 +21,14 @@ const layerScript = `set -eu
 mkdir -p etc usr/bin tmp
 ln -s usr/bin bin
 printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:26:26::/tmp:/bin/sh server:x:999:999::/tmp:/bin/sh >etc/passwd
-for name in bash sh awk base64 cat chmod cmp cp cut date dd diff du env find getconf getent grep gzip head id ldd ln locale ls md5sum \
-  mkdir mkfifo mktemp mv od rm sed sha256sum sleep sort sync tail tee timeout touch tr wc; do
-  cp -L "$(type -P $name)" usr/bin/
-done
+find programs -type l -exec cp -L -t usr/bin {} +
 libraries=$(ldd usr/bin/* 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u)
 libc=$(dirname $(grep /libc.so <<<"$libraries"))
 cp -rL --parents $libraries "$libc"/lib{m.so.6,dl.so.2,pthread.so.0,rt.so.1,resolv.so.2} /usr/lib/locale/C.utf8 .
 for dir; do mkdir -p ".${dir%/*}" && ln -s "/opt/programs$dir" ".$dir"; done
 chmod -R a+rX . && chmod 1777 tmp
-tar -cP --transform='s|^/|opt/programs/|S' --exclude=include --exclude='*.a' --exclude=doc --exclude=man . "$@"`
+tar -cP --transform='s|^/|opt/programs/|S' --exclude=include --exclude='*.a' --exclude=doc --exclude=man \
+  --exclude=` + condaRoots + ` . "$@"`
 
 // PushImage pushes a stand-in for an image of Docker Hub, such as postgres:17, to a registry without TLS. A real node
 // that has this registry as its mirror then runs the real server, but not the official image. An alias is another repository
@@ -39,18 +37,12 @@ func PushImage(t testing.TB, registry, name string, aliases ...string) {
 	t.Helper()
 	image := findImage(t, name)
 	dir := t.TempDir()
-	if err := image.writeAdapters(dir); err != nil {
+	if err := image.writePrograms(dir, "/opt/programs"); err != nil {
 		t.Fatal(err)
 	}
 	files := pack(t, dir, layerScript, image.installed...)
-	env := image.environment()
-	for i := range env {
-		for _, dir := range image.installed {
-			env[i] = strings.ReplaceAll(env[i], dir, "/opt/programs"+dir)
-		}
-	}
 	for _, reference := range append([]string{"library/" + name}, aliases...) {
-		push(t, registry+"/"+reference, files, env)
+		push(t, registry+"/"+reference, files, image.environment())
 	}
 }
 
