@@ -4,7 +4,7 @@ printf %s "$DATABASE" >DATABASE
 
 # The server has the user radial_admin if the resource's own is no administrator.
 export LOGIN=radial_admin SECRET=$INTERNAL_KEY
-mongosh --quiet --nodb --eval 'disableTelemetry(); const { NAME, HOST, LOGIN, SECRET } = process.env;
+mongosh --quiet --nodb --eval 'void disableTelemetry(); const { NAME, HOST, LOGIN, SECRET } = process.env;
 new Mongo(`mongodb://${LOGIN}:${SECRET}@${HOST}/?authSource=admin&replicaSet=${NAME}`).getDB("admin").runCommand({ listDatabases: 1 })' \
   &>/dev/null || LOGIN=$USERNAME SECRET=$PASSWORD
 exec mongodump --host="$NAME/$HOST" --username="$LOGIN" --authenticationDatabase=admin \

@@ -3,7 +3,7 @@
 set -euo pipefail
 export SOURCE=$DATABASE
 [[ ! -e DATABASE ]] || SOURCE=$(<DATABASE)
-run() { printf '%s\n' "$1" >step.js && mongosh --quiet --nodb --eval 'disableTelemetry()' --file step.js; }
+run() { printf '%s\n' "$1" >step.js && mongosh --quiet --nodb --eval 'void disableTelemetry()' --file step.js; }
 literal() { printf %s "${1//\*/\\*}"; }
 
 mkdir trial
@@ -32,7 +32,7 @@ mongodump --port 27018 --gzip --archive=checked.archive.gz
 
 # The server has the user radial_admin if the resource's own is no administrator.
 export LOGIN=radial_admin SECRET=$INTERNAL_KEY
-mongosh --quiet --nodb --eval 'disableTelemetry(); const { NAME, HOST, LOGIN, SECRET } = process.env;
+mongosh --quiet --nodb --eval 'void disableTelemetry(); const { NAME, HOST, LOGIN, SECRET } = process.env;
 new Mongo(`mongodb://${LOGIN}:${SECRET}@${HOST}/?authSource=admin&replicaSet=${NAME}`).getDB("admin").runCommand({ listDatabases: 1 })' \
   &>/dev/null || LOGIN=$USERNAME SECRET=$PASSWORD
 run '

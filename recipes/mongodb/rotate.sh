@@ -12,4 +12,4 @@ if (!open("", "").auth(USERNAME, applies ? NEW_PASSWORD : OLD_PASSWORD)) {
   throw new Error("The server refuses the password.");
 }
 JS
-mongosh --quiet --nodb --eval 'disableTelemetry()' --file /tmp/rotate.js
+mongosh --quiet --nodb --eval 'void disableTelemetry()' --file /tmp/rotate.js

@@ -3,7 +3,7 @@ set -euo pipefail
 mkdir -p mongodb
 (umask 077 && printf %s "$INTERNAL_KEY" >/tmp/keyfile)
 listens() { timeout 5 bash -c ': <"/dev/tcp/$0/27017"' "$1" 2>/dev/null; }
-run() { mongosh --quiet --nodb --eval 'disableTelemetry()' --file "$1"; }
+run() { mongosh --quiet --nodb --eval 'void disableTelemetry()' --file "$1"; }
 # The shell also writes its warnings to the standard output.
 position() { listens "$1" && [[ $(MEMBER=$1 run /tmp/position.js) =~ position=([01]) ]] && echo "${BASH_REMATCH[1]}"; }
 
@@ -47,6 +47,9 @@ if (isNew ? UNPRIVILEGED === "true" : USERNAME !== "radial_admin" && primary.get
     const privileges = [{ resource: { db: "admin", collection: "" }, actions: ["changeOwnPassword"] }];
     primary.createRole({ role: "radialOwner", privileges, roles: [] });
   }
+  // The tools dump and load a time series through its buckets, which dbOwner does not cover.
+  const buckets = { resource: { db: DATABASE, system_buckets: "" }, actions: ["find", "insert", "bypassDocumentValidation"] };
+  primary.grantPrivilegesToRole("radialOwner", [buckets]);
   applyUser(USERNAME, PASSWORD, ["radialOwner", { role: "dbOwner", db: DATABASE }]);
 } else {
   applyUser(USERNAME, PASSWORD, ["root"]);

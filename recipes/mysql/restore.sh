@@ -5,21 +5,32 @@ export MYSQL_PWD=$PASSWORD
 trial=radial_restore_trial
 sql() { mysql -h "$HOST" --user="$USERNAME" --default-character-set=utf8mb4 --binary-mode --max-allowed-packet=1G "$@"; }
 drop() { sql -e "SET lock_wait_timeout = 60; DROP DATABASE IF EXISTS \`${1//\`/\`\`}\`"; }
-# load leaves out the names of the backup's database and users, which this server may not have.
+# portable leaves out what this server may not have: the names of the backup's database and users, and the modes that 8.0 has removed.
+portable() {
+  local name='`([^`]|``)*`' modes='NO_AUTO_CREATE_USER|NO_(FIELD|KEY|TABLE)_OPTIONS|DB2|MAXDB|MSSQL|MYSQL323|MYSQL40|ORACLE|POSTGRESQL'
+  LC_ALL=C sed -E "/^(\/\*!5[0-9]{4} |CREATE DEFINER=)/ s/DEFINER=$name@$name/DEFINER=CURRENT_USER/; s/^(ALTER DATABASE) $name/\1/
+    /^\/\*!50003 SET sql_mode / { s/\b($modes)\b,?//g; s/,'/'/ }"
+}
 load() {
-  local name='`([^`]|``)*`'
   drop "$1"
-  sql -e "CREATE DATABASE \`${1//\`/\`\`}\`"
-  gzip -dc database.sql.gz |
-    LC_ALL=C sed -E "/^(\/\*!5[0-9]{4} |CREATE DEFINER=)/ s/DEFINER=$name@$name/DEFINER=CURRENT_USER/; s/^(ALTER DATABASE) $name/\1/" |
-    sql --database="$1"
+  sql -e "CREATE DATABASE \`${1//\`/\`\`}\` ${collation:+COLLATE $collation}"
+  { echo "${restriction:+SET restrict_fk_on_non_standard_key = OFF;}" && gzip -dc database.sql.gz; } | portable | sql --database="$1"
 }
 
 gzip -dc database.sql.gz | tail -n 1 | grep -q '^-- Dump completed' || {
   echo "The backup is incomplete or damaged. Nothing was changed." >&2
   exit 1
 }
+# An earlier backup names no collation, so the database keeps its own, unless an interrupted restore has dropped it.
+collation=$(sql -N --database="$DATABASE" -e 'SELECT @@collation_database' 2>/dev/null) || true
+# MySQL 8.4 keeps a foreign key to columns that are not unique, but creates one only on request.
+restriction=$(sql -N -e "SHOW VARIABLES LIKE 'restrict_fk_on_non_standard_key'")
+
 trap 'drop $trial || true' EXIT
 load $trial
+[[ $(gzip -dc database.sql.gz | head -c 14) == 'ALTER DATABASE' ]] || sql -N --database=$trial <<'SQL'
+SELECT CONCAT('note: The database gets the collation ', @@collation_database, ', which none of its tables has. ALTER DATABASE changes it.')
+  FROM information_schema.tables WHERE table_schema = DATABASE() HAVING SUM(table_collation = @@collation_database) = 0
+SQL
 drop $trial
 load "$DATABASE"

@@ -59,7 +59,7 @@ position() {
 # copy_from waits for the server $1 and copies its data. Until that answers, an empty primary can ask this server for
 # its position, which is 0. Nobody else can log in over the network.
 copy_from() {
-  mysqld "${options[@]}" --datadir="$new" --event-scheduler=OFF --max-allowed-packet=1G &
+  mysqld "${options[@]}" --datadir="$new" --event-scheduler=OFF --max-allowed-packet=1G --loose-restrict-fk-on-non-standard-key=OFF &
   local server=$!
   until mysql "$socket" -u root -e 'DO 1' 2>/dev/null; do
     kill -0 $server

@@ -1,8 +1,9 @@
-# Writes a consistent dump of the resource's database, and scripts for what a dump lacks: roles, and the database's settings.
+# Writes a consistent dump of the resource's database, and scripts for what a dump lacks: roles, some owners, and the database's settings.
 set -euo pipefail
 export PGHOST=$HOST PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=$DATABASE
 export PGOPTIONS='-c search_path=pg_catalog -c role=none' # The owner of the database may have set others.
-query() { psql -X -q -A -t -v ON_ERROR_STOP=1 -v user="$USERNAME"; }
+query() { PGCLIENTENCODING=UTF8 psql -X -q -A -t -v ON_ERROR_STOP=1 -v user="$USERNAME"; }
+PGOPTIONS= query <<<'SELECT pg_catalog.current_schemas(false)' >SCHEMAS
 [[ $(query <<<'SHOW is_superuser') != off ]] || PGUSER=radial_admin PGPASSWORD=$INTERNAL_KEY
 pg_dump --format=custom --file=database.dump
 printf %s "$USERNAME" >USERNAME
@@ -18,6 +19,19 @@ SELECT format('SELECT %L WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 
   FROM pg_authid WHERE rolname !~ '^pg_' AND rolname <> 'radial_replication';
 SELECT format('GRANT %s TO %s%s;', roleid::regrole, member::regrole, CASE WHEN admin_option THEN ' WITH ADMIN OPTION' END)
   FROM pg_auth_members WHERE member::regrole::text !~ '^pg_';
+SQL
+
+# restore.sh defines the functions that these two scripts call. Whoever owns an extension's objects has created it as a superuser.
+query >extensions.sql <<'SQL'
+SELECT format('SELECT pg_temp.create_extension(%L, %L, %L, %L);', extname, nspname, rolname, rolsuper OR EXISTS (
+    SELECT FROM pg_depend member JOIN pg_shdepend owned USING (classid, objid) JOIN pg_database d ON d.oid = dbid
+    WHERE datname = current_database() AND (member.deptype, member.refobjid, owned.deptype, owned.refobjid) = ('e', e.oid, 'o', extowner)))
+  FROM pg_extension e JOIN pg_namespace n ON n.oid = extnamespace JOIN pg_roles r ON r.oid = extowner ORDER BY e.oid;
+SQL
+query >owners.sql <<'SQL'
+SELECT format('CALL pg_temp.run_as(%L, true, %L);', pg_get_userbyid(owner), format('ALTER %s %I OWNER TO CURRENT_USER', kind, name))
+  FROM (SELECT 'EVENT TRIGGER', evtname, evtowner FROM pg_event_trigger
+    UNION ALL SELECT 'FOREIGN DATA WRAPPER', fdwname, fdwowner FROM pg_foreign_data_wrapper) objects (kind, name, owner);
 SQL
 
 query >settings.sql <<'SQL'
