@@ -169,7 +169,7 @@ func TestRecipeTestAppliesTheTypesDefaultsAndSchema(t *testing.T) {
 		"incomplete object":        {builtin, "context: {properties: {connections: {db: {}}}}", 0, "warning: the server would refuse"},
 		"read-only property":       {builtin, "context: {properties: {host: h}}", 0, "PASS"},
 		"undeclared, no manifest":  {builtin, "context: {properties: {zone: a}}", 0, "warning: the server would refuse"},
-		"required, no manifest":    {"type: Radius.Data/mySqlDatabases", "context: {}", 0, "warning: the server would refuse"},
+		"required, no manifest":    {"type: Radius.Data/sqlServerDatabases", "context: {}", 0, "warning: the server would refuse"},
 		"undeclared":               {own, "context: {properties: {zone: a}}", 1, "zone"},
 		"type of a server":         {"type: Acme.Other/things", "context: {properties: {size: 1}}, expect: {values: {size: 1}}", 0, "PASS"},
 		"type beside the manifest": {own + ", type: Acme.Data/other", "context: {}", 2, "Acme.Data/things"},

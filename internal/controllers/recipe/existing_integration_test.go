@@ -19,7 +19,7 @@ func TestRecipeRepresentsExistingDatabaseAndProvisionsLater(t *testing.T) {
 	fx := setupCluster(t)
 	stop := fx.start()
 	fx.createRecipe("db", radapp.RecipeSpec{
-		Type: "Radius.Data/mySqlDatabases", SecretName: "out", // The type requires credentials, and its host is read-only.
+		Type: "Radius.Data/mySqlDatabases", SecretName: "out", // The type's host is read-only.
 		Values:     &runtime.RawExtension{Raw: []byte(`{"host":"legacy.example","username":"shop"}`)},
 		ValuesFrom: &radapp.ValuesSource{SecretName: "legacy"},
 	})

@@ -18,7 +18,7 @@ types:
           required: [environment]
 
   mySqlDatabases:
-    description: A MySQL database with an administrator whose password is specified here.
+    description: A MySQL database with an administrator whose password is specified here or chosen by the recipe.
     apiVersions:
       2025-08-01-preview:
         schema:
@@ -30,7 +30,7 @@ types:
             password: {type: string, x-radius-sensitive: true, description: Password of the administrator.}
             host: {type: string, readOnly: true, description: Host name of the server.}
             port: {type: integer, readOnly: true, description: Port of the server.}
-          required: [environment, username, password]
+          required: [environment]
 
   sqlServerDatabases:
     description: A SQL Server database with an administrator whose password is specified here.
