@@ -84,13 +84,16 @@ func (r Recipe) LockedParameters() []string {
 	return []string{"image", "backupImage"}
 }
 
+// ParameterUnprivilegedOwner gives a new database an owner who is no superuser.
+const ParameterUnprivilegedOwner = "unprivilegedOwner"
+
 // Parameters returns a new map with the values that a new registration sets, or nil. They are not the template's defaults, because
 // the applications of an existing environment may rely on those.
 func (r Recipe) Parameters() map[string]any {
 	if !slices.Contains([]string{"postgresql", "mysql", "mongodb"}, r.Dir) {
 		return nil
 	}
-	return map[string]any{"unprivilegedOwner": true}
+	return map[string]any{ParameterUnprivilegedOwner: true}
 }
 
 // Local returns the recipes that a new installation, radial init and developer mode register, in a stable order.

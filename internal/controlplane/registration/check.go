@@ -30,6 +30,8 @@ type proposedRecipe struct {
 	definition recipe.Definition
 	// losesSecrets means that resources with connections use the recipe, and that its new source does not get their secret values.
 	losesSecrets bool
+	// changed means that the recipe is new, or runs otherwise than the registered one.
+	changed bool
 }
 
 // Check says what registering recipes in a recipe set would do, and fails for a parameter that a template refuses. The
@@ -106,7 +108,8 @@ func (c Registrations) compare(ctx context.Context, stored, next core.Resource) 
 			r := proposedRecipe{definition: after[resourceType][name]}
 			r.RecipeRef = c.canonicalRecipe(arm.RecipeRef{ResourceType: resourceType, Name: name})
 			old, _ := before.Lookup(resourceType, name, c.provider.Types.Canonical)
-			if !stored.ID.IsZero() && !runsAlike(old, r.definition) {
+			r.changed = !runsAlike(old, r.definition)
+			if !stored.ID.IsZero() && r.changed {
 				err = c.visitUsers(ctx, stored.ID, r.RecipeRef, func(user core.Resource) {
 					if !resource.IsRetained(user) {
 						r.AffectedResources++
@@ -166,6 +169,9 @@ func (c Registrations) checkRecipe(ctx context.Context, stored core.Resource, r 
 		return "its template requires " + strings.Join(finding.Missing, ", ") + ", so resources that get no value for that fail", nil
 	case r.losesSecrets:
 		return "its new source does not get the secret values of connections: if it needs them, register it with --connection-secrets", nil
+	case finding.Superuser && r.changed:
+		return "applications become superusers of its new databases for good: set the parameter unprivilegedOwner to true, or to false if " +
+			"they need that", nil
 	case len(finding.IdleMarks) > 0:
 		return "its template has no parameter " + strings.Join(finding.IdleMarks, ", ") + ", so marking that as a secret has no effect", nil
 	case len(finding.IdleLocks) > 0:

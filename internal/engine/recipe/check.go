@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/secrecy"
+	"github.com/radial-project/radial/recipes"
 )
 
 // Registered returns the readable recipes of an environment or a recipe pack, as in [Environment].Recipes. They include
@@ -41,6 +42,8 @@ type Finding struct {
 	IdleMarks []string
 	// RoleKinds names the kinds of RBAC that the recipe is known to create.
 	RoleKinds []string
+	// Superuser means that the definition leaves the template's parameter unprivilegedOwner off by default.
+	Superuser bool
 }
 
 // Check fetches a recipe with the logins and keys of an environment, which may be zero, and compares its parameters
@@ -79,6 +82,7 @@ func (e *Engine) Check(ctx context.Context, environment core.Resource, resourceT
 	}
 	missing := slices.DeleteFunc(names, func(name string) bool { return containsFold(given, name) || !isRequired(declared[name]) })
 	found := Finding{Missing: missing, IdleLocks: append([]string(nil), idle...), IdleMarks: idleMarks}
+	found.Superuser = isOffByDefault(declared[recipes.ParameterUnprivilegedOwner]) && !containsFold(given, recipes.ParameterUnprivilegedOwner)
 	found.RoleKinds, _ = reading(ctx, d, driver.RoleKinds) // The recipe may need the values of a resource.
 	return found, nil
 }
@@ -128,4 +132,9 @@ func isRequired(declaration json.RawMessage) bool {
 		Ref      string          `json:"$ref"`
 	}
 	return json.Unmarshal(declaration, &fields) == nil && fields.Default == nil && !fields.Nullable && fields.Ref == ""
+}
+
+func isOffByDefault(declaration json.RawMessage) bool {
+	var fields struct{ DefaultValue any }
+	return json.Unmarshal(declaration, &fields) == nil && fields.DefaultValue == false
 }

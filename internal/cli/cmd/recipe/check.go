@@ -42,18 +42,18 @@ func (o *recipeOptions) registering(ctx context.Context, res *resolve.Resolver) 
 func register(
 	ctx context.Context, cp *cmdutil.ControlPlane, environments []resolve.Resource, r setup.Registration, yes bool,
 ) (string, error) {
-	alone := &arm.Resource{Properties: map[string]any{}}
-	setup.Register(alone, r, true)
 	var all []recipeset.Checked
-	for _, env := range environments {
-		checked, err := recipeset.Check(ctx, cp, env.ParsedID, setup.CoreVersion, setup.Object(alone.Properties, "recipes"))
+	registrations := make([]setup.Registration, len(environments))
+	for i, env := range environments {
+		registrations[i] = inheritOwner(ctx, cp, env, r)
+		checked, err := recipeset.Check(ctx, cp, env.ParsedID, setup.CoreVersion, asRecipes(registrations[i]))
 		if err != nil {
 			return "", err
 		}
 		all = append(all, checked)
 	}
 
-	if err := confirmLosses(ctx, cp, environments, all, r, yes); err != nil {
+	if err := confirmLosses(ctx, cp, environments, all, registrations, yes); err != nil {
 		return "", err
 	}
 
@@ -62,7 +62,7 @@ func register(
 		var warnings []string
 		err := setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {
 			warnings = keptResults(env, r)
-			changed := setup.Register(env, r, true)
+			changed := setup.Register(env, registrations[i], true)
 			warnings = append(warnings, remainingLocks(env, r)...)
 			return changed
 		})
@@ -78,6 +78,13 @@ func register(
 		}
 	}
 	return affected, nil
+}
+
+// asRecipes returns the recipes of an environment that has only one registration.
+func asRecipes(r setup.Registration) map[string]any {
+	alone := &arm.Resource{Properties: map[string]any{}}
+	setup.Register(alone, r, true)
+	return setup.Object(alone.Properties, "recipes")
 }
 
 // keptResults returns a note if a registration keeps results that it does not name.

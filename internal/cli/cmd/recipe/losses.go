@@ -22,10 +22,10 @@ import (
 const lossPreviewTime = time.Minute
 
 // confirmLosses warns of the parameters and the data that a registration would take from some environments, and then asks at a
-// terminal. checked has an entry for each environment.
+// terminal. checked and registrations have an entry for each environment.
 func confirmLosses(
-	ctx context.Context, cp *cmdutil.ControlPlane, environments []resolve.Resource, checked []recipeset.Checked, r setup.Registration,
-	yes bool,
+	ctx context.Context, cp *cmdutil.ControlPlane, environments []resolve.Resource, checked []recipeset.Checked,
+	registrations []setup.Registration, yes bool,
 ) error {
 	limit := lossPreviewTime
 	if deadline, ok := ctx.Deadline(); ok {
@@ -36,7 +36,10 @@ func confirmLosses(
 
 	var warnings []string
 	for i, env := range environments {
-		if names := droppedParameters(setup.TemplateOf(entryOf(env.Resource, r)).Parameters, r.Parameters); len(names) > 0 {
+		r := registrations[i]
+		current := setup.TemplateOf(entryOf(env.Resource, r))
+		warnings = append(warnings, lockedOutClients(current, r.Template)...)
+		if names := droppedParameters(current.Parameters, r.Parameters); len(names) > 0 {
 			warnings = append(warnings, fmt.Sprintf("this drops the parameters %s from the recipe in environment %q, because a registration "+
 				"replaces them all. To keep one, add -p NAME=VALUE.", strings.Join(names, ", "), env.Name))
 		}
