@@ -132,8 +132,10 @@ func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFl
 }
 
 func recipeWarning(r *radapp.Recipe) string {
-	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionNoVolume); c != nil {
-		return c.Message
+	for _, kind := range []string{radapp.ConditionNoVolume, radapp.ConditionRecipeWarning} {
+		if c := meta.FindStatusCondition(r.Status.Conditions, kind); c != nil {
+			return c.Message
+		}
 	}
 	return ""
 }

@@ -2,6 +2,7 @@
 package await
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ type waitResult struct {
 	// State is Ready, or the provisioning state of a resource.
 	State   string `json:"state"`
 	Message string `json:"message,omitempty"`
-	// Warning is set for a Recipe or a resource whose database has no volume.
+	// Warning is set for a Recipe or a resource whose database has no volume, or whose recipe has a warning.
 	Warning string `json:"warning,omitempty"`
 }
 
@@ -132,7 +133,7 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resourc
 	if st := stateOf(last); st == core.StateFailed || st == core.StateCanceled {
 		return w, lastFailure(ctx, cp, id, st)
 	}
-	w.Warning = core.StringAt(last.Properties, "status", "noVolume")
+	w.Warning = cmp.Or(core.StringAt(last.Properties, "status", "noVolume"), core.StringAt(last.Properties, "status", "recipeWarning"))
 	if w.State == "" {
 		w.State = string(core.StateSucceeded)
 	}

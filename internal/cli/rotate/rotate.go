@@ -166,11 +166,24 @@ func (r *Rotation) Run(ctx context.Context, abandoned []string) error {
 		return err
 	}
 	if r.Overlap {
-		if err := r.run(ctx, Retire); err != nil {
-			return err
-		}
+		return r.retire(ctx)
 	}
 	return r.update(ctx, map[string]string{keyPrevious: ""})
+}
+
+// retire ends the old password on a server that accepts two, and then the resource's warning that it is still valid.
+func (r *Rotation) retire(ctx context.Context) error {
+	if err := r.run(ctx, Retire); err != nil {
+		return err
+	}
+	if err := r.update(ctx, map[string]string{keyPrevious: ""}); err != nil {
+		return err
+	}
+
+	if err := r.deliver(ctx); err != nil {
+		r.cp.Term.PrintLine("Warning: the old password has ended, but the resource says otherwise until its recipe runs: " + err.Error())
+	}
+	return nil
 }
 
 // changePassword gives the new password to the Secret and the server. The Job that applies it is created first, and waits for the Secret.

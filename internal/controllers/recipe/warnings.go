@@ -47,6 +47,13 @@ func (p *pass) reportNoVolume(ctx context.Context, live *arm.Resource) {
 	}
 }
 
+// reportRecipeWarning does the same for the condition RecipeWarning.
+func (p *pass) reportRecipeWarning(ctx context.Context, live *arm.Resource) {
+	if live != nil {
+		p.setWarning(ctx, radapp.ConditionRecipeWarning, radapp.ConditionRecipeWarning, core.StringAt(live.Properties, "status", "recipeWarning"))
+	}
+}
+
 // reportRefusal does the same for the condition ChangeRefused.
 func (p *pass) reportRefusal(ctx context.Context, live *arm.Resource) {
 	if live != nil {

@@ -241,6 +241,7 @@ func (c *Controller) finishRun(
 	c.logWarnings(job, result)
 	status.Warning = cmp.Or(result.StateLoss, result.Unoffered, result.Ungranted)
 	status.Refused, status.Unrecorded = "", false
+	status.RecipeWarning = result.RecipeWarning
 	status.Data.TookOver = result.TookOver
 	if err := c.updateInventory(ctx, inventory, result); err != nil {
 		return worker.Outcome{}, err

@@ -40,6 +40,8 @@ type Status struct {
 	Recipe *recipe.Definition `json:"recipe,omitempty"`
 	// Warning is the [recipe.Result].StateLoss of the last successful run, or says why an optional recipe was skipped.
 	Warning string `json:"warning,omitempty"`
+	// RecipeWarning is the [recipe.Result].RecipeWarning of the last successful run.
+	RecipeWarning string `json:"recipeWarning,omitempty"`
 	// Refused says why the last run has changed nothing, although the resource has stayed usable. AppliedRequest is a keyed hash of the
 	// properties of the last successful run with data outside the cluster.
 	Refused        string `json:"refused,omitempty"`
@@ -181,4 +183,12 @@ func confirmUnused(r *core.Resource, ids []string) error {
 	status.UnusedOutputs = slices.DeleteFunc(slices.Clone(status.ReplacedOutputs), func(id string) bool { return !slices.Contains(ids, id) })
 	r.Status, err = status.Encode()
 	return err
+}
+
+// recipeWarning returns the warning of the last run, while a recipe still provides the resource.
+func (s Status) recipeWarning() string {
+	if s.Recipe == nil || s.Existing {
+		return ""
+	}
+	return s.RecipeWarning
 }

@@ -14,7 +14,9 @@ const maxWarnings = 10
 
 // warningsOf returns what endangers the data of a resource, although it may be ready.
 func warningsOf(r *arm.Resource) (all []arm.Cause) {
-	for _, w := range []struct{ field, reason string }{{"noVolume", radapp.ConditionNoVolume}, {"refused", radapp.ConditionChangeRefused}} {
+	for _, w := range []struct{ field, reason string }{
+		{"noVolume", radapp.ConditionNoVolume}, {"refused", radapp.ConditionChangeRefused}, {"recipeWarning", radapp.ConditionRecipeWarning},
+	} {
 		if message := core.StringAt(r.Properties, "status", w.field); message != "" {
 			all = append(all, arm.Cause{ID: r.ID, Kind: r.Type, Name: r.Name, Reason: w.reason, Message: message})
 		}

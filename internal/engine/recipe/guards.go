@@ -77,6 +77,9 @@ func (r *Result) accept(ctx context.Context, def Definition) error {
 	}
 	r.StateLoss, r.Warnings = redact.Text(ctx, r.StateLoss), redactAll(ctx, r.Warnings)
 	r.Emptied = redactAll(ctx, r.Emptied)
+
+	const maxWarningBytes = 1000
+	r.RecipeWarning = core.Truncate(redact.Text(ctx, r.RecipeWarning), maxWarningBytes)
 	return r.sealRevealing(ctx, def)
 }
 

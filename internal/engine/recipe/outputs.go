@@ -37,6 +37,7 @@ func ResultFromOutputs(outputs []OutputValue, def Definition) (Result, error) {
 	}
 	for _, o := range outputs {
 		if strings.EqualFold(o.Name, resultOutput) {
+			res.RecipeWarning = readWarning(outputs)
 			err := readResult(&res, o, def)
 			return res, err
 		}
@@ -52,6 +53,17 @@ func ResultFromOutputs(outputs []OutputValue, def Definition) (Result, error) {
 		}
 	}
 	return res, nil
+}
+
+// readWarning returns the text of the output recipeWarning, unless that may reveal a secret. It is no field of the result, because
+// earlier servers would refuse that.
+func readWarning(outputs []OutputValue) string {
+	for _, o := range outputs {
+		if text, isText := o.Value.(string); isText && !o.Secure && strings.EqualFold(o.Name, "recipeWarning") {
+			return text
+		}
+	}
+	return ""
 }
 
 func readResult(res *Result, o OutputValue, def Definition) (err error) {

@@ -234,6 +234,8 @@ type Result struct {
 	ManagedSecret, Unoffered string
 	// Warnings are shown to the user.
 	Warnings []string
+	// RecipeWarning stays in the resource's status until its next successful run.
+	RecipeWarning string
 	// StateLoss, if not empty, warns that an earlier run may have created resources that no state lists, or that existing data has
 	// a new password. The driver has logged it, and the resource's status shows it.
 	StateLoss string

@@ -126,6 +126,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (res recipe.Result
 	}
 	res.Outputs, res.Keep, res.Warnings = deployed.Journal, deployed.Kept, deployed.Warnings
 	res.Sources = secrets.sourcesOf(res, request.HashKey)
+	res.RecipeWarning = strings.TrimSpace(res.RecipeWarning + " " + secrets.rotationWarning(run.Owner))
 	return res, nil
 }
 

@@ -2,6 +2,7 @@ package arm
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"maps"
 	"path"
 	"slices"
@@ -73,6 +74,20 @@ func (l *secretLog) isCopied(original, key string) bool {
 		}
 	}
 	return false
+}
+
+// rotationWarning returns a warning while a rotation has left a server with two passwords, or "". A rotation runs the recipe when it
+// changes the password, and again when it has retired the old one.
+func (l *secretLog) rotationWarning(owner core.ID) string {
+	for _, s := range l.seen {
+		var rotation struct{ Overlap bool }
+		err := json.Unmarshal([]byte(core.StringAt(s.Object, "metadata", "annotations", "radapp.io/rotation")), &rotation)
+		if err == nil && rotation.Overlap && !s.Existing && core.StringAt(s.Object, "data", "previousPassword") != "" {
+			return "The old password stays valid until its rotation is finished: if that was interrupted, repeat " +
+				"radial resource rotate-password " + owner.String()
+		}
+	}
+	return ""
 }
 
 // foreignKeys returns the keys of a Secret whose values the template does not decide.
