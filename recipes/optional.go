@@ -18,7 +18,8 @@ var optional = map[string]optionalRecipe{
 	"cloudnativepg": {resourceType: "Radius.Data/postgreSqlDatabases", locked: []string{"image"}},
 	"cloudbucket":   {resourceType: "Radius.Storage/objectStorage"},
 	"postgresql-shared": {resourceType: "Radius.Data/postgreSqlDatabases", locked: []string{
-		"host", "port", "sslMode", "caCertificate", "adminUsername", "adminPassword", "adminDatabase", "prefix", "connectionLimit", "deleteData",
+		"host", "port", "sslMode", "clientSslMode", "caCertificate", "adminUsername", "adminPassword", "adminDatabase", "prefix",
+		"connectionLimit", "deleteData",
 	}},
 }
 

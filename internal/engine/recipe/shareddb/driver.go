@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
@@ -106,6 +107,9 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, er
 	if t.database.cluster, err = d.clusterOf(ctx, run); err != nil {
 		return recipe.Result{}, err
 	}
+	if t.database.groupCreated, err = groupCreated(ctx, run); err != nil {
+		return recipe.Result{}, err
+	}
 	t.output.Handle = jsonvalue.MustEncode(handle{Kind: run.Attempt().Kind, Host: t.server.Host, Cluster: t.database.cluster})
 
 	// The template runs only for a server that has accepted the resource, so that no Secret leads clients to another.
@@ -145,6 +149,15 @@ func (d *Driver) clusterOf(ctx context.Context, run recipe.Run) (string, error) 
 		return "", err
 	}
 	return target.ConfigID(ctx)
+}
+
+// groupCreated returns when the group of a run's resource was created. It is zero for a run without a store.
+func groupCreated(ctx context.Context, run recipe.Run) (time.Time, error) {
+	if run.Request.Load == nil {
+		return time.Time{}, nil
+	}
+	group, err := run.Request.Load(ctx, run.Owner.Scope())
+	return group.SystemData.CreatedAt.UTC(), err
 }
 
 // Preview implements [recipe.Driver]. It does not connect to the server.

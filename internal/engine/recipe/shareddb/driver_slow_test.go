@@ -109,6 +109,7 @@ type tenant struct {
 	group                core.ID
 	namespace, name, url string
 	properties           map[string]any
+	groupCreated         time.Time
 	inventory            map[string]core.Output
 }
 
@@ -128,6 +129,9 @@ func (t *tenant) request() recipe.Request {
 			"recipes": map[string]any{resourceType: map[string]any{"default": registration}},
 		})},
 		Previous: slices.Collect(maps.Values(t.inventory)), State: recipe.NewMemoryState(),
+		Load: func(_ context.Context, id core.ID) (core.Resource, error) {
+			return core.Resource{ID: id, SystemData: core.SystemData{CreatedAt: t.groupCreated}}, nil
+		},
 		Record: func(_ context.Context, put []core.Output, drop []core.ID) error {
 			for _, o := range put {
 				t.inventory[o.ID.Key()] = o
@@ -201,6 +205,20 @@ func TestTenantsHaveOnlyTheirOwnDatabases(t *testing.T) {
 	c.wantRefusal("permission denied")
 	c.properties = a.properties
 	s.want(c.deploy().url, "SELECT text FROM texts", "seeded")
+
+	// On Azure, the schema public belongs to a role of the administrators.
+	s.sql("CREATE ROLE vendor")
+	s.sql("ALTER DATABASE template0 ALLOW_CONNECTIONS true")
+	s.postgres.Exec(s, "template0", "ALTER SCHEMA public OWNER TO vendor")
+	d := s.tenant("d")
+	d.wantRefusal("cannot create tables")
+	s.sql("GRANT vendor TO keeper")
+	s.want(d.deploy().url, "SELECT text FROM texts", "seeded")
+
+	d.properties["recipe"] = map[string]any{"parameters": map[string]any{"backupSchedule": "@daily", "backupKeep": 3}}
+	if result, err := d.engine().Execute(t.Context(), d.request()); !strings.Contains(result.RecipeWarning, "not backed up") {
+		t.Errorf("got the warning %q and %v, want one that there are no backups", result.RecipeWarning, err)
+	}
 }
 
 // emptyPlan is a plan that has no deletion.
@@ -259,6 +277,12 @@ func TestNoDatabaseIsTakenOverOrReplaced(t *testing.T) {
 	s.registered["prefix"] = "other"
 	a.wantRefusal("restore the parameter prefix")
 	delete(s.registered, "prefix")
+
+	a.groupCreated = time.Unix(1, 0) // The next run adds it to a mark that lacks it.
+	a.deploy()
+	namesake := s.tenant("a")
+	namesake.groupCreated = time.Unix(2, 0)
+	namesake.wantRefusal("deleted team")
 
 	s.sql("COMMENT ON ROLE " + a.name + " IS NULL")
 	a.wantRefusal("Radial did not make")

@@ -70,6 +70,8 @@ func (d *Driver) serverOf(ctx context.Context, run recipe.Run) (server, error) {
 		return s, core.Errorf(core.CodeRecipeInvalid, "the parameter %s has the wrong type: register the recipe again", mismatch.Field)
 	case s.Host == "" || s.AdminPassword == "" || strings.Contains(s.Host, "/"):
 		return s, core.Errorf(core.CodeRecipeInvalid, "register the recipe with the server's name or address in host, and with adminPassword")
+	case s.SSLMode == "verify-ca" && s.CACertificate == "": // Anybody can get a certificate of a public CA.
+		return s, core.Errorf(core.CodeRecipeInvalid, "the sslMode verify-ca needs the server's own CA: register the recipe with caCertificate")
 	case !validPrefix().MatchString(s.Prefix) || strings.HasPrefix(s.Prefix+"_", "pg_"):
 		return s, core.Errorf(core.CodeRecipeInvalid,
 			"the parameter prefix must have 1 to 16 lower-case letters, digits or underscores, and start with a letter, but not with pg_")
@@ -127,5 +129,20 @@ func (s server) tlsConfig() (*tls.Config, error) {
 			return nil, errors.New("the parameter caCertificate has no certificate in PEM format")
 		}
 	}
+
+	if s.SSLMode == "verify-ca" {
+		config.InsecureSkipVerify = true
+		config.VerifyConnection = func(state tls.ConnectionState) error { return verifyIssuer(state.PeerCertificates, config.RootCAs) }
+	}
 	return config, nil
+}
+
+// verifyIssuer verifies the chain that a server has sent, whatever names it has.
+func verifyIssuer(chain []*x509.Certificate, roots *x509.CertPool) error {
+	intermediates := x509.NewCertPool()
+	for _, c := range chain[1:] {
+		intermediates.AddCert(c)
+	}
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
+	return err
 }

@@ -26,6 +26,8 @@ const stepTimeout = 5 * time.Minute
 // database is that of one resource. Its owner is the role of the same name.
 type database struct {
 	name, resource, cluster, initSQL string
+	// groupCreated tells the resource's group, and so its team, from an earlier one of the same name.
+	groupCreated time.Time
 	// established means that an earlier run has handed the database out.
 	established bool
 }
@@ -35,6 +37,8 @@ type mark struct {
 	Resource    string `json:"resource"`
 	Cluster     string `json:"cluster"`
 	Initialized bool   `json:"initialized"`
+	// GroupCreated is zero in the marks of 0.5.0.
+	GroupCreated time.Time `json:"groupCreated,omitzero"`
 }
 
 // session is the administrator's connection, with what the server had of a database when it began.
@@ -89,6 +93,10 @@ func (a *session) isForeign() bool {
 
 func (a *session) isOfAnotherCluster() bool { return a.roleExists && a.mark.Cluster != a.db.cluster }
 
+func (a *session) isOfAnotherGroup() bool {
+	return a.exists && !a.mark.GroupCreated.IsZero() && !a.mark.GroupCreated.Equal(a.db.groupCreated)
+}
+
 // check refuses a database that is not the resource's, and the replacement of one that is gone.
 func (a *session) check() error {
 	switch {
@@ -98,6 +106,9 @@ func (a *session) check() error {
 	case a.isOfAnotherCluster() && !a.db.established:
 		return fmt.Errorf("it belongs to a resource with the same id in another cluster: give each installation its own prefix, or "+
 			"hand the database over by running: %s", a.marking(true))
+	case a.isOfAnotherGroup() && !a.db.established:
+		return fmt.Errorf("it has the data of a deleted team or group of the same name: give the resource another name, or have the "+
+			"server's administrator hand the database over by running: %s", a.marking(true))
 	case a.db.established && !a.exists:
 		return errors.New("the server does not have it, and Radial does not replace it with an empty one: restore the database or " +
 			"the previous host, or delete the resource and request it again")
@@ -118,7 +129,7 @@ func (a *session) keep() deletion.Keep {
 
 // marking returns the statement that marks the role as the resource's.
 func (a *session) marking(initialized bool) string {
-	text := string(jsonvalue.MustEncode(mark{a.db.resource, a.db.cluster, initialized}))
+	text := string(jsonvalue.MustEncode(mark{a.db.resource, a.db.cluster, initialized, a.db.groupCreated}))
 	return fmt.Sprintf("COMMENT ON ROLE %s IS E'%s'", a.db.name, strings.NewReplacer(`'`, `''`, `\`, `\\`).Replace(text))
 }
 
@@ -170,12 +181,39 @@ func (a *session) logIn(ctx context.Context, password string, initialized bool) 
 		return nil
 	}
 
+	if err := a.openSchema(ctx, owner); err != nil {
+		return err
+	}
 	for _, sql := range []string{"BEGIN", a.db.initSQL, "COMMENT ON DATABASE " + a.db.name + " IS 'Created by Radial'", "COMMIT"} {
 		if err := owner.PgConn().Exec(ctx, sql).Close(); err != nil {
 			return fmt.Errorf("initSql, which runs as the owner and in one transaction, has failed: %w", err)
 		}
 	}
 	return nil
+}
+
+// openSchema lets the owner of a new database create tables where the schema public belongs to the server's administrators, as on Azure.
+// The administrator enters no database that a tenant has used.
+func (a *session) openSchema(ctx context.Context, owner *pgx.Conn) error {
+	const isClosed = `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = 'public'
+		AND NOT (has_schema_privilege(oid, 'CREATE') AND has_schema_privilege(oid, 'USAGE')))`
+	var closed bool
+	if err := owner.QueryRow(ctx, isClosed).Scan(&closed); err != nil || !closed {
+		return err
+	}
+
+	admin, grantErr := a.server.connect(ctx, a.server.AdminUsername, a.server.AdminPassword, a.db.name)
+	if grantErr == nil {
+		defer admin.Close(ctx)
+		_, grantErr = admin.Exec(ctx, "GRANT ALL ON SCHEMA public TO "+a.db.name)
+	}
+
+	// Without the right to grant, the statement only warns.
+	if err := owner.QueryRow(ctx, isClosed).Scan(&closed); err != nil || !closed {
+		return err
+	}
+	return errors.Join(errors.New("its owner cannot create tables in the schema public: make the administrator a member of the role "+
+		"that owns that schema, such as azure_pg_admin"), grantErr)
 }
 
 // drop ends the sessions of the database, and deletes it and its owner.
