@@ -40,7 +40,8 @@ const (
 		part() { printf %b "${parts[$1]//%/\\x}"; }
 		MYSQL_PWD=$(part 2) mysql -N --default-character-set=utf8mb4 --user="$(part 1)" -h "$(part 3)" --database="$(part 4)" -e `
 	// amqpClient runs Erlang code with a channel of RabbitMQ's client library.
-	amqpClient = `amqp() { ERL_LIBS=$(dirname "$(command -v rabbitmq-server)")/../plugins URL=$1 erl -noshell -kernel logger_level none -eval "
+	amqpClient = `erlang=$(erl -noshell -eval 'io:put_chars(code:root_dir()), halt().')
+		amqp() { ERL_LIBS=$erlang/../rabbitmq/plugins URL=$1 erl -noshell -kernel logger_level none -eval "
 		{ok, Address} = amqp_uri:parse(os:getenv(\"URL\")), {ok, Connection} = amqp_connection:start(Address),
 		{ok, Channel} = amqp_connection:open_channel(Connection), Call = fun(Method) -> amqp_channel:call(Channel, Method) end,
 		Declare = fun(Passive) -> Call({'queue.declare', 0, <<\"orders\">>, Passive, true, false, false, false, []}) end, $2, halt()."; }
@@ -54,20 +55,25 @@ var restoreCases = map[string]restoreCase{
 		image: "postgres:17", urlSecret: "url", file: "database.dump", replicas: 2,
 		properties: sqlProperties, otherProperties: otherSQLProperties,
 		seed: `psql -v ON_ERROR_STOP=1 "$1" -c "CREATE TABLE a (v text PRIMARY KEY); INSERT INTO a VALUES ('first');
-			CREATE ROLE reader; GRANT SELECT ON a TO reader"`,
+			CREATE ROLE reader; GRANT SELECT ON a TO reader; CREATE EXTENSION unaccent;
+			CREATE FUNCTION plain(v text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT unaccent(v)';
+			ALTER TABLE a ADD plain text GENERATED ALWAYS AS (plain(v)) STORED"`,
 		change: `psql -v ON_ERROR_STOP=1 "$1" -c "INSERT INTO a VALUES ('second'); CREATE TABLE b (v text REFERENCES a)"`,
 		read: `psql -At "$1" -c "SELECT string_agg(v, ' ' ORDER BY v), to_regclass('b'), has_table_privilege('reader', 'a', 'SELECT'),
-			(SELECT tableowner = current_user FROM pg_tables WHERE tablename = 'a') FROM a"`,
-		wantSeeded: "first||t|t", wantAfterChanges: "first second|b|t|t", verifiable: true,
+			(SELECT tableowner = current_user FROM pg_tables WHERE tablename = 'a'),
+			(SELECT proconfig IS NULL FROM pg_proc WHERE proname = 'plain') FROM a"`,
+		wantSeeded: "first||t|t|t", wantAfterChanges: "first second|b|t|t|t", verifiable: true,
 	},
 	"mysql": {
 		image: "mysql:8.4", urlSecret: "url", file: "database.sql.gz", replicas: 1,
 		properties: sqlProperties, otherProperties: otherSQLProperties,
-		seed: mysqlClient + `"CREATE TABLE a (v varchar(9) PRIMARY KEY); INSERT INTO a VALUES ('first'); CREATE VIEW w AS SELECT v FROM a;
+		seed: mysqlClient + `"ALTER DATABASE COLLATE utf8mb4_bin; SET restrict_fk_on_non_standard_key = OFF;
+			CREATE TABLE c (x float, n int, parent int, KEY (n), FOREIGN KEY (parent) REFERENCES c (n)); INSERT INTO c (x) VALUES (1234567);
+			CREATE TABLE a (v varchar(9) PRIMARY KEY); INSERT INTO a VALUES ('first'); CREATE VIEW w AS SELECT v FROM a;
 			CREATE FUNCTION f() RETURNS int DETERMINISTIC RETURN 1"`,
 		change:     mysqlClient + `"INSERT INTO a VALUES ('second'); CREATE TABLE b (v varchar(9), FOREIGN KEY (v) REFERENCES a (v))"`,
-		read:       mysqlClient + `"SELECT v FROM w WHERE f() ORDER BY v; SHOW TABLES"`,
-		wantSeeded: "first a w", wantAfterChanges: "first second a b w", verifiable: true,
+		read:       mysqlClient + `"SELECT v FROM w WHERE f() ORDER BY v; SHOW TABLES; SELECT x + 0e0, @@collation_database FROM c"`,
+		wantSeeded: "first a c w 1234567 utf8mb4_bin", wantAfterChanges: "first second a b c w 1234567 utf8mb4_bin", verifiable: true,
 	},
 	"mongodb": {
 		image: "mongo:7.0", urlSecret: "connectionString", file: "databases.archive.gz", replicas: 3,

@@ -245,7 +245,8 @@ func TestVolumesOfTheReleasedRecipesOpenWithTheCurrentOnes(t *testing.T) {
 			r.scale(replicas)
 			r.write("one", 1)
 			r.Template = current
-			r.scale(replicas)
+			r.Deploy(nil, map[string]any{"replicas": replicas, "updateScripts": true})
+			r.c.Rollout(r.Recipe.Name)
 			r.mustRead(0, "one")
 			r.mustRead(1, "one")
 		})

@@ -14,7 +14,8 @@ import (
 // rights holds for each product a script that succeeds for an owner, and one that succeeds only for an administrator.
 var rights = map[string]struct{ owner, administrator string }{
 	"postgresql": {
-		psql + `-c "ALTER TABLE seeded ADD b int; ALTER TABLE seeded DROP b; CREATE SCHEMA s; DROP SCHEMA s; SELECT FROM pgstattuple('texts')"`,
+		psql + `-c "ALTER TABLE seeded ADD b int; ALTER TABLE seeded DROP b; CREATE SCHEMA s; DROP SCHEMA s; SELECT FROM pgstattuple('texts');
+  CREATE EXTENSION IF NOT EXISTS hstore; ALTER EXTENSION hstore UPDATE; ALTER EXTENSION pgstattuple UPDATE; ALTER EVENT TRIGGER e ENABLE"`,
 		psql + `-c "SELECT FROM pg_authid"`,
 	},
 	"mysql": {
@@ -23,7 +24,8 @@ var rights = map[string]struct{ owner, administrator string }{
 		mysql + `-e "SELECT 1 FROM mysql.user"`,
 	},
 	"mongodb": {
-		mongosh + `'texts.createIndex({ text: 1 }); admin.changeUserPassword(env.USERNAME, env.PASSWORD)'`,
+		mongosh + `'texts.createIndex({ text: 1 }); admin.changeUserPassword(env.USERNAME, env.PASSWORD);
+  admin.getSiblingDB("shop").getCollection("system.buckets.series").findOne()'`,
 		mongosh + `'admin.getSiblingDB("other").texts.findOne()'`,
 	},
 }
@@ -97,7 +99,7 @@ func TestAnExistingDatabaseKeepsItsAdministrator(t *testing.T) {
 			r.scale(1)
 
 			r.Template = current
-			r.Deploy(nil, map[string]any{"unprivilegedOwner": true})
+			r.Deploy(nil, map[string]any{"unprivilegedOwner": true, "updateScripts": true})
 			r.c.Rollout(r.Recipe.Name)
 			r.runScript("backup.sh")
 			r.runScript("restore.sh")

@@ -17,7 +17,12 @@ import (
 )
 
 // These are the commits of 0.2.0 and 0.3.0.
-const secondRelease, thirdRelease = "f0b430e3", "6c02c775"
+const (
+	secondRelease = "f0b430e3"
+	thirdRelease  = "6c02c775"
+	fourthRelease = "02c46e28"
+	fifthRelease  = "0cceae87"
+)
 
 // releasedRecipe writes the folder of a recipe as a release had it, and returns its path.
 func releasedRecipe(t *testing.T, commit, dir string) string {

@@ -25,7 +25,9 @@ locals {
   secrets  = {}
 }
 
+# These take the place of volume.tf.
 locals {
-  kept_scripts = { start = "", ready = "" }
-  image        = coalesce(var.image, "docker.io/library/neo4j:5.26-community")
+  images = {}
+  writer = ""
+  image  = coalesce(var.image, "docker.io/library/neo4j:5.26-community")
 }

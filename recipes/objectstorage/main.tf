@@ -33,7 +33,9 @@ locals {
   }
 }
 
+# These take the place of volume.tf.
 locals {
-  kept_scripts = { start = "", ready = "" }
-  image        = coalesce(var.image, "docker.io/versity/versitygw:v1.8.0")
+  images = {}
+  writer = ""
+  image  = coalesce(var.image, "docker.io/versity/versitygw:v1.8.0")
 }

@@ -25,6 +25,10 @@ var (
 	sharedTemplate []byte
 	//go:embed server.tf
 	sharedModule string
+	//go:embed scripts.yaml
+	scriptsTemplate []byte
+	//go:embed scripts.tf
+	scriptsModule string
 	//go:embed volume.yaml
 	volumeTemplate []byte
 	//go:embed volume.tf
@@ -92,10 +96,11 @@ func generate(dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeTemplate(dir, scripts, sharedTemplate, volumeTemplate, backupTemplate, verify, rotationTemplate, specific); err != nil {
+	err = writeTemplate(dir, scripts, sharedTemplate, scriptsTemplate, volumeTemplate, backupTemplate, verify, rotationTemplate, specific)
+	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule+"\n"+scriptsModule), 0o644); err != nil {
 		return err
 	}
 	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  job_script = <<EOT\n%sEOT\n}\n",

@@ -49,7 +49,6 @@ variable "openShift" {
 
 locals {
   user              = var.openShift ? null : try(local.server.user, 999)
-  memory_volumes    = try(local.server.shared_memory, false) ? ["shm"] : []
   shell             = try(local.server.shell, "bash")
   fixed_primary     = try(local.server.fixed_primary, false)
   supplied_password = try(coalesce(local.server.supplied_password), "")
@@ -63,8 +62,7 @@ locals {
   labels     = merge(local.selector, { "app.kubernetes.io/name" = local.server.product, "app.kubernetes.io/managed-by" = "radial" })
 
   # The servers that can have replicas also have a readiness script, peers.sh and volume.tf.
-  has_peers    = fileexists("${path.module}/ready.sh")
-  start_script = "${local.has_peers ? file("${path.module}/peers.sh") : ""}${file("${path.module}/start.sh")}"
+  has_peers = fileexists("${path.module}/ready.sh")
 
   has_read_service = local.fixed_primary && var.replicas > 1
   storage_class    = var.storageClass == "" ? null : var.storageClass
@@ -232,13 +230,13 @@ resource "kubernetes_stateful_set_v1" "server" {
         container {
           name        = local.server.product
           image       = local.image
-          command     = [local.shell, "-c", coalesce(local.kept_scripts.start, local.start_script)]
+          command     = [local.shell, "-c", local.start_script]
           working_dir = "/data"
           dynamic "env" {
             for_each = local.env
             content {
               name  = env.key
-              value = env.value
+              value = env.key == "INIT_SQL" ? local.kept_sql : env.value
             }
           }
           dynamic "env" {
@@ -254,7 +252,7 @@ resource "kubernetes_stateful_set_v1" "server" {
             }
           }
           dynamic "env" {
-            for_each = local.has_peers ? concat(["REPLICAS"], local.kept_scripts.start == "" ? ["UNPRIVILEGED"] : []) : []
+            for_each = local.peers_env
             content {
               name = env.value
               value_from {
@@ -286,15 +284,15 @@ resource "kubernetes_stateful_set_v1" "server" {
           }
           readiness_probe {
             dynamic "exec" {
-              for_each = local.has_peers ? ["ready.sh"] : []
-              content { command = ["bash", "-c", coalesce(local.kept_scripts.ready, file("${path.module}/${exec.value}"))] }
+              for_each = compact([local.ready_script])
+              content { command = ["bash", "-c", exec.value] }
             }
             dynamic "tcp_socket" {
-              for_each = local.has_peers ? [] : [local.server.port]
+              for_each = local.ready_script != "" ? [] : [local.server.port]
               content { port = tcp_socket.value }
             }
-            period_seconds  = local.has_peers ? 3 : 2
-            timeout_seconds = local.has_peers ? 15 : 1
+            period_seconds  = local.ready_script != "" ? 3 : 2
+            timeout_seconds = local.ready_script != "" ? 15 : 1
           }
           volume_mount {
             name       = "data"

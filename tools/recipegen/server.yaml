@@ -202,27 +202,26 @@ resources:
               - name: "[variables('product')]"
                 image: "[if(variables('hasPeers'), reference('peers').data.image, variables('image'))]"
                 command: >-
-                  [if(if(variables('hasPeers'), earlier.keepsScripts(reference('earlierServer')), false()),
-                  earlier.container(reference('earlierServer')).command, createArray(variables('shell'), '-c', variables('scripts').start))]
+                  [coalesce(tryGet(kept.container(reference('earlierServer')), 'command'),
+                  createArray(variables('shell'), '-c', variables('scripts').start))]
                 workingDir: /data
                 env: >-
-                  [concat(variables('env'), if(not(variables('hasPeers')), createArray(),
-                  if(earlier.keepsScripts(reference('earlierServer')), take(variables('peersEnv'), 1), variables('peersEnv'))))]
+                  [if(variables('hasPeers'), concat(kept.env(reference('earlierServer'), reference('earlierRecord')),
+                  kept.only(reference('earlierServer'), 'env', variables('peersEnv'))), variables('env'))]
                 ports: [{name: "[variables('product')]", containerPort: "[variables('port')]"}]
                 resources: "[if(empty(parameters('resources')), variables('defaultResources'), parameters('resources'))]"
                 startupProbe: # Copying the data to a new replica may take up to a day.
                   exec: {command: [sh, -c, "[variables('startedCommand')]"]}
                   periodSeconds: 1
                   failureThreshold: 86400
-                readinessProbe: >-
-                  [if(not(variables('hasPeers')), variables('portProbe'), if(earlier.keepsScripts(reference('earlierServer')),
-                  union(variables('scriptProbe'), createObject('exec', earlier.container(reference('earlierServer')).readinessProbe.exec)),
-                  variables('scriptProbe')))]
+                readinessProbe: "[kept.probe(kept.container(reference('earlierServer')))]"
                 securityContext: "[variables('containerSecurity')]"
-                volumeMounts: "[concat(variables('dataMounts'), if(variables('sharedMemory'), variables('memoryMounts'), createArray()))]"
+                volumeMounts: >-
+                  [concat(variables('dataMounts'), if(variables('sharedMemory'),
+                  kept.only(reference('earlierServer'), 'volumeMounts', variables('memoryMounts')), createArray()))]
             volumes: >-
-              [concat(if(empty(parameters('storage')), variables('ephemeralVolumes'), createArray()),
-              if(variables('sharedMemory'), variables('memoryVolumes'), createArray()))]
+              [concat(if(empty(parameters('storage')), variables('ephemeralVolumes'), createArray()), if(variables('sharedMemory'),
+              kept.only(reference('earlierServer'), 'volumeMounts', variables('memoryVolumes')), createArray()))]
 outputs:
   result:
     type: secureObject

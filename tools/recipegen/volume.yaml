@@ -4,21 +4,6 @@
 # A version is the number MAJOR * 10000 + MINOR * 100 + PATCH. A part that the tag leaves out counts as 99, because such
 # a tag names the newest release. The version 0 is unknown.
 functions:
-  # A server of version 0.3.0 or 0.4.0 has the variable REPLICAS, but not UNPRIVILEGED. It keeps its scripts, so that it does not restart.
-  - namespace: earlier
-    members:
-      container:
-        parameters: [{name: server, type: object, nullable: true}]
-        output:
-          type: object
-          value: "[coalesce(tryGet(parameters('server'), 'spec', 'template', 'spec', 'containers', 0), createObject())]"
-      keepsScripts:
-        parameters: [{name: server, type: object, nullable: true}]
-        output:
-          type: bool
-          value: >-
-            [equals(createArray('REPLICAS'), intersection(createArray('REPLICAS', 'UNPRIVILEGED'),
-            map(coalesce(tryGet(earlier.container(parameters('server')), 'env'), createArray()), lambda('e', lambdaVariables('e').name))))]
   - namespace: text
     members:
       bytes:
@@ -148,13 +133,6 @@ variables:
     - {name: REPLICAS, valueFrom: {configMapKeyRef: {name: "[concat(variables('name'), '-peers')]", key: replicas}}}
     - {name: UNPRIVILEGED, valueFrom: {configMapKeyRef: {name: "[concat(variables('name'), '-peers')]", key: unprivileged, optional: true}}}
 resources:
-  earlierServer:
-    condition: "[variables('hasPeers')]"
-    existing: true
-    "@options": {nullIfNotFound: []}
-    import: kubernetes
-    type: apps/StatefulSet@v1
-    properties: {metadata: {name: "[variables('name')]"}}
   earlierRecord:
     condition: "[variables('hasPeers')]"
     existing: true

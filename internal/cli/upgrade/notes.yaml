@@ -33,6 +33,11 @@
         Existing environments [stay as they are](guides/without-keep-data.md) until you run `radial env update NAME --keep-data`. Set the
         chart value `keepData=true` for new ones. If a registration has an empty `storage`, set `storage` in the Recipes that were
         created under that rule before a downgrade to 0.5.0.
+    - topic: data
+      text: >-
+        [Roll out the bundled recipes](guides/bundled-recipes.md#new-versions-of-a-recipe) to get their corrected backups and restores,
+        which restarts no server. Your own recipe for `Radius.Data/mySqlDatabases` may now get a request without `username` or
+        `password`, and 0.5.0 refuses such a request after a downgrade.
     - topic: all
       text: >-
         Turn `--keep-data` on only when all replicas of the server are upgraded. A move to an empty database of a cloud or a shared server

@@ -33,6 +33,8 @@ type Recipe struct {
 	Status map[string]any
 	// Name is the name of the recipe's StatefulSet, after the first run.
 	Name string
+	// Pod is that StatefulSet's pod template after the last run.
+	Pod any
 
 	t       testing.TB
 	c       *Cluster
@@ -99,6 +101,7 @@ func (r *Recipe) Try(properties, parameters map[string]any) (recipe.Result, erro
 		o := r.objects.Object(output.ID)
 		if o != nil && o.GetKind() == "StatefulSet" {
 			r.Name = o.GetName()
+			r.Pod = o.Object["spec"].(map[string]any)["template"]
 		}
 		if o != nil && r.c != nil {
 			r.c.Apply(o.Object)
