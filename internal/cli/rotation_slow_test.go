@@ -116,6 +116,7 @@ func TestTeamMemberRotatesWithOneApprovalAndSurvivesKills(t *testing.T) {
 		p = c.start(rotateAsAnn + " --force")
 		if step == "retire" {
 			c.checkMoved(server, previous)
+			c.k("wait recipe/db --timeout=1m --for=condition=RecipeWarning")
 			c.endStep(p, "apply", "succeed")
 		}
 		c.endStep(p, step, "succeed")
@@ -131,6 +132,9 @@ func TestTeamMemberRotatesWithOneApprovalAndSurvivesKills(t *testing.T) {
 		t.Error("the rotation has left its keys in the Secret, or has changed the server's StatefulSet")
 	}
 	c.run("drift check db --exit-code")
+	if shown := c.run("resource show db -o json"); strings.Contains(shown, "recipeWarning") {
+		t.Errorf("the warning has outlasted the rotation:\n%s", shown)
+	}
 
 	c.k("rollout undo deployment/web")
 	c.awaitPassword(current)

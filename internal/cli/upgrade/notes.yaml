@@ -580,9 +580,10 @@
     - topic: data
       critical: true
       text: >-
-        Bundled databases restart once when they first run the new recipe, which `radial backup` needs. They keep their volumes, but a
-        database with `storage: ""` starts empty. In developer mode or after `radial init --recipes-dir`, the next write runs that recipe;
-        a registration by digest does not change. Older backups are pruned only from the recipe's own claim.
+        `radial backup` needs the new recipe. Bundled databases [keep their scripts](reference/data-services.md#start-scripts) until you
+        set `updateScripts`, which those with replicas need. They then restart, and one with `storage: ""` starts empty. In developer mode
+        or after `radial init --recipes-dir`, the next write runs that recipe; a registration by digest does not change. Older backups are
+        pruned only from the recipe's own claim.
     - topic: containers
       critical: true
       text: >-
