@@ -51,7 +51,6 @@ variable "openShift" {
 
 locals {
   user              = var.openShift ? null : try(local.server.user, 999)
-  memory_volumes    = try(local.server.shared_memory, false) ? ["shm"] : []
   shell             = try(local.server.shell, "bash")
   fixed_primary     = try(local.server.fixed_primary, false)
   supplied_password = try(coalesce(local.server.supplied_password), "")
@@ -65,8 +64,7 @@ locals {
   labels     = merge(local.selector, { "app.kubernetes.io/name" = local.server.product, "app.kubernetes.io/managed-by" = "radial" })
 
   # The servers that can have replicas also have a readiness script, peers.sh and volume.tf.
-  has_peers    = fileexists("${path.module}/ready.sh")
-  start_script = "${local.has_peers ? file("${path.module}/peers.sh") : ""}${file("${path.module}/start.sh")}"
+  has_peers = fileexists("${path.module}/ready.sh")
 
   has_read_service = local.fixed_primary && var.replicas > 1
   storage_class    = var.storageClass == "" ? null : var.storageClass
@@ -234,13 +232,13 @@ resource "kubernetes_stateful_set_v1" "server" {
         container {
           name        = local.server.product
           image       = local.image
-          command     = [local.shell, "-c", coalesce(local.kept_scripts.start, local.start_script)]
+          command     = [local.shell, "-c", local.start_script]
           working_dir = "/data"
           dynamic "env" {
             for_each = local.env
             content {
               name  = env.key
-              value = env.value
+              value = env.key == "INIT_SQL" ? local.kept_sql : env.value
             }
           }
           dynamic "env" {
@@ -256,7 +254,7 @@ resource "kubernetes_stateful_set_v1" "server" {
             }
           }
           dynamic "env" {
-            for_each = local.has_peers ? concat(["REPLICAS"], local.kept_scripts.start == "" ? ["UNPRIVILEGED"] : []) : []
+            for_each = local.peers_env
             content {
               name = env.value
               value_from {
@@ -288,15 +286,15 @@ resource "kubernetes_stateful_set_v1" "server" {
           }
           readiness_probe {
             dynamic "exec" {
-              for_each = local.has_peers ? ["ready.sh"] : []
-              content { command = ["bash", "-c", coalesce(local.kept_scripts.ready, file("${path.module}/${exec.value}"))] }
+              for_each = compact([local.ready_script])
+              content { command = ["bash", "-c", exec.value] }
             }
             dynamic "tcp_socket" {
-              for_each = local.has_peers ? [] : [local.server.port]
+              for_each = local.ready_script != "" ? [] : [local.server.port]
               content { port = tcp_socket.value }
             }
-            period_seconds  = local.has_peers ? 3 : 2
-            timeout_seconds = local.has_peers ? 15 : 1
+            period_seconds  = local.ready_script != "" ? 3 : 2
+            timeout_seconds = local.ready_script != "" ? 15 : 1
           }
           volume_mount {
             name       = "data"
@@ -341,4 +339,66 @@ output "result" {
     )
     secrets = local.secrets
   }
+}
+
+# The part of the module with which an existing server keeps the scripts that it was created with, and the variables and volumes that go
+# with them. No new version of a recipe thus restarts it.
+
+variable "updateScripts" {
+  description = "Whether an existing server gets this version's start scripts, which restarts it if they differ."
+  type        = bool
+  default     = false
+}
+
+# Because of the dependency on the key, the plan of a new server does not read the cluster.
+data "kubernetes_resources" "earlier_server" {
+  depends_on     = [random_password.internal_key]
+  api_version    = "apps/v1"
+  kind           = "StatefulSet"
+  namespace      = local.namespace
+  field_selector = "metadata.name=${local.name}"
+  lifecycle {
+    postcondition {
+      condition = (
+        try(local.images.alpine_problem, "") == "" || !can(regex(":([^:/]*-)?alpine", var.image)) ||
+        can(regex(":([^:/]*-)?alpine", self.objects[0].spec.template.spec.containers[0].image))
+      )
+      error_message = try(local.images.alpine_problem, "")
+    }
+  }
+}
+
+locals {
+  earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
+  container = try(local.earlier.spec.template.spec.containers[0], null)
+  keeps     = local.container != null && !var.updateScripts
+
+  current_start = "${local.has_peers ? file("${path.module}/peers.sh") : ""}${file("${path.module}/start.sh")}"
+  current_ready = local.has_peers ? file("${path.module}/ready.sh") : ""
+  start_script  = local.keeps ? try(local.container.command[2], local.current_start) : local.current_start
+  ready_script  = local.keeps ? try(local.container.readinessProbe.exec.command[2], "") : local.current_ready
+
+  earlier_env    = try({ for e in local.container.env : e.name => try(coalesce(e.value), "") }, {})
+  earlier_mounts = try(local.container.volumeMounts[*].name, [])
+  peers_env = [
+    for name in ["REPLICAS", "UNPRIVILEGED"] : name if local.has_peers && (!local.keeps || contains(keys(local.earlier_env), name))
+  ]
+  memory_volumes = try(local.server.shared_memory, false) && (!local.keeps || contains(local.earlier_mounts, "shm")) ? ["shm"] : []
+
+  # INIT_SQL stays once the volume has data, because a restart would not run it. Until then, a failing one can be corrected.
+  wanted_sql = lookup(local.env, "INIT_SQL", "")
+  kept_sql   = local.keeps && local.writer != "" ? lookup(local.earlier_env, "INIT_SQL", "") : local.wanted_sql
+}
+
+output "recipeWarning" {
+  value = join(" ", concat(
+    contains(["", local.kept_sql], local.wanted_sql) ? [] : [
+      "The changed initSql has not run, because the database exists already: undo the change, and run the statements yourself",
+      "(docs/reference/data-services.md#the-owner).",
+    ],
+    var.replicas == 1 || length(local.peers_env) > 0 ? [] : [
+      "With the scripts of 0.2.0, a first pod that loses its volume may start empty beside its replicas: set updateScripts, which restarts",
+      "the servers.",
+    ],
+  ))
 }

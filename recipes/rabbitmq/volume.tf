@@ -6,24 +6,6 @@
 # tag names the newest release. The version 0 is unknown. main.tf sets local.first_major, below which a tag is not one of
 # the product's versions, local.last_minor, the last minor version of each finished major version, local.opened and local.images.
 
-# Because of the dependency on the key, the plan of a new server does not read the cluster.
-data "kubernetes_resources" "earlier_server" {
-  depends_on     = [random_password.internal_key]
-  api_version    = "apps/v1"
-  kind           = "StatefulSet"
-  namespace      = local.namespace
-  field_selector = "metadata.name=${local.name}"
-  lifecycle {
-    postcondition {
-      condition = (
-        try(local.images.alpine_problem, "") == "" || !can(regex(":([^:/]*-)?alpine", var.image)) ||
-        can(regex(":([^:/]*-)?alpine", self.objects[0].spec.template.spec.containers[0].image))
-      )
-      error_message = try(local.images.alpine_problem, "")
-    }
-  }
-}
-
 data "kubernetes_config_map_v1" "earlier_record" {
   depends_on = [random_password.internal_key]
   metadata {
@@ -37,8 +19,6 @@ locals {
   # that was ready last, so that a failed change can be undone. A StatefulSet without REPLICAS predates that record.
   # Without a StatefulSet, only an undeleted record counts.
   undeleted = can(data.kubernetes_config_map_v1.earlier_record.metadata[0].annotations["radapp.io/recovered"])
-  earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
-  container = try(local.earlier.spec.template.spec.containers[0], null)
   writer = var.storage == "" || (local.earlier == null && !local.undeleted) ? "" : try(
     local.earlier.status.currentRevision == local.earlier.status.updateRevision &&
     local.earlier.status.observedGeneration == local.earlier.metadata.generation &&
@@ -51,14 +31,6 @@ locals {
   earlier_images = [try(local.container.image, ""), try(data.kubernetes_config_map_v1.earlier_record.data.image, "")]
   image          = var.image != "" ? var.image : local.default_image
   default_image  = contains(local.earlier_images, local.images.official) ? local.images.official : local.pinned_image
-
-  # A server of version 0.3.0 or 0.4.0 has the variable REPLICAS, but not UNPRIVILEGED. It keeps its scripts, so that it does not restart.
-  earlier_env   = try(local.container.env[*].name, [])
-  keeps_scripts = contains(local.earlier_env, "REPLICAS") && !contains(local.earlier_env, "UNPRIVILEGED")
-  kept_scripts = {
-    start = local.keeps_scripts ? try(local.container.command[2], "") : ""
-    ready = local.keeps_scripts ? try(local.container.readinessProbe.exec.command[2], "") : ""
-  }
 
   # A tag without a distribution is not Alpine's.
   distributions = {
