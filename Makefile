@@ -155,10 +155,13 @@ $(BIN)/flux/kustomize-controller: tools/flux/go.mod tools/flux/go.sum
 	@touch $@
 
 .PHONY: cloudnative-pg
-cloudnative-pg: $(BIN)/cloudnative-pg/manager ## Build the CloudNativePG operator into bin/cloudnative-pg/ (minutes)
+cloudnative-pg: $(BIN)/cloudnative-pg/manager ## Build the CloudNativePG operator and its Barman Cloud plugin, and install Barman (minutes)
+	@tools/barman.sh $(BIN)/barman
 
 $(BIN)/cloudnative-pg/manager: tools/cloudnative-pg/go.mod tools/cloudnative-pg/go.sum
-	cd tools/cloudnative-pg && $(BUILD) -ldflags "-s -w" -o $(@D)/ tool && \
+	cd tools/cloudnative-pg && $(BUILD) -ldflags "-s -w" -o $@ github.com/cloudnative-pg/cloudnative-pg/cmd/manager && \
+	$(BUILD) -ldflags "-s -w" -o $(@D)/plugin github.com/cloudnative-pg/plugin-barman-cloud/cmd/manager && \
+	cat "$$(go list -m -f '{{.Dir}}/manifest.yaml' github.com/cloudnative-pg/plugin-barman-cloud)" >$(@D)/plugin.yaml && \
 	cat "$$(go list -m -f '{{.Dir}}/releases/cnpg-{{slice .Version 1}}.yaml' github.com/cloudnative-pg/cloudnative-pg)" >$(@D)/operator.yaml
 	@touch $@
 

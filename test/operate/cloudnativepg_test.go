@@ -13,12 +13,12 @@ import (
 
 const operatorGuide = "guides/cloudnativepg"
 
-// ledger is the database of the guide. Its scripts can use the functions of testdata/ledger.sh.
+// ledger is the database of the guide. Its scripts can use the functions of testdata/ledger.sh and archive.sh.
 type ledger struct{ *company }
 
 func (l ledger) do(script string) string {
 	l.Helper()
-	return strings.TrimSpace(l.run(". testdata/ledger.sh; " + script))
+	return strings.TrimSpace(l.run(". testdata/ledger.sh; . testdata/archive.sh; " + script))
 }
 
 func (l ledger) want(script, text string) {
@@ -50,6 +50,7 @@ func TestCloudNativePGComesBackWithEveryRowOnARealNode(t *testing.T) {
 	l.follow(operatorGuide, "Undelete it")
 	l.want("rows", "init,failover,deletion")
 	l.want("kept_volumes", "2")
+	l.want("radial recovery list 2>&1", "its primary has already returned")
 	l.want("radial recovery abandoned 2>&1", "No data is abandoned")
 
 	t.Log("A replaced instance becomes the primary while Radial is down, and the second deletion gets a successor.")

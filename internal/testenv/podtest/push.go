@@ -3,6 +3,7 @@ package podtest
 import (
 	"encoding/json"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -24,7 +25,8 @@ printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:26:26::/tmp:/bin/sh server:x:999:
 find programs -type l -exec cp -L -t usr/bin {} +
 libraries=$(ldd usr/bin/* 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u)
 libc=$(dirname $(grep /libc.so <<<"$libraries"))
-cp -rL --parents $libraries "$libc"/lib{m.so.6,dl.so.2,pthread.so.0,rt.so.1,resolv.so.2} /usr/lib/locale/C.utf8 .
+cp -rL --parents $libraries "$libc"/lib{m.so.6,dl.so.2,pthread.so.0,rt.so.1,resolv.so.2,util.so.1} /usr/lib/locale/C.utf8 .
+[[ $1 != */postgresql-* ]] || localedef -i en_US -f UTF-8 usr/lib/locale/en_US.utf8
 for dir; do mkdir -p ".${dir%/*}" && ln -s "/opt/programs$dir" ".$dir"; done
 chmod -R a+rX . && chmod 1777 tmp
 tar -cP --transform='s|^/|opt/programs/|S' --exclude=include --exclude='*.a' --exclude=doc --exclude=man \
@@ -54,6 +56,24 @@ func PushCloudNativePG(t testing.TB, registry string) {
 	push(t, registry+"/cloudnative-pg/cloudnative-pg:1.30.2", files, nil)
 }
 
+// PushBarmanPlugin pushes one stand-in for both images of that operator's Barman Cloud plugin, with the real program and Debian's Barman.
+func PushBarmanPlugin(t testing.TB, registry string) {
+	t.Helper()
+	barman, err := filepath.EvalSymlinks(proctest.Program(t, "barman"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const script = `set -e; cp "$1" manager; shift; mkdir programs; ln -s /usr/bin/{env,sh} programs; ` + layerScript
+	files := pack(t, t.TempDir(), script, proctest.Program(t, "cloudnative-pg/plugin"), barman)
+
+	env := []string{"PATH=/opt/programs" + barman + "/bin:/programs", "AWS_EC2_METADATA_DISABLED=true"}
+	for _, name := range []string{"plugin-barman-cloud", "plugin-barman-cloud-sidecar"} {
+		push(t, registry+"/cloudnative-pg/"+name+"-testing:main", files, env, func(c *ocispec.ImageConfig) {
+			c.Entrypoint, c.User = []string{"/manager"}, "26:26"
+		})
+	}
+}
+
 // pack returns the archive that a script prints.
 func pack(t testing.TB, dir, script string, args ...string) []byte {
 	t.Helper()
@@ -67,7 +87,7 @@ func pack(t testing.TB, dir, script string, args ...string) []byte {
 	return files
 }
 
-func push(t testing.TB, reference string, files []byte, env []string) {
+func push(t testing.TB, reference string, files []byte, env []string, edits ...func(*ocispec.ImageConfig)) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
@@ -80,9 +100,13 @@ func push(t testing.TB, reference string, files []byte, env []string) {
 	repository.PlainHTTP = true
 	layer, err := oras.PushBytes(t.Context(), repository, ocispec.MediaTypeImageLayer, files)
 	must(err)
+	process := ocispec.ImageConfig{Env: env}
+	for _, edit := range edits {
+		edit(&process)
+	}
 	settings, err := json.Marshal(ocispec.Image{
 		Platform: ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH},
-		Config:   ocispec.ImageConfig{Env: env},
+		Config:   process,
 		RootFS:   ocispec.RootFS{Type: "layers", DiffIDs: []digest.Digest{layer.Digest}},
 	})
 	must(err)

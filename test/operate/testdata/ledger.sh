@@ -19,7 +19,7 @@ prepare() {
 }
 
 # The client keeps its URL, so that it notices a password that has changed.
-remember_url() { k get secret ledger -o 'jsonpath={.data.url}' | base64 -d >url; }
+remember_url() { k get secret "${1:-ledger}" -o 'jsonpath={.data.url}' | base64 -d >url; }
 session() { kubectl exec -i client -- psql "$(<url)&connect_timeout=5" -XqAt -v ON_ERROR_STOP=1; }
 sql() { session <<<"$1"; }
 add() { sql "INSERT INTO rows (name) VALUES ('$1')"; }

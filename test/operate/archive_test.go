@@ -1,0 +1,79 @@
+//go:build integration && slow
+
+package operate
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/internal/testenv/podtest"
+	"github.com/radial-project/radial/internal/testenv/proctest"
+)
+
+func TestCloudNativePGRecoversFromItsArchiveOnARealNode(t *testing.T) {
+	if !proctest.Isolate(t, 40*time.Minute) {
+		return
+	}
+	l := ledger{newDeveloper(t)}
+	l.installCloudNativePG("17-standard-trixie")
+	podtest.PushBarmanPlugin(t, l.hub)
+	podtest.PushImage(t, l.hub, "rclone:1.73", "rclone/rclone:1.73")
+	podtest.PushImage(t, l.hub, "versitygw:v1.8.0", "versity/versitygw:v1.8.0")
+	t.Cleanup(func() {
+		if t.Failed() {
+			_, _ = l.try("kubectl -n shop get backups; kubectl -n shop logs -l cnpg.io/cluster --all-containers --prefix --tail 10")
+		}
+	})
+	examples := []string{
+		"https://s3.eu-west-1.amazonaws.com/acme-backups", l.do("create_bucket"), "eu-west-1", "us-east-1", "replicas: 2", "replicas: 1",
+	}
+	l.examples = strings.NewReplacer(examples...)
+
+	l.follow(operatorGuide, "Register the recipe")
+	l.save(operatorGuide, "Request a database", "ledger.yaml")
+	l.do("prepare")
+	l.follow(operatorGuide, "Request a database")
+	l.want(`remember_url; sql "CREATE TABLE rows (n serial, name text); SELECT 'Á' ILIKE 'á' AND 'a' < 'B'"`, "t")
+
+	t.Log("The preview finds a missing plugin, and announces the restart.")
+	l.want("preview_archive", "does not serve kind ObjectStore")
+	plugin := "install_plugin " + proctest.Program(t, "cloudnative-pg/plugin.yaml")
+	l.want(plugin+" CustomResourceDefinition; preview_archive", "needs the plugin barman-cloud")
+	l.want(plugin+" .; await_plugin; preview_archive", "its pods restart")
+	l.save(operatorGuide, "Back it up", "ledger.yaml")
+	l.follow(operatorGuide, "Back it up")
+	l.do("await_first_backup")
+
+	chosen := l.do("add before; date -u +%FT%T.%5N1Z; sql 'ALTER TABLE rows RENAME TO gone'")
+	l.examples = strings.NewReplacer(append(examples, "2026-05-04T09:30:00Z", chosen)...)
+	l.follow(operatorGuide, "Recover to a chosen time")
+	l.want("remember_url ledger-restored; rows; k delete recipe ledger-restored >&2", "before")
+	l.want("! radial backup restore ledger --in-place --yes 2>&1", "only into a new resource")
+	l.do("remember_url; sql 'ALTER TABLE gone RENAME TO rows'; add after")
+
+	t.Log("New keys arrive by themselves, and the role edit suffices.")
+	l.want(`set_key wrong; eventually '! radial backup create ledger'; await_warning`, "Failed")
+	l.do(`set_key "$(<accountKey)"; eventually 'as_editor radial backup create ledger'`)
+
+	t.Log("An undeleted database backs up into a new folder, without the Secret of the user.")
+	first := l.do("folder")
+	l.do("k delete recipe/ledger secret/keys; await_entry 2")
+	l.do("radial recovery undelete ledger; kubectl apply -f ledger.yaml; await_ledger; await_first_backup")
+	if l.do("folder") == first {
+		t.Errorf("the new Cluster writes to the used folder %s", first)
+	}
+
+	t.Log("A failed recovery names its cause, and the first folder brings a lost database back without being changed.")
+	files := l.do("create_keys; files " + first)
+	l.want("! radial backup restore ledger --new late --time $(date -u +%FT%TZ) --folder "+first+" 2>&1", "no commit after that time")
+	l.do("k delete recipe late ledger")
+	l.want(l.steps(operatorGuide, "Recover a lost database")[0].Command, first+"/")
+	l.want("recover_from "+first+"; remember_url; rows", "before,after")
+	l.want("verified_sql 'SELECT 42'", "42")
+	l.want("kubectl apply -f ledger.yaml; await_ledger; rows", "before,after")
+	l.want("k get objectstores,secrets -o name | grep -c -e -source || true", "0")
+	if got := l.do("files " + first); got != files {
+		t.Errorf("the folder had\n%s\nand now has\n%s", files, got)
+	}
+}
