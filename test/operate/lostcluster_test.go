@@ -29,7 +29,7 @@ func TestALostClusterReturnsFromItsBucketsOnARealNode(t *testing.T) {
 	office.prepareProduction()
 
 	var rows string
-	if !t.Run("production", func(t *testing.T) { rows = runProduction(office.withProductionCluster(t)) }) {
+	if !t.Run("production", func(t *testing.T) { rows = runProduction(office.withProductionCluster(t)) }) || rows == "" {
 		return
 	}
 	office.run("find buckets -type f -exec sha256sum {} + >production.sums")

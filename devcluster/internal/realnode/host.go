@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -117,7 +118,7 @@ func (h *Host) restore() error {
 		return fmt.Errorf("%s: %w", recordPath, err)
 	}
 	errs := []error{removeKubeChains()}
-	if _, err := os.Stat("/sys/class/net/" + bridge); err == nil {
+	if _, err := net.InterfaceByName(bridge); err == nil { // In a network namespace, /sys may show the links of another.
 		errs = append(errs, runCommand("ip", "link", "del", bridge))
 	}
 	errs = append(errs, removeCgroups())
