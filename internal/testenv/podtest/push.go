@@ -24,7 +24,7 @@ ln -s usr/bin bin
 printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:26:26::/tmp:/bin/sh server:x:999:999::/tmp:/bin/sh >etc/passwd
 find programs -type l -exec cp -L -t usr/bin {} +
 libraries=$(ldd usr/bin/* 2>/dev/null | grep -o '[[:space:]]/[^ ]*' | sort -u)
-libc=$(dirname $(grep /libc.so <<<"$libraries"))
+libc=$(dirname $(grep -m 1 /libc.so <<<"$libraries"))
 cp -rL --parents $libraries "$libc"/lib{m.so.6,dl.so.2,pthread.so.0,rt.so.1,resolv.so.2,util.so.1} /usr/lib/locale/C.utf8 .
 [[ $1 != */postgresql-* ]] || localedef -i en_US -f UTF-8 usr/lib/locale/en_US.utf8
 for dir; do mkdir -p ".${dir%/*}" && ln -s "/opt/programs$dir" ".$dir"; done
