@@ -74,7 +74,9 @@ func (t Templates) Read(ctx context.Context, path string) ([]byte, error) {
 		return nil, core.Errorf(core.CodeRecipeDownload, "there is no bundled template %.80q: use one of %s",
 			name, strings.Join(slices.Sorted(maps.Keys(t.paths)), ", "))
 	case path != current:
-		return nil, core.Errorf(core.CodeRecipeDownload, "%.120q lacks the digest of a version that this installation has: use %s", path, current)
+		// The detail tells this from an outage of a registry, so that nobody is asked to approve a run that must fail.
+		return nil, core.Errorf(core.CodeRecipeDownload, "%.120q lacks the digest of a version that this installation has: use %s",
+			path, current).WithDetails(core.Error{Code: core.CodeRecipeInvalid, Message: "the recipe cannot run until its path is replaced"})
 	}
 
 	content := t.embedded(recipes.Recipe{Dir: name})
