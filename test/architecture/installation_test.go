@@ -20,9 +20,13 @@ func TestEveryInstallationCommandKeepsData(t *testing.T) {
 	delete(texts, "docs/guides/member-clusters.md")
 	delete(texts, "docs/reference/member-by-kubeconfig.md")
 
+	if !strings.Contains(readFile(t, "examples/production/values.yaml"), "\nkeepData: true\n") {
+		t.Error("the values for production lack keepData")
+	}
+	keepsData := regexp.MustCompile(`--set keepData=true|--keep-data|-f production/values\.yaml`)
 	for name, text := range texts {
 		for _, command := range installCommand.FindAllString(strings.ReplaceAll(text, "\\\n", ""), -1) {
-			if !strings.Contains(command, "--set keepData=true") && !strings.Contains(command, "--keep-data") {
+			if !keepsData.MatchString(command) {
 				t.Errorf("%s installs Radial without --set keepData=true or --keep-data: %s", name, command)
 			}
 		}

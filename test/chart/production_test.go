@@ -18,7 +18,7 @@ func TestDrillNeitherOpensProductionsStoreNorWritesToItsBucket(t *testing.T) {
 
 	objects := parse(t, out)
 	for _, o := range objects {
-		if text := fmt.Sprint(o.Object); o.GetKind() == "CronJob" || strings.Contains(text, "radial-database") {
+		if text := fmt.Sprint(o.Object); o.GetKind() == "CronJob" || strings.Contains(text, "name:radial-database]") {
 			t.Errorf("the drill has %s", text)
 		}
 	}

@@ -9,9 +9,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/text/document"
 )
 
 var installationObject = Object{Kind: "Installation"}
@@ -23,6 +24,7 @@ func (e *examination) checkProduction(ctx context.Context) {
 	e.recordError("alerts", e.checkAlerts(ctx))
 	e.recordError("schedule of the store's backups", e.checkStoreSchedule(ctx))
 	e.recordError("bundled databases", e.checkDatabases(ctx))
+	e.recordError("archives of CloudNativePG", e.checkArchives(ctx))
 	if !e.serverUsable {
 		e.skip("environments and teams", "the control plane cannot be used")
 		return
@@ -45,16 +47,16 @@ func (e *examination) checkServerSettings(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	var config struct{ Key, OIDCFile string }
-	if err := yaml.Unmarshal([]byte(file.Data["config.yaml"]), &config); err != nil {
+	config, err := document.Read([]byte(file.Data["config.yaml"]), document.Options{})
+	if err != nil {
 		return err
 	}
 
-	if config.Key == "" {
+	if core.StringAt(config, "key") == "" {
 		e.warn("KeyBesideStore", installationObject, "the key that protects its secrets is on the volume of its store",
 			"move the key into a Secret, and keep a copy outside the cluster (docs/operate/secrets.md)")
 	}
-	if config.OIDCFile == "" {
+	if core.StringAt(config, "oidcFile") == "" && core.StringAt(config, "oidcIssuer") == "" {
 		e.warn("NoSignIn", installationObject, "it trusts no identity provider",
 			"set the chart value server.oidcIssuers (docs/operate/access.md)")
 	}

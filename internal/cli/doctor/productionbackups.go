@@ -10,11 +10,17 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/cloudnativepg"
 )
+
+const scheduleBackups = "set the parameters backupBucket, backupSecret and backupSchedule (docs/guides/database-backups.md)"
 
 // destination is where a schedule writes: a bucket with the Secret of its keys, or a claim.
 type destination struct{ bucket, secret, claim string }
@@ -48,7 +54,7 @@ func (e *examination) activeSchedule(ctx context.Context, namespace, name string
 
 func (e *examination) checkStoreSchedule(ctx context.Context) error {
 	const reason, configure = "StoreNotBackedUp", "set the chart values backup.schedule and backup.bucket (docs/operate/backup.md)"
-	switch schedule, err := e.activeSchedule(ctx, e.layout.namespace, "radial-backup"); {
+	switch schedule, err := e.activeSchedule(ctx, e.layout.namespace, storeBackupName); {
 	case err != nil:
 		return err
 	case schedule == nil:
@@ -98,12 +104,20 @@ func (e *examination) checkDatabases(ctx context.Context) error {
 		case err != nil:
 			return err
 		case schedule == nil || settings.Data["bucket"] == "":
-			e.warn("DatabaseNotBackedUp", server, "it has no scheduled backups in a bucket",
-				"set the parameters backupBucket, backupSecret and backupSchedule (docs/guides/database-backups.md)")
+			e.warn("DatabaseNotBackedUp", server, "it has no scheduled backups in a bucket", scheduleBackups)
 		case slices.Contains([]string{"postgresql", "mysql", "mongodb"}, product):
 			return e.checkEverProved(ctx, server, settings)
 		}
 		return nil
+	})
+}
+
+// checkArchives checks the CloudNativePG Clusters that Radial has created.
+func (e *examination) checkArchives(ctx context.Context) error {
+	return e.eachCustom(ctx, cloudnativepg.Resource, func(cluster Object, u *unstructured.Unstructured) {
+		if u.GetAnnotations()[radapp.AnnotationOwner] != "" && cloudnativepg.Cluster(u.Object).ArchiveFolder() == "" {
+			e.warn("DatabaseNotBackedUp", cluster, "it has no archive in a bucket", scheduleBackups)
+		}
 	})
 }
 
@@ -122,7 +136,7 @@ func (e *examination) checkEverProved(ctx context.Context, server Object, settin
 // checkStoreBucket warns of teams that may reach the store's backups. It compares keys only for the production checklist, because that
 // reads Secrets.
 func (e *examination) checkStoreBucket(ctx context.Context) error {
-	schedule, err := e.activeSchedule(ctx, e.layout.namespace, "radial-backup")
+	schedule, err := e.activeSchedule(ctx, e.layout.namespace, storeBackupName)
 	if apierrors.IsForbidden(err) { // It is no concern of a team's member.
 		return nil
 	} else if schedule == nil {
@@ -139,14 +153,41 @@ func (e *examination) checkStoreBucket(ctx context.Context) error {
 	if e.Production {
 		storeKey = e.accessKey(ctx, schedule.Namespace, store.secret)
 	}
-	return e.eachBundledServer(ctx, func(server Object, settings *corev1.ConfigMap) error {
-		if bucketOf(settings.Data["bucket"]) == bucketOf(store.bucket) {
+	return e.eachDestination(ctx, func(server Object, d destination) {
+		if bucketOf(d.bucket) == bucketOf(store.bucket) {
 			e.warn(reason, server, "its backups are in the same bucket as those of Radial's store", separate)
-		} else if storeKey != "" && storeKey == e.accessKey(ctx, server.Namespace, settings.Data["bucketSecret"]) {
+		} else if storeKey != "" && storeKey == e.accessKey(ctx, server.Namespace, d.secret) {
 			e.warn(reason, server, "its backups use the same key as those of Radial's store", separate)
 		}
+	})
+}
+
+// eachDestination visits the buckets of the bundled servers and of CloudNativePG's archives.
+func (e *examination) eachDestination(ctx context.Context, visit func(Object, destination)) error {
+	err := e.eachBundledServer(ctx, func(server Object, settings *corev1.ConfigMap) error {
+		visit(server, destination{bucket: settings.Data["bucket"], secret: settings.Data["bucketSecret"]})
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+
+	return e.eachCustom(ctx, cloudnativepg.ObjectStores, func(archive Object, u *unstructured.Unstructured) {
+		c, _, _ := unstructured.NestedMap(u.Object, "spec", "configuration")
+		visit(archive, destination{
+			bucket: core.StringAt(c, "endpointURL") + "/" + strings.TrimPrefix(core.StringAt(c, "destinationPath"), "s3://"),
+			secret: core.StringAt(c, "s3Credentials", "accessKeyId", "name"),
+		})
+	})
+}
+
+// eachCustom visits the objects of a kind that the cluster may not have.
+func (e *examination) eachCustom(ctx context.Context, r schema.GroupVersionResource, visit func(Object, *unstructured.Unstructured)) error {
+	return ignoreNotFound(eachItem(ctx, e.dynamic.Resource(r).Namespace(e.Namespace).List, func(o runtime.Object) error {
+		u := o.(*unstructured.Unstructured)
+		visit(Object{Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}, u)
+		return nil
+	}))
 }
 
 // bucketOf returns the host and the bucket of an address, without its prefix.
