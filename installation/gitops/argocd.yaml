@@ -17,6 +17,8 @@ data:
       return {status = "Suspended", message = ready.message}
     elseif ready.status == "True" then
       return {status = "Healthy", message = ready.message}
+    elseif ready.reason == "ServerUnavailable" then
+      return {status = "Progressing", message = ready.message}
     elseif conditions.Stalled ~= nil or reconciling.reason == "ProgressingWithRetry" then
       return {status = "Degraded", message = ready.message}
     end

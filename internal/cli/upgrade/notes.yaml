@@ -40,6 +40,11 @@
         `password`, and 0.5.0 refuses such a request after a downgrade.
     - topic: all
       text: >-
+        Each hook Recipe, and each Recipe with `valuesFrom` or `parametersFrom`, gets one more Secret, which counts toward a quota.
+        [Without the server](reference/kinds/recipe.md#without-the-server), a new password in `valuesFrom` now rolls out, also where changes
+        need approval, and another change of those Secrets makes the Recipe not Ready. Merge Radial's health checks into Argo CD again.
+    - topic: all
+      text: >-
         Turn `--keep-data` on only when all replicas of the server are upgraded. A move to an empty database of a cloud or a shared server
         now raises `RadialDataAbandoned`, and needs approval like a move to an empty volume. A recipe with data in a cloud is planned before
         each update.

@@ -182,7 +182,7 @@ func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeVi
 	d.Properties = slices.Sorted(maps.Keys(d.values))
 	d.Grants = identity.StatusOf(res).Grants
 	d.abandoned = radial.AbandonedBy(res)
-	return d, nil
+	return r.withNewPassword(ctx, v.recipe, d)
 }
 
 // planInjection plans the variables, if every connection has data.

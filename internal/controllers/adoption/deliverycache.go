@@ -65,8 +65,22 @@ func (c *deliveryCache) evictions() handler.EventHandler {
 	}}
 }
 
-// lastDelivery returns the newest data of a Recipe that the workload's namespace has received. It need not be usable.
+// lastDelivery returns the newest data of a Recipe for the workload's namespace. It need not be usable.
 func (p *pass) lastDelivery(ctx context.Context, recipe *radapp.Recipe) (delivery, error) {
+	received, err := p.lastReceived(ctx, recipe)
+	if err != nil {
+		return delivery{}, err
+	}
+
+	d, err := p.r.withNewPassword(ctx, recipe, received)
+	if err == nil && d.newerThan(received) {
+		p.r.deliveries().add(p.key.Namespace, d)
+	}
+	return d, err
+}
+
+// lastReceived returns the newest data of a Recipe that the workload's namespace has received.
+func (p *pass) lastReceived(ctx context.Context, recipe *radapp.Recipe) (delivery, error) {
 	cache, namespace := p.r.deliveries(), p.key.Namespace
 	_, loaded := cache.loaded.Load(namespace)
 	complete := loaded && !isRetainedHook(recipe)

@@ -165,7 +165,7 @@ func (p *pass) plannedReads(ctx context.Context) []arm.BatchRead {
 	namespace := core.Namespace{Cluster: p.r.Cluster, Name: p.key.Namespace}
 	reads := append(p.reference().Reads(), radial.GetRead(namespace, p.containerID(), containerVersion))
 	for _, v := range trial.recipes {
-		if v.cause != "" {
+		if v.cause != "" || unconfirmedPassword(v.recipe) != "" {
 			return nil
 		}
 		reads = append(reads, radial.GetRead(namespace, v.id, v.version), radial.SecretsRead(namespace, v.id, v.version))

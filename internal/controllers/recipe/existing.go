@@ -53,6 +53,8 @@ func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {
 	if err != nil {
 		return err
 	}
+	p.sourceValues = secrets
+
 	full := *body
 	full.Properties, full.Existing = maps.Clone(body.Properties), &arm.Existing{Values: values, Secrets: secrets}
 	for _, name := range t.Required {

@@ -4,7 +4,6 @@ package recipe
 
 import (
 	"context"
-	"net/http/httptest"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -25,22 +24,15 @@ func (s failingPuts) Put(context.Context, core.ID, string, any, ...client.Precon
 }
 
 func TestReturnToTheLastReadySpecNeedsNoServer(t *testing.T) {
-	closed := httptest.NewServer(nil)
-	closed.Close()
-	down := func(o *Options) { o.Server = client.New(closed.URL, client.Options{}) }
-	answers := func(code core.Code) func(*Options) {
-		return func(o *Options) { o.Server = failingPuts{o.Server, code} }
-	}
-
 	for name, c := range map[string]struct {
 		server func(*Options)
 		ready  bool
 	}{
-		"the change was never sent": {down, true},
-		"it was refused":            {answers(core.CodeInvalidContent), true},
-		"it waits for approval":     {answers(core.CodeApprovalRequired), true},
-		"it got no answer":          {answers(core.CodeUnavailable), false},
-		"access was denied":         {answers(core.CodeForbidden), false},
+		"the change was never sent": {serverDown, true},
+		"it was refused":            {serverAnswers(core.CodeInvalidContent), true},
+		"it waits for approval":     {serverAnswers(core.CodeApprovalRequired), true},
+		"it got no answer":          {serverAnswers(core.CodeUnavailable), false},
+		"access was denied":         {serverAnswers(core.CodeForbidden), false},
 		"it was accepted":           {func(*Options) {}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,17 +45,15 @@ func TestReturnToTheLastReadySpecNeedsNoServer(t *testing.T) {
 			// Each reconciler is new, as after a restart.
 			isReadyWith := func(parameters *runtime.RawExtension, server func(*Options)) bool {
 				fx.edit("db", func(r *radapp.Recipe) { r.Spec.Parameters = parameters })
-				if _, err := fx.reconcile(fx.newReconciler(server), "db"); err != nil {
-					t.Fatal(err)
-				}
+				fx.reconcileAnew(server)
 				return isReady(fx.get("db"))
 			}
 
 			changed := &runtime.RawExtension{Raw: []byte(`{"size":"XL"}`)}
-			if isReadyWith(changed, c.server) || isReadyWith(changed, down) {
+			if isReadyWith(changed, c.server) || isReadyWith(changed, serverDown) {
 				t.Fatal("the changed spec is Ready")
 			}
-			if got := isReadyWith(nil, down); got != c.ready {
+			if got := isReadyWith(nil, serverDown); got != c.ready {
 				t.Errorf("after the rollback, Ready is %t, want %t", got, c.ready)
 			}
 		})

@@ -273,6 +273,9 @@ func (r *reconciler) run(ctx context.Context, object pairing.Object, p *pass) (_
 			break
 		}
 	}
+	if core.IsCode(err, core.CodeUnavailable) && p.mayGoWithoutServer() {
+		err = p.releaseHook(ctx)
+	}
 	if started != nil && started.OperationKind == pairing.DELETE && p.record.Operation != started {
 		p.reportLeftovers(ctx, client.OperationName(started.ResumeToken))
 	}

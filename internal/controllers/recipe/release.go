@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -83,6 +84,11 @@ func (r *reconciler) retainDeletedHook(ctx context.Context, key types.Namespaced
 	p := newPass(r, noted.(*radapp.Recipe).DeepCopy())
 	if err := p.removeResource(ctx); err != nil {
 		p.log.Debug("the resource of the deleted hook is not marked as retained yet", "error", err)
+		return r.nextOutageDelay(p.recipe.UID)
+	}
+
+	// A successor may still need the passwords in the checkpoint.
+	if _, err := r.fetch(ctx, key); apierrors.IsNotFound(err) && p.removeOwnerlessCheckpoint(ctx) != nil {
 		return r.nextOutageDelay(p.recipe.UID)
 	}
 

@@ -139,6 +139,7 @@ func (p *pass) applySecret(ctx context.Context) error {
 				reason: radapp.ReasonSecretFailed, message: core.AsError(err).Message, after: min(p.r.MaxRetry, pairing.RefusalRetry), failed: true,
 			}
 		}
+		p.values = values
 		data, err := chosen.data(values)
 		if err != nil {
 			return err

@@ -41,6 +41,7 @@ func (p *pass) addSecretParameters(ctx context.Context, t client.Type) error {
 		p.desired.SecretsVersion += version
 	}
 
+	p.sourceValues = all
 	full, err := withSecretParameters(p.desired.Body, t, all)
 	if err != nil {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}

@@ -104,6 +104,9 @@ func waitForPlan(out pairing.Outcome) *waitingError {
 }
 
 func (p *pass) summary() string {
+	if p.recipe.Status.Resource == "" {
+		return "the previous hook was Ready with the same spec; this one takes its resource over when the Radial server is back"
+	}
 	if name := secretName(p.recipe); name != "" {
 		return fmt.Sprintf("%s is provisioned; its values are in Secret %s", p.recipe.Status.Resource, name)
 	}
@@ -132,22 +135,7 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 	case ctx.Err() != nil:
 		return result, nil // The controller is shutting down.
 	case core.IsCode(err, core.CodeUnavailable), core.IsCode(err, core.CodeUnauthorized):
-		// The Waker logs an outage once and requeues when it is over. The timer covers outages that do not
-		// break the change stream.
-		result.RequeueAfter = p.r.nextOutageDelay(p.recipe.UID)
-		if p.wasReady() {
-			// An outage does not affect a provisioned resource, so the Recipe stays Ready until its spec
-			// changes.
-			p.recipe.Status = *p.before.Status.DeepCopy()
-			p.reportPause(err)
-			return result, p.writeStatus(ctx)
-		}
-		if core.IsCode(err, core.CodeUnavailable) && p.hasReturnedToReadySpec() {
-			p.setConditions(nil)
-		} else {
-			p.setConditions(&waitingError{reason: radapp.ReasonServerUnavailable, message: core.AsError(err).Message, failed: true})
-		}
-		return result, p.writeStatus(ctx)
+		return p.finishWithoutServer(ctx, err)
 	default:
 		if apierrors.IsConflict(err) {
 			return result, err // Retry with a fresh read.
@@ -159,6 +147,9 @@ func (p *pass) finish(ctx context.Context, err error) (reconcile.Result, error) 
 		}
 	}
 	p.setConditions(err)
+	if p.recipe.DeletionTimestamp.IsZero() && (stalled != nil || (wait != nil && wait.reason != radapp.ReasonValuesUnavailable)) {
+		retry = p.expireCheckpoint(ctx)
+	}
 	if werr := p.writeStatus(ctx); werr != nil {
 		return reconcile.Result{}, errors.Join(retry, werr)
 	}

@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/arm"
@@ -39,6 +40,10 @@ type pass struct {
 	successor *radapp.Recipe
 	// predecessorReturns means that the continued resource is deleted, and that writing it brings its data back.
 	predecessorReturns bool
+	// sourceValues are those of spec.valuesFrom or spec.parametersFrom, and values is the connection data for spec.secretName.
+	sourceValues, values map[string]any
+	// checkpoint is nil if there is none.
+	checkpoint *pairing.Checkpoint
 
 	requeueAfter time.Duration // It applies after a successful or stalled reconcile.
 	settled      bool          // Nothing is in progress or has failed.
@@ -62,25 +67,30 @@ type step struct {
 var (
 	provisionSteps = []step{
 		{"finalizer", (*pass).addFinalizer},
+		{"last checkpoint", (*pass).readCheckpoint},
 		{"defaults", (*pass).resolveDefaults},
 		{"predecessor", (*pass).findPredecessor},
 		{"parents", (*pass).resolveParents},
 		{"desired state", (*pass).computeDesiredState},
 		{"earlier source", (*pass).findEarlierSource},
+		{"changed checkpoint", (*pass).expireChangedCheckpoint},
 		{"intent", (*pass).recordIntent},
 		{"resource", (*pass).applyResource},
 		{"continuation", (*pass).recordContinuation},
 		{"secret", (*pass).applySecret},
 		{"secret source", (*pass).noteSecretSource},
+		{"checkpoint", (*pass).saveCheckpoint},
 		{"previous", (*pass).removePrevious},
 		{"hook", (*pass).removeFinalizerOfHook},
 	}
 	deleteSteps = []step{
 		{"release", (*pass).leaveHelmRelease},
+		{"last checkpoint", (*pass).readCheckpoint},
 		{"defaults", (*pass).recallDefaults},
 		{"successor", (*pass).findSuccessor},
 		{"resource", (*pass).removeResource},
 		{"secret", (*pass).removeSecrets},
+		{"checkpoint", (*pass).removeOwnerlessCheckpoint},
 		{"finalizer", (*pass).removeFinalizer},
 	}
 	radiusSteps = []step{{"radius", (*pass).leaveToRadius}}
@@ -131,6 +141,10 @@ func (p *pass) plannedReads() []arm.BatchRead {
 	if !p.wasReady() || p.record.Operation != nil || len(p.record.Previous) > 0 || id.IsZero() || radius.Provisioned(p.recipe) {
 		return nil
 	}
+	if connected, _ := p.r.Waker.Connected(); !connected && hasSources(spec) {
+		return nil // A batch would wait for the server, and nothing would notice a new password.
+	}
+
 	namespace := core.Namespace{Cluster: p.r.Cluster, Name: p.recipe.Namespace}
 	reads := append(ref.Reads(), client.TypeRead(spec.Type), client.GetRead(namespace, id, p.record.APIVersion))
 	if spec.SecretName != "" {
@@ -308,6 +322,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	}
 	switch out.State {
 	case pairing.Done:
+		meta.RemoveStatusCondition(&p.recipe.Status.Conditions, radapp.ConditionPasswordUnconfirmed)
 		return nil
 	case pairing.InProgress:
 		if f := p.record.Failure; f != nil && f.Hash == p.desired.Hash() { // The failure of this spec is reported until a retry succeeds.

@@ -73,8 +73,8 @@ func (e Excuses) Of(key string) Exception {
 	return ""
 }
 
-// transient matches the objects that come and go by rules of their own: hook Jobs, and the Secrets of connections.
-var transient = regexp.MustCompile(`^Job/|^Secret/.*-connections?\b`)
+// transient matches the objects that come and go by rules of their own: hook Jobs, and the Secrets of connections and checkpoints.
+var transient = regexp.MustCompile(`^Job/|^Secret/.*-connections?\b|^Secret/.*\.checkpoint\.radapp\.io$`)
 
 // excuse returns the exception that covers an object, including those that the object itself shows.
 func (e Excuses) excuse(key string) Exception {

@@ -1,0 +1,156 @@
+package recipe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
+)
+
+// An outage of the server does not affect a provisioned resource. So a Recipe is Ready without the server if it asks for what it, or the
+// hook before it, already had. The controller also passes on a new password of an existing resource, for which no recipe has to run.
+
+// finishWithoutServer is [pass.finish] for a reconcile that the server has not answered.
+func (p *pass) finishWithoutServer(ctx context.Context, outage error) (reconcile.Result, error) {
+	if p.wasReady() {
+		p.recipe.Status = *p.before.Status.DeepCopy()
+		p.reportPause(outage)
+	}
+
+	err := p.reconcileWithoutServer(ctx, outage)
+	if err != nil && !errors.As(err, new(*waitingError)) && !errors.As(err, new(*stalledError)) {
+		return reconcile.Result{}, err
+	}
+	p.setConditions(err)
+
+	// The Waker logs an outage once and requeues when it is over. The timer covers outages that do not break the change stream.
+	return reconcile.Result{RequeueAfter: p.r.nextOutageDelay(p.recipe.UID)}, p.writeStatus(ctx)
+}
+
+// reconcileWithoutServer returns nil if the Recipe is Ready.
+func (p *pass) reconcileWithoutServer(ctx context.Context, outage error) error {
+	unavailable := core.IsCode(outage, core.CodeUnavailable) // Otherwise the server has rejected the controller's credential.
+	readyByStatus := p.wasReady() || (unavailable && p.hasReturnedToReadySpec())
+	wait := &waitingError{reason: radapp.ReasonServerUnavailable, message: core.AsError(outage).Message, failed: !unavailable}
+
+	c := p.checkpoint
+	applies := c != nil && c.Spec == specHash(p.recipe.Spec) && (readyByStatus || !c.Stale)
+	if applies && unavailable && p.recipe.DeletionTimestamp.IsZero() {
+		owner, err := p.checkpointOwner(ctx)
+		if err != nil {
+			return err
+		}
+		if owner.UID == c.Owner.UID {
+			return p.continueFromCheckpoint(ctx, wait)
+		}
+	}
+
+	if readyByStatus {
+		return nil
+	}
+	return wait
+}
+
+// continueFromCheckpoint returns wait if the Recipe's Secrets have a change that needs the server.
+func (p *pass) continueFromCheckpoint(ctx context.Context, wait *waitingError) error {
+	names, err := p.readSources(ctx)
+	if err != nil {
+		return err
+	}
+	if !p.matchesCheckpoint() {
+		wait.message = fmt.Sprintf("a change in Secret %s waits for the server, so workloads keep the earlier values: %s",
+			strings.Join(names, " or "), wait.message)
+		return wait
+	}
+
+	if p.recipe.Spec.ValuesFrom == nil {
+		return nil
+	}
+	return p.deliverPasswords(ctx)
+}
+
+// readSources reads and tracks the Secrets of spec.valuesFrom or spec.parametersFrom, and returns their names.
+func (p *pass) readSources(ctx context.Context) ([]string, error) {
+	field, sources := "spec.parametersFrom", p.recipe.Spec.ParametersFrom
+	if from := p.recipe.Spec.ValuesFrom; from != nil {
+		field, sources = "spec.valuesFrom", []radapp.ValuesSource{*from}
+	}
+
+	tracked := map[string]string{}
+	defer p.r.sources.TrackAll(kube.ObjectKeyFromObject(p.recipe), tracked)
+
+	p.sourceValues = map[string]any{}
+	for _, from := range sources {
+		values, _, err := p.readSource(ctx, field, from, tracked)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(p.sourceValues, values)
+	}
+	return slices.Sorted(maps.Keys(tracked)), nil
+}
+
+// deliverPasswords writes new passwords to the checkpoint and to the Recipe's Secret. Connected workloads read the checkpoint whenever
+// the message of the condition changes.
+func (p *pass) deliverPasswords(ctx context.Context) error {
+	c := *p.checkpoint
+	if !reflect.DeepEqual(c.Source, p.sourceValues) {
+		c.Source = p.sourceValues
+		c.Unconfirmed++
+	}
+	if c.Unconfirmed == 0 {
+		return nil
+	}
+	if err := p.writeCheckpoint(ctx, c); err != nil {
+		return &waitingError{reason: radapp.ReasonSecretFailed, message: "a new password waits for the server: " + err.Error(), failed: true}
+	}
+
+	p.setWarning(ctx, radapp.ConditionPasswordUnconfirmed, radapp.ReasonServerUnavailable, fmt.Sprintf(
+		"workloads get the new password in Secret %s, which the Radial server has yet to accept (change %d without it)",
+		p.recipe.Spec.ValuesFrom.SecretName, c.Unconfirmed))
+	if p.recipe.Spec.SecretName == "" {
+		return nil
+	}
+
+	chosen, err := parseSecretKeys(p.recipe.Spec)
+	if err != nil {
+		return invalidSecretKeys(err)
+	}
+	data, err := chosen.data(connection.Values(nil, c.Values, c.Source))
+	if err != nil {
+		return err
+	}
+	return p.writeSecret(ctx, p.recipe.Spec.SecretName, data)
+}
+
+// mayGoWithoutServer reports whether a deleted Recipe is a hook that leaves nothing urgent to the server. Its resource, if it has one,
+// has the policy Retain, and no consent that must end with the Recipe.
+func (p *pass) mayGoWithoutServer() bool {
+	if p.recipe.DeletionTimestamp.IsZero() || !isRetainedHook(p.recipe) || len(p.record.Previous) > 0 {
+		return false
+	}
+	c := p.checkpoint
+	wasReadyAsHook := c != nil && !c.Stale && c.Owner.Kind != Kind && c.Spec == specHash(p.recipe.Spec)
+	return p.record.Resource == "" || (wasReadyAsHook && len(p.recipe.Spec.AllowedNamespaces) == 0)
+}
+
+// releaseHook lets a deleted hook go, because its tool creates the next one only then. The server hears of it when it is back.
+func (p *pass) releaseHook(ctx context.Context) error {
+	if err := p.removeSecrets(ctx); err != nil {
+		return err
+	}
+	if p.record.Resource != "" {
+		p.r.deletedHooks.Store(kube.ObjectKeyFromObject(p.recipe), p.recipe.DeepCopy())
+	}
+	return p.removeFinalizer(ctx)
+}
