@@ -55,6 +55,8 @@ func TestCloudNativePGWritesWhatItsParametersSay(t *testing.T) {
 		{"", "", "Cluster", `"localeCType":"en_US.utf8"`},
 		{"", "", "Cluster", `"name":"RADIAL_CONFIGURATION","value":"2edmdzggkugwa"`}, // Another value restarts every existing server.
 		{"", "", "ObjectStore", "null"},
+		{"", "", "Service", "null"},
+		{"", "serviceName: db", "Service", `"cnpg.io/instanceRole":"primary"`},
 		{"", "image: 'pg:17-minimal-trixie'", "Cluster", `"localeCollate":"C.utf8"`},
 		{"locale: C", "image: 'pg:17-forky'", "Cluster", `"database":"postgres_db","owner"`},
 		{"", withArchive, "Secret", `"accountKey":"a2V5","accountName":"cmFkaWFs"`},

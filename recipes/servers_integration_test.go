@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/recipes"
@@ -153,6 +154,30 @@ func TestServerUpdatesKeepTheVolumes(t *testing.T) {
 		if smaller := f.deployServer("postgresql", in); smaller.set.UID != before.set.UID {
 			f.Errorf("got %v, want the same StatefulSet with its larger claims", smaller.set)
 		}
+	})
+}
+
+func TestANamedServiceChangesNothingElse(t *testing.T) {
+	t.Parallel()
+	inSelectedLanguages(t, "redis", "Radius.Data/redisCaches", func(f *fixture) {
+		in := input{Parameters: map[string]any{"storage": ""}}
+		first, before := f.deployServer("redis", in), f.objectVersions()
+		in.Parameters["serviceName"] = "cache"
+		second, after := f.deployServer("redis", in), f.objectVersions()
+		f.wantFields("Service", "cache", `spec: {selector: {apps.kubernetes.io/pod-index: "0"}}`)
+		delete(after, "Service/cache")
+		if diff := cmp.Diff(first.Values, second.Values) + cmp.Diff(first.Secrets, second.Secrets) + cmp.Diff(before, after); diff != "" {
+			f.Error(diff)
+		}
+
+		services := f.client.CoreV1().Services(f.namespace)
+		taken, err := services.Create(f.Context(), &corev1.Service{
+			ObjectMeta: metav1.ObjectMeta{Name: "taken"}, Spec: corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone},
+		}, metav1.CreateOptions{})
+		f.must(err)
+		in.Parameters["serviceName"] = taken.Name
+		f.mustRefuse(in, "was not created by")
+		f.must(services.Delete(f.Context(), taken.Name, *metav1.NewRVDeletionPrecondition(taken.ResourceVersion)))
 	})
 }
 

@@ -41,6 +41,12 @@ variable "storageClass" {
   default     = ""
 }
 
+variable "serviceName" {
+  description = "Name of one more Service, for clients that need a host that is known in advance. If empty, there is none."
+  type        = string
+  default     = ""
+}
+
 variable "openShift" {
   description = "Whether the cluster assigns the user and group ids of the pods."
   type        = bool
@@ -168,6 +174,25 @@ resource "kubernetes_service_v1" "service" {
       target_port = local.server.port
     }
   }
+}
+
+# It selects the same pods as the main Service, by more labels. If a new name is taken, the Service with the old one stays.
+resource "kubernetes_service_v1" "named" {
+  count = var.serviceName == "" ? 0 : 1
+  metadata {
+    name      = var.serviceName
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    selector = merge(local.labels, local.fixed_primary ? { "apps.kubernetes.io/pod-index" = "0" } : {})
+    port {
+      name        = local.server.product
+      port        = local.server.port
+      target_port = local.server.port
+    }
+  }
+  lifecycle { create_before_destroy = true }
 }
 
 resource "kubernetes_stateful_set_v1" "server" {

@@ -19,6 +19,10 @@ parameters:
     type: string
     defaultValue: ""
     metadata: {description: "Storage class of the volumes. If empty, the cluster's default is used."}
+  serviceName:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Name of one more Service, for clients that need a host that is known in advance. If empty, there is none."}
   openShift:
     type: bool
     defaultValue: false
@@ -73,6 +77,7 @@ variables:
   hasConnection: "[and(startsWith(parameters('context').resource.type, 'Radius.'), empty(variables('suppliedSecrets')))]"
   connection: {secrets: {name: "[concat(variables('name'), '-connection')]"}}
   selector: {app.kubernetes.io/instance: "[variables('name')]"}
+  primarySelector: "[if(variables('fixedPrimary'), createObject('apps.kubernetes.io/pod-index', '0'), createObject())]"
   labels:
     app.kubernetes.io/name: "[variables('product')]"
     app.kubernetes.io/instance: "[variables('name')]"
@@ -140,9 +145,18 @@ resources:
     properties:
       metadata: {name: "[variables('name')]", labels: "[variables('labels')]"}
       spec:
-        selector: >-
-          [union(variables('selector'),
-          if(variables('fixedPrimary'), createObject('apps.kubernetes.io/pod-index', '0'), createObject()))]
+        selector: "[union(variables('selector'), variables('primarySelector'))]"
+        ports: "[variables('ports')]"
+  namedService:
+    condition: "[not(empty(parameters('serviceName')))]"
+    import: kubernetes
+    type: core/Service@v1
+    dependsOn: [peers]
+    properties:
+      metadata: {name: "[parameters('serviceName')]", labels: "[variables('labels')]"}
+      spec:
+        # It selects the same pods as the first Service, by more labels. AKS Automatic refuses two Services with equal selectors.
+        selector: "[union(variables('labels'), variables('primarySelector'))]"
         ports: "[variables('ports')]"
   readService:
     condition: "[variables('hasReadService')]"

@@ -22,6 +22,10 @@ parameters:
     type: string
     defaultValue: ""
     metadata: {description: "Storage class of the volumes. If empty, the cluster's default is used."}
+  serviceName:
+    type: string
+    defaultValue: ""
+    metadata: {description: "Name of one more Service, for clients that need a host that is known in advance. If empty, there is none."}
   settings: {type: object, defaultValue: {}, metadata: {description: "Settings of PostgreSQL, such as max_connections."}}
   requireTls: {type: bool, defaultValue: false, metadata: {description: Whether the servers reject connections without TLS.}}
   returnCa: {type: bool, defaultValue: false, metadata: {description: Whether clients get the servers' CA as the value caCertificate.}}
@@ -629,6 +633,17 @@ resources:
       stringData: >-
         [union(createObject('fixed', string(variables('fixed'))),
         origin.record(origin.find(reference('earlierCluster'), reference('earlierRecord'))))]
+  # It follows the primary as the operator's own Service does. AKS Automatic refuses two Services with equal selectors.
+  namedService:
+    condition: "[not(empty(parameters('serviceName')))]"
+    import: kubernetes
+    type: core/Service@v1
+    dependsOn: [record]
+    properties:
+      metadata: {name: "[parameters('serviceName')]", labels: "[variables('labels')]"}
+      spec:
+        selector: {cnpg.io/cluster: "[variables('name')]", cnpg.io/instanceRole: primary, cnpg.io/podRole: instance}
+        ports: [{name: postgres, port: 5432, targetPort: 5432}]
   connection:
     import: kubernetes
     type: core/Secret@v1
