@@ -114,7 +114,11 @@ func TestPersistentVolumeGrowsButIsNeverReplaced(t *testing.T) {
 		}
 		uid := f.awaitBoundClaim()
 		f.must(f.tryProperties(`{sizeInGib: 3, allowedAccessModes: ReadWriteMany}`))
-		f.wantMessage(f.tryProperties(`{sizeInGib: 1, allowedAccessModes: ReadWriteMany}`), "files")
+		smaller := f.last
+		smaller.Properties = f.parse(`{sizeInGib: 1, allowedAccessModes: ReadWriteMany}`)
+		if result, err := f.try(smaller); err != nil || !strings.Contains(result.RecipeWarning, "keeps 3Gi") {
+			f.Errorf("got the warning %q and %v, want the size that stays", result.RecipeWarning, err)
+		}
 		f.wantMessage(f.tryProperties(`{sizeInGib: 3}`), "files")
 		f.wantFields("PersistentVolumeClaim", "files", `{metadata: {uid: `+uid+`}, spec: {resources: {requests: {storage: 3Gi}}}}`)
 	})

@@ -144,14 +144,19 @@ func TestServerUpdatesKeepTheVolumes(t *testing.T) {
 			f.Errorf("got %v, want initSql protected from expansion", env)
 		}
 		in.Properties = map[string]any{"password": "second", "size": "M"}
-		in.Parameters = map[string]any{"replicas": 2, "image": "example.test/postgres:17.9"}
+		in.Parameters = map[string]any{"replicas": 2, "image": "example.test/postgres:17.9", "backupSchedule": "0 3 29 2 *"}
 		after := f.deployServer("postgresql", in)
 		if after.set.UID != before.set.UID || after.password != "second" ||
 			cmp.Equal(before.set.Spec.Template.Annotations, after.set.Spec.Template.Annotations) {
 			f.Errorf("got %v, want the same StatefulSet restarted with the new password", after.set)
 		}
-		in.Parameters["storage"] = "7Gi"
-		if smaller := f.deployServer("postgresql", in); smaller.set.UID != before.set.UID {
+
+		in.Parameters["storage"], in.Parameters["backupStorage"] = "7Gi", "900Mi"
+		smaller := f.deployServer("postgresql", in)
+		if !strings.Contains(smaller.RecipeWarning, "keeps 8Gi") || !strings.Contains(smaller.RecipeWarning, "keeps 16Gi") {
+			f.Errorf("got the warning %q, want both sizes that stay", smaller.RecipeWarning)
+		}
+		if smaller.set.UID != before.set.UID {
 			f.Errorf("got %v, want the same StatefulSet with its larger claims", smaller.set)
 		}
 	})

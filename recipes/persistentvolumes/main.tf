@@ -29,6 +29,30 @@ locals {
   }
 }
 
+# The size is a minimum, so that a rollback past a grown volume does not fail.
+data "kubernetes_persistent_volume_claim_v1" "claim" {
+  metadata {
+    name      = local.name
+    namespace = local.namespace
+  }
+}
+
+locals {
+  sizes = {
+    wanted  = "${local.properties.sizeInGib}Gi"
+    present = try(data.kubernetes_persistent_volume_claim_v1.claim.spec[0].resources[0].requests.storage, "")
+  }
+  bytes = {
+    for key, size in local.sizes : key => try(
+      tonumber(size),
+      regex("^[0-9.]+", size) *
+      pow(endswith(size, "i") ? 1024 : 1000, 1 + index(["K", "M", "G", "T", "P"], upper(regex("[kKMGTP]", size)))),
+      0
+    )
+  }
+  is_larger = local.bytes.wanted > 0 && local.bytes.present > local.bytes.wanted
+}
+
 # The provider replaces a claim that cannot be changed in place, which deletes its data. Creating the replacement
 # first makes such a change fail instead, because the name is taken.
 resource "kubernetes_persistent_volume_claim_v1" "claim" {
@@ -41,7 +65,7 @@ resource "kubernetes_persistent_volume_claim_v1" "claim" {
     access_modes       = [try(local.properties.allowedAccessModes, "ReadWriteOnce")]
     storage_class_name = var.storageClass == "" ? null : var.storageClass
     resources {
-      requests = { storage = "${local.properties.sizeInGib}Gi" }
+      requests = { storage = local.is_larger ? local.sizes.present : local.sizes.wanted }
     }
   }
 
@@ -51,4 +75,14 @@ resource "kubernetes_persistent_volume_claim_v1" "claim" {
   lifecycle {
     create_before_destroy = true
   }
+}
+
+output "result" {
+  value = { values = {} }
+}
+
+output "recipeWarning" {
+  value = !local.is_larger ? "" : (
+    "The claim keeps ${local.sizes.present} of storage instead of ${local.sizes.wanted}, because volumes only grow."
+  )
 }

@@ -71,13 +71,13 @@ func (l ledger) refuseChanges() {
 	l.do("radial env update default --approval Destructive; allow_growth false")
 	for _, c := range []struct{ change, message string }{
 		{`{"database": "other"}`, "cannot change its database"},
-		{`{"database": null, "storage": "1Gi"}`, "shrink"},
-		{`{"storage": "9Gi"}`, "cannot grow"},
+		{`{"database": null, "storage": "9Gi"}`, "cannot grow"},
 	} {
 		l.want(fmt.Sprintf("change '%s' '%s'", c.change, c.message), "ProvisioningFailed")
 	}
 	l.want(`change '{"storage": null, "replicas": 1}' PersistentVolumeClaim`, "WaitingForApproval")
 	l.do(`allow_growth true; change '{"replicas": 2, "storage": "9Gi"}' 'is provisioned'`)
 	l.want("k get pvc -l cnpg.io/pvcRole=PG_DATA -o 'jsonpath={..status.capacity.storage}'", "9Gi 9Gi")
+	l.do(`change '{"storage": "1Gi"}' 'is provisioned'; eventually 'k get recipe ledger -o json | grep -q "keeps 9Gi"'`)
 	l.do(`end_approval; sed -i 's/replicas: 2/&, storage: 9Gi, settings: {max_connections: 200}/' ledger.yaml`)
 }

@@ -53,6 +53,9 @@ output "recipeWarning" {
       "The changed initSql has not run, because the database exists already: undo the change, and run the statements yourself",
       "(docs/reference/data-services.md#the-owner).",
     ],
+    !local.claim_is_larger ? [] : [
+      "The claim for backups keeps ${local.claim_sizes.present} of storage instead of ${var.backupStorage}, because volumes only grow.",
+    ],
     var.replicas == 1 || length(local.peers_env) > 0 ? [] : [
       "With the scripts of 0.2.0, a first pod that loses its volume may start empty beside its replicas: set updateScripts, which restarts",
       "the servers.",

@@ -12,6 +12,8 @@ type Operator struct {
 	// OwnerLabel is the label with the name of the custom resource, by which the operator takes a claim over.
 	OwnerLabel string
 	Open       func(object map[string]any) Operand
+	// SizeFields are the paths of the sizes of volumes, which the operator only lets grow.
+	SizeFields [][]string
 	// Rollout is for an operator whose conditions do not show whether it has applied a change.
 	Rollout func(object map[string]any) Rollout
 	// Pods returns the pods that the operator would create for a custom resource with a name. privilege says why the resource needs
@@ -63,6 +65,7 @@ var cloudNativePG = Kind{
 		OwnerLabel: cloudnativepg.ClusterLabel,
 		Open:       func(object map[string]any) Operand { return cloudnativepg.Cluster(object) },
 		Rollout:    func(object map[string]any) Rollout { return cloudnativepg.Cluster(object) },
+		SizeFields: [][]string{{"spec", "storage", "size"}, {"spec", "walStorage", "size"}},
 		Pods:       cloudnativepg.Pods,
 	},
 }

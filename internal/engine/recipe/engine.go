@@ -179,7 +179,10 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	if note := run.withheldNote(); note != "" {
 		r.Progress(note)
 	}
+	ctx, warnings := extension.CollectWarnings(ctx)
 	res, err := e.executeWith(ctx, driver, run)
+	res.Warnings = append(res.Warnings, warnings()...)
+	res.RecipeWarning = strings.TrimSpace(res.RecipeWarning + " " + strings.Join(warnings(), " "))
 	if res.Definition.Path != "" {
 		partial.Definition = res.Definition
 	}

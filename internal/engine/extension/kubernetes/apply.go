@@ -62,7 +62,7 @@ func (t *Target) write(ctx context.Context, a objectHandle, r extension.Resource
 	SetOwner(a.object, r.Owner)
 
 	var replaced extension.State // The caller must record a new UID even if the rest fails.
-	successor, err := t.prepareSet(ctx, a)
+	successor, err := t.prepareVolumes(ctx, a)
 	if successor != nil {
 		replaced.Ref = t.c.ref(successor, r.Owner)
 		replaced.Ref.Applied, r.UID = r.Recorded.Applied, replaced.Ref.UID

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -184,12 +185,15 @@ func (t *Target) previewApply(
 			return extension.State{}, err
 		}
 	}
-	if skipNoop && live != nil && isNoop(o, live, a.manager()) {
+	kept, err := t.keepReachedSizes(ctx, a, o, live)
+	if err != nil {
+		return extension.State{}, err
+	}
+	if skipNoop && kept == "" && live != nil && isNoop(o, live, a.manager()) {
 		return t.state(a, live, live), nil
 	}
 	var preview *unstructured.Unstructured
 	var note string
-	var err error
 	switch {
 	case live == nil:
 		preview, err = t.dryRun(ctx, a, o, nil)
@@ -208,7 +212,7 @@ func (t *Target) previewApply(
 		return extension.State{}, t.applyError(ctx, err, "preview", a)
 	}
 	s := t.state(a, preview, live)
-	s.Note = note
+	s.Note = cmp.Or(note, kept)
 	return s, nil
 }
 

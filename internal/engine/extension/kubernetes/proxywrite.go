@@ -157,6 +157,7 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 	case c.method == http.MethodPost && (!hidden || left && isDefinition(c.handle.gvk)): // Others may use that definition by now.
 		return nil, apierrors.NewAlreadyExists(c.resource(), live.GetName())
 	case c.method == http.MethodPost:
+		extension.Warn(ctx, c.handle.keepSizeFields(desired, live))
 		c.method, c.path, c.contentType = http.MethodPatch, c.path+"/"+live.GetName(), string(types.MergePatchType)
 	case hidden && c.contentType == string(types.ApplyYAMLPatchType):
 		c.query.Set("force", "true") // The owner's earlier recipe may have been a template.

@@ -114,43 +114,6 @@ func (t *Target) claimClient(set *unstructured.Unstructured) dynamic.ResourceInt
 	return t.coreClient("persistentvolumeclaims", set)
 }
 
-// atLeastReached raises the sizes that a volume has outgrown to those of the live StatefulSet, and returns a warning if there are any.
-// A size is a minimum, so that a rollback does not fail. A smaller one takes back only a larger one that no volume has reached.
-func (t *Target) atLeastReached(
-	ctx context.Context, a objectHandle, live *unstructured.Unstructured, sizes claimSizes,
-) (warning string, _ error) {
-	for template, size := range sizes.changedFrom(live) {
-		present := sizesOf(live)[template]
-		if size.Sign() <= 0 || size.Cmp(present) > 0 {
-			continue
-		}
-		claims, err := t.listClaims(ctx, live)
-		if err != nil {
-			return "", t.c.apiError(ctx, err, "list the claims of", a.description)
-		}
-
-		if slices.ContainsFunc(claims, func(c setClaim) bool { return c.template == template && !c.hasLess(present) }) {
-			sizes[template] = present
-			warning = fmt.Sprintf("the claims of %s keep %s in the place of %s, because volumes only grow", a.description, &present, &size)
-		}
-	}
-	return warning, nil
-}
-
-// keepReachedSizes applies [Target.atLeastReached] to a desired object, if that is the StatefulSet of a recipe.
-func (t *Target) keepReachedSizes(ctx context.Context, a objectHandle, desired, live *unstructured.Unstructured) (string, error) {
-	if !a.isSetOfRecipe() {
-		return "", nil
-	}
-
-	sizes := sizesOf(desired)
-	warning, err := t.atLeastReached(ctx, a, live, sizes)
-	if warning != "" {
-		desired.Object = sizes.writtenInto(desired).Object
-	}
-	return warning, err
-}
-
 // checkResize refuses sizes that the claims cannot get.
 func (t *Target) checkResize(ctx context.Context, a objectHandle, live *unstructured.Unstructured, sizes claimSizes) error {
 	if len(sizes) == 0 {

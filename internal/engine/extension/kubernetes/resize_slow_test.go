@@ -109,7 +109,7 @@ func TestASmallerSizeKeepsTheVolumesAndFailsNothing(t *testing.T) {
 	before := b.instances("2Gi")
 
 	preview, err := b.target.Preview(t.Context(), runningDatabase("1Gi", "1Mi"))
-	if err != nil || !strings.Contains(preview.Note, "keep 2Gi") {
+	if err != nil || !strings.Contains(preview.Note, "keeps 2Gi") {
 		t.Errorf("got the note %q and %v, want the size that stays", preview.Note, err)
 	}
 	b.apply(runningDatabase("1Gi", "1Mi"))

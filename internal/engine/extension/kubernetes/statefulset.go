@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 )
 
 // The StatefulSet of a recipe gets two things that Kubernetes does not give it: its claims grow with their templates (resize.go), and a
@@ -22,19 +23,14 @@ import (
 //radial:annotation on StatefulSets of Terraform modules; by the recipe
 const claimSizeKey = "radapp.io/claim-size"
 
-func (a objectHandle) isSetOfRecipe() bool {
-	return isStatefulSet(a.gvk) && !a.owner.IsZero() && !isStack(a.owner)
-}
+func (a objectHandle) isOfRecipe() bool { return !a.owner.IsZero() && !isStack(a.owner) }
+
+func (a objectHandle) isSetOfRecipe() bool { return isStatefulSet(a.gvk) && a.isOfRecipe() }
 
 // previewUpdate returns the object that an update would produce, and a note for the user.
 func (t *Target) previewUpdate(
 	ctx context.Context, a objectHandle, desired, live *unstructured.Unstructured,
 ) (*unstructured.Unstructured, string, error) {
-	kept, err := t.keepReachedSizes(ctx, a, desired, live)
-	if err != nil {
-		return nil, "", err
-	}
-
 	var sizes claimSizes
 	if a.isSetOfRecipe() {
 		sizes = sizesOf(desired).changedFrom(live)
@@ -51,13 +47,13 @@ func (t *Target) previewUpdate(
 	if err := t.checkLimits(ctx, a, preview, live); err != nil {
 		return nil, "", err
 	}
-	return sizes.writtenInto(preview), cmp.Or(w.note(), kept), t.checkResize(ctx, a, live, sizes)
+	return sizes.writtenInto(preview), w.note(), t.checkResize(ctx, a, live, sizes)
 }
 
-// prepareSet checks the update of a recipe's StatefulSet, and resizes its claims. It returns the StatefulSet if it has created it
-// again, even with an error.
-func (t *Target) prepareSet(ctx context.Context, a objectHandle) (*unstructured.Unstructured, error) {
-	if !a.isSetOfRecipe() {
+// prepareVolumes keeps the sizes that an object's volumes have reached. It also checks the update of a recipe's StatefulSet, and resizes
+// its claims. It returns the StatefulSet if it has created it again, even with an error.
+func (t *Target) prepareVolumes(ctx context.Context, a objectHandle) (*unstructured.Unstructured, error) {
+	if !a.hasMinimumSizes() {
 		return nil, nil
 	}
 	live, err := t.getLive(ctx, a)
@@ -65,11 +61,12 @@ func (t *Target) prepareSet(ctx context.Context, a objectHandle) (*unstructured.
 		return nil, err
 	}
 
-	if warning, err := t.keepReachedSizes(ctx, a, a.object, live); err != nil {
+	warning, err := t.keepReachedSizes(ctx, a, a.object, live)
+	extension.Warn(ctx, warning)
+	if err != nil || !a.isSetOfRecipe() {
 		return nil, err
-	} else if warning != "" {
-		a.hooks.Progress("warning: " + warning)
 	}
+
 	if sizes := sizesOf(a.object).changedFrom(live); len(sizes) > 0 {
 		if _, err := t.previewApply(ctx, a, live.DeepCopy(), false); err != nil {
 			return nil, err
@@ -88,8 +85,8 @@ func (t *Target) prepareSet(ctx context.Context, a objectHandle) (*unstructured.
 	return nil, t.checkLimits(ctx, a, next, live)
 }
 
-// prepareSet is [Target.prepareSet] for a module. It returns errStale after it has created the StatefulSet again. The volumes grow before
-// the annotation changes, so that the next plan repeats an attempt that has failed.
+// prepareSet is [Target.prepareVolumes] for a module. It returns errStale after it has created the StatefulSet again. The volumes grow
+// before the annotation changes, so that the next plan repeats an attempt that has failed.
 func (c *proxyCall) prepareSet(ctx context.Context, live *unstructured.Unstructured) error {
 	t, a := c.target, c.moduleHandle()
 	if !a.isSetOfRecipe() || c.dryRun() {
@@ -108,11 +105,11 @@ func (c *proxyCall) prepareSet(ctx context.Context, live *unstructured.Unstructu
 	if err != nil {
 		return core.Errorf(core.CodeInvalidTemplate, "%s: annotation %s must be a size such as 8Gi", a.description, claimSizeKey)
 	}
-	if warning, err := t.atLeastReached(ctx, a, live, sizes); err != nil {
+	warning, err := t.atLeastReached(ctx, a, live, sizes)
+	if err != nil {
 		return err
-	} else if warning != "" {
-		a.hooks.Progress("warning: " + warning)
 	}
+	extension.Warn(ctx, warning)
 
 	sizes = sizes.changedFrom(live)
 	if len(sizes) == 0 {
