@@ -43,6 +43,12 @@ variable "storageClass" {
   default     = ""
 }
 
+variable "serviceName" {
+  description = "Name of one more Service, for clients that need a host that is known in advance. If empty, there is none."
+  type        = string
+  default     = ""
+}
+
 variable "openShift" {
   description = "Whether the cluster assigns the user and group ids of the pods."
   type        = bool
@@ -170,6 +176,25 @@ resource "kubernetes_service_v1" "service" {
       target_port = local.server.port
     }
   }
+}
+
+# It selects the same pods as the main Service, by more labels. If a new name is taken, the Service with the old one stays.
+resource "kubernetes_service_v1" "named" {
+  count = var.serviceName == "" ? 0 : 1
+  metadata {
+    name      = var.serviceName
+    namespace = local.namespace
+    labels    = local.labels
+  }
+  spec {
+    selector = merge(local.labels, local.fixed_primary ? { "apps.kubernetes.io/pod-index" = "0" } : {})
+    port {
+      name        = local.server.product
+      port        = local.server.port
+      target_port = local.server.port
+    }
+  }
+  lifecycle { create_before_destroy = true }
 }
 
 resource "kubernetes_stateful_set_v1" "server" {
@@ -395,6 +420,9 @@ output "recipeWarning" {
     contains(["", local.kept_sql], local.wanted_sql) ? [] : [
       "The changed initSql has not run, because the database exists already: undo the change, and run the statements yourself",
       "(docs/reference/data-services.md#the-owner).",
+    ],
+    !local.claim_is_larger ? [] : [
+      "The claim for backups keeps ${local.claim_sizes.present} of storage instead of ${var.backupStorage}, because volumes only grow.",
     ],
     var.replicas == 1 || length(local.peers_env) > 0 ? [] : [
       "With the scripts of 0.2.0, a first pod that loses its volume may start empty beside its replicas: set updateScripts, which restarts",

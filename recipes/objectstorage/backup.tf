@@ -83,6 +83,32 @@ locals {
   bucket_keys = local.has_bucket ? { BUCKET_ACCOUNT = "accountName", BUCKET_KEY = "accountKey", BUCKET_REGION = "region" } : {}
 }
 
+# backupStorage is a minimum, because the provider would shrink the claim by replacing it.
+data "kubernetes_persistent_volume_claim_v1" "backup" {
+  count      = local.has_own_claim ? 1 : 0
+  depends_on = [random_password.internal_key]
+  metadata {
+    name      = "${local.name}-backup"
+    namespace = local.namespace
+  }
+}
+
+locals {
+  claim_sizes = {
+    wanted  = var.backupStorage
+    present = try(data.kubernetes_persistent_volume_claim_v1.backup[0].spec[0].resources[0].requests.storage, "")
+  }
+  claim_bytes = {
+    for key, size in local.claim_sizes : key => try(
+      tonumber(size),
+      regex("^[0-9.]+", size) *
+      pow(endswith(size, "i") ? 1024 : 1000, 1 + index(["K", "M", "G", "T", "P"], upper(regex("[kKMGTP]", size)))),
+      0
+    )
+  }
+  claim_is_larger = local.claim_bytes.wanted > 0 && local.claim_bytes.present > local.claim_bytes.wanted
+}
+
 resource "kubernetes_persistent_volume_claim_v1" "backup" {
   count            = local.has_own_claim ? 1 : 0
   wait_until_bound = false
@@ -94,7 +120,7 @@ resource "kubernetes_persistent_volume_claim_v1" "backup" {
   spec {
     access_modes       = ["ReadWriteOnce"]
     storage_class_name = local.storage_class
-    resources { requests = { storage = var.backupStorage } }
+    resources { requests = { storage = local.claim_is_larger ? local.claim_sizes.present : var.backupStorage } }
   }
 }
 
