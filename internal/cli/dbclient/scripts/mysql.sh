@@ -68,6 +68,8 @@ schema() {
 row_queries() {
   sql <<'SQL'
 SET sql_mode = '', group_concat_max_len = 16777216, sql_select_limit = 18446744073709551615;
+SET @without_rows = (SELECT IFNULL(GROUP_CONCAT(HEX(table_name)), '') FROM information_schema.tables
+  WHERE table_schema = DATABASE() AND (table_type = 'VIEW' OR UPPER(engine) IN ('MRG_MYISAM', 'FEDERATED')));
 SELECT CONCAT('SELECT _utf8mb4 0x', HEX(CONCAT('INSERT INTO ', MIN(t), ' (', GROUP_CONCAT(c ORDER BY n), ') VALUES ')), '; SELECT ',
   GROUP_CONCAT(CASE WHEN extra REGEXP '(VIRTUAL|STORED) GENERATED' THEN '0, "DEFAULT"'
     WHEN type = 'float' THEN CONCAT('0, ', c, ' + 0e0')
@@ -76,9 +78,7 @@ SELECT CONCAT('SELECT _utf8mb4 0x', HEX(CONCAT('INSERT INTO ', MIN(t), ' (', GRO
     ELSE CONCAT('NOT (', c, ' <=> NULL), ', c) END ORDER BY n), ' FROM ', MIN(t), ';')
 FROM (SELECT CONCAT('`', REPLACE(CONVERT(table_name USING utf8mb4), '`', '``'), '`') t, ordinal_position n, extra,
     CONCAT('`', REPLACE(CONVERT(column_name USING utf8mb4), '`', '``'), '`') c, CONVERT(data_type USING utf8mb4) type
-  FROM information_schema.columns WHERE table_schema = DATABASE()
-  AND HEX(table_name) NOT IN (SELECT HEX(table_name) FROM information_schema.tables
-    WHERE table_schema = DATABASE() AND (table_type = 'VIEW' OR UPPER(engine) IN ('MRG_MYISAM', 'FEDERATED')))) all_columns
+  FROM information_schema.columns WHERE table_schema = DATABASE() AND NOT FIND_IN_SET(HEX(table_name), @without_rows)) all_columns
 GROUP BY HEX(t) ORDER BY HEX(MIN(t));
 SQL
 }
