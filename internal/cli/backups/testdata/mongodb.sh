@@ -1,10 +1,10 @@
-shell() { mongo --quiet --tls --tlsCAFile server.crt --tlsAllowInvalidHostnames "$@"; }
+shell() { HOME=$PWD mongosh --quiet --tls --tlsCAFile server.crt --tlsAllowInvalidHostnames "$@"; }
 serve() {
   mkdir data
   cat server.key server.crt >server.pem
   mongod --fork --logpath log --dbpath data --nounixsocket --bind_ip_all --auth --wiredTigerCacheSizeGB 0.25 --tlsMode requireTLS \
     --tlsCertificateKeyFile server.pem --tlsCAFile server.crt --tlsAllowConnectionsWithoutCertificates
-  shell admin --eval 'const pwd = _getEnv("PASSWORD");
+  shell admin --eval 'const pwd = process.env.PASSWORD;
     db.createUser({ user: "root", pwd, roles: ["root"] });
     db.auth("root", pwd);
     for (const user of ["old", "new", "other"]) db.getSiblingDB(user).createUser({ user, pwd, roles: ["readWrite"] });'
