@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2153 # The pod sets PASSWORD and DATABASE.
 # These functions run in the pod of a server, as the user $USERNAME who owns the database $DATABASE.
 export PGPASSWORD=$PASSWORD PGUSER=$USERNAME PGDATABASE=$DATABASE
 sql() { psql -qAt -v ON_ERROR_STOP=1 -h 127.0.0.1 "$@"; }
@@ -6,7 +7,7 @@ sql() { psql -qAt -v ON_ERROR_STOP=1 -h 127.0.0.1 "$@"; }
 renew() {
   local admin=postgres
   [[ -z ${INTERNAL_KEY-} ]] || admin=radial_admin
-  sql -h "${PGHOST:-/tmp}" -U $admin -d postgres -c "DROP DATABASE $DATABASE (FORCE)" -c "CREATE DATABASE $DATABASE OWNER $USERNAME"
+  sql -h "${PGHOST:-/tmp}" -U "$admin" -d postgres -c "DROP DATABASE $DATABASE (FORCE)" -c "CREATE DATABASE $DATABASE OWNER $USERNAME"
 }
 
 # fill loads a public file without its own database and owners.
