@@ -15,11 +15,11 @@ import (
 
 // These list the machine's tools that a stand-in has, by the distribution of the official image.
 const (
-	alpine = `sh awk base64 basename cat chmod comm cp cut date dd df dirname du env expr false find getconf getent grep gzip head id ldd ln
-		ls md5sum mkdir mkfifo mktemp mv nproc od paste readlink rm rmdir sed seq sha256sum sleep sort stat sync tail tee timeout touch tr
-		true uname uniq wc xargs`
+	alpine = `sh awk base64 basename cat chmod chown comm cp cut date dd df dirname du env expr false find getconf getent grep gzip head
+		id ldd ln ls md5sum mkdir mkfifo mktemp mv nproc od paste readlink rm rmdir sed seq sha256sum sleep sort stat sync tail tee
+		timeout touch tr true uname uniq wc xargs`
 	oracleLinux = alpine + " bash join locale stdbuf"
-	debian      = oracleLinux + " cmp diff hostname setsid tar"
+	debian      = oracleLinux + " cmp diff hostname setpriv setsid tar"
 )
 
 // condaRoots is the file with the root certificates in a conda prefix. Stand-ins have none, like the images of PostgreSQL and Redis.
