@@ -280,7 +280,7 @@ func TestScheduledProofsRunThePodOfTheCommand(t *testing.T) {
 			server := backups.NewServer(core.GroupID("g").Resource(resourceType, "db"), &settings, &s.set)
 			pod, err := server.VerifyPod(server.Location(backups.Location{}), backups.Backup{Server: s.set.Name}, backups.Room{})
 			f.must(err)
-			pod.Spec.InitContainers[0].Args = []string{"fetch_newest", s.set.Name, "/work/backup"}
+			pod.Spec.InitContainers[0].Args = []string{"fetch_newest", s.set.Name, "/scratch/backup"}
 			f.mustSchedule(cron, pod)
 
 			verify := pod.Spec.Containers[0]

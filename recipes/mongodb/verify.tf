@@ -67,7 +67,7 @@ resource "kubernetes_cron_job_v1" "verify" {
               name        = "fetch"
               image       = local.has_bucket ? var.backupImage : local.client_image
               command     = ["sh", "-c", local.job_script, "job"]
-              args        = ["fetch_newest", local.name, "/work/backup"]
+              args        = ["fetch_newest", local.name, "/scratch/backup"]
               working_dir = "/backup"
               dynamic "env" {
                 for_each = compact([var.backupBucket])
@@ -106,7 +106,7 @@ resource "kubernetes_cron_job_v1" "verify" {
               }
               volume_mount {
                 name       = "work"
-                mount_path = "/work"
+                mount_path = "/scratch"
               }
             }
             container {
@@ -114,7 +114,7 @@ resource "kubernetes_cron_job_v1" "verify" {
               image       = local.client_image
               command     = ["bash", "-c", file("${path.module}/verify.sh"), "verify"]
               args        = [file("${path.module}/restore.sh")]
-              working_dir = "/work/backup"
+              working_dir = "/scratch/backup"
               security_context {
                 allow_privilege_escalation = false
                 run_as_non_root            = true
@@ -126,7 +126,7 @@ resource "kubernetes_cron_job_v1" "verify" {
               }
               volume_mount {
                 name       = "work"
-                mount_path = "/work"
+                mount_path = "/scratch"
               }
             }
             volume {

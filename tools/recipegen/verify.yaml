@@ -17,7 +17,7 @@ variables:
   verifyName: "[concat(variables('name'), '-verify')]"
   verifyLimits: {memory: "[parameters('backupVerifyMemory')]", ephemeral-storage: "[parameters('backupVerifyDisk')]"}
   verifyResources: {requests: "[union(createObject('cpu', '50m'), variables('verifyLimits'))]", limits: "[variables('verifyLimits')]"}
-  workMount: {name: work, mountPath: /work}
+  workMount: {name: work, mountPath: /scratch}
   bucketMount: {name: backup, mountPath: /backup}
   claimMount: {name: backup, mountPath: "[concat('/backup/', variables('name'))]", subPath: "[variables('name')]", readOnly: true}
 resources:
@@ -51,7 +51,7 @@ resources:
                   - name: fetch
                     image: "[if(variables('hasBucket'), parameters('backupImage'), reference('peers').data.image)]"
                     command: [sh, -c, "[variables('scripts').job]", job]
-                    args: [fetch_newest, "[variables('name')]", /work/backup]
+                    args: [fetch_newest, "[variables('name')]", /scratch/backup]
                     workingDir: /backup
                     env: "[if(variables('hasBucket'), variables('bucketEnv'), createArray())]"
                     resources: "[variables('verifyResources')]"
@@ -64,7 +64,7 @@ resources:
                     image: "[reference('peers').data.image]"
                     command: [bash, -c, "[variables('scripts').verify]", verify]
                     args: ["[variables('scripts').restore]"]
-                    workingDir: /work/backup
+                    workingDir: /scratch/backup
                     resources: "[variables('verifyResources')]"
                     securityContext: "[variables('containerSecurity')]"
                     volumeMounts: ["[variables('workMount')]"]

@@ -172,16 +172,17 @@ func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 		restore.Command, restore.Args = []string{data["shell"], "-c", data["restore.sh"]}, nil
 	}
 	// Some scripts load the backup into a server of their own.
-	restore.Env, restore.Resources, restore.VolumeMounts = server.Env, *server.Resources.DeepCopy(), []corev1.VolumeMount{workMount}
+	restore.Env, restore.Resources = server.Env, *server.Resources.DeepCopy()
+	restore.VolumeMounts = []corev1.VolumeMount{workMount}
 	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
 	volumes = append(volumes, s.mountLogin(&restore)...)
 	return s.pod(fetch, restore, volumes...)
 }
 
 // fetchedDir is where the containers with workMount find the copy of a backup.
-const fetchedDir = "/work/backup"
+const fetchedDir = "/scratch/backup"
 
-var workMount = corev1.VolumeMount{Name: "work", MountPath: "/work"}
+var workMount = corev1.VolumeMount{Name: "work", MountPath: "/scratch"}
 
 // fetcher returns the container that copies a backup and checks its digest, and the volumes that it needs.
 func (l Location) fetcher(b Backup) (corev1.Container, []corev1.Volume) {
