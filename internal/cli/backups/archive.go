@@ -54,12 +54,6 @@ func HasArchive(r *arm.Resource) bool {
 	return !id.IsZero()
 }
 
-// RecoveryAdvice says how a resource with an archive gets its earlier data back.
-func RecoveryAdvice(r *arm.Resource) string {
-	return fmt.Sprintf("It may be empty, as an archive fills only a new resource. Find its earlier folder with radial backup list %s, "+
-		"and create it anew with the parameter restoreFrom.", r.Name)
-}
-
 // Archive returns the archive of a resource that has one. It fails if this is not the cluster in which its recipe ran.
 func (c *Cluster) Archive(ctx context.Context, r *arm.Resource) (*Archive, error) {
 	id, uid := storeOf(r)

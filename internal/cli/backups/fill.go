@@ -57,7 +57,7 @@ func (c *Cluster) Fill(ctx context.Context, s Server, from Location, prefix stri
 	if err != nil {
 		return Filling{}, err
 	}
-	present, err := c.identify(ctx, s)
+	present, err := c.Identify(ctx, s)
 	if err != nil {
 		return Filling{}, err
 	}

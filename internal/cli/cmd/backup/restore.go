@@ -163,7 +163,7 @@ func recordRestore(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Reso
 		return
 	}
 	if err := cp.API.RecordCopy(ctx, r.ParsedID, r.ParsedID); err != nil {
-		cp.Term.PrintLine(fmt.Sprintf("Warning: the server still reports the data of %s as lost (see radial recovery abandoned): %v", r.Name, err))
+		cp.Term.PrintLine(fmt.Sprintf("Warning: the data of %s is still reported as lost (see radial recovery abandoned): %v", r.Name, err))
 	}
 }
 

@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,7 +104,7 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 
 	switch {
 	case backups.HasArchive(r.Resource):
-		return skipped(backups.RecoveryAdvice(r.Resource))
+		return o.checkArchive(ctx, cp, r)
 	case backups.HasSettings(r.Resource):
 	case !dbclient.Supports(r.Type), strings.HasSuffix(strings.ToLower(r.Type), "/rediscaches"):
 		return skipped("Radial has no backups of it.")
@@ -125,6 +126,37 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 		recordRestore(ctx, cp, r)
 	}
 	return f, err
+}
+
+// checkArchive fails for an empty database of CloudNativePG that has an earlier folder, because an archive fills only a new resource.
+func (o *restoreOptions) checkArchive(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (backups.Filling, error) {
+	from, err := o.archiveOf(ctx, r)
+	if err != nil {
+		return backups.Filling{}, err
+	}
+	earlier, err := o.listBaseBackups(ctx, from, "")
+	if err != nil {
+		return backups.Filling{}, err
+	}
+	earlier = slices.DeleteFunc(earlier, func(b backups.BaseBackup) bool { return b.Server == from.archive.Folder })
+	if len(earlier) == 0 {
+		return skipped("Its archive has no earlier folder.")
+	}
+
+	server, err := o.cluster.Client(ctx, cp, r)
+	if err != nil {
+		return backups.Filling{}, err
+	}
+	present, err := o.cluster.Identify(ctx, server)
+	if err != nil {
+		return backups.Filling{}, err
+	}
+	folder := earlier[len(earlier)-1].Server
+	if present.Empty {
+		return backups.Filling{}, fmt.Errorf("it is empty, but an archive fills only a new resource: "+
+			"delete it, and create it with the parameter restoreFrom=%s", folder)
+	}
+	return backups.Filling{Result: backups.HasData, Message: "It is not empty. Its archive also has the earlier folder " + folder + "."}, nil
 }
 
 // awaitProvisioning returns a resource once its Recipe is ready. Until then, a restored store describes the objects of the lost cluster.
