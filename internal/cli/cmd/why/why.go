@@ -49,6 +49,9 @@ func runWhy(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg st
 	}
 	stop := f.Term.StartSpinner("examining " + arg)
 	explanation, err := explain.Subject(ctx, f, &o.Cluster, id)
+	if err == nil {
+		explanation.Warnings = append(explanation.Warnings, explain.WebhookWarnings(ctx, &o.Cluster, id, explanation.Chain[0])...)
+	}
 	stop()
 	if err != nil {
 		return err
