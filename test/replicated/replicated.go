@@ -39,6 +39,8 @@ type Options struct {
 	LogLevel string
 	// SQLite keeps the store of a single replica in a file. The installation then has no Database and no Address.
 	SQLite bool
+	// Webhook selects a Kubernetes without mutating policies, so that the controller's webhook holds rollouts. It excludes Manifests.
+	Webhook bool
 	// Env and Flags are added to each server's.
 	Env, Flags []string
 	// Programs and Manifests are directories with those of another version. If they are empty, this tree's are used.
@@ -59,6 +61,8 @@ type Installation struct {
 
 	options Options
 	started int
+	// webhook is the address of the controller's webhook, if it serves one.
+	webhook string
 	// storeName is the name of the store's database or file.
 	storeName   string
 	connections sync.Map
@@ -78,14 +82,10 @@ type Program struct {
 // Start runs an installation until the test ends.
 func Start(t *testing.T, o Options) *Installation {
 	t.Helper()
-	i := &Installation{options: o, storeName: "radial", Cluster: clustertest.Dedicated(t, 1)[0]}
+	i := &Installation{options: o, storeName: "radial"}
+	installErr := i.startCluster(t)
 	i.Admin = kubernetes.NewForConfigOrDie(i.Cluster.Config)
 	clustertest.WriteKubeconfig(t, i.File("kubeconfig"), i.Cluster.Config)
-	manifests := fs.FS(installation.Files)
-	if o.Manifests != "" {
-		manifests = os.DirFS(o.Manifests)
-	}
-	_, installErr := setup.Install(t.Context(), i.Cluster.Config, manifests)
 	store, storeErr := i.createStore(t)
 	listener, listenErr := net.Listen("tcp", "127.0.0.1:0")
 	if err := errors.Join(installErr, storeErr, listenErr, os.Mkdir(i.File("logs"), 0o700)); err != nil {
@@ -105,7 +105,32 @@ func Start(t *testing.T, o Options) *Installation {
 		t.Fatal(err)
 	}
 	i.StartController(t)
+	if o.Webhook {
+		i.RouteWebhook(t, true)
+	}
 	return i
+}
+
+// startCluster starts a cluster and applies the manifests.
+func (i *Installation) startCluster(t *testing.T) error {
+	if i.options.Webhook {
+		i.Cluster = clustertest.DedicatedOlder(t)
+		port, err := process.FreePort()
+		if err != nil {
+			return err
+		}
+		i.webhook = fmt.Sprint("127.0.0.1:", port)
+		_, _, err = setup.Prepare(t.Context(), i.Cluster.Config, "https://"+i.webhook)
+		return err
+	}
+
+	i.Cluster = clustertest.Dedicated(t, 1)[0]
+	manifests := fs.FS(installation.Files)
+	if i.options.Manifests != "" {
+		manifests = os.DirFS(i.options.Manifests)
+	}
+	_, err := setup.Install(t.Context(), i.Cluster.Config, manifests)
+	return err
 }
 
 // createStore returns the location of a new store.
@@ -234,7 +259,11 @@ func (i *Installation) StartController(t *testing.T) {
 // LaunchController is like StartController, but does not wait until the controller is ready, for which it needs a server.
 func (i *Installation) LaunchController(t *testing.T) {
 	t.Helper()
-	i.Controller = i.start(t, "controller", nil, "--kubeconfig", i.File(installation.ControllerAccount), "--server", i.URL,
+	var env []string
+	if i.webhook != "" {
+		env = []string{"RADIAL_WEBHOOK_LISTEN=" + i.webhook}
+	}
+	i.Controller = i.start(t, "controller", env, "--kubeconfig", i.File(installation.ControllerAccount), "--server", i.URL,
 		"--server-ca-file", i.CAFile(), "--server-token-file", i.File("token"), "--health-listen", "127.0.0.1:0")
 }
 

@@ -24,6 +24,18 @@ func Older(tb testing.TB) *Cluster {
 	return older.get(tb)
 }
 
+// DedicatedOlder is like [Older], but starts a cluster for one test and removes it when that finishes.
+func DedicatedOlder(tb testing.TB) *Cluster {
+	tb.Helper()
+	tier.RequireSlow(tb, "an older Kubernetes")
+	clusters, remove, err := startAll(1, func(int) (*Cluster, error) { return start(noTemplate, olderFlags()...) })
+	if err != nil {
+		tb.Fatalf("start devcluster: %v", err)
+	}
+	tb.Cleanup(remove)
+	return clusters[0]
+}
+
 // olderSelected reports whether RADIAL_TEST_CLUSTER=older makes [Start] return the cluster of [Older].
 func olderSelected() bool { return os.Getenv("RADIAL_TEST_CLUSTER") == "older" }
 

@@ -36,11 +36,13 @@ type Pod struct {
 
 // Side is the state of one of the two installations of a chart: that with Radial, or its twin with a hand-made Secret.
 type Side struct {
-	// Template and Replicas are in the Deployment's spec, and Available is the count in its status.
+	// Template and Replicas are in the spec of the Deployment or StatefulSet, and Available is the count in its status.
 	Template            Version
 	Replicas, Available int
 	// Held is set if the Deployment has the marker of a hold, and Misspelt if it names a Recipe that does not exist.
 	Held, Misspelt bool
+	// Labeled is set if it has the emergency label, and ScheduleStopped if the chart has a CronJob that would start no connected Job.
+	Labeled, ScheduleStopped bool
 	// Busy is set if Kubernetes has not processed the Deployment's spec, or has not counted its pods.
 	Busy bool
 	// Pods are the application's pods. Started has every pod that has ever been created, in order, also those of migrations.
@@ -100,6 +102,8 @@ type Day struct {
 	misspelt, awaitsData, awaitsController bool
 	// bypassed is set from the manual's step for a stopped controller until the controller is back.
 	bypassed bool
+	// available has the images that have served since the controller started.
+	available []string
 	// coupled has an image and the size that one release has introduced together.
 	coupled Version
 	// healthy is set if the last version that has rolled out does not crash.
@@ -158,7 +162,8 @@ func (d *Day) Wrote(now Side) {
 		d.awaitsData = newRecipe && (newTemplate || waited)
 		d.coupled = Version{}
 	}
-	d.awaitsData = d.awaitsData && d.Missing(now.Requested)
+	rollsBack := newTemplate && slices.Contains(d.available, now.Template.Image)
+	d.awaitsData = d.awaitsData && d.Missing(now.Requested) && !rollsBack
 
 	ranBefore := slices.ContainsFunc(d.last.Started, func(p Pod) bool { return p.Migration == 0 && p.Image == now.Template.Image })
 	if newTemplate && newRecipe && !ranBefore {
@@ -192,6 +197,12 @@ func (d *Day) Uninstalled() { d.last.Database = "" }
 // Rest takes note of a state that Check has accepted.
 func (d *Day) Rest(radial Side) {
 	d.last = radial
+	if d.ControllerDown {
+		d.available = nil
+	} else if radial.Ready() > 0 && radial.RolledOut() && !radial.Template.Crashes() {
+		d.available = append(d.available, radial.Template.Image)
+	}
+
 	if d.Excuse() != "" {
 		d.diverged = d.diverged || !d.healthy || radial.Template.Crashes()
 		return
@@ -220,6 +231,13 @@ func (d *Day) Check(radial, twin Side, succeeded bool) []Violation {
 	}
 	if d.running() && !refused(radial.Requested) && !radial.Provisioned {
 		found.add(BadDays, "the Recipe is not Ready")
+	}
+
+	if radial.ScheduleStopped && !d.ControllerDown {
+		found.add(BadDays, "the CronJob has lost its schedule")
+	}
+	if radial.Labeled && !d.ControllerDown && !radial.Template.sameCode(d.last.Template) {
+		found.add(BadDays, "the emergency label outlasts a change, so the next one would not be held")
 	}
 
 	serves := radial.RolledOut() && !radial.Template.Crashes()

@@ -34,6 +34,7 @@ func TestOnlyWhatDependsOnMissingDataMayWait(t *testing.T) {
 		"its unchanged retry":                {"", []string{"new XL", "new XL"}, MissingData},
 		"a new image after a refused size":   {"", []string{"old XL", "new XL"}, ""},
 		"a return to the last delivered one": {"server", []string{"new M", "new S"}, ""},
+		"a rollback across a refused size":   {"", []string{"new S", "old XL"}, ""},
 		"an unwritten size without data":     {"", []string{"old M", "old XL", "new S XL"}, MissingData},
 		"an unwritten size with data":        {"", []string{"old XL", "new S XL"}, ""},
 		"a new image without a controller":   {"controller", []string{"new S"}, NoController},
@@ -65,6 +66,8 @@ func TestDayFindsWhatIsWorseThanTheTwin(t *testing.T) {
 
 	for want, spoil := range map[string]func(*Day, *Side){
 		"does not roll out":           func(_ *Day, s *Side) { s.Held = true },
+		"has lost its schedule":       func(_ *Day, s *Side) { s.ScheduleStopped = true },
+		"label outlasts a change":     func(_ *Day, s *Side) { s.Labeled = true },
 		"0 pods are ready":            func(_ *Day, s *Side) { s.Misspelt, s.Pods = true, nil },
 		"the release has succeeded":   func(_ *Day, s *Side) { s.Misspelt, s.Pods = true, serving("old").Pods },
 		"reports 2 available pods":    func(_ *Day, s *Side) { s.Available = 2 },

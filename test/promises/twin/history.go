@@ -15,7 +15,9 @@ import (
 var grammar = map[string]string{
 	// install is the first step. The word after flux is its remediation. recreate selects that strategy. The migration runs after
 	// the installation and before each upgrade. With late it always runs last, and with early first, after a Recipe that is a hook too.
-	"install": `( helm3| helm4| argocd| flux (rollback|uninstall|retry))( recreate)?( early| late)?( size=[SML])?`,
+	// statefulset replaces the Deployment, and cronjob adds a CronJob. With growing, the size M has a larger volume.
+	"install": `( helm3| helm4| argocd| flux (rollback|uninstall|retry))( recreate| statefulset)?( early| late)?` +
+		`( cronjob)?( growing)?( size=[SML])?`,
 	// upgrade releases a new image, which may crash, another size, or a misspelt connection. Without these it repeats the last release.
 	// Helm may be told not to wait, or be killed during its hook or its wait. renamed gives a release of Flux another name.
 	"upgrade": `( image| crash)?( size=(XS|S|M|L|XL))?( misspelt)?( renamed)?( nowait| killed-in-hook| killed)?`,
@@ -32,8 +34,9 @@ var grammar = map[string]string{
 	"crash-pods": ``,
 	// bypass is the manual's step for a rollout that waits for a stopped controller.
 	"bypass": ``,
-	"stop":   ` (server|controller)`,
-	"start":  ` (server|controller)`,
+	// A stopped webhook is one that the API server cannot reach, while the controller runs.
+	"stop":  ` (server|controller|webhook)`,
+	"start": ` (server|controller|webhook)`,
 }
 
 // Step is one thing that happens to both installations: a verb and its words.
@@ -100,7 +103,8 @@ var schedules = []History{
 // Generate returns the history of a seed. Neighbouring seeds have the same outages, so that their histories can run together.
 func Generate(seed uint64) History {
 	g := generator{Rand: rand.New(rand.NewPCG(seed, 0))}
-	g.add("install" + g.pick(" helm3", " helm4") + g.pick("", " recreate") + g.pick("", "", "", " late"))
+	extras := []Step{"", " cronjob"}[seed%2]
+	g.add("install" + g.pick(" helm3", " helm4") + g.pick("", " recreate") + g.pick("", "", "", " late") + extras)
 	if g.IntN(2) == 0 {
 		g.add("scale 2")
 	}

@@ -25,7 +25,8 @@ func (r *run) kubectl(s *side, args ...string) verdict {
 	return verdict{succeeded: err == nil, message: message}
 }
 
-// editTemplate changes the pod templates with kubectl. If that is refused while the controller is down, the team bypasses the hold.
+// editTemplate changes the pod templates with kubectl. If that is refused for want of the controller or its webhook, the team
+// bypasses the hold.
 func (r *run) editTemplate(args func(*side) []string) {
 	time.Sleep(time.Second) // Kubernetes records writes by the second, and kubectl refuses two restarts within one.
 	if before := r.look(r.radial); r.day.ControllerDown && !before.Held {
@@ -34,7 +35,7 @@ func (r *run) editTemplate(args func(*side) []string) {
 
 	r.mustSucceed(r.twin, r.kubectl(r.twin, args(r.twin)...))
 	result := r.kubectl(r.radial, args(r.radial)...)
-	if !result.succeeded && r.day.ControllerDown {
+	if !result.succeeded && r.needsLabel() {
 		r.bypass("")
 		result = r.kubectl(r.radial, args(r.radial)...)
 	}
@@ -48,12 +49,12 @@ func (r *run) scale(step Step) {
 	}
 
 	for _, s := range r.sides() {
-		r.mustSucceed(s, r.kubectl(s, "scale", "deployment/web", "--replicas="+step.argument()))
+		r.mustSucceed(s, r.kubectl(s, "scale", r.values.web(), "--replicas="+step.argument()))
 	}
 }
 
 func (r *run) restart(Step) {
-	r.editTemplate(func(*side) []string { return []string{"rollout", "restart", "deployment/web"} })
+	r.editTemplate(func(*side) []string { return []string{"rollout", "restart", r.values.web()} })
 }
 
 // hotfix is kubectl set image, together with the annotation that makes the simulated node run that image.
@@ -61,14 +62,14 @@ func (r *run) hotfix(Step) {
 	r.edited = true
 	patch := fmt.Sprintf(`--patch={"spec": {"template": {"metadata": {"annotations": {"fakenode/fate": null}}, `+
 		`"spec": {"containers": [{"name": "web", "image": %q}]}}}}`, r.newImage("hotfix"))
-	r.editTemplate(func(*side) []string { return []string{"patch", "deployment/web", patch} })
+	r.editTemplate(func(*side) []string { return []string{"patch", r.values.web(), patch} })
 }
 
 // undo names the revision, because new connection data makes revisions that the twin does not have.
 func (r *run) undo(Step) {
 	current := r.look(r.twin).Template.Image
 	images := slices.DeleteFunc(slices.Clone(r.goodImages), func(image string) bool { return image == current })
-	if len(images) == 0 || r.day.ExcuseForUndo() != "" {
+	if len(images) == 0 || r.day.ExcuseForUndo() != "" || r.values.kind != "Deployment" {
 		return
 	}
 
@@ -83,17 +84,28 @@ func (r *run) undo(Step) {
 				revision = max(revision, number(set.Annotations["deployment.kubernetes.io/revision"]))
 			}
 		}
-		return []string{"rollout", "undo", "deployment/web", fmt.Sprint("--to-revision=", revision)}
+		return []string{"rollout", "undo", r.values.web(), fmt.Sprint("--to-revision=", revision)}
 	})
 }
 
+func (r *run) needsLabel() bool { return r.day.ControllerDown || r.down["webhook"] }
+
+// endBypass is the manual's step after an outage, for a label that no change has used up.
+func (r *run) endBypass() {
+	if r.labeled && !r.needsLabel() {
+		r.mustSucceed(r.radial, r.kubectl(r.radial, "label", r.values.web(), "radapp.io/bypass-hold-"))
+		r.labeled = false
+	}
+}
+
 func (r *run) bypass(Step) {
-	if !r.day.ControllerDown {
+	if !r.needsLabel() {
 		return
 	}
 
-	r.mustSucceed(r.radial, r.kubectl(r.radial, "label", "deployment/web", "radapp.io/bypass-hold=true", "--overwrite"))
+	r.mustSucceed(r.radial, r.kubectl(r.radial, "label", r.values.web(), "radapp.io/bypass-hold=true", "--overwrite"))
 	r.day.Bypassed()
+	r.labeled = true
 	r.heldByHand = false
 }
 

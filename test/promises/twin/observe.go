@@ -103,7 +103,7 @@ func (c *recorder) version(namespace string, pod metav1.ObjectMeta, spec corev1.
 	}
 }
 
-// describe returns what the oracle needs to know about a Deployment and its current pods.
+// describe returns what the oracle needs to know about the application and its current pods.
 func (c *recorder) describe(namespace string, d *appsv1.Deployment, pods []corev1.Pod) (seen oracle.Side) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -124,6 +124,7 @@ func (c *recorder) describe(namespace string, d *appsv1.Deployment, pods []corev
 	seen.Replicas = int(*d.Spec.Replicas)
 	seen.Available = int(d.Status.AvailableReplicas)
 	seen.Held = d.Annotations["radapp.io/held"] != ""
+	seen.Labeled = d.Labels["radapp.io/bypass-hold"] != ""
 	seen.Misspelt = d.Annotations["radapp.io/connection-db"] == "bd"
 	seen.Busy = d.Status.ObservedGeneration != d.Generation || int(d.Status.Replicas) != len(pods)
 	return seen
@@ -140,15 +141,54 @@ func (r *run) pods(s *side, selector string) []corev1.Pod {
 	return list.Items
 }
 
+// application returns the Deployment, or one with the fields that the StatefulSet shares with it. It is empty if there is neither.
+func (r *run) application(s *side) *appsv1.Deployment {
+	if r.values.kind != "StatefulSet" {
+		d, err := r.Admin.AppsV1().Deployments(s.namespace).Get(r.t.Context(), "web", metav1.GetOptions{})
+		r.must(client.IgnoreNotFound(err))
+		return d
+	}
+
+	set, err := r.Admin.AppsV1().StatefulSets(s.namespace).Get(r.t.Context(), "web", metav1.GetOptions{})
+	r.must(client.IgnoreNotFound(err))
+	return &appsv1.Deployment{
+		ObjectMeta: set.ObjectMeta,
+		Spec:       appsv1.DeploymentSpec{Replicas: set.Spec.Replicas, Template: set.Spec.Template},
+		Status: appsv1.DeploymentStatus{
+			ObservedGeneration: set.Status.ObservedGeneration, Replicas: set.Status.Replicas, AvailableReplicas: set.Status.AvailableReplicas,
+		},
+	}
+}
+
+// scheduleStopped reports whether the CronJob would start no Job with its variables.
+func (r *run) scheduleStopped(s *side) bool {
+	job, err := r.Admin.BatchV1().CronJobs(s.namespace).Get(r.t.Context(), "report", metav1.GetOptions{})
+	if err != nil {
+		r.must(client.IgnoreNotFound(err))
+		return true
+	}
+
+	r.recorder.mu.Lock()
+	defer r.recorder.mu.Unlock()
+	template := job.Spec.JobTemplate.Spec.Template
+	return *job.Spec.Suspend || r.recorder.version(s.namespace, template.ObjectMeta, template.Spec).Size == ""
+}
+
+func (r *run) volumeHasGrown() bool {
+	claim, err := r.Admin.CoreV1().PersistentVolumeClaims(r.radial.namespace).Get(r.t.Context(), "data-store-0", metav1.GetOptions{})
+	r.must(err)
+	return claim.Status.Capacity.Storage().String() == "2Gi"
+}
+
 // look reads the state of a side.
 func (r *run) look(s *side) oracle.Side {
 	ctx := r.t.Context()
-	deployment, err := r.Admin.AppsV1().Deployments(s.namespace).Get(ctx, "web", metav1.GetOptions{})
-	r.must(client.IgnoreNotFound(err))
-	seen := r.recorder.describe(s.namespace, deployment, r.pods(s, "app=web"))
+	seen := r.recorder.describe(s.namespace, r.application(s), r.pods(s, "app=web"))
 	if s == r.twin {
 		return seen
 	}
+
+	seen.ScheduleStopped = r.values.cronjob && r.scheduleStopped(s)
 
 	database, err := r.Admin.CoreV1().ConfigMaps(s.namespace).Get(ctx, "database", metav1.GetOptions{})
 	r.must(client.IgnoreNotFound(err))

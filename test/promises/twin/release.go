@@ -19,13 +19,19 @@ type values struct {
 	endless bool
 	// recreate selects the Deployment's strategy, and misspelt connects it to a Recipe that does not exist.
 	recreate, misspelt bool
+	// kind is that of the application. cronjob and growing are as in the step install.
+	kind             string
+	cronjob, growing bool
 }
 
 // flag returns Helm's flag for the values, with or without Radial.
 func (v values) flag(radial bool) string {
-	return fmt.Sprintf("--set=radial=%t,image=%s,size=%s,hooks=%s,step=%d,endless=%t,recreate=%t,misspelt=%t",
-		radial, v.image, v.size, strings.ReplaceAll(v.hooks, ",", `\,`), v.step, v.endless, v.recreate, v.misspelt)
+	return fmt.Sprintf("--set=radial=%t,image=%s,size=%s,hooks=%s,step=%d,endless=%t,recreate=%t,misspelt=%t,kind=%s,cronjob=%t,growing=%t",
+		radial, v.image, v.size, strings.ReplaceAll(v.hooks, ",", `\,`), v.step, v.endless, v.recreate, v.misspelt, v.kind, v.cronjob, v.growing)
 }
+
+// web names the application for kubectl.
+func (v values) web() string { return strings.ToLower(v.kind) + "/web" }
 
 func (v values) crashes() bool { return oracle.Version{Image: v.image}.Crashes() }
 
@@ -38,6 +44,10 @@ type verdict struct {
 func (r *run) install(step Step) {
 	r.values = values{
 		image: r.newImage("app"), size: cmp.Or(step.size(), "S"), hooks: "post-install,pre-upgrade", recreate: step.has("recreate"),
+		kind: "Deployment", cronjob: step.has("cronjob"), growing: step.has("growing"),
+	}
+	if step.has("statefulset") {
+		r.values.kind = "StatefulSet"
 	}
 	switch {
 	case step.has("early"):
@@ -81,6 +91,10 @@ func (r *run) release(step Step) {
 	waits := !step.has("nowait")
 	kills := step.has("killed") || step.has("killed-in-hook")
 
+	if r.down["webhook"] {
+		r.bypass(step)
+	}
+
 	before := r.look(r.radial)
 	verdicts := map[*side]verdict{}
 	for _, s := range r.sides() {
@@ -96,6 +110,10 @@ func (r *run) release(step Step) {
 	r.heldByHand = r.heldByHand && unwritten
 	r.succeeded = waits && verdicts[r.radial].succeeded && !r.heldByHand
 	r.noteRelease(kills)
+
+	if r.values.growing && r.values.size == "M" && !r.day.ServerDown && !r.day.ControllerDown {
+		r.until("the volume has grown", r.volumeHasGrown)
+	}
 }
 
 // mustSucceed ends the history if a step has failed that has no reason to.

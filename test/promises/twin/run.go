@@ -39,6 +39,8 @@ type run struct {
 	goodImages []string
 	// heldByHand is set if kubectl has begun the hold of a healthy Deployment while the controller is down, until Helm writes it.
 	heldByHand bool
+	// labeled is set if the team has set the emergency label during the current outage.
+	labeled bool
 	helmState
 }
 
@@ -94,6 +96,7 @@ func (r *run) outage(step Step) {
 	r.heldByHand = r.heldByHand && r.day.ControllerDown
 	if step.verb() == "start" {
 		time.Sleep(linger)
+		r.endBypass()
 	}
 }
 
@@ -168,7 +171,7 @@ func (r *run) report() {
 	if r.t.Failed() {
 		r.t.Logf("the history, up to its failure:\n%s\n%s\nwith Radial: %+v\nThe objects are in %s.",
 			r.steps, &r.transcript, r.look(r.radial), file)
-		r.kubectl(r.radial, "get", "deployments,recipes,jobs", "--output=yaml", "--show-managed-fields")
+		r.kubectl(r.radial, "get", "deployments,statefulsets,cronjobs,recipes,jobs", "--output=yaml", "--show-managed-fields")
 		r.kubectl(r.radial, "get", "replicasets,pods,secrets,events", "--output=wide")
 	}
 	r.must(os.WriteFile(file, []byte(r.transcript.String()), 0o600))

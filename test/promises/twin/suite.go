@@ -44,7 +44,12 @@ type Suite struct {
 }
 
 // Start runs an installation until the test ends.
-func Start(t *testing.T) *Suite {
+func Start(t *testing.T) *Suite { return start(t, false) }
+
+// StartWithWebhook is like Start, but on a Kubernetes whose rollouts the webhook holds.
+func StartWithWebhook(t *testing.T) *Suite { return start(t, true) }
+
+func start(t *testing.T, webhook bool) *Suite {
 	t.Helper()
 	s := &Suite{t: t, patience: wait.Timeout, busy: make(chan struct{}, lanes), down: map[string]bool{}}
 	if patience, err := time.ParseDuration(os.Getenv("RADIAL_PATIENCE")); err == nil {
@@ -54,7 +59,7 @@ func Start(t *testing.T) *Suite {
 	registry := ocitest.Registry(t, "")
 	s.Installation = replicated.Start(t, replicated.Options{
 		Dir: t.ArtifactDir(), Replicas: 1, LogLevel: "info", Flags: []string{"--lease", "10s", "--allow-private-addresses", registry},
-		Programs: os.Getenv("RADIAL_PROGRAMS"), Manifests: os.Getenv("RADIAL_MANIFESTS"),
+		Programs: os.Getenv("RADIAL_PROGRAMS"), Manifests: os.Getenv("RADIAL_MANIFESTS"), Webhook: webhook,
 	})
 	s.recorder = record(t, s.Admin)
 
@@ -138,6 +143,7 @@ func (s *Suite) Check(histories map[string]History) {
 		arrivals(turns)
 		s.cause("start server")
 		s.cause("start controller")
+		s.cause("start webhook")
 	}
 }
 
@@ -168,6 +174,8 @@ func (s *Suite) cause(outage Step) {
 		s.Remove(server)
 	case "start controller":
 		s.LaunchController(s.t)
+	case "stop webhook", "start webhook":
+		s.RouteWebhook(s.t, !stops)
 	}
 
 	if !s.down["server"] && !s.down["controller"] {

@@ -30,6 +30,8 @@ func TestBadDaysAreNoWorseWithRadial(t *testing.T) {
 	Start(t).Check(histories)
 }
 
+func TestWebhook(t *testing.T) { StartWithWebhook(t).Check(read(t, "testdata/webhook/*.txt")) }
+
 func setting(t *testing.T, variable string, otherwise uint64) uint64 {
 	if os.Getenv(variable) == "" {
 		return otherwise

@@ -33,7 +33,7 @@ func read(t *testing.T, pattern string) map[string]History {
 }
 
 func TestFixedHistoriesOfEachToolRunAtOnce(t *testing.T) {
-	for _, tool := range []string{"helm", "argocd", "flux"} {
+	for _, tool := range []string{"helm", "webhook", "argocd", "flux"} {
 		if got := len(batches(read(t, "testdata/"+tool+"/*.txt"))); got != 1 {
 			t.Errorf("the histories of %s need %d batches, want them to share their outages", tool, got)
 		}

@@ -28,6 +28,24 @@ resource server 'apps/Deployment@v1' = if (size == 'L') {
   }
 }
 
+resource store 'apps/StatefulSet@v1' = if (context.resource.properties.growing) {
+  metadata: { name: 'store' }
+  spec: {
+    serviceName: 'store'
+    selector: { matchLabels: { server: 'store' } }
+    template: {
+      metadata: { labels: { server: 'store' } }
+      spec: { containers: [{ name: 'store', image: 'store:1', volumeMounts: [{ name: 'data', mountPath: '/data' }] }] }
+    }
+    volumeClaimTemplates: [
+      {
+        metadata: { name: 'data' }
+        spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: size == 'M' ? '2Gi' : '1Gi' } } }
+      }
+    ]
+  }
+}
+
 output result object = {
   values: { host: 'database.example.test', capacity: size }
 }

@@ -7,6 +7,7 @@ types:
           type: object
           properties:
             size: {type: string, enum: [XS, S, M, L]}
+            growing: {type: boolean}
             host: {type: string, readOnly: true}
             capacity: {type: string, readOnly: true}
           required: [environment]

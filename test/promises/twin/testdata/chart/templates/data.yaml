@@ -10,7 +10,7 @@ kind: Recipe
 metadata: {{ template "database" . }}
 spec:
   type: Twin.Tests/databases
-  parameters: {size: {{ .Values.size }} }
+  parameters: {size: {{ .Values.size }}, growing: {{ .Values.growing }} }
 ---
 apiVersion: radapp.io/v1
 kind: Recipe
