@@ -237,7 +237,7 @@ func outputsToWire(outputs []core.Output) []any {
 	list := make([]any, len(outputs))
 	for i, o := range outputs {
 		fields := map[string]any{"id": azureid.PublicID(o.ID), "localID": o.LocalID, "radiusManaged": o.Managed}
-		if uid := configMapUID(o); uid != "" {
+		if uid := settingsUID(o); uid != "" {
 			fields["uid"] = uid
 		}
 		if _, inAzure := azureid.ARMID(o.ID); inAzure && o.State == core.OutputPlanned { // Nobody else can look it up.
@@ -248,11 +248,12 @@ func outputsToWire(outputs []core.Output) []any {
 	return list
 }
 
-// configMapUID returns the UID of an output that is a ConfigMap. A client that reads settings from one can thus tell whether
-// its kubeconfig leads to the right cluster. Other outputs are skipped, because decoding every handle would slow down lists.
-func configMapUID(o core.Output) string {
+// settingsUID returns the UID of an output that is a ConfigMap or an ObjectStore. A client that reads settings from one can thus tell
+// whether its kubeconfig leads to the right cluster. Other outputs are skipped, because decoding every handle would slow down lists.
+func settingsUID(o core.Output) string {
 	var handle struct{ Ref struct{ UID string } }
-	if len(o.ID.Types) != 1 || o.ID.Types[0].Type != "ConfigMap" || json.Unmarshal(o.Handle, &handle) != nil {
+	hasSettings := len(o.ID.Types) == 1 && (o.ID.Types[0].Type == "ConfigMap" || o.ID.Types[0].Type == "ObjectStore")
+	if !hasSettings || json.Unmarshal(o.Handle, &handle) != nil {
 		return ""
 	}
 	return handle.Ref.UID
