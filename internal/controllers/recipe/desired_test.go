@@ -127,3 +127,15 @@ func TestPlanSecretChangesOnlyWhatDiffers(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyConnectionsWithSourcesAreTheCommonProperty(t *testing.T) {
+	for value, want := range map[string]bool{`{"db": {"source": "/id"}}`: true, `{"max": 5}`: false, `100`: false} {
+		var recipe radapp.Recipe
+		if err := json.Unmarshal([]byte(`{"spec": {"parameters": {"connections": `+value+`}}}`), &recipe); err != nil {
+			t.Fatal(err)
+		}
+		if got := withCommonProperties(client.Type{Declared: map[string]bool{}}, &recipe); got.Declared["connections"] != want {
+			t.Errorf("%s: got %v, want it declared: %t", value, got.Declared, want)
+		}
+	}
+}
