@@ -95,6 +95,6 @@ func (c *Cluster) CheckRecovered(ctx context.Context, r *arm.Resource, folder st
 			return nil
 		}
 	}
-	return core.Errorf(core.CodeConflict, "the recipe of %s has not recovered it: use another name, and the current builtin:cloudnativepg",
-		r.Name)
+	return core.Errorf(core.CodeConflict, "%s was not recovered: either the data of an earlier resource of that name has returned, or its "+
+		"recipe is not the current builtin:cloudnativepg; choose another name with --new", r.Name)
 }

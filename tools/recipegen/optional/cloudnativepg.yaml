@@ -178,7 +178,8 @@ functions:
         parameters: [{name: image, type: string}]
         output:
           type: string
-          value: "[join(intersection(variables('distributions'), split(last(split(first(split(parameters('image'), '@')), ':')), '-')), '')]"
+          value: >-
+            [join(intersection(variables('distributions'), split(last(split(first(split(parameters('image'), '@')), ':')), '-')), '')]
       sortsAlike:
         parameters: [{name: distribution, type: string}]
         output:
@@ -200,7 +201,9 @@ functions:
         parameters: [{name: origin, type: object}]
         output:
           type: object
-          value: "[if(equals(parameters('origin'), variables('plainOrigin')), createObject(), createObject('origin', string(parameters('origin'))))]"
+          value: >-
+            [if(equals(parameters('origin'), variables('plainOrigin')), createObject(),
+            createObject('origin', string(parameters('origin'))))]
 
   - namespace: archive
     members:
@@ -331,14 +334,15 @@ variables:
       variables('source')[2], variables('source')[3]),
       if(and(equals(first(split(variables('source')[4], '-')), cluster.majorVersion(parameters('image'))),
       origin.sortsAlike(origin.distribution(variables('source')[4]))), '',
-      format('The folder of restoreFrom needs PostgreSQL {0}: use a recipe that is registered with such an image.', variables('source')[4])))))]
+      format('The folder of restoreFrom needs PostgreSQL {0}: use a recipe that is registered with such an image.',
+      variables('source')[4])))))]
   problem: "[trim(join(variables('problems'), ' '))]"
   fixedProblem: >-
     An existing cluster cannot change its {0}: take the change back, or move the data into a new resource with `radial resource copy`.
   distributionRule: distribution "{0}", whose C library has sorted its indexes
   recoveryProblem: >-
-    A recovery fills only a new resource: take the change of restoreFrom, restoreTime or restoreBackup back, and use another name or
-    delete this resource first.
+    A recovery fills only a new resource, and this one has data: take the change of restoreFrom, restoreTime or restoreBackup back, or
+    use another name. To give its data up, delete it and purge its entry of `radial recovery list`.
   name: >-
     [if(empty(variables('problem')), concat('pg-', uniqueString(toLower(parameters('context').resource.id))), fail(variables('problem')))]
   labels: {app.kubernetes.io/name: postgresql, app.kubernetes.io/instance: "[variables('name')]", app.kubernetes.io/managed-by: radial}
@@ -533,8 +537,10 @@ resources:
           origin.check(origin.find(reference('earlierCluster'), reference('earlierRecord')), not(empty(reference('earlierRecord')))),
           if(or(variables('archives'), variables('recovers')), reference('barmanCloudPlugin'), null()),
           if(empty(variables('schedule')), null(), reference('scheduledBackups')),
-          if(variables('archives'), bucket.keys(parameters('backupSecret'), reference('backupSecret'), reference('earlierArchiveKeys')), null()),
-          if(variables('recovers'), bucket.keys(variables('restoreSecret'), reference('restoreSecret'), reference('earlierSourceKeys')), null()),
+          if(variables('archives'), bucket.keys(parameters('backupSecret'), reference('backupSecret'),
+          reference('earlierArchiveKeys')), null()),
+          if(variables('recovers'), bucket.keys(variables('restoreSecret'), reference('restoreSecret'),
+          reference('earlierSourceKeys')), null()),
           variables('username'))))]
         password: "[if(empty(variables('suppliedPassword')), parameters('generated'), variables('suppliedPassword'))]"
   init:
@@ -564,7 +570,10 @@ resources:
     type: barmancloud.cnpg.io/ObjectStore@v1
     dependsOn: [archiveKeys]
     properties:
-      metadata: {name: "[variables('archiveName')]", labels: "[variables('labels')]", annotations: &unawaited {radapp.io/ready-condition: none}}
+      metadata:
+        name: "[variables('archiveName')]"
+        labels: "[variables('labels')]"
+        annotations: &unawaited {radapp.io/ready-condition: none}
       spec: "[union(bucket.store(parameters('backupBucket'), variables('archiveName')), variables('retention'))]"
   sourceKeys:
     condition: "[variables('recovers')]"
