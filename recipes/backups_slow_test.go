@@ -68,12 +68,12 @@ var restoreCases = map[string]restoreCase{
 		image: "mysql:8.4", urlSecret: "url", file: "database.sql.gz", replicas: 1,
 		properties: sqlProperties, otherProperties: otherSQLProperties,
 		seed: mysqlClient + `"ALTER DATABASE COLLATE utf8mb4_bin; SET restrict_fk_on_non_standard_key = OFF;
-			CREATE TABLE c (x float, n int, parent int, KEY (n), FOREIGN KEY (parent) REFERENCES c (n)); INSERT INTO c (x) VALUES (1234567);
-			CREATE TABLE a (v varchar(9) PRIMARY KEY); INSERT INTO a VALUES ('first'); CREATE VIEW w AS SELECT v FROM a;
+			CREATE TABLE a (v varchar(9) PRIMARY KEY, x float, n int, parent int, KEY (n), FOREIGN KEY (parent) REFERENCES a (n));
+			INSERT INTO a (v, x) VALUES ('first', 1234567); CREATE VIEW w AS SELECT v FROM a;
 			CREATE FUNCTION f() RETURNS int DETERMINISTIC RETURN 1"`,
-		change:     mysqlClient + `"INSERT INTO a VALUES ('second'); CREATE TABLE b (v varchar(9), FOREIGN KEY (v) REFERENCES a (v))"`,
-		read:       mysqlClient + `"SELECT v FROM w WHERE f() ORDER BY v; SHOW TABLES; SELECT x + 0e0, @@collation_database FROM c"`,
-		wantSeeded: "first a c w 1234567 utf8mb4_bin", wantAfterChanges: "first second a b c w 1234567 utf8mb4_bin", verifiable: true,
+		change:     mysqlClient + `"INSERT INTO a (v) VALUES ('second'); CREATE TABLE b (v varchar(9), FOREIGN KEY (v) REFERENCES a (v))"`,
+		read:       mysqlClient + `"SELECT v FROM w WHERE f() ORDER BY v; SHOW TABLES; SELECT x + 0e0, @@collation_database FROM a WHERE x"`,
+		wantSeeded: "first a w 1234567 utf8mb4_bin", wantAfterChanges: "first second a b w 1234567 utf8mb4_bin", verifiable: true,
 	},
 	"mongodb": {
 		image: "mongo:7.0", urlSecret: "connectionString", file: "databases.archive.gz", replicas: 3,

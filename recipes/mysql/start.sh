@@ -13,6 +13,8 @@ as_internal() { MYSQL_PWD=$INTERNAL_KEY "$@" -u radial_replication; }
 answers() { as_internal mysql -h "$1" --connect-timeout=5 -e 'DO 1' 2>/dev/null; }
 # literal prints its argument as an SQL string on one line.
 literal() { printf "'%s'" "$(printf %s "$1" | sed -z "s/[\\\\']/&&/g; s/\n/\\\\n/g")"; }
+# prepared wraps a statement in a string, because the reader of the init file takes a quote between backticks for the start of one.
+prepared() { printf '%s\n' "PREPARE wrapped FROM $(literal "$1");" 'EXECUTE wrapped;'; }
 
 account() {
   echo "CREATE USER IF NOT EXISTS $1;"
@@ -29,7 +31,7 @@ owner() {
   local name
   account "$@"
   for name in "$DATABASE" radial_restore_trial; do
-    echo "GRANT ALL ON \`$(printf %s "$name" | sed 's/[\\_%]/\\&/g; s/`/``/g')\`.* TO $1;"
+    prepared "GRANT ALL ON \`$(printf %s "$name" | sed 's/[\\_%]/\\&/g; s/`/``/g')\`.* TO $1"
   done
   echo "GRANT USAGE /*!80020 , APPLICATION_PASSWORD_ADMIN, SHOW_ROUTINE */ ON *.* TO $1;"
 }
@@ -106,7 +108,7 @@ fi
     administrator "$(literal "$USERNAME")" "$PASSWORD"
   fi
   administrator radial_replication "$INTERNAL_KEY"
-  echo "CREATE DATABASE IF NOT EXISTS \`${DATABASE//\`/\`\`}\`;"
+  prepared "CREATE DATABASE IF NOT EXISTS \`${DATABASE//\`/\`\`}\`"
 } >/tmp/init.sql
 
 [[ $HOSTNAME == "$NAME-0" ]] || options+=(--super-read-only --skip-replica-start --event-scheduler=OFF)
