@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -103,6 +105,9 @@ func (o *restoreOptions) check(c *cobra.Command, args []string) error {
 
 // assign applies --set and --parameter.
 func (o *restoreOptions) assign(properties, parameters map[string]any) error {
+	// The source keeps its named Service, and with it its clients.
+	maps.DeleteFunc(parameters, func(name string, _ any) bool { return strings.EqualFold(name, "serviceName") })
+
 	return cmp.Or(input.Assign("set", properties, o.set), input.Assign("parameter", parameters, o.parameters))
 }
 

@@ -1,0 +1,50 @@
+//go:build integration && slow
+
+package e2e
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestGuideToThirdPartyCharts(t *testing.T) {
+	i, dir := newInstallation(t), t.TempDir()
+	page, err := os.ReadFile("../../docs/guides/third-party-charts.md")
+	err = errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/third-party")))
+	for _, file := range regexp.MustCompile("(?s)```yaml\n# (.*?)\n(.*?)```").FindAllSubmatch(page, -1) {
+		path := filepath.Join(dir, string(file[1]))
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, file[2], 0o600))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	env := []string{"PATH=" + i.bin + ":" + os.Getenv("PATH"), "RADIAL_DIR=" + i.dir, "RADIAL_SERVER=", "KUBECONFIG=" + i.dir + "/kubeconfig"}
+	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		if got := execute(t, "sh", env, "-ec", `cd "$0"; kubectl() { devcluster kubectl "$@"; }; `+block[1], dir); got.code != 0 {
+			t.Fatalf("%s failed: %s%s", block[1], got.out, got.err)
+		}
+	}
+
+	get := func(object, field string) string {
+		return i.kubectl(t, "", "-n", "blog", "get", object, "-o", "jsonpath={"+field+"}")
+	}
+	host := get("deployment/blog", "..env[0].value")
+	var selector []string
+	for label, value := range decode[map[string]string](t, get("service/"+host, ".spec.selector")) {
+		selector = append(selector, label+"="+value)
+	}
+	if pods := i.kubectl(t, "", "-n", "blog", "get", "pods", "-l", strings.Join(selector, ",")); !strings.Contains(pods, "postgresql-") {
+		t.Errorf("the chart's host %s leads to %s, want the database", host, pods)
+	}
+	if get("secret/"+get("deployment/blog", "..secretKeyRef.name"), ".data.db-password") == "" {
+		t.Error("the chart's Secret has no password")
+	}
+	if got := get("deployment/prod-web", `.metadata.annotations.radapp\.io/connection-db`); got != "prod-db" {
+		t.Errorf("prod-web connects to %s, want prod-db", got)
+	}
+}
