@@ -75,7 +75,7 @@ func (p *pass) honourBypass(ctx context.Context) error {
 	}
 
 	if b := &p.session.bypass; b.since.IsZero() {
-		b.since, b.unchecked = p.r.now(), true
+		b.since, b.unchecked = p.r.now(), !p.current.reportedReady()
 		if set := lastWrite(writersOf(p.current, fieldPath{"metadata", "labels", radapp.LabelBypassHold})); !set.IsZero() && set.Before(b.since) {
 			b.since = set
 		}
