@@ -95,7 +95,7 @@ type Day struct {
 	// Abandoned has the steps whose releases have ended before their migrations started.
 	Abandoned []int
 
-	// last is the side with Radial at the last rest, and delivered has the newest connection data that has existed.
+	// last is the side with Radial at the last rest, and delivered has the newest size that has existed.
 	last      Side
 	delivered Version
 	// misspelt, awaitsData and awaitsController are the reasons for which the current template may wait.
@@ -121,9 +121,6 @@ func (d *Day) running() bool { return !d.ServerDown && !d.ControllerDown }
 func (d *Day) Missing(size string) bool {
 	return refused(size) || (size != d.delivered.Size && !d.running())
 }
-
-// PasswordMissing reports whether the newest password has not been delivered, and cannot be now.
-func (d *Day) PasswordMissing() bool { return d.Password != d.delivered.Password && !d.running() }
 
 // Excuse returns the exception by which the current template may wait, or an empty one.
 func (d *Day) Excuse() Exception {
@@ -210,7 +207,6 @@ func (d *Day) Rest(radial Side) {
 
 	d.healthy = !radial.Template.Crashes()
 	d.diverged = d.diverged && !d.healthy
-	d.delivered.Password = max(d.delivered.Password, radial.Template.Password)
 }
 
 type violations []Violation
@@ -277,10 +273,7 @@ func (d *Day) checkRollout(radial Side) (found violations) {
 		return nil
 	}
 
-	want := d.delivered
-	if d.running() {
-		want.Password = d.Password
-	}
+	want := Version{Size: d.delivered.Size, Password: d.Password}
 	if got := radial.Template; got.Size != want.Size || got.Password < want.Password {
 		found.add(BadDays, "the template has %s and %s instead of the newest connection data, %s and %s",
 			got.Size, got.Password, want.Size, want.Password)

@@ -137,7 +137,7 @@ func (r *run) mayFail(s *side, v values) bool {
 
 	// All tools but Helm 3 wait for the Recipes themselves, and so does a hook that runs after them.
 	awaitsRecipes := !r.steps[0].has("helm3") || r.steps[0].has("late")
-	recipeWaits := r.day.Missing(v.size) || r.day.PasswordMissing()
+	recipeWaits := r.day.Missing(v.size)
 	if r.day.ControllerDown || (recipeWaits && awaitsRecipes) {
 		return true
 	}
