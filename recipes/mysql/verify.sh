@@ -32,4 +32,4 @@ each_table() {
 each_table 'CHECK TABLE' >../checks
 if grep -i $'\terror\t' ../checks >&2; then exit 1; fi
 each_table 'SELECT COUNT(*) FROM' >../counts
-echo "proved $(wc -l <../counts) $(($(tr '\n' + <../counts) 0))"
+awk '{ rows += $1 } END { printf "proved %d %.0f\n", NR, rows }' ../counts

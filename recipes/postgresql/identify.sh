@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2153 # The pod sets PASSWORD and DATABASE.
 # Says which data the server has; see job.sh. Replicas share the system identifier, and a new volume gets another.
 set -euo pipefail
 export PGHOST=$HOST PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=$DATABASE PGOPTIONS='-c search_path=pg_catalog -c role=none'

@@ -29,4 +29,4 @@ sql -d $DATABASE >../counts <<'SQL'
 SELECT format('SELECT count(*) FROM ONLY %s', oid::regclass) FROM pg_class
   WHERE relkind = 'r' AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)' \gexec
 SQL
-echo "proved $(wc -l <../counts) $(($(tr '\n' + <../counts) 0))"
+awk '{ rows += $1 } END { printf "proved %d %.0f\n", NR, rows }' ../counts
