@@ -105,7 +105,11 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		f.helm = helmFacts{}
 	}
 
-	const earlier, notReady, forHelm = "use earlier data", "wait RecipeNotReady", "wait HelmReleaseIncomplete"
+	const (
+		earlier  = "use earlier data"
+		notReady = "wait RecipeNotReady"
+		forHelm  = "wait HelmReleaseIncomplete"
+	)
 	for _, c := range []struct {
 		name  string
 		given given

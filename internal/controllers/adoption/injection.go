@@ -111,7 +111,7 @@ func planVariables(workload string, in workload.Intent, template *corev1.PodTemp
 // appliedTo reports whether a template has the injection's hash, all of its variables and no other injected
 // ones. A rollout is released only when this is true.
 func (inj injection) appliedTo(workload string, template *corev1.PodTemplateSpec) bool {
-	if template.Annotations[connection.HashAnnotation] != inj.Hash || inj.Label && !hasLabel(template) {
+	if template.Annotations[connection.HashAnnotation] != inj.Hash || (inj.Label && !hasLabel(template)) {
 		return false
 	}
 	for _, c := range containersOf(template) {

@@ -23,7 +23,8 @@ const futureUser = "a revision that Kubernetes has yet to create"
 
 // retireOldSecrets cleans up after each change of the template. A failure is no reason to hold the rollout.
 func (p *pass) retireOldSecrets(ctx context.Context) (err error) {
-	if !p.plan.inject || p.session.secretsRetired || len(p.initial.secrets)+len(p.session.unusedSecrets) == 0 && p.injection.Hash == "" {
+	hasNone := len(p.initial.secrets)+len(p.session.unusedSecrets) == 0 && p.injection.Hash == ""
+	if !p.plan.inject || p.session.secretsRetired || hasNone {
 		return nil
 	}
 	if p.session.secretsRetired, err = p.retireSecrets(ctx); isSuperseded(err) {
