@@ -70,6 +70,8 @@ var Uses = []Use{
 	{Line: "app show NAME -o name", Subject: AnApplication, ReadOnly: true},
 	{Line: "backup create NAME", Subject: AResource},
 	{Line: "backup list NAME", Subject: AResource, ReadOnly: true},
+	{Line: "backup verify NAME", Subject: AResource},
+	{Line: "backup delete NAME --backup 2026 --yes", Subject: AResource},
 	{Line: "backup restore NAME --in-place --yes", Subject: AResource},
 	{Line: "catalog -o json", Subject: AList},
 	{Line: "catalog extenders -o jsonpath={.example.environment}", Subject: NoName},
