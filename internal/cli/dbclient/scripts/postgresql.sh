@@ -17,7 +17,7 @@ is_admin="EXISTS (SELECT FROM pg_roles WHERE (rolname = current_user AND rolsupe
   OR (rolname IN ('rds_superuser', 'cloudsqlsuperuser', 'azure_pg_admin', 'neon_superuser') AND pg_has_role(oid, 'MEMBER')))"
 
 # buffered lets a program use its pipes in large blocks, which saves processor time.
-buffered() { if command -v stdbuf >/dev/null; then stdbuf -i64K -o64K "$@"; else "$@"; fi; }
+buffered() { if stdbuf -o64K true &>/dev/null; then stdbuf -i64K -o64K "$@"; else "$@"; fi; }
 sql() { buffered psql -X -w -q -A -t -v ON_ERROR_STOP=1 -v VERBOSITY=terse "$@"; }
 query() {
   PGCLIENTENCODING=UTF8 sql -c 'BEGIN READ ONLY; SET LOCAL search_path = pg_catalog; SET LOCAL statement_timeout = 0' \
