@@ -133,6 +133,21 @@ func TestPruningCountsOnlyBackupsOfTheSameData(t *testing.T) {
 	}
 }
 
+func TestABackupOfChangingDataDisplacesNothing(t *testing.T) {
+	c := newClaim(t, "shared")
+	good := c.backUp("a", "key")
+	c.mustStep("db", "b", "key", "dump", "sh", "touch ../filled", "echo data 1; [ -e filled ] || echo empty")
+	c.mustList(good, strings.Fields(c.mustStep("db", "b", "key", "store"))[1])
+}
+
+func TestAFolderWithoutAManifestHidesNoOtherBackup(t *testing.T) {
+	c := newClaim(t, "shared", "2999-01-01T00-00-00Z-aaaaaaaa-x")
+	good := c.backUp("a", "key")
+	if out := c.mustStep(".", "b", "", "list", "db"); !strings.Contains(out, good) || !strings.Contains(out, "note: ") {
+		t.Errorf("got %q, want %s and a note", out, good)
+	}
+}
+
 func TestFillChangesOnlyADatabaseThatIsKnownToBeEmpty(t *testing.T) {
 	for identify, want := range map[string]bool{"echo data 1; echo empty": true, "echo data 1": false, "echo empty; false": false, "": false} {
 		out, err := newClaim(t, "shared").step("db", "a", "key", "fill", "sh", identify, "echo restored")

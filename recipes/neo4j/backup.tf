@@ -349,22 +349,31 @@ identify() {
   echo "origin $(short_hash "$INTERNAL_KEY")-$found"
 }
 
-# fill runs the script $3 only if the database is empty.
+# restore runs the script $3, after it has said into which data, if that is known.
+restore() {
+  (identify "$1" "$2") 2>/dev/null || true
+  exec "$1" -c "$3"
+}
+
+# fill is like restore, but only for a database that is known to be empty.
 fill() {
   found=$(identify "$1" "$2")
   [ "$${found%z}" != "$found" ] || fail "The database is not empty. Nothing was changed."
+  echo "$found"
   exec "$1" -c "$3"
 }
 
 # dump runs the script $2 with the shell $1 in a new, hidden folder, and describes the result. It asks the script $3 for the lineage
-# afterwards, so that a server which was replaced in between cannot pass for its predecessor.
+# before and afterwards, because the database may be replaced, emptied or filled in between.
 dump() {
   find . -maxdepth 1 -name '.partial-*' -mmin "+$abandoned" -exec rm -rf {} + || true
   mkdir "$partial"
   trap 'rm -rf "$partial"' EXIT
+  before=$(lineage "$1" "$${3:-}" 2>/dev/null) || true
   (cd "$partial" && "$1" -c "$2")
   now=$(date -u +%Y-%m-%dT%H-%M-%SZ)
-  found=$(lineage "$1" "$${3:-}") || echo "note: It is unknown which data the server has, so this backup displaces no other, and is kept."
+  found=$(lineage "$1" "$${3:-}") && [ "$${found%s*}" = "$${before%s*}" ] || found=
+  [ -n "$found" ] || echo "note: It is unknown which data the server has, so this backup displaces no other, and is kept."
   name=$now-$(short_hash "$INTERNAL_KEY")-$found$${HOSTNAME##*-}
   printf '%s\n' "backup $NAME/$name $(size "$partial") $(digest "$partial") $BACKUP_IMAGE $BACKUP_RESOURCE" >"$partial/MANIFEST"
   trap - EXIT
@@ -444,7 +453,9 @@ list() {
   if [ -n "$${bucket:-}" ]; then
     rclone cat --max-depth 3 --include "/$1/$time-*/MANIFEST" "$bucket/"
   else
-    for folder in $1/$time-*; do [ ! -d "$folder" ] || cat "$folder/MANIFEST"; done
+    for folder in $1/$time-*; do
+      [ ! -d "$folder" ] || cat "$folder/MANIFEST" || echo "note: The folder $folder has no readable manifest, and is left out."
+    done
     for folder in $1/$time; do [ ! -d "$folder" ] || echo "backup $folder $(size "$folder") - - -"; done
   fi
 }

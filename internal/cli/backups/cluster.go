@@ -200,10 +200,11 @@ func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup
 	job := s.newJob(s.RestorePod(from, b))
 	job.Name = s.restoreName()
 	c.record(ctx, s, radapp.AnnotationRestoreBegun)
-	if _, err := c.run(ctx, job, "restoring "+s.Resource.Name(), s.Secrets(job.Spec.Template)...); err != nil {
+	log, err := c.run(ctx, job, "restoring "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)
+	if err != nil {
 		return err
 	}
-	c.record(ctx, s, radapp.AnnotationRestoreFinished)
+	c.record(ctx, s, radapp.AnnotationRestoreFinished, parseOrigin(lastLine(log, "origin ")).Data)
 	return nil
 }
 

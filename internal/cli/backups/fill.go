@@ -57,14 +57,15 @@ func (c *Cluster) Fill(ctx context.Context, s Server, from Location, prefix stri
 	if err != nil {
 		return Filling{}, err
 	}
-	present, err := c.Identify(ctx, s)
+	present, err := c.identify(ctx, s)
 	if err != nil {
 		return Filling{}, err
 	}
 
-	if earlier != nil && outcome(earlier).Type == batchv1.JobComplete { // The command that began it was interrupted.
-		s.restores.finished = s.restores.begun
-		c.record(ctx, s, radapp.AnnotationRestoreFinished)
+	if earlier != nil && outcome(earlier).Type == batchv1.JobComplete && s.restores.begun > s.restores.finished {
+		// The command that began it was interrupted.
+		s.restores.finished, s.restores.into = s.restores.begun, present.Data
+		c.record(ctx, s, radapp.AnnotationRestoreFinished, present.Data)
 	}
 	f, err := planFilling(present, s.restores, all, prefix)
 	if err != nil || f.Result != Restored {
@@ -74,7 +75,11 @@ func (c *Cluster) Fill(ctx context.Context, s Server, from Location, prefix stri
 }
 
 // restores has the times, as RFC 3339 in UTC, at which a restore into a server has last begun and finished. Both may be empty.
-type restores struct{ begun, finished string }
+type restores struct {
+	begun, finished string
+	// into is the [Origin.Data] of the server at the finished one.
+	into string
+}
 
 // planFilling decides what becomes of a database with the present origin. One that is not empty is never changed. That is an error if
 // it is known to lack the data of its backups, because a client was faster or a restore has broken off.
@@ -93,15 +98,19 @@ func planFilling(present Origin, last restores, all []Backup, prefix string) (Fi
 		return Filling{Result: Restored, Backup: &b, Message: "It has the data of backup " + b.Name + "."}, err
 	}
 
+	// Other data that was backed up later than the present one is that of a drill.
+	if first := slices.IndexFunc(all, func(b Backup) bool { return b.owner == present.owner && b.Data == present.Data }); first >= 0 {
+		all = all[:first]
+	}
 	others := slices.DeleteFunc(all, func(b Backup) bool { return present.differenceFrom(b.Origin) == "" })
 	switch {
 	case last.begun > last.finished:
 		return Filling{}, fmt.Errorf("it is not empty, and its restore of %s has not finished: restore it with --in-place", last.begun)
 	case len(others) == 0:
 		return Filling{Result: HasData, Message: "It is not empty, and was left as it is."}, nil
-	case last.finished != "":
+	case last.into == present.Data:
 		return Filling{Result: HasData, Message: "It was restored at " + last.finished + ", and was left as it is."}, nil
 	}
-	return Filling{}, fmt.Errorf("it is not empty, but has other data than its backups: stop its clients, and restore it with "+
-		"--in-place --backup %s", others[len(others)-1].Name)
+	return Filling{}, fmt.Errorf("it is not empty, but has other data than its earlier backups: if it lacks their rows, stop its "+
+		"clients, and restore it with --in-place --backup %s", others[len(others)-1].Name)
 }

@@ -114,8 +114,8 @@ func (s Server) IdentifyPod() corev1.PodTemplateSpec {
 	return pod
 }
 
-// Identify returns the origin of a server's present data.
-func (c *Cluster) Identify(ctx context.Context, s Server) (Origin, error) {
+// identify returns the origin of a server's present data.
+func (c *Cluster) identify(ctx context.Context, s Server) (Origin, error) {
 	job := s.newJob(s.IdentifyPod())
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = s.name+"-identify-", new(int64(deadlineSeconds))
 	log, err := c.run(ctx, job, "looking at "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)

@@ -51,17 +51,19 @@ func TestOnlyAnEmptyDatabaseIsFilled(t *testing.T) {
 		last                 restores
 		want                 string
 	}{
-		"a lost disk":                   {present: otherEmpty, log: logOf(oldData, oldData), want: "data of backup 2026-02-02"},
-		"the schedule was faster":       {present: otherEmpty, log: logOf(oldData, otherEmpty), want: "data of backup 2026-02-01"},
-		"backups of an old recipe":      {present: otherEmpty, log: logOf(unknownData), want: "Restored"},
-		"backups of a drill":            {present: otherEmpty, log: logOf(oldData, otherData), want: "choose one with --backup"},
-		"a chosen day":                  {present: otherEmpty, log: logOf(oldData, otherData), prefix: "2026-02-01", want: "backup 2026-02-01"},
-		"a day without a backup":        {present: otherEmpty, log: logOf(oldData), prefix: "2025", want: "no backup with data starts"},
-		"only empty backups":            {present: otherEmpty, log: logOf(oldEmpty), want: "Skipped"},
-		"a healthy database":            {present: oldData, log: logOf(unknownData, oldData), want: "HasData"},
-		"a client was faster":           {present: otherData, log: logOf(oldData, otherData), want: "--in-place --backup 2026-02-01"},
-		"a repeated command":            {present: otherData, log: logOf(oldData), last: restores{"1", "2"}, want: "HasData"},
-		"a restore that has broken off": {present: otherData, log: logOf(oldData), last: restores{"3", "2"}, want: "has not finished"},
+		"a lost disk":              {present: otherEmpty, log: logOf(oldData, oldData), want: "data of backup 2026-02-02"},
+		"the schedule was faster":  {present: otherEmpty, log: logOf(oldData, otherEmpty), want: "data of backup 2026-02-01"},
+		"backups of an old recipe": {present: otherEmpty, log: logOf(unknownData), want: "Restored"},
+		"backups of a drill":       {present: otherEmpty, log: logOf(oldData, otherData), want: "choose one with --backup"},
+		"a chosen day":             {present: otherEmpty, log: logOf(oldData, otherData), prefix: "2026-02-01", want: "backup 2026-02-01"},
+		"a day without a backup":   {present: otherEmpty, log: logOf(oldData), prefix: "2025", want: "no backup with data starts"},
+		"only empty backups":       {present: otherEmpty, log: logOf(oldEmpty), want: "Skipped"},
+		"a healthy database":       {present: oldData, log: logOf(unknownData, oldData), want: "HasData"},
+		"a client was faster":      {present: otherData, log: logOf(oldData, otherData), want: "--in-place --backup 2026-02-01"},
+		"a second loss":            {present: otherData, log: logOf(oldData), last: restores{"1", "2", "11111111"}, want: "--in-place"},
+		"production after a drill": {present: oldData, log: logOf(oldData, otherData), want: "HasData"},
+		"a repeated command":       {present: otherData, log: logOf(oldData), last: restores{"1", "2", "22222222"}, want: "HasData"},
+		"an unfinished restore":    {present: otherData, log: logOf(oldData), last: restores{begun: "3"}, want: "has not finished"},
 	} {
 		f, err := planFilling(parseOrigin(c.present), c.last, Parse(c.log), c.prefix)
 		got := string(f.Result) + " " + f.Message

@@ -72,7 +72,7 @@ func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) 
 		owners:  []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
 	}
 	s.restores.begun = settings.Annotations[radapp.AnnotationRestoreBegun]
-	s.restores.finished = settings.Annotations[radapp.AnnotationRestoreFinished]
+	s.restores.finished, s.restores.into, _ = strings.Cut(settings.Annotations[radapp.AnnotationRestoreFinished], " ")
 	if len(pod.Containers) > 0 {
 		s.container = pod.Containers[0]
 	}
@@ -164,15 +164,13 @@ func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 	data, server := s.settings, s.container
 	fetch, volumes := from.fetcher(b)
-	restore := step("restore", data["image"])
+	restore := step("restore", data["image"], data["shell"], s.script("identify.sh"), data["restore.sh"])
 	restore.WorkingDir = fetchedDir
 	if s.onlyIfEmpty {
-		restore.Args = []string{"fill", data["shell"], s.script("identify.sh"), data["restore.sh"]}
-	} else {
-		restore.Command, restore.Args = []string{data["shell"], "-c", data["restore.sh"]}, nil
+		restore.Args[0] = "fill"
 	}
 	// Some scripts load the backup into a server of their own.
-	restore.Env, restore.Resources = server.Env, *server.Resources.DeepCopy()
+	restore.Env, restore.Resources = slices.Concat(s.originEnv(), server.Env), *server.Resources.DeepCopy()
 	restore.VolumeMounts = []corev1.VolumeMount{workMount}
 	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
 	volumes = append(volumes, s.mountLogin(&restore)...)

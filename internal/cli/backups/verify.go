@@ -62,7 +62,7 @@ func (s Server) limits(room Room) (corev1.ResourceList, error) {
 		corev1.ResourceMemory:           cmp.Or(room.Memory, s.settings["verifyMemory"], "1Gi"),
 	} {
 		size, err := resource.ParseQuantity(text)
-		if err != nil || size.Sign() <= 0 {
+		if err != nil || size.Value() < 1<<10 {
 			return nil, fmt.Errorf("%q is not a size: set --disk and --memory to ones such as 20Gi", text)
 		}
 		limits[name] = size

@@ -82,11 +82,16 @@ func (o *restoreOptions) restoreAll(ctx context.Context, cp *cmdutil.ControlPlan
 	if len(results) == 0 {
 		return core.Errorf(core.CodeNotFound, "environment %s has no database that you may read: apply its Recipes first", o.filter.Environment)
 	}
-	if err := ui.ShowList(cp.Term, results, t, ""); err != nil || len(failed) == 0 {
+	switch err := ui.ShowList(cp.Term, results, t, ""); {
+	case err != nil:
 		return err
+	case len(failed) > 0:
+		return fmt.Errorf("cannot restore %s, so do not start the clients yet:\n%s",
+			ui.Pluralize(len(failed), "database"), strings.Join(failed, "\n"))
+	case !slices.ContainsFunc(results, func(r fillResult) bool { return r.Result != backups.Skipped }):
+		return core.Errorf(core.CodeNotFound, "no database has a backup with data: check the buckets, and the names of the resources")
 	}
-	return fmt.Errorf("cannot restore %s, so do not start the clients yet:\n%s",
-		ui.Pluralize(len(failed), "database"), strings.Join(failed, "\n"))
+	return nil
 }
 
 func skipped(reason string) (backups.Filling, error) {
@@ -104,7 +109,7 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 
 	switch {
 	case backups.HasArchive(r.Resource):
-		return o.checkArchive(ctx, cp, r)
+		return o.checkArchive(ctx, r)
 	case backups.HasSettings(r.Resource):
 	case !dbclient.Supports(r.Type), strings.HasSuffix(strings.ToLower(r.Type), "/rediscaches"):
 		return skipped("Radial has no backups of it.")
@@ -128,35 +133,33 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 	return f, err
 }
 
-// checkArchive fails for an empty database of CloudNativePG that has an earlier folder, because an archive fills only a new resource.
-func (o *restoreOptions) checkArchive(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (backups.Filling, error) {
+// checkArchive fails for a database of CloudNativePG that lacks the data of its earlier folders. An archive fills only a new resource.
+func (o *restoreOptions) checkArchive(ctx context.Context, r resolve.Resource) (backups.Filling, error) {
 	from, err := o.archiveOf(ctx, r)
 	if err != nil {
 		return backups.Filling{}, err
 	}
-	earlier, err := o.listBaseBackups(ctx, from, "")
+	all, err := o.listBaseBackups(ctx, from, "")
 	if err != nil {
 		return backups.Filling{}, err
-	}
-	earlier = slices.DeleteFunc(earlier, func(b backups.BaseBackup) bool { return b.Server == from.archive.Folder })
-	if len(earlier) == 0 {
-		return skipped("Its archive has no earlier folder.")
 	}
 
-	server, err := o.cluster.Client(ctx, cp, r)
-	if err != nil {
-		return backups.Filling{}, err
+	var present, earlier backups.BaseBackup
+	for _, b := range all {
+		if b.Server == from.archive.Folder {
+			present = b
+		} else {
+			earlier = b
+		}
 	}
-	present, err := o.cluster.Identify(ctx, server)
-	if err != nil {
-		return backups.Filling{}, err
+	switch {
+	case earlier.Server == "":
+		return skipped("Its archive has no earlier folder.")
+	case present.Data == earlier.Data, core.StringAt(r.Properties, "recipe", "parameters", "restoreFrom") != "":
+		return backups.Filling{Result: backups.HasData, Message: "It continues the data of an earlier folder of its archive."}, nil
 	}
-	folder := earlier[len(earlier)-1].Server
-	if present.Empty {
-		return backups.Filling{}, fmt.Errorf("it is empty, but an archive fills only a new resource: "+
-			"delete it, and create it with the parameter restoreFrom=%s", folder)
-	}
-	return backups.Filling{Result: backups.HasData, Message: "It is not empty. Its archive also has the earlier folder " + folder + "."}, nil
+	return backups.Filling{}, fmt.Errorf("it is not known to have the data of its earlier folder, and an archive fills only a new resource: "+
+		"if it lacks those rows, create it anew with the parameter restoreFrom=%s", earlier.Server)
 }
 
 // awaitProvisioning returns a resource once its Recipe is ready. Until then, a restored store describes the objects of the lost cluster.
