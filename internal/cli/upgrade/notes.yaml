@@ -58,6 +58,7 @@
         outages which the promise about bad days rules out. So a CronJob can run the image of a release whose Recipe is refused, and Helm 3
         can report success for an earlier image with a refused Recipe. Run `radial wait recipe/NAME` after Helm to notice that. A hold from
         before the upgrade goes on, and of the earlier pod templates only those that run during the upgrade count as available.
+        The exception is a hold for a smaller `storage`: that Recipe becomes Ready, so its rollout starts. Correct such a release first.
     - topic: all
       text: >-
         A running controller leaves the label `radapp.io/bypass-hold` until the next change of the pod template, or for ten minutes.

@@ -92,7 +92,7 @@ func (p *pass) honourBypass(ctx context.Context) error {
 func (p *pass) reportSkippedApproval(context.Context) error {
 	b, reason := &p.session.bypass, p.decision.reason
 	unapproved := reason == radapp.ReasonWaitingForApproval || reason == radapp.ReasonPlanRejected ||
-		slices.ContainsFunc(p.recipes, recipeView.awaitsApproval)
+		slices.ContainsFunc(p.recipes, recipeView.lacksApproval)
 
 	switch {
 	case !b.unchecked, p.current.held():

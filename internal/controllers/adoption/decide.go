@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -133,6 +134,8 @@ func (f facts) dataOf(v recipeView) (delivery, dataSource) {
 		return delivery{}, noData
 	case !v.last.usable(), v.last.Spec.Target != f.hook.specAfterRelease(v.recipe).Target, v.resourceGone():
 		return f.keptData(v)
+	case pairing.HasChangedValues(v.recipe): // They may be those of another database.
+		return f.keptData(v)
 	case f.held && v.cameWithChange && !f.passesChange(v):
 		return delivery{}, noData
 	}
@@ -144,7 +147,7 @@ func (f facts) passesChange(v recipeView) bool {
 	// Data from an unknown spec may be that of another database. Another recipe replaces the database, unless it has failed.
 	knownSpec := v.last.Spec.Inputs != ""
 	replaced := v.last.Spec.Recipe != digestOfRecipe(v.recipe).Recipe && !recipeNeedsCorrection(v.recipe)
-	return f.urgent() && knownSpec && !replaced && !v.awaitsApproval()
+	return f.urgent() && knownSpec && !replaced && !v.lacksApproval()
 }
 
 // keptData leaves a running workload the data that it has of a Recipe which is gone or names another database, so that new data of

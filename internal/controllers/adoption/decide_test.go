@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -100,6 +101,11 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		v.recipe = nil
 		v.reason, v.cause = radapp.ReasonRecipeNotFound, "it is missing"
 	}
+	otherValues := func(_ *facts, v *recipeView) {
+		v.recipe.Spec.ValuesFrom = &radapp.ValuesSource{SecretName: "login"}
+		v.recipe.Status.Conditions[0].Message = pairing.ChangedSecretMessage + "login"
+		v.last.Spec = digestOfRecipe(v.recipe)
+	}
 	firstHook := func(f *facts, _ *recipeView) {
 		f.hook = hook{events: []string{"pre-upgrade"}, revision: f.helm.latest, changes: f.helm.changes}
 		f.helm = helmFacts{}
@@ -128,6 +134,8 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		{"its change runs for long", given{together, runsLong}, notReady, earlier},
 		{"its change needs the server", given{together, unsent, serverDown}, "wait ServerUnavailable", earlier},
 		{"its change awaits approval", given{together, unapproved}, notReady, ""},
+		{"its change was rejected", given{together, recipeIs(radapp.ReasonPlanRejected, 0)}, notReady, ""},
+		{"its Secret names another host", given{unsent, otherValues, serverDown}, "wait ServerUnavailable", ""},
 		{"its change runs another recipe", given{together, otherRecipe, runsLong}, notReady, ""},
 		{"its change names a wrong recipe", given{together, otherRecipe, refused}, notReady, earlier},
 		{"the data is of an unknown spec", given{together, refused, unknownSpec}, notReady, ""},

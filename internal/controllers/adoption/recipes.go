@@ -126,8 +126,9 @@ func (v recipeView) resourceGone() bool {
 	return (core.IsCode(v.err, core.CodeNotFound) && !v.moved()) || !resourceRemains(v.recipe)
 }
 
-func (v recipeView) awaitsApproval() bool {
-	return v.recipe != nil && recipeReason(v.recipe) == radapp.ReasonWaitingForApproval
+// lacksApproval reports whether the plan of the Recipe's change waits or was rejected.
+func (v recipeView) lacksApproval() bool {
+	return v.recipe != nil && slices.Contains([]string{radapp.ReasonWaitingForApproval, radapp.ReasonPlanRejected}, recipeReason(v.recipe))
 }
 
 // findRecipes looks up the Recipes of all connections.

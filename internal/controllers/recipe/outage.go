@@ -9,10 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 )
@@ -58,6 +60,13 @@ func (p *pass) reconcileWithoutServer(ctx context.Context, outage error) error {
 	if readyByStatus {
 		return nil
 	}
+
+	// An outage lifts no wait for an approval, on which rollbacks and CronJobs depend.
+	last := meta.FindStatusCondition(p.before.Status.Conditions, radapp.ConditionReady)
+	if last != nil && last.ObservedGeneration == p.recipe.Generation &&
+		(last.Reason == radapp.ReasonWaitingForApproval || last.Reason == radapp.ReasonPlanRejected) {
+		return &waitingError{reason: last.Reason, message: last.Message}
+	}
 	return wait
 }
 
@@ -68,7 +77,7 @@ func (p *pass) continueFromCheckpoint(ctx context.Context, wait *waitingError) e
 		return err
 	}
 	if !p.matchesCheckpoint() {
-		wait.message = fmt.Sprintf("a change in Secret %s waits for the server, so workloads keep the earlier values: %s",
+		wait.message = pairing.ChangedSecretMessage + fmt.Sprintf("%s waits for the server, so workloads keep the earlier values: %s",
 			strings.Join(names, " or "), wait.message)
 		return wait
 	}

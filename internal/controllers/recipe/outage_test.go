@@ -61,7 +61,7 @@ func TestOnlyAPasswordIsDeliveredWithoutTheServer(t *testing.T) {
 		{"two", "third", serverDown, radapp.ReasonServerUnavailable, "a%2Fb@one:6379"},
 		{"one", "third", serverDown, radapp.ReasonReady, "third@one:6379"},
 		{"one", "fourth", serverAnswers(core.CodeApprovalRequired), radapp.ReasonWaitingForApproval, "third@one:6379"},
-		{"one", "fourth", serverDown, radapp.ReasonServerUnavailable, "third@one:6379"},
+		{"one", "fourth", serverDown, radapp.ReasonWaitingForApproval, "third@one:6379"},
 	} {
 		fx.setLogin(c.host, c.password)
 		fx.reconcileAnew(c.server)
