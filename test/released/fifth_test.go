@@ -63,7 +63,8 @@ func (d developerMode) market() string {
 	}
 
 	const format = `jsonpath={range .items[*]}{.kind} {.metadata.name} {.status.resource} {.spec.volumeName} {.data}{"\n"}{end}`
-	return d.kubectl("get", "-n", "stalls", "recipes,pvc,replicasets,secrets", "-o", format)
+	const withoutCheckpoint = "--field-selector=metadata.name!=orders.checkpoint.radapp.io" // The upgrade adds it, as its notes say.
+	return d.kubectl("get", "-n", "stalls", "recipes,pvc,replicasets,secrets", withoutCheckpoint, "-o", format)
 }
 
 func storedFifth(t *testing.T, client version, url string) map[string]string {
