@@ -71,11 +71,13 @@ func ServerOf(pathOrName string) string {
 	return ""
 }
 
-// startingWith returns the backups whose name or path starts with prefix.
+// StartsWith reports whether the backup's name or path starts with prefix.
+func (b Backup) StartsWith(prefix string) bool {
+	return strings.HasPrefix(b.Name, prefix) || strings.HasPrefix(b.Path(), prefix)
+}
+
 func startingWith(all []Backup, prefix string) []Backup {
-	return slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
-		return !strings.HasPrefix(b.Name, prefix) && !strings.HasPrefix(b.Path(), prefix)
-	})
+	return slices.DeleteFunc(slices.Clone(all), func(b Backup) bool { return !b.StartsWith(prefix) })
 }
 
 // Select returns the only backup whose name or path starts with prefix. Without a prefix it returns the newest, unless the

@@ -110,8 +110,7 @@ type RecoveryPoint struct {
 // different data: a resource that was created again after a loss has the newest folder, which is empty.
 func (p RecoveryPoint) Select(all []BaseBackup, current string) (BaseBackup, error) {
 	found := slices.DeleteFunc(slices.Clone(all), func(b BaseBackup) bool {
-		isNamed := strings.HasPrefix(b.Name, p.Backup) || strings.HasPrefix(b.Path(), p.Backup)
-		return !isNamed || (p.Folder != "" && p.Folder != b.Server)
+		return !b.StartsWith(p.Backup) || (p.Folder != "" && p.Folder != b.Server)
 	})
 	if len(found) == 0 {
 		return BaseBackup{}, core.Errorf(core.CodeNotFound, "there is no such base backup to recover from (see radial backup list)")

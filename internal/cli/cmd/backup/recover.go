@@ -80,9 +80,7 @@ func (o *restoreOptions) tryArchive(ctx context.Context, cp *cmdutil.ControlPlan
 // meansDump reports whether a bucket with an archive of the source also has a dump that the flags may select.
 func (o *restoreOptions) meansDump(ctx context.Context, from source) (bool, error) {
 	dumps, err := o.list(ctx, from, backups.ServerOf(o.backup))
-	found := slices.ContainsFunc(dumps, func(b backups.Backup) bool {
-		return strings.HasPrefix(b.Name, o.backup) || strings.HasPrefix(b.Path(), o.backup)
-	})
+	found := slices.ContainsFunc(dumps, func(b backups.Backup) bool { return b.StartsWith(o.backup) })
 	if found && o.backup == "" {
 		o.factory.Term.PrintLine("Warning: this restores a dump. The bucket also has an archive of " + from.name +
 			", which may be newer: see radial backup list, and choose it with --folder.")
