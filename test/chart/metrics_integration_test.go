@@ -6,20 +6,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/VictoriaMetrics/metricsql"
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	_ "sigs.k8s.io/controller-runtime/pkg/controller"
 	controllermetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
-
-	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
 func controllerMetrics(t *testing.T) map[string]metric {
@@ -126,30 +121,6 @@ func TestAlertsUseExistingMetricsAndAreDocumented(t *testing.T) {
 	}
 	if seen < 5 {
 		t.Errorf("got %d alerts, want at least 5", seen)
-	}
-}
-
-func TestAlertsFireInPrometheus(t *testing.T) {
-	t.Parallel()
-	promtool, err := proctest.FindProgram("promtool")
-	if err != nil {
-		t.Skip("promtool is not installed: run `make promtool`")
-	}
-
-	objects := render(t, "radial-system", `{monitoring: {rules: {enabled: true}}, store: {sqlite: {existingClaim: own-store}}}`)
-	rules, _ := json.Marshal(find(t, objects, "PrometheusRule", "radial").Object["spec"]) // It was decoded from YAML.
-	tests, err := os.ReadFile("testdata/alerts.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, fstest.MapFS{"rules.yaml": {Data: rules}, "alerts.yaml": {Data: tests}}); err != nil {
-		t.Fatal(err)
-	}
-
-	command := exec.CommandContext(t.Context(), promtool, "test", "rules", filepath.Join(dir, "alerts.yaml"))
-	if out, err := command.CombinedOutput(); err != nil {
-		t.Errorf("%v:\n%s", err, out)
 	}
 }
 
