@@ -174,15 +174,22 @@ func (in installer) awaitEstablished(ctx context.Context, name string) error {
 	return nil
 }
 
-// WatchObject calls done with an object and each change of it, until done returns true or an error.
+// WatchObject calls done with an object and each change of it, until done returns true or an error. It retries every
+// failure except a missing right.
 func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name string,
 	done func(watch.EventType, *unstructured.Unstructured) (bool, error),
 ) error {
+	ctx, refuse := context.WithCancelCause(ctx)
+	defer refuse(nil)
 	selector := fields.OneTermEqualSelector("metadata.name", name).String()
 	lw := &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			o.FieldSelector = selector
-			return client.List(ctx, o)
+			list, err := client.List(ctx, o)
+			if apierrors.IsForbidden(err) {
+				refuse(err)
+			}
+			return list, err
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 			o.FieldSelector = selector
@@ -195,6 +202,9 @@ func WatchObject(ctx context.Context, client dynamic.ResourceInterface, name str
 		}
 		return false, nil
 	})
+	if cause := context.Cause(ctx); err != nil && apierrors.IsForbidden(cause) {
+		return cause
+	}
 	return err
 }
 
