@@ -24,6 +24,9 @@ import (
 // nodePatience is how long a proof waits for a node with room, which an autoscaler may have to start.
 const nodePatience = 3 * time.Minute
 
+// leastMemory catches a size without its unit, with which the container runtime would fail without naming the cause.
+const leastMemory = 16 << 20
+
 // Room is what the pod of a proof requests, and may not exceed. An empty quantity means that of the recipe's parameters.
 type Room struct{ Disk, Memory string }
 
@@ -66,6 +69,9 @@ func (s Server) limits(room Room) (corev1.ResourceList, error) {
 			return nil, fmt.Errorf("%q is not a size: set --disk and --memory to ones such as 20Gi", text)
 		}
 		limits[name] = size
+	}
+	if memory := limits.Memory(); memory.Value() < leastMemory {
+		return nil, fmt.Errorf("no server starts with %s of memory: set --memory to a size such as 1Gi", memory)
 	}
 	return limits, nil
 }
