@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 
@@ -24,6 +25,7 @@ type Result string
 const (
 	Restored Result = "Restored"
 	HasData  Result = "HasData"
+	Unknown  Result = "Unknown"
 	Skipped  Result = "Skipped"
 	Failed   Result = "Failed"
 )
@@ -64,7 +66,7 @@ func (c *Cluster) Fill(ctx context.Context, s Server, from Location, prefix stri
 
 	if earlier != nil && outcome(earlier).Type == batchv1.JobComplete && s.restores.begun > s.restores.finished {
 		// The command that began it was interrupted.
-		s.restores.finished, s.restores.into = s.restores.begun, present.Data
+		s.restores.finished, s.restores.into = max(s.restores.begun, timestamp(time.Now())), present.Data
 		c.record(ctx, s, radapp.AnnotationRestoreFinished, present.Data)
 	}
 	f, err := planFilling(present, s.restores, all, prefix)
@@ -82,7 +84,8 @@ type restores struct {
 }
 
 // planFilling decides what becomes of a database with the present origin. One that is not empty is never changed. That is an error if
-// it is known to lack the data of its backups, because a client was faster or a restore has broken off.
+// it is known to lack the data of its backups, because a client was faster or a restore has broken off. For a product without an
+// identity, a restart looks like a lost volume, so the result may be unknown.
 func planFilling(present Origin, last restores, all []Backup, prefix string) (Filling, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(b Backup) bool { return b.Empty })
 	if len(all) == 0 {
@@ -98,19 +101,43 @@ func planFilling(present Origin, last restores, all []Backup, prefix string) (Fi
 		return Filling{Result: Restored, Backup: &b, Message: "It has the data of backup " + b.Name + "."}, err
 	}
 
-	// Other data that was backed up later than the present one is that of a drill.
-	if first := slices.IndexFunc(all, func(b Backup) bool { return b.owner == present.owner && b.Data == present.Data }); first >= 0 {
-		all = all[:first]
-	}
-	others := slices.DeleteFunc(all, func(b Backup) bool { return present.differenceFrom(b.Origin) == "" })
+	other, hasOther := newestOfOtherData(present, all)
+	doubtful, inDoubt := newestBefore(present.since, all)
 	switch {
 	case last.begun > last.finished:
 		return Filling{}, fmt.Errorf("it is not empty, and its restore of %s has not finished: restore it with --in-place", last.begun)
-	case len(others) == 0:
-		return Filling{Result: HasData, Message: "It is not empty, and was left as it is."}, nil
-	case last.into == present.Data:
+	case last.into == present.Data && last.finished >= timestamp(present.since):
 		return Filling{Result: HasData, Message: "It was restored at " + last.finished + ", and was left as it is."}, nil
+	case hasOther && last.into != present.Data:
+		return Filling{}, fmt.Errorf("it is not empty, but has other data than its earlier backups: if it lacks their rows, stop its "+
+			"clients, and restore it with --in-place --backup %s", other.Name)
+	case inDoubt:
+		return Filling{Result: Unknown, Message: "It is not empty, and was left as it is. If it lacks the data from before " +
+			timestamp(present.since) + ", restore it with --in-place --backup " + doubtful.Name + "."}, nil
 	}
-	return Filling{}, fmt.Errorf("it is not empty, but has other data than its earlier backups: if it lacks their rows, stop its "+
-		"clients, and restore it with --in-place --backup %s", others[len(others)-1].Name)
+	return Filling{Result: HasData, Message: "It is not empty, and was left as it is."}, nil
+}
+
+// newestOfOtherData returns the last backup of the data that the present one has replaced. Other data that was backed up later than the
+// present one is that of a drill.
+func newestOfOtherData(present Origin, all []Backup) (newest Backup, found bool) {
+	for _, b := range all {
+		if b.owner == present.owner && b.Data == present.Data {
+			break
+		}
+		if present.differenceFrom(b.Origin) != "" {
+			newest, found = b, true
+		}
+	}
+	return newest, found
+}
+
+// newestBefore returns the last backup that is older than a time.
+func newestBefore(t time.Time, all []Backup) (Backup, bool) {
+	for _, b := range slices.Backward(all) {
+		if b.Time.Before(t) {
+			return b, true
+		}
+	}
+	return Backup{}, false
 }

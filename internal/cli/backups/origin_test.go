@@ -64,6 +64,17 @@ func TestOnlyAnEmptyDatabaseIsFilled(t *testing.T) {
 		"production after a drill": {present: oldData, log: logOf(oldData, otherData), want: "HasData"},
 		"a repeated command":       {present: otherData, log: logOf(oldData), last: restores{"1", "2", "22222222"}, want: "HasData"},
 		"an unfinished restore":    {present: otherData, log: logOf(oldData), last: restores{begun: "3"}, want: "has not finished"},
+
+		"Redis that has kept running": {present: firstRun, log: logOf(firstRun), want: "HasData"},
+		"Redis that has restarted":    {present: secondRun, log: logOf(firstRun), want: "Unknown"},
+		"Redis with a later backup":   {present: secondRun, log: logOf(firstRun, secondRun), want: "--in-place --backup 2026-02-01"},
+		"Redis with an old recipe":    {present: secondRun, log: logOf(unknownData), want: "Unknown"},
+		"Redis that was restored": {
+			present: secondRun, log: logOf(firstRun), last: restores{"1", "2026-02-03T00:00:00Z", "33333333"}, want: "HasData",
+		},
+		"Redis that was lost after its restore": {
+			present: secondRun, log: logOf(oldData), last: restores{"1", "2026-02-01T01:00:00Z", "33333333"}, want: "Unknown",
+		},
 	} {
 		f, err := planFilling(parseOrigin(c.present), c.last, Parse(c.log), c.prefix)
 		got := string(f.Result) + " " + f.Message

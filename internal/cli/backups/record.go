@@ -18,10 +18,13 @@ func (c *Cluster) record(ctx context.Context, s Server, annotation string, detai
 	}
 
 	settings := s.owners[0]
-	value := strings.Join(append([]string{time.Now().UTC().Format(time.RFC3339)}, details...), " ")
+	value := strings.Join(append([]string{timestamp(time.Now())}, details...), " ")
 	patch := fmt.Appendf(nil, `{"metadata": {"uid": %q, "annotations": {%q: %q}}}`, settings.UID, annotation, value)
 	options := metav1.PatchOptions{FieldManager: "radial-backup"}
 	if _, err := c.typed.CoreV1().ConfigMaps(s.Namespace()).Patch(ctx, settings.Name, types.MergePatchType, patch, options); err != nil {
 		c.term.PrintLine(fmt.Sprintf("Warning: later commands will not know of this step, because it cannot be recorded: %v", err))
 	}
 }
+
+// timestamp formats a time so that an earlier one sorts first.
+func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
