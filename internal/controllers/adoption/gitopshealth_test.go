@@ -54,6 +54,8 @@ func TestArgoCD(t *testing.T) {
 		"a hook precedes a sync":  func(t *testing.T, s *system) { s.checkMigration(t, app(t, s, true), hook, "succeed") },
 		"a failed wave stops it":  func(t *testing.T, s *system) { s.checkMigration(t, app(t, s, true), wave, "fail") },
 		"manages all server-side": func(t *testing.T, s *system) { s.checkLifecycle(t, app(t, s, true), true) },
+		"an outage with a hook":   func(t *testing.T, s *system) { s.checkOutage(t, app(t, s, true), hook) },
+		"an outage with a wave":   func(t *testing.T, s *system) { s.checkOutage(t, app(t, s, true), wave) },
 	})
 }
 
@@ -169,6 +171,49 @@ func (s *system) checkMigration(t *testing.T, app argoApplication, annotation, f
 	if phase, message := app.AwaitSync(t); (phase == "Succeeded") != (fate == "succeed") || applied() != (fate == "succeed") {
 		t.Errorf("the Job was told to %s, and the sync has %s (%s); the rest is applied: %t", fate, phase, message, applied())
 	}
+}
+
+// checkOutage checks that a Recipe with the given annotation stops no new image while the server is down, and that a sync which
+// changes the Recipe waits for the server and then resumes.
+func (s *system) checkOutage(t *testing.T, app argoApplication, annotation string) {
+	release := func(image, host int) []string {
+		recipe := strings.Replace(existingRecipe(host, ""), "{name: db}", "{name: db, annotations: {"+annotation+"}}", 1)
+		return []string{recipe, deploymentKind.manifest("", podOfVersion(image))}
+	}
+	started := s.watchPods(t)
+	wantHosts := func(want ...string) {
+		t.Helper()
+		wait.For(t, fmt.Sprint("pods have started with the hosts ", want), func() error {
+			pods := started()
+			return wait.Unless(slices.EqualFunc(pods, want, func(p startedPod, host string) bool { return p.host == host }), "got %v", pods)
+		})
+	}
+
+	app.sync(t, release(1, 1))
+	wantHosts("db1")
+
+	s.server.Stop()
+	app.sync(t, release(2, 1))
+	wantHosts("db1", "db1")
+
+	app.StartSync(t, release(3, 2))
+	await(t, s.user, &radapp.RecipeList{}, kube.ObjectKey{Namespace: s.ns, Name: "db"}, "a waiting change", func(r *radapp.Recipe) bool {
+		return recipeReason(r) == radapp.ReasonServerUnavailable
+	})
+	app.Refresh(t)
+	if state := app.Refresh(t).OperationState; state.Phase != "Running" {
+		t.Fatalf("without the server, the sync has %s: %s", state.Phase, state.Message)
+	}
+
+	s.server.Start()
+	if phase, message := app.AwaitSync(t); phase != "Succeeded" {
+		t.Fatalf("with the server back, the sync has %s: %s", phase, message)
+	}
+	wait.For(t, "the last image starts on its own database", func() error {
+		pods := started()
+		i := slices.IndexFunc(pods, func(p startedPod) bool { return p.image == "app:3" })
+		return wait.Unless(i >= 0 && pods[i].host == "db2", "got %v", pods)
+	})
 }
 
 func (s *system) awaitRunningJob(t *testing.T) {
