@@ -3,3 +3,7 @@ package radapp
 // ConditionPasswordUnconfirmed is present while workloads get a password from spec.valuesFrom that the server has not accepted yet,
 // because it changed during an outage. It does not affect Ready.
 const ConditionPasswordUnconfirmed = "PasswordUnconfirmed"
+
+// ConditionValuesPending is present from an outage in which the Secret of spec.valuesFrom has changed in more than a password, until
+// the server has applied that change or it is undone. The values may be those of another database, so rollouts wait.
+const ConditionValuesPending = "ValuesPending"

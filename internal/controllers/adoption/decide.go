@@ -8,7 +8,6 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -134,7 +133,7 @@ func (f facts) dataOf(v recipeView) (delivery, dataSource) {
 		return delivery{}, noData
 	case !v.last.usable(), v.last.Spec.Target != f.hook.specAfterRelease(v.recipe).Target, v.resourceGone():
 		return f.keptData(v)
-	case pairing.HasChangedValues(v.recipe): // They may be those of another database.
+	case v.hasPendingValues(): // They may be those of another database.
 		return f.keptData(v)
 	case f.held && v.cameWithChange && !f.passesChange(v):
 		return delivery{}, noData

@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controllers/helmstorage"
-	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -102,9 +101,8 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		v.reason, v.cause = radapp.ReasonRecipeNotFound, "it is missing"
 	}
 	otherValues := func(_ *facts, v *recipeView) {
-		v.recipe.Spec.ValuesFrom = &radapp.ValuesSource{SecretName: "login"}
-		v.recipe.Status.Conditions[0].Message = pairing.ChangedSecretMessage + "login"
-		v.last.Spec = digestOfRecipe(v.recipe)
+		pending := metav1.Condition{Type: radapp.ConditionValuesPending, Status: metav1.ConditionTrue}
+		v.recipe.Status.Conditions = append(v.recipe.Status.Conditions, pending)
 	}
 	firstHook := func(f *facts, _ *recipeView) {
 		f.hook = hook{events: []string{"pre-upgrade"}, revision: f.helm.latest, changes: f.helm.changes}
@@ -136,6 +134,7 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		{"its change awaits approval", given{together, unapproved}, notReady, ""},
 		{"its change was rejected", given{together, recipeIs(radapp.ReasonPlanRejected, 0)}, notReady, ""},
 		{"its Secret names another host", given{unsent, otherValues, serverDown}, "wait ServerUnavailable", ""},
+		{"that host then awaits approval", given{unapproved, otherValues}, notReady, ""},
 		{"its change runs another recipe", given{together, otherRecipe, runsLong}, notReady, ""},
 		{"its change names a wrong recipe", given{together, otherRecipe, refused}, notReady, earlier},
 		{"the data is of an unknown spec", given{together, refused, unknownSpec}, notReady, ""},

@@ -131,6 +131,11 @@ func (v recipeView) lacksApproval() bool {
 	return v.recipe != nil && slices.Contains([]string{radapp.ReasonWaitingForApproval, radapp.ReasonPlanRejected}, recipeReason(v.recipe))
 }
 
+// hasPendingValues reports whether the Secret of spec.valuesFrom has had a change that needs the server.
+func (v recipeView) hasPendingValues() bool {
+	return meta.IsStatusConditionTrue(v.recipe.Status.Conditions, radapp.ConditionValuesPending)
+}
+
 // findRecipes looks up the Recipes of all connections.
 func (p *pass) findRecipes(ctx context.Context) error {
 	for _, c := range p.intent.Connections {

@@ -4,10 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
@@ -58,13 +56,4 @@ func ReadCheckpoint(ctx context.Context, live kube.Reader, recipe *radapp.Recipe
 		return nil, nil
 	}
 	return &c, nil
-}
-
-// ChangedSecretMessage begins the message of a Recipe whose Secrets differ from its checkpoint in more than a password.
-const ChangedSecretMessage = "a change in Secret "
-
-// HasChangedValues reports whether such a change in the Secret of spec.valuesFrom waits for the server.
-func HasChangedValues(recipe *radapp.Recipe) bool {
-	c := meta.FindStatusCondition(recipe.Status.Conditions, radapp.ConditionReady)
-	return recipe.Spec.ValuesFrom != nil && c != nil && strings.HasPrefix(c.Message, ChangedSecretMessage)
 }

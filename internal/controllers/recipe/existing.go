@@ -47,13 +47,11 @@ func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {
 	if spec.ValuesFrom == nil {
 		return nil
 	}
-	tracked := map[string]string{}
-	defer p.r.sources.TrackAll(kube.ObjectKeyFromObject(p.recipe), tracked)
-	secrets, version, err := p.readSource(ctx, "spec.valuesFrom", *spec.ValuesFrom, tracked)
+	version, err := p.readSources(ctx)
 	if err != nil {
 		return err
 	}
-	p.sourceValues = secrets
+	secrets := p.sourceValues
 
 	full := *body
 	full.Properties, full.Existing = maps.Clone(body.Properties), &arm.Existing{Values: values, Secrets: secrets}
@@ -85,6 +83,35 @@ func addServers(properties map[string]any, recipe *radapp.Recipe) {
 		maps.Copy(connections, declared)
 		properties["connections"] = connections
 	}
+}
+
+// sourcesOf returns the Secrets that a spec reads, and the field that names them. A valid spec has only one of the two fields.
+func sourcesOf(spec radapp.RecipeSpec) (field string, sources []radapp.ValuesSource) {
+	if spec.ValuesFrom != nil {
+		return "spec.valuesFrom", []radapp.ValuesSource{*spec.ValuesFrom}
+	}
+	return "spec.parametersFrom", spec.ParametersFrom
+}
+
+// readSources tracks those Secrets and reads them into sourceValues. It returns a version that changes with them.
+func (p *pass) readSources(ctx context.Context) (version string, _ error) {
+	tracked := map[string]string{}
+	defer p.r.sources.TrackAll(kube.ObjectKeyFromObject(p.recipe), tracked)
+
+	p.sourceValues = map[string]any{}
+	field, sources := sourcesOf(p.recipe.Spec)
+	for _, from := range sources {
+		values, sourceVersion, err := p.readSource(ctx, field, from, tracked)
+		if err == nil && p.recipe.Spec.ValuesFrom == nil {
+			err = refuseEmpty(from, values)
+		}
+		if err != nil {
+			return "", err
+		}
+		maps.Copy(p.sourceValues, values)
+		version += sourceVersion
+	}
+	return version, nil
 }
 
 // readSource returns the values that a field of the spec selects and a version that changes with them. It adds the Secret to tracked,

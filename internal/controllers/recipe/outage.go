@@ -4,17 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 )
@@ -72,41 +71,37 @@ func (p *pass) reconcileWithoutServer(ctx context.Context, outage error) error {
 
 // continueFromCheckpoint returns wait if the Recipe's Secrets have a change that needs the server.
 func (p *pass) continueFromCheckpoint(ctx context.Context, wait *waitingError) error {
-	names, err := p.readSources(ctx)
-	if err != nil {
+	if _, err := p.readSources(ctx); err != nil {
 		return err
 	}
 	if !p.matchesCheckpoint() {
-		wait.message = pairing.ChangedSecretMessage + fmt.Sprintf("%s waits for the server, so workloads keep the earlier values: %s",
-			strings.Join(names, " or "), wait.message)
-		return wait
+		return p.waitWithChangedSources(wait)
 	}
 
+	meta.RemoveStatusCondition(&p.recipe.Status.Conditions, radapp.ConditionValuesPending)
 	if p.recipe.Spec.ValuesFrom == nil {
 		return nil
 	}
 	return p.deliverPasswords(ctx)
 }
 
-// readSources reads and tracks the Secrets of spec.valuesFrom or spec.parametersFrom, and returns their names.
-func (p *pass) readSources(ctx context.Context) ([]string, error) {
-	field, sources := "spec.parametersFrom", p.recipe.Spec.ParametersFrom
-	if from := p.recipe.Spec.ValuesFrom; from != nil {
-		field, sources = "spec.valuesFrom", []radapp.ValuesSource{*from}
-	}
-
-	tracked := map[string]string{}
-	defer p.r.sources.TrackAll(kube.ObjectKeyFromObject(p.recipe), tracked)
-
-	p.sourceValues = map[string]any{}
+// waitWithChangedSources reports that a change in the Recipe's Secrets waits for the server.
+func (p *pass) waitWithChangedSources(wait *waitingError) error {
+	var names []string
+	_, sources := sourcesOf(p.recipe.Spec)
 	for _, from := range sources {
-		values, _, err := p.readSource(ctx, field, from, tracked)
-		if err != nil {
-			return nil, err
-		}
-		maps.Copy(p.sourceValues, values)
+		names = append(names, from.SecretName)
 	}
-	return slices.Sorted(maps.Keys(tracked)), nil
+	change := "a change in Secret " + strings.Join(slices.Compact(names), " or ")
+
+	if p.recipe.Spec.ValuesFrom != nil {
+		p.putCondition(metav1.Condition{
+			Type: radapp.ConditionValuesPending, Status: metav1.ConditionTrue, Reason: radapp.ConditionValuesPending,
+			Message: change + " may name another database, so rollouts wait until it is applied or undone",
+		})
+	}
+	wait.message = change + " waits for the server, so workloads keep the earlier values: " + wait.message
+	return wait
 }
 
 // deliverPasswords writes new passwords to the checkpoint and to the Recipe's Secret. Connected workloads read the checkpoint whenever

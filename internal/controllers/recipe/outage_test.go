@@ -60,8 +60,9 @@ func TestOnlyAPasswordIsDeliveredWithoutTheServer(t *testing.T) {
 		{"one", "a/b", serverDown, radapp.ReasonReady, "a%2Fb@one:6379"},
 		{"two", "third", serverDown, radapp.ReasonServerUnavailable, "a%2Fb@one:6379"},
 		{"one", "third", serverDown, radapp.ReasonReady, "third@one:6379"},
-		{"one", "fourth", serverAnswers(core.CodeApprovalRequired), radapp.ReasonWaitingForApproval, "third@one:6379"},
-		{"one", "fourth", serverDown, radapp.ReasonWaitingForApproval, "third@one:6379"},
+		{"two", "fourth", serverDown, radapp.ReasonServerUnavailable, "third@one:6379"},
+		{"two", "fourth", serverAnswers(core.CodeApprovalRequired), radapp.ReasonWaitingForApproval, "third@one:6379"},
+		{"two", "fourth", serverDown, radapp.ReasonWaitingForApproval, "third@one:6379"},
 	} {
 		fx.setLogin(c.host, c.password)
 		fx.reconcileAnew(c.server)
@@ -69,11 +70,15 @@ func TestOnlyAPasswordIsDeliveredWithoutTheServer(t *testing.T) {
 		if condition(r, radapp.ConditionReady).Reason != c.reason || url != c.url || condition(r, radapp.ConditionPasswordUnconfirmed) == nil {
 			t.Fatalf("with %s at %s, got %s and %+v, want %s and %s", c.password, c.host, url, r.Status.Conditions, c.url, c.reason)
 		}
+		if pending := condition(r, radapp.ConditionValuesPending); (pending != nil) != (c.host != "one") {
+			t.Fatalf("with the host %s, got %+v, want pending values only for a new host", c.host, pending)
+		}
 	}
 
 	fx.start()
-	if r := fx.awaitReady("db"); condition(r, radapp.ConditionPasswordUnconfirmed) != nil {
-		t.Errorf("got %+v with the server, want a confirmed password", r.Status.Conditions)
+	r := fx.awaitReady("db")
+	if condition(r, radapp.ConditionPasswordUnconfirmed) != nil || condition(r, radapp.ConditionValuesPending) != nil {
+		t.Errorf("got %+v with the server, want confirmed values", r.Status.Conditions)
 	}
 	fx.release(manifestWith("", "values: {port: 6379}"))
 	if fx.secret("db.checkpoint.radapp.io") != nil {

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	kube "sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
@@ -25,28 +23,16 @@ func (p *pass) addSecretParameters(ctx context.Context, t client.Type) error {
 		return &stalledError{radapp.ReasonInvalidSpec, "a Recipe with spec.values or spec.valuesFrom runs no recipe; remove spec.parametersFrom"}
 	}
 
-	tracked := map[string]string{}
-	defer p.r.sources.TrackAll(kube.ObjectKeyFromObject(p.recipe), tracked)
-
-	all := map[string]any{}
-	for _, from := range p.recipe.Spec.ParametersFrom {
-		values, version, err := p.readSource(ctx, "spec.parametersFrom", from, tracked)
-		if err != nil {
-			return err
-		}
-		if err := refuseEmpty(from, values); err != nil {
-			return err
-		}
-		maps.Copy(all, values)
-		p.desired.SecretsVersion += version
+	version, err := p.readSources(ctx)
+	if err != nil {
+		return err
 	}
 
-	p.sourceValues = all
-	full, err := withSecretParameters(p.desired.Body, t, all)
+	full, err := withSecretParameters(p.desired.Body, t, p.sourceValues)
 	if err != nil {
 		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
-	p.desired.WithSecrets = &full
+	p.desired.WithSecrets, p.desired.SecretsVersion = &full, version
 	return nil
 }
 

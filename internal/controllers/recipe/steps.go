@@ -323,6 +323,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	switch out.State {
 	case pairing.Done:
 		meta.RemoveStatusCondition(&p.recipe.Status.Conditions, radapp.ConditionPasswordUnconfirmed)
+		meta.RemoveStatusCondition(&p.recipe.Status.Conditions, radapp.ConditionValuesPending)
 		return nil
 	case pairing.InProgress:
 		if f := p.record.Failure; f != nil && f.Hash == p.desired.Hash() { // The failure of this spec is reported until a retry succeeds.
