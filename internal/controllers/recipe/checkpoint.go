@@ -30,10 +30,18 @@ func hasSources(spec radapp.RecipeSpec) bool {
 	return spec.ValuesFrom != nil || len(spec.ParametersFrom) > 0
 }
 
-// readCheckpoint also looks for one that an earlier spec has left.
+// readCheckpoint also looks for one that an earlier spec or hook has left, until it has found that there is none.
 func (p *pass) readCheckpoint(ctx context.Context) (err error) {
-	if needsCheckpoint(p.recipe) || !p.wasReady() {
-		p.checkpoint, err = pairing.ReadCheckpoint(ctx, p.r.live, p.recipe)
+	needed := needsCheckpoint(p.recipe)
+	if needed {
+		p.r.withoutCheckpoint.Delete(p.recipe.UID)
+	} else if _, none := p.r.withoutCheckpoint.Load(p.recipe.UID); none || p.wasReady() {
+		return nil
+	}
+
+	p.checkpoint, err = pairing.ReadCheckpoint(ctx, p.r.live, p.recipe)
+	if err == nil && p.checkpoint == nil && !needed {
+		p.r.withoutCheckpoint.Store(p.recipe.UID, true)
 	}
 	return err
 }

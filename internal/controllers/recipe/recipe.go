@@ -145,6 +145,8 @@ type reconciler struct {
 	outageRetries sync.Map
 	// histories maps a Recipe's UID to its *secretHistory.
 	histories sync.Map
+	// withoutCheckpoint has the UIDs of the Recipes that are known to neither need nor have a checkpoint.
+	withoutCheckpoint sync.Map
 	// deletedHooks maps the name of a Recipe that was deleted without a finalizer to its last version.
 	deletedHooks sync.Map
 	// secretSources has, by the name of a Secret, the id of the resource whose values a Recipe last wrote there.
@@ -182,6 +184,7 @@ func (r *reconciler) forget(o pairing.Object, uid types.UID) {
 	r.verified.Delete(uid)
 	r.outageRetries.Delete(uid)
 	r.histories.Delete(uid)
+	r.withoutCheckpoint.Delete(uid)
 }
 
 // secretConflictHandler requeues Recipes with a SecretConflict when another Recipe in their namespace stops
