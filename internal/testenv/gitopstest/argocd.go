@@ -122,7 +122,10 @@ func (a *Application) Commit(t *testing.T, manifests []string) string {
 func (a *Application) StartSync(t *testing.T, manifests []string) {
 	t.Helper()
 	a.syncs++
-	a.merge(t, a.object, `operation: {info: [{name: number, value: "%d"}], sync: {revision: %q, prune: true, syncOptions: [%s]}}`,
+
+	// Argo CD's API also clears the last state. Otherwise the controller may take its results for those of this sync, and apply nothing.
+	a.merge(t, a.object, "status: {operationState: null}\n"+
+		`operation: {info: [{name: number, value: "%d"}], sync: {revision: %q, prune: true, syncOptions: [%s]}}`,
 		a.syncs, a.Commit(t, manifests), a.syncOptions)
 }
 
