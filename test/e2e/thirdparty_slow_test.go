@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 func TestGuideToThirdPartyCharts(t *testing.T) {
@@ -44,7 +46,17 @@ func TestGuideToThirdPartyCharts(t *testing.T) {
 	if get("secret/"+get("deployment/blog", "..secretKeyRef.name"), ".data.db-password") == "" {
 		t.Error("the chart's Secret has no password")
 	}
-	if got := get("deployment/prod-web", `.metadata.annotations.radapp\.io/connection-db`); got != "prod-db" {
-		t.Errorf("prod-web connects to %s, want prod-db", got)
+
+	i.kubectl(t, "", "-n", "blog", "apply", "-k", filepath.Join(dir, "base"))
+	annotation := func(object, name string) string {
+		return i.kubectl(t, "", "-n", "prod", "get", object, "-o", `jsonpath={.metadata.annotations.radapp\.io/`+name+"}")
 	}
+	for _, object := range []string{"deployment/prod-web", "cronjob/prod-report"} {
+		if got := annotation(object, "connection-db"); got != "prod-db" {
+			t.Errorf("%s connects to %s, want prod-db", object, got)
+		}
+	}
+	wait.Until(t, "the workload with an undeclared reference finds no Recipe", func() bool {
+		return strings.Contains(annotation("deployment/prod-worker", "status"), "RecipeNotFound")
+	})
 }
