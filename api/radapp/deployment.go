@@ -60,6 +60,11 @@ const (
 	//
 	//radial:annotation on workloads; by users
 	AnnotationContainers = "radapp.io/containers"
+	// AnnotationResumeAfterUpgrade, if it is "true", lets a rollout start that a failed Recipe held when Radial was upgraded, once that
+	// Recipe is Ready.
+	//
+	//radial:annotation on workloads; by users
+	AnnotationResumeAfterUpgrade = "radapp.io/resume-after-upgrade"
 	// AnnotationStatus holds the controller's report on the workload, a [DeploymentStatus] as JSON.
 	//
 	//radial:annotation on adopted workloads; by the controller
@@ -125,6 +130,8 @@ const (
 	ReasonPodsNotConnected = "PodsNotConnected"
 	// ReasonHelmReleaseIncomplete means that Helm has written the workload, but not yet its change of a connected Recipe.
 	ReasonHelmReleaseIncomplete = "HelmReleaseIncomplete"
+	// ReasonHeldBeforeUpgrade means that the rollout waits for a new release, or for [AnnotationResumeAfterUpgrade].
+	ReasonHeldBeforeUpgrade = "HeldBeforeUpgrade"
 	// ReasonHookAbandoned means that Radial has failed a hook Job, because its release ended before the Job could start.
 	ReasonHookAbandoned = "HookAbandoned"
 	// ReasonHookCannotConnect means that Radial has failed a hook Job, because its data cannot come while its release waits for it.
@@ -201,6 +208,10 @@ type DeploymentStatus struct {
 	// BlockedBy lists the connections whose Recipes keep the rollout held, by name. It is also missing from a status
 	// that was truncated, or that a controller without this field has written.
 	BlockedBy []BlockingRecipe `json:"blockedBy,omitempty"`
+	// HoldVersion accompanies BlockedBy from 0.6.0 on. It tells a hold of this version from one of an earlier version.
+	HoldVersion int32 `json:"holdVersion,omitempty"`
+	// HeldBeforeUpgrade has the failed Recipes for which an earlier version has held this rollout, each as "<uid>/<generation>".
+	HeldBeforeUpgrade []string `json:"heldBeforeUpgrade,omitempty"`
 	// AvailableTemplates has hashes of the last pod templates that were available before another replaced them.
 	AvailableTemplates []string `json:"availableTemplates,omitempty"`
 	// Scheduled means that the workload is a CronJob that has had its connection data.

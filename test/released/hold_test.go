@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -19,9 +21,13 @@ var heldWorkloads = map[string]string{"web": "Deployment", "helm": "Deployment",
 
 // applyVersion writes the workloads with an image and a connection to the Recipe of the same version.
 func (d developerMode) applyVersion(version int) {
+	d.applyInDefault(heldManifests(version, fmt.Sprint("db", version)))
+}
+
+func heldManifests(version int, recipe string) string {
 	var manifests []string
 	for name, kind := range heldWorkloads {
-		annotations := fmt.Sprint("radapp.io/connection-db: db", version)
+		annotations := "radapp.io/connection-db: " + recipe
 		if name == "helm" {
 			annotations += ", meta.helm.sh/release-name: app"
 		}
@@ -30,13 +36,17 @@ func (d developerMode) applyVersion(version int) {
 			template: {metadata: {labels: {app: %[2]s}}, spec: {containers: [{name: main, image: "app:%[4]d"}]}}}}`,
 			kind, name, annotations, version))
 	}
-	d.applyInDefault(strings.Join(manifests, "\n---\n"))
+	return strings.Join(manifests, "\n---\n")
 }
 
 // provideVersion creates the Recipe of a version, and waits for the workloads.
 func (d developerMode) provideVersion(version int) {
 	d.applyInDefault(fmt.Sprintf(`{apiVersion: radapp.io/v1alpha3, kind: Recipe, metadata: {name: db%d},
 		spec: {type: Applications.Core/extenders, values: {host: db%[1]d}}}`, version))
+	d.awaitWorkloads()
+}
+
+func (d developerMode) awaitWorkloads() {
 	for name, kind := range heldWorkloads {
 		d.radial("wait", strings.ToLower(kind)+"/"+name, "-n", "default")
 	}
@@ -87,4 +97,54 @@ func TestUpgradeDuringAHoldRestartsNothingAndReleasesIt(t *testing.T) {
 			return wait.Unless(got == strings.Repeat("app:2 CONNECTION_DB_HOST\n", len(heldWorkloads)), "the pods are %q", got)
 		})
 	})
+}
+
+// Version 0.5.0 refuses a smaller volume, and later versions accept it.
+func TestUpgradeStartsNoReleaseThatHadFailed(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, commit string) {
+		if commit == "0cceae87" {
+			checkHoldForSmallerVolume(t, released(t, commit))
+		}
+	})
+}
+
+func checkHoldForSmallerVolume(t *testing.T, old version) {
+	d := developerMode{old, t, filepath.Join(t.TempDir(), "state")}
+	release := func(version int, storage string) {
+		d.applyInDefault(`{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db},
+			spec: {type: Radius.Data/postgreSqlDatabases, parameters: {storage: ` + storage + "}}}\n---\n" + heldManifests(version, "db"))
+	}
+	get := func(kinds, field string) string {
+		return d.kubectl("get", "-n", "default", kinds, "-o", "jsonpath={.items[*]"+field+"}")
+	}
+	newPods := func() int { return strings.Count(get("pods", ".spec.containers[0].image"), "app:2") }
+	awaitHolds := func(recipeReason, reason string) (statuses string) {
+		wait.For(t, "every workload reports "+reason, func() error {
+			if newPods() > 0 {
+				t.Fatal("the failed release has started")
+			}
+			recipe := get("recipes", `.status.conditions[?(@.type=="Ready")].reason`)
+			statuses = get("deploy,sts,ds", `.metadata.annotations.radapp\.io/status`)
+			reports := regexp.MustCompile(`"status":"False"[^}]*"reason":"`+reason).FindAllString(statuses, -1)
+			return wait.Unless(recipe == recipeReason && len(reports) == len(heldWorkloads), "the Recipe has %s, and they %s", recipe, statuses)
+		})
+		return statuses
+	}
+
+	d.start()
+	release(1, "20Gi")
+	d.awaitWorkloads()
+	release(2, "8Gi")
+	awaitHolds(radapp.ReasonProvisioningFailed, radapp.ReasonRecipeNotReady)
+	d.radial("dev", "stop")
+
+	d.version = thisTree(t)
+	d.start()
+	statuses := awaitHolds(radapp.ReasonReady, radapp.ReasonHeldBeforeUpgrade)
+
+	for _, command := range regexp.MustCompile(`kubectl ([^"]*)`).FindAllStringSubmatch(statuses, -1) {
+		d.kubectl(strings.Fields(command[1])...)
+	}
+	d.awaitWorkloads()
+	wait.Until(t, "every workload runs the new image", func() bool { return newPods() == len(heldWorkloads) })
 }

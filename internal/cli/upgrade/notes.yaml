@@ -56,9 +56,13 @@
       text: >-
         [A rollback and a CronJob](reference/holding.md#rollbacks-and-cronjobs) no longer wait for a Recipe's change, because that caused
         outages which the promise about bad days rules out. So a CronJob can run the image of a release whose Recipe is refused, and Helm 3
-        can report success for an earlier image with a refused Recipe. Run `radial wait recipe/NAME` after Helm to notice that. A hold from
-        before the upgrade goes on, and of the earlier pod templates only those that run during the upgrade count as available.
-        The exception is a hold for a smaller `storage`: that Recipe becomes Ready, so its rollout starts. Correct such a release first.
+        can report success for an earlier image with a refused Recipe. Run `radial wait recipe/NAME` after Helm to notice that. Of the
+        earlier pod templates, only those that run during the upgrade count as available.
+    - topic: all
+      text: >-
+        A rollout that a failed Recipe holds [stays held](reference/holding.md#holds-from-before-an-upgrade), even if the upgrade makes
+        that Recipe Ready, as with a smaller `storage`. `radial why` prints the command that starts it. A controller of 0.5.0 that reaches
+        the new server lacks this rule, so correct such releases first, above all in member clusters.
     - topic: all
       text: >-
         A running controller leaves the label `radapp.io/bypass-hold` until the next change of the pod template, or for ten minutes.

@@ -174,6 +174,7 @@ func (p *pass) recordPast(status *workloadStatus) {
 
 	status.AvailableTemplates = s.available.note(templateID(w.Name, w.template), false)
 	status.Scheduled = s.scheduled
+	s.upgrade.record(status)
 	status.HelmRevision = s.helmRevision
 	if s.rollback.of == status.ObservedHash {
 		status.RollbackRevision = s.rollback.revision

@@ -140,6 +140,7 @@ type session struct {
 	helmRevision int32
 	rollback     rollbackTarget
 	bypass       bypassState
+	upgrade      upgradeHold
 	// stalledVersion identifies the workload and its Recipes while they need a correction, which is reported from stallsAt on.
 	stalledVersion string
 	stallsAt       time.Time
@@ -199,6 +200,7 @@ func (r *Reconciler) session(o client.Object) *session {
 	s.defaults = status.Defaults
 	s.available.earlier = status.AvailableTemplates
 	s.scheduled, s.helmRevision = status.Scheduled, status.HelmRevision
+	s.upgrade = upgradeHoldOf(status)
 	s.record = pairing.Record{Resource: status.Container, APIVersion: containerVersion}
 	if op := status.Operation; op != nil {
 		s.record.Operation = &pairing.Operation{ResumeToken: op.ResumeToken, OperationKind: op.OperationKind, Target: status.Container}

@@ -73,7 +73,9 @@ func (d decision) withRecheck(after time.Duration) decision {
 func (d decision) onlyReported() decision { return decision{cause: d.cause} }
 
 // Any of the rules can stop a rollout. Their order only chooses the cause to report if there are several.
-var rules = []func(facts) decision{hookRule, accountRule, operationRule, serverRule, jobRule, grantRule, dataRule, injectionRule, helmRule}
+var rules = []func(facts) decision{
+	hookRule, accountRule, operationRule, serverRule, jobRule, grantRule, dataRule, injectionRule, helmRule, upgradeRule,
+}
 
 // decide says what happens to a rollout.
 func decide(f facts) decision {
@@ -302,6 +304,15 @@ func injectionRule(f facts) decision {
 			" exists in the pod template, so nothing would receive the connection data; list at least one that does")
 	}
 	return decision{}
+}
+
+// upgradeRule keeps an upgrade of Radial from starting a release that had failed.
+func upgradeRule(f facts) decision {
+	if f.resumeCommand == "" {
+		return decision{}
+	}
+	return failWith(radapp.ReasonHeldBeforeUpgrade, "a Recipe held this rollout before Radial was upgraded, and an upgrade starts no "+
+		"rollout; release another version, roll back, or start this one with: "+f.resumeCommand)
 }
 
 // helmRule waits until the Recipes have the changes of the newest revision, because Helm writes them after the workloads. It cannot wait

@@ -84,6 +84,7 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		wasWaiting  = func(f *facts, _ *recipeView) { f.server.reported.reason = radapp.ReasonWaitingForApproval }
 		hotfix      = func(f *facts, _ *recipeView) { f.helm.rewrittenAt = f.now }
 		abandoned   = func(f *facts, _ *recipeView) { f.hook.abandonedBy = "app" }
+		upgraded    = func(f *facts, _ *recipeView) { f.resumeCommand = "kubectl" }
 		argoStalls  = func(f *facts, _ *recipeView) { f.hook.byArgo, f.stalled = true, true }
 
 		refused     = recipeIs(radapp.ReasonInvalidSpec, 0)
@@ -158,6 +159,9 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		{"the image was rejected", given{answer(core.CodePlanRejected)}, "fail PlanRejected", ""},
 		{"an outage during an approval", given{serverDown, wasWaiting}, "wait WaitingForApproval", ""},
 		{"the container resource has failed", given{answer(core.CodeInternal)}, "release ContainerFailed", ""},
+
+		{"an upgrade has mended its change", given{upgraded}, "fail HeldBeforeUpgrade", ""},
+		{"a first install still fails after an upgrade", given{upgraded, refused, undelivered}, notReady, ""},
 
 		{"Helm is writing", given{helmResizes}, forHelm, ""},
 		{"Helm has failed midway", given{helmFailed}, forHelm, "release"},

@@ -20,6 +20,8 @@ type facts struct {
 	rollback bool
 	// scheduled means that the workload is a CronJob that had its data before the hold.
 	scheduled bool
+	// resumeCommand ends a hold that a failed Recipe caused before Radial was upgraded. It is empty without such a hold.
+	resumeCommand string
 
 	connections []recipeView
 	server      serverFacts

@@ -76,6 +76,7 @@ var (
 		{"bypass", (*pass).followBypass},
 		{"defaults", (*pass).resolveDefaults},
 		{"recipes", (*pass).findRecipes},
+		{"upgrade", (*pass).readUpgradeHold},
 		{"finalizer", (*pass).addFinalizer},
 		{"past", (*pass).readPast},
 		{"data", (*pass).readConnections},
@@ -101,6 +102,7 @@ var (
 	jobSteps = []step{
 		{"defaults", (*pass).resolveDefaults},
 		{"recipes", (*pass).findRecipes},
+		{"upgrade", (*pass).readUpgradeHold},
 		{"hook release", (*pass).findHook},
 		{"data", (*pass).readConnections},
 		{"access", (*pass).planAccess},

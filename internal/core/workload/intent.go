@@ -108,7 +108,7 @@ func ParseIntent(annotations map[string]string) Intent {
 				in.addProblem(k, "%s is %q; it must be 'true' or 'false'", k, v)
 			}
 		case k == radapp.AnnotationApplication, k == radapp.AnnotationEnvironment, k == radapp.AnnotationStatus,
-			k == radapp.AnnotationHeld, slices.Contains(ignoredAnnotations, k):
+			k == radapp.AnnotationHeld, k == radapp.AnnotationResumeAfterUpgrade, slices.Contains(ignoredAnnotations, k):
 		case strings.HasPrefix(k, radapp.AnnotationUses):
 			in.addUse(k, v)
 		case k == radapp.AnnotationContainers:

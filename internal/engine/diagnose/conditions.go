@@ -59,6 +59,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonWriteFailed:             "change the quota, policy or webhook that rejects the controller's write",
 	radapp.ReasonPodsNotConnected:        "replace the pods that the message names, by deleting them or by lowering the partition",
 	radapp.ReasonHelmReleaseIncomplete:   "wait for Helm; if it has ended, upgrade or roll back the release",
+	radapp.ReasonHeldBeforeUpgrade:       "start the rollout with the command in the message, or roll the release back",
 	radapp.ReasonJobImmutable:            "delete the Job and create it again",
 	radapp.ConditionUnresolvedConnection: "create or repair the Recipe, or " + correctAnnotation,
 	radapp.ReasonInvalidAnnotation:       correctAnnotation,
