@@ -31,8 +31,10 @@ type image struct {
 	installed []string
 	// programs holds patterns of files in the prefixes, and tools the names of files in /usr/bin. Spaces separate them.
 	programs, tools string
-	env             []string
-	stopSignal      syscall.Signal
+	// besidePrograms is a folder of the first prefix that the official image has beside the folder of its programs.
+	besidePrograms string
+	env            []string
+	stopSignal     syscall.Signal
 }
 
 const postgresPrograms = "bin/pg_* bin/pgbench bin/postgres bin/psql bin/initdb bin/createdb bin/dropdb bin/vacuumdb bin/openssl"
@@ -53,6 +55,7 @@ var images = map[string]image{
 	// The scripts in bin would change to a directory of the prefix. The emulator must not spin while it is idle.
 	"rabbitmq:4.2": {
 		installed: []string{"databases/rabbitmq-4.2"}, programs: "lib/rabbitmq/sbin/* lib/erlang/bin/*", tools: debian + " ps",
+		besidePrograms: "lib/rabbitmq/plugins",
 		// Schedulers that spin or wait for each other make a start take minutes on a busy machine.
 		env: []string{"RABBITMQ_LOG_BASE=/tmp", "ERL_AFLAGS=+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"},
 	},
@@ -107,6 +110,9 @@ func (i image) writePrograms(root, parent string) error {
 	err := os.Mkdir(dir, 0o755)
 	for name := range strings.FieldsSeq(i.tools) {
 		err = errors.Join(err, os.Symlink("/usr/bin/"+name, filepath.Join(dir, name)))
+	}
+	if folder := i.besidePrograms; folder != "" {
+		err = errors.Join(err, os.Symlink(parent+filepath.Join(i.installed[0], folder), filepath.Join(root, filepath.Base(folder))))
 	}
 
 	for _, prefix := range i.installed {
