@@ -17,7 +17,7 @@ import (
 
 func TestShippedValuesMeetTheChecklistThatATrialMisses(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, clustertest.Start(t))
+	f := newFixture(t, clustertest.Dedicated(t, 1)[0])
 	f.Production = true
 	const install, example = "-n radial-system install radial ../../../charts/radial", "../../../examples/production/"
 
