@@ -29,7 +29,7 @@ ingress:
   className: ""
   # Secret with the certificate for the host. If empty, the ingress controller uses its default.
   tlsSecret: ""
-  # The chart configures ingress-nginx, Traefik and GKE. Another controller must be told here that the backend speaks HTTPS.
+  # The chart configures ingress-nginx, Traefik and GKE. For another controller, declare here that the backend speaks HTTPS.
   annotations: {}
 
 # The same through the Gateway API.
