@@ -37,23 +37,8 @@ func (c Cluster) RecoveryFolder() string {
 	return ""
 }
 
-// MissingPlugin names a plugin that the cluster needs, and that has no Service beside the operator's. It returns "" if the operator's
-// own Service is not among them, because nothing is known then.
-func (c Cluster) MissingPlugin(services func(namespace, fieldSelector string) []unstructured.Unstructured) (name string) {
-	if c.ArchiveFolder() == "" && c.RecoveryFolder() == "" {
-		return ""
-	}
-
-	for _, operator := range services("", "metadata.name=cnpg-webhook-service") {
-		for _, service := range services(operator.GetNamespace(), "") {
-			if service.GetLabels()["cnpg.io/pluginName"] == BarmanPlugin {
-				return ""
-			}
-			name = BarmanPlugin
-		}
-	}
-	return name
-}
+// SystemID returns PostgreSQL's system identifier, which a recovered or undeleted cluster keeps. It is empty until a server reports it.
+func (c Cluster) SystemID() string { return c.text("status", "systemID") }
 
 func (c Cluster) list(field string) []any {
 	value, _, _ := unstructured.NestedFieldNoCopy(c, "spec", field)

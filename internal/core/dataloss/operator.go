@@ -52,8 +52,6 @@ type Rollout interface {
 	RecoveryPods() string
 	// Restarts reports whether a change of the field at a path, such as spec.imageName, restarts its servers.
 	Restarts(path string) bool
-	// MissingPlugin names a plugin that it needs and its operator lacks, or returns "". An empty namespace stands for all.
-	MissingPlugin(services func(namespace, fieldSelector string) []unstructured.Unstructured) string
 	// MustGrow reports whether the operator is going to raise the request of a claim, and SizeOf returns that size.
 	MustGrow(claim unstructured.Unstructured) bool
 	SizeOf(claim unstructured.Unstructured) string

@@ -35,7 +35,7 @@ func (t *Target) examineContent(
 	if !isNamespace(a.gvk) && !isDefinition(a.gvk) {
 		return nil
 	}
-	if t.c.forbidsDeletion(ctx, a) {
+	if t.c.forbids(ctx, "delete", a) {
 		c.Keep = deletion.Forbidden
 		return nil
 	}
@@ -92,10 +92,11 @@ var derivedResources = []schema.GroupResource{
 
 var accessReviews = schema.GroupVersionResource{Group: "authorization.k8s.io", Version: "v1", Resource: "selfsubjectaccessreviews"}
 
-// forbidsDeletion reports whether the cluster says that Radial may not delete a cluster-scoped object. Without an answer,
-// the deletion itself will tell.
-func (c *Cluster) forbidsDeletion(ctx context.Context, a objectHandle) bool {
-	attributes := map[string]any{"verb": "delete", "group": a.gvk.Group, "resource": a.kind.resource, "name": a.object.GetName()}
+// forbids reports whether the cluster says that Radial may not use a verb on an object. Without an answer, the request itself will tell.
+func (c *Cluster) forbids(ctx context.Context, verb string, a objectHandle) bool {
+	attributes := map[string]any{
+		"verb": verb, "group": a.gvk.Group, "resource": a.kind.resource, "namespace": a.object.GetNamespace(), "name": a.object.GetName(),
+	}
 	if isNamespace(a.gvk) {
 		attributes["namespace"] = a.object.GetName() // The API server authorizes a namespace within itself.
 	}

@@ -68,24 +68,10 @@ func (t *Target) unapplied(
 
 // checkOperator refuses a resource that its operator would accept, and then stop to manage. For other kinds it sends no request.
 func (t *Target) checkOperator(ctx context.Context, a objectHandle) error {
-	rollout := dataloss.RolloutOf(a.object)
-	if rollout == nil {
-		return nil
+	if rollout := dataloss.RolloutOf(a.object); rollout != nil {
+		return t.checkOperatorCanGrow(ctx, a, rollout)
 	}
-
-	plugin := rollout.MissingPlugin(func(namespace, fieldSelector string) []unstructured.Unstructured {
-		services := t.c.dynamic.Resource(claimKind.GroupVersion().WithResource("services")).Namespace(namespace)
-		list, err := services.List(ctx, metav1.ListOptions{FieldSelector: fieldSelector})
-		if err != nil {
-			return nil // Not every role may list them, and the operator reports a missing plugin too.
-		}
-		return list.Items
-	})
-	if plugin != "" {
-		return core.Errorf(core.CodeInvalidTemplate, "%s in cluster %q needs the plugin %s: install it in the namespace of its operator",
-			a.description, t.c.name, plugin)
-	}
-	return t.checkOperatorCanGrow(ctx, a, rollout)
+	return t.checkBarmanPlugin(ctx, a)
 }
 
 // checkOperatorCanGrow refuses a size for a resource that its claims cannot get. The operator would stop at the first claim, and refuse

@@ -23,6 +23,9 @@ func (t *Target) Identify(ctx context.Context, r extension.Resource) (extension.
 	if err := t.admit(ctx, a, extension.Access{Write: !r.Existing}); err != nil {
 		return extension.State{}, err
 	}
+	if err := t.checkCloudNativePGRights(ctx, a, r); err != nil {
+		return extension.State{}, err
+	}
 
 	if !r.Existing {
 		t.expect(ctx, a)
