@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
@@ -73,11 +74,7 @@ func (c *Cluster) Archive(ctx context.Context, r *arm.Resource) (*Archive, error
 	} else if err != nil {
 		return nil, fmt.Errorf("cannot read the archive of %s: %w", r.Name, err)
 	}
-	settings, _, _ := unstructured.NestedFieldNoCopy(store.Object, "spec", "configuration")
-	a.Location = Location{
-		Bucket: core.StringAt(settings, "endpointURL") + "/" + strings.TrimPrefix(core.StringAt(settings, "destinationPath"), "s3://"),
-		Secret: core.StringAt(settings, "s3Credentials", "secretAccessKey", "name"),
-	}
+	a.Location.Bucket, a.Location.Secret = backupstate.BucketOf(store.Object)
 
 	a.cluster, err = c.dynamic.Resource(clusters).Namespace(a.Namespace).Get(ctx, clusterOf(r).Name(), metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {

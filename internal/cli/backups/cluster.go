@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/backupstate"
 )
 
 // Cluster runs the Jobs of backups with the user's credentials, and shows their progress.
@@ -232,7 +233,7 @@ func (c *Cluster) finishedRestore(ctx context.Context, s Server) (*batchv1.Job, 
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("cannot look for a running restore: %w", err)
-	case outcome(job) == nil:
+	case backupstate.Outcome(job) == nil:
 		return nil, core.Errorf(core.CodeConflict, "%s is being restored or copied into: wait for the Job, which you can follow with %s",
 			s.Resource.Name(), logsCommand(job))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/recipes"
 )
 
@@ -40,13 +41,8 @@ type Filling struct {
 // MayHoldData reports whether a resource is a data service, or has created something that holds data.
 func MayHoldData(r *arm.Resource) bool {
 	isService := func(bundled recipes.Recipe) bool { return bundled.Storage && strings.EqualFold(bundled.Type, r.Type) }
-	status, _ := r.Properties["status"].(map[string]any)
-	outputs, _ := status["outputResources"].([]any)
-	return slices.ContainsFunc(recipes.Local(), isService) || slices.ContainsFunc(outputs, func(output any) bool {
-		fields, _ := output.(map[string]any)
-		id, err := core.ParseID(core.StringAt(fields, "id"))
-		return err == nil && dataloss.KindOf(id, "").Location != dataloss.Nowhere
-	})
+	holdsData := func(id core.ID) bool { return !id.IsZero() && dataloss.KindOf(id, "").Location != dataloss.Nowhere }
+	return slices.ContainsFunc(recipes.Local(), isService) || slices.ContainsFunc(backupstate.OutputsOf(r), holdsData)
 }
 
 // Fill restores an empty database from the newest backup that has data, among those whose names start with prefix.
@@ -64,7 +60,7 @@ func (c *Cluster) Fill(ctx context.Context, s Server, from Location, prefix stri
 		return Filling{}, err
 	}
 
-	if earlier != nil && outcome(earlier).Type == batchv1.JobComplete && s.restores.begun > s.restores.finished {
+	if earlier != nil && backupstate.Outcome(earlier).Type == batchv1.JobComplete && s.restores.begun > s.restores.finished {
 		// The command that began it was interrupted.
 		s.restores.finished, s.restores.into = max(s.restores.begun, timestamp(time.Now())), present.Data
 		c.record(ctx, s, radapp.AnnotationRestoreFinished, present.Data)

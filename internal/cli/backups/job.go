@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/internal/platform/listwatch"
 )
 
@@ -52,16 +53,6 @@ func newJob(namespace string, pod corev1.PodTemplateSpec) *batchv1.Job {
 
 func logsCommand(job *batchv1.Job) string {
 	return fmt.Sprintf("kubectl logs -n %s job/%s --all-containers", job.Namespace, job.Name)
-}
-
-// outcome returns the condition Complete or Failed of a Job, or nil while it has neither.
-func outcome(job *batchv1.Job) *batchv1.JobCondition {
-	for _, c := range job.Status.Conditions {
-		if c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) {
-			return &c
-		}
-	}
-	return nil
 }
 
 // run creates a Job and follows it.
@@ -132,7 +123,7 @@ func (c *Cluster) discard(ctx context.Context, job *batchv1.Job) error {
 
 // await returns the outcome of a Job, or nil if it was deleted before it had one.
 func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.JobCondition, err error) {
-	if result = outcome(job); result != nil {
+	if result = backupstate.Outcome(job); result != nil {
 		return result, nil
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -148,7 +139,7 @@ func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.
 		}
 		var seen batchv1.Job
 		if runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &seen) == nil {
-			result = outcome(&seen)
+			result = backupstate.Outcome(&seen)
 		}
 		return result != nil
 	})

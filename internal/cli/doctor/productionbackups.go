@@ -15,9 +15,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/engine/backupstate"
 )
 
 const scheduleBackups = "set the parameters backupBucket, backupSecret and backupSchedule (docs/guides/database-backups.md)"
@@ -122,15 +124,19 @@ func (e *examination) checkArchives(ctx context.Context) error {
 }
 
 func (e *examination) checkEverProved(ctx context.Context, server Object, settings *corev1.ConfigMap) error {
-	if settings.Annotations[radapp.AnnotationLastProof] != "" {
-		return nil
+	objects, err := backupstate.Read(ctx, withoutSecrets{e.cluster}, backupstate.Parts{
+		Settings: core.KubernetesID(core.LocalCluster, server.Namespace, "", "ConfigMap", settings.Name),
+		Proofs:   core.KubernetesID(core.LocalCluster, server.Namespace, "batch", "CronJob", server.Name+"-verify"),
+	})
+	if err != nil {
+		return err
 	}
-	schedule, err := e.activeSchedule(ctx, server.Namespace, server.Name+"-verify")
-	if err == nil && (schedule == nil || schedule.Status.LastSuccessfulTime == nil) {
+
+	if status, _ := backupstate.Decide(objects, arm.BackupStatus{}, e.clock.Now()); status.LastProof.IsZero() {
 		e.warn("BackupNeverProved", server, "none of its backups has been proved",
 			"run radial backup verify "+settings.Annotations[radapp.AnnotationOwner])
 	}
-	return err
+	return nil
 }
 
 // checkStoreBucket warns of teams that may reach the store's backups. It compares keys only for the production checklist, because that
@@ -173,11 +179,8 @@ func (e *examination) eachDestination(ctx context.Context, visit func(Object, de
 	}
 
 	return e.eachCustom(ctx, cloudnativepg.ObjectStores, func(archive Object, u *unstructured.Unstructured) {
-		c, _, _ := unstructured.NestedMap(u.Object, "spec", "configuration")
-		visit(archive, destination{
-			bucket: core.StringAt(c, "endpointURL") + "/" + strings.TrimPrefix(core.StringAt(c, "destinationPath"), "s3://"),
-			secret: core.StringAt(c, "s3Credentials", "accessKeyId", "name"),
-		})
+		bucket, secret := backupstate.BucketOf(u.Object)
+		visit(archive, destination{bucket: bucket, secret: secret})
 	})
 }
 

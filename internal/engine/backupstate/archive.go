@@ -2,6 +2,7 @@ package backupstate
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -62,6 +63,15 @@ type objectStore struct {
 type recoveryWindow struct {
 	LastSuccess metav1.Time `json:"lastSuccessfulBackupTime"`
 	LastFailure metav1.Time `json:"lastFailedBackupTime"`
+}
+
+// BucketOf returns the URL of the bucket of an ObjectStore, and the name of the Secret with its keys.
+func BucketOf(store map[string]any) (url, secret string) {
+	setting := func(path ...string) string {
+		return core.StringAt(store, append([]string{"spec", "configuration"}, path...)...)
+	}
+	url = setting("endpointURL") + "/" + strings.TrimPrefix(setting("destinationPath"), "s3://")
+	return url, setting("s3Credentials", "accessKeyId", "name")
 }
 
 // destination returns the ObjectStore and the folder of the cluster's archive. Both are empty if it has none.

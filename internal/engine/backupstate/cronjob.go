@@ -133,7 +133,7 @@ func (d *decision) judgeStart(a activity, job *batchv1.Job, pods []corev1.Pod) {
 // lastWith returns the name of the Job that was the last to get a condition, and when it did.
 func (r Runs) lastWith(condition batchv1.JobConditionType) (name string, at time.Time) {
 	for _, job := range r.Jobs {
-		if c := outcome(job); c.Type == condition && !c.LastTransitionTime.Time.Before(at) {
+		if c := Outcome(&job); c != nil && c.Type == condition && !c.LastTransitionTime.Time.Before(at) {
 			name, at = job.Name, c.LastTransitionTime.Time
 		}
 	}
@@ -141,15 +141,15 @@ func (r Runs) lastWith(condition batchv1.JobConditionType) (name string, at time
 }
 
 func (r Runs) unfinished() []batchv1.Job {
-	return slices.DeleteFunc(slices.Clone(r.Jobs), func(job batchv1.Job) bool { return outcome(job).Type != "" })
+	return slices.DeleteFunc(slices.Clone(r.Jobs), func(job batchv1.Job) bool { return Outcome(&job) != nil })
 }
 
-// outcome returns the condition Complete or Failed of a Job, which is zero while it has neither.
-func outcome(job batchv1.Job) batchv1.JobCondition {
+// Outcome returns the condition Complete or Failed of a Job, or nil while it has neither.
+func Outcome(job *batchv1.Job) *batchv1.JobCondition {
 	for _, c := range job.Status.Conditions {
 		if c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) {
-			return c
+			return &c
 		}
 	}
-	return batchv1.JobCondition{}
+	return nil
 }
