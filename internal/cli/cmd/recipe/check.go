@@ -46,6 +46,8 @@ func register(
 	registrations := make([]setup.Registration, len(environments))
 	for i, env := range environments {
 		registrations[i] = inheritOwner(ctx, cp, env, r)
+		current := setup.TemplateOf(entryOf(env.Resource, r))
+		registrations[i].Parameters = keepClientsConnected(cp.Term.Err, current, r.Path, registrations[i].Parameters)
 		checked, err := recipeset.Check(ctx, cp, env.ParsedID, setup.CoreVersion, asRecipes(registrations[i]))
 		if err != nil {
 			return "", err

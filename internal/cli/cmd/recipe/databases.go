@@ -3,6 +3,7 @@ package recipe
 import (
 	"context"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 
@@ -63,6 +64,21 @@ func ownerSource(all []recipeset.Registered, r setup.Registration) (name string,
 	return "", false
 }
 
+// keepClientsConnected returns the parameters for a change of a registration. If sslMode alone would make the clients of a shared server
+// begin to verify it, they get clientSslMode=require, because nothing has given those clients a file with the CA.
+func keepClientsConnected(notes io.Writer, current setup.Template, path string, parameters map[string]any) map[string]any {
+	_, chosen := parameters[setup.KeyOf(parameters, "clientSslMode")]
+	if chosen || !isSharedServer(current) || clientsVerify(current) || !clientsVerify(setup.Template{Path: path, Parameters: parameters}) {
+		return parameters
+	}
+
+	parameters = maps.Clone(parameters)
+	parameters["clientSslMode"] = "require"
+	fmt.Fprintln(notes, "The change takes clientSslMode=require, so that only Radial verifies the server. When all clients have the CA, "+
+		"add -p clientSslMode=verify-full (docs/guides/shared-postgresql.md#tls).")
+	return parameters
+}
+
 // lockedOutClients returns a warning if a registration makes the clients of a shared server begin to verify its certificate.
 func lockedOutClients(current, next setup.Template) []string {
 	if !clientsVerify(next) || clientsVerify(current) {
@@ -72,8 +88,13 @@ func lockedOutClients(current, next setup.Template) []string {
 		"PGSSLROOTCERT names a file with the CA. Until all have that, add -p clientSslMode=require (docs/guides/shared-postgresql.md#tls)."}
 }
 
+func isSharedServer(t setup.Template) bool {
+	r, _ := recipes.FindOptional(t.Path)
+	return r.Dir == "postgresql-shared"
+}
+
 func clientsVerify(t setup.Template) bool {
-	if r, _ := recipes.FindOptional(t.Path); r.Dir != "postgresql-shared" {
+	if !isSharedServer(t) {
 		return false
 	}
 	if mode, set := t.Parameters[setup.KeyOf(t.Parameters, "clientSslMode")]; set {

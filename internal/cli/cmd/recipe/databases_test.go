@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"io"
 	"testing"
 
 	"github.com/radial-project/radial/internal/cli/recipeset"
@@ -51,6 +52,27 @@ func TestOnlyTheStartOfVerificationByClientsIsConfirmed(t *testing.T) {
 		got := lockedOutClients(setup.Template{Path: path, Parameters: c.current}, setup.Template{Path: path, Parameters: c.next})
 		if len(got) != c.warnings {
 			t.Errorf("from %v to %v: got %q, want %d warnings", c.current, c.next, got, c.warnings)
+		}
+	}
+}
+
+func TestExistingClientsVerifyTheServerOnlyOnRequest(t *testing.T) {
+	const path = "builtin:postgresql-shared"
+	full := map[string]any{"sslMode": "verify-full"}
+	kept := map[string]any{"sslMode": "verify-full", "clientSslMode": "require"}
+	for name, c := range map[string]struct {
+		current setup.Template
+		next    map[string]any
+		want    any
+	}{
+		"a change":            {setup.Template{Path: path}, full, "require"},
+		"its repetition":      {setup.Template{Path: path, Parameters: kept}, full, "require"},
+		"a request":           {setup.Template{Path: path}, map[string]any{"clientSslMode": "verify-full"}, "verify-full"},
+		"clients that verify": {setup.Template{Path: path, Parameters: full}, full, nil},
+		"a new registration":  {setup.Template{}, full, nil},
+	} {
+		if got := keepClientsConnected(io.Discard, c.current, path, c.next)["clientSslMode"]; got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

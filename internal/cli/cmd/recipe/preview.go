@@ -36,8 +36,8 @@ type selectedRecipe struct {
 	in resolve.Resource
 	// environment is the one in which the recipe was looked up. It is zero if a pack was named.
 	environment core.ID
-	// kind is the registered template kind.
-	kind string
+	// template is the registered one.
+	template setup.Template
 	// held means that the environment holds an earlier version of the pack, so that a change does not reach it.
 	held bool
 }
@@ -151,14 +151,14 @@ func (s *recipeSelector) candidatesOfPack(ctx context.Context, res *resolve.Reso
 }
 
 func selectRecipe(r recipeset.Registered, in resolve.Resource, environment core.ID) selectedRecipe {
-	if r.HeldVersion != "" { // A change applies to the newest version of the pack, which may have another kind.
+	if r.HeldVersion != "" { // A change applies to the newest version of the pack, which may have another template.
 		for _, newest := range recipeset.PackRecipes(in) {
 			if strings.EqualFold(newest.ResourceType, r.ResourceType) {
-				r.Kind = newest.Kind
+				r.Template = newest.Template
 			}
 		}
 	}
-	return selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, in, environment, r.Kind, r.HeldVersion != ""}
+	return selectedRecipe{arm.RecipeRef{ResourceType: r.ResourceType, Name: r.Name}, in, environment, r.Template, r.HeldVersion != ""}
 }
 
 // inUse returns the recipes that resources use, or all of them if none is used.
@@ -247,7 +247,7 @@ func (o *changeOptions) read(
 	if o.changed("plain-http") {
 		f.change.PlainHTTP = &t.PlainHTTP
 	}
-	if f.change.Parameters, err = o.parameters.apply(cmp.Or(t.Kind, f.recipe.kind), t.Parameters, cli.Term.In); err != nil {
+	if f.change.Parameters, err = o.parameters.apply(cmp.Or(t.Kind, f.recipe.template.Kind), t.Parameters, cli.Term.In); err != nil {
 		return f, err
 	}
 	for _, name := range o.unset {
@@ -256,6 +256,9 @@ func (o *changeOptions) read(
 		}
 		f.change.Parameters[name] = nil
 	}
+
+	current := f.recipe.template
+	f.change.Parameters = keepClientsConnected(cli.Term.Err, current, cmp.Or(t.Path, current.Path), f.change.Parameters)
 	return f, nil
 }
 
