@@ -40,7 +40,9 @@ func (res *Resolver) Select(ctx context.Context, f Filter, all []arm.Resource) (
 	located, err := res.locate(ctx, all...)
 	var selected []arm.Resource
 	for _, r := range keep(located, f.Allows) {
-		selected = append(selected, *r.Resource)
+		if f.Namespace == "" || slices.Contains(res.namespaces(ctx, r), f.Namespace) {
+			selected = append(selected, *r.Resource)
+		}
 	}
 	return selected, err
 }
