@@ -23,6 +23,9 @@ const ArchiveType = "Radius.Data/postgreSqlDatabases"
 // Folder is the name that the recipe gives to the archive of one Cluster: GROUP.NAME.DATABASE.USER.VERSION.SUFFIX.
 type Folder string
 
+// IsValid reports whether the name has all those parts, which the other methods need.
+func (f Folder) IsValid() bool { return strings.Count(string(f), ".") == 5 }
+
 func (f Folder) part(i int) string { return strings.Split(string(f), ".")[i] }
 
 // IsOf reports whether the folder is that of a resource. An empty group or name matches all.
@@ -47,6 +50,8 @@ func (f Folder) Properties() map[string]string {
 // BaseBackup is a complete base backup. Its Server is its folder, and its Time is its end. Its Data is a hash of PostgreSQL's system
 // identifier, which a recovered copy has too.
 type BaseBackup struct{ Backup }
+
+func dataOf(systemID string) string { return fmt.Sprintf("%.4x", sha256.Sum256([]byte(systemID))) }
 
 // Folder returns the folder of the backup.
 func (b BaseBackup) Folder() Folder { return Folder(b.Server) }
@@ -88,7 +93,7 @@ func parseBaseBackups(log string) (all []BaseBackup) {
 
 	for i := range all {
 		b := &all[i]
-		b.Bytes, b.Data = sizes[b.Path()], fmt.Sprintf("%.4x", sha256.Sum256([]byte(facts[b.Path()+"systemid"])))
+		b.Bytes, b.Data = sizes[b.Path()], dataOf(facts[b.Path()+"systemid"])
 		b.Resource = core.GroupID(b.Folder().part(0)).Resource(ArchiveType, b.Folder().part(1)).String()
 		// The time is rounded up, so that the one which is shown can be recovered. An unreadable one sorts first.
 		end, _ := time.Parse(time.DateTime+"Z07:00", facts[b.Path()+"end_time"])
@@ -136,15 +141,21 @@ func (p RecoveryPoint) Select(all []BaseBackup, current string) (BaseBackup, err
 	if len(newest) == 1 && (current == "" || p != RecoveryPoint{}) {
 		return found[len(found)-1], nil
 	}
+	return BaseBackup{}, exit.Usagef("other clusters of this name have left archives: choose one with --folder:%s",
+		describeFolders(found, current))
+}
 
-	var choices strings.Builder
-	for _, b := range found {
-		if newest[b.Server].Name == b.Name {
-			fmt.Fprintf(&choices, "\n  %s, last backed up at %s", b.Server, b.Time.Format(time.RFC3339))
-			if b.Server == current {
-				choices.WriteString(" (current)")
-			}
+// describeFolders returns a line for each folder of some backups, which go from the oldest to the newest.
+func describeFolders(all []BaseBackup, current string) string {
+	var lines strings.Builder
+	for i, b := range all {
+		if slices.ContainsFunc(all[i+1:], func(later BaseBackup) bool { return later.Server == b.Server }) {
+			continue
+		}
+		fmt.Fprintf(&lines, "\n  %s, last backed up at %s", b.Server, b.Time.Format(time.RFC3339))
+		if b.Server == current {
+			lines.WriteString(" (current)")
 		}
 	}
-	return BaseBackup{}, exit.Usagef("other clusters of this name have left archives: choose one with --folder:%s", &choices)
+	return lines.String()
 }

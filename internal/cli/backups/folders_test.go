@@ -41,3 +41,41 @@ func TestARecoveryTakesAnotherFolderOnlyByChoice(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnEmptyDatabaseIsFilledFromAnEarlierFolder(t *testing.T) {
+	// Each word of folders is the backup of one day, and ends with the number of its data. The database writes to new2.
+	for name, c := range map[string]struct {
+		folders       string
+		empty, filled bool
+		point         RecoveryPoint
+		want          string
+	}{
+		"a lost cluster":           {folders: "old1 old1 new2", empty: true, want: "Restored old1/2"},
+		"a day":                    {"old1 old1 drill3", true, false, RecoveryPoint{Backup: "2026-05-01"}, "Restored old1/1"},
+		"a day without a backup":   {"old1", true, false, RecoveryPoint{Backup: "2026-05-09"}, "no earlier folder has"},
+		"a loss after a drill":     {folders: "old1 drill3", empty: true, want: "several earlier folders"},
+		"a chosen folder":          {"old1 drill3", true, false, RecoveryPoint{Folder: "old1"}, "Restored old1/1"},
+		"a new database":           {folders: "new2", empty: true, want: "Skipped"},
+		"an emptied successor":     {folders: "old1 new2", empty: true, filled: true, want: "empty again"},
+		"a repetition":             {"old1 new2", false, true, RecoveryPoint{Folder: "old1"}, "HasData"},
+		"an undeleted database":    {folders: "old2", want: "HasData"},
+		"production after a drill": {folders: "new2 drill3", want: "HasData"},
+		"a faster client":          {folders: "old1 new2", want: "--folder old1"},
+	} {
+		var all []BaseBackup
+		for i, folder := range strings.Fields(c.folders) {
+			b := Backup{Server: folder, Name: fmt.Sprint(i + 1), Time: time.Date(2026, 5, i+1, 3, 0, 0, 0, time.UTC)}
+			b.Data = folder[len(folder)-1:]
+			all = append(all, BaseBackup{Backup: b})
+		}
+
+		f, err := archiveState{Origin: Origin{Data: "2", Empty: c.empty}, folder: "new2", filled: c.filled}.plan(all, c.point)
+		got := fmt.Sprint(err, " ", f.Result)
+		if f.Backup != nil {
+			got += " " + f.Backup.Path()
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}

@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+var recordOptions = metav1.PatchOptions{FieldManager: "radial-backup"}
+
 // record writes the present time, and any details after it, into an annotation of a bundled server's settings. The control plane and
 // later commands learn the state of its backups from those. A failure is only a warning, because the work itself does not depend on it.
 func (c *Cluster) record(ctx context.Context, s Server, annotation string, details ...string) {
@@ -20,8 +22,12 @@ func (c *Cluster) record(ctx context.Context, s Server, annotation string, detai
 	settings := s.owners[0]
 	value := strings.Join(append([]string{timestamp(time.Now())}, details...), " ")
 	patch := fmt.Appendf(nil, `{"metadata": {"uid": %q, "annotations": {%q: %q}}}`, settings.UID, annotation, value)
-	options := metav1.PatchOptions{FieldManager: "radial-backup"}
-	if _, err := c.typed.CoreV1().ConfigMaps(s.Namespace()).Patch(ctx, settings.Name, types.MergePatchType, patch, options); err != nil {
+	_, err := c.typed.CoreV1().ConfigMaps(s.Namespace()).Patch(ctx, settings.Name, types.MergePatchType, patch, recordOptions)
+	c.warnUnrecorded(err)
+}
+
+func (c *Cluster) warnUnrecorded(err error) {
+	if err != nil {
 		c.term.PrintLine(fmt.Sprintf("Warning: later commands will not know of this step, because it cannot be recorded: %v", err))
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloudnativepg"
@@ -33,7 +34,7 @@ const recoveryLogLines = 200
 // the attempt for ten minutes before it reports anything. Otherwise it runs until ctx ends.
 func (c *Cluster) WatchRecovery(ctx context.Context, namespace, name, folder string) error {
 	pods, clusters := c.typed.CoreV1().Pods(namespace), c.dynamic.Resource(cloudnativepg.Resource).Namespace(namespace)
-	isOurs := func(pod *corev1.Pod) bool {
+	isWatched := func(pod *corev1.Pod) bool {
 		cluster, err := clusters.Get(ctx, pod.Labels[cloudnativepg.ClusterLabel], metav1.GetOptions{})
 		return err == nil && cloudnativepg.Cluster(cluster.Object).RecoveryFolder() == folder &&
 			strings.EqualFold(ui.NameFromID(cluster.GetAnnotations()[radapp.AnnotationOwner]), name)
@@ -44,7 +45,7 @@ func (c *Cluster) WatchRecovery(ctx context.Context, namespace, name, folder str
 			return pods.Watch(ctx, metav1.ListOptions{LabelSelector: cloudnativepg.RecoverySelector})
 		},
 		Changed: func(ctx context.Context, pod *corev1.Pod, deleted bool) error {
-			if deleted || pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodFailed || !isOurs(pod) {
+			if deleted || pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodFailed || !isWatched(pod) {
 				return nil
 			}
 			options := &corev1.PodLogOptions{Container: pod.Spec.Containers[0].Name, TailLines: new(int64(recoveryLogLines))}
@@ -97,4 +98,10 @@ func (c *Cluster) CheckRecovered(ctx context.Context, r *arm.Resource, folder st
 	}
 	return core.Errorf(core.CodeConflict, "%s was not recovered: either the data of an earlier resource of that name has returned, or its "+
 		"recipe is not the current builtin:cloudnativepg; choose another name with --new", r.Name)
+}
+
+// DeleteRecipe starts the deletion of the Recipe that owns a resource.
+func (c *Cluster) DeleteRecipe(ctx context.Context, r *arm.Resource) error {
+	recipes := c.dynamic.Resource(cmdutil.RecipesGVR).Namespace(r.Owner.Namespace)
+	return recipes.Delete(ctx, r.Owner.Name, *metav1.NewPreconditionDeleteOptions(r.Owner.UID))
 }

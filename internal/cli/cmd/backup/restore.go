@@ -31,6 +31,8 @@ type restoreOptions struct {
 	point backups.RecoveryPoint
 	// recovers is set once it is known that the new resource gets its data from an archive.
 	recovers bool
+	// temporary means that the new resource has no clients, and is deleted after its data has been copied.
+	temporary bool
 }
 
 // restoreResult is the output of radial backup restore.

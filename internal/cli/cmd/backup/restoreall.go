@@ -38,8 +38,10 @@ func (o *restoreOptions) checkAll(args []string) error {
 	case len(args) > 0, o.inPlace, o.into != "", o.newName != "", len(o.set)+len(o.parameters) > 0:
 		return exit.Usagef("--all fills the empty databases of an environment: use it without a resource, --in-place, --into, --new, " +
 			"--set and --parameter")
-	case o.point != backups.RecoveryPoint{}:
-		return exit.Usagef("--time and --folder recover one resource: use them without --all")
+	case !o.point.Time.IsZero():
+		return exit.Usagef("--time recovers one resource: use it without --all")
+	case o.point.Folder != "" && !backups.Folder(o.point.Folder).IsValid():
+		return exit.Usagef("--folder must be a folder that radial backup list shows")
 	case o.filter.Environment == "":
 		return exit.Usagef("--all needs --environment")
 	}
@@ -55,6 +57,9 @@ func (o *restoreOptions) restoreAll(ctx context.Context, cp *cmdutil.ControlPlan
 	all, err := cp.Names.ListMembers(ctx, o.filter)
 	if err != nil {
 		return err
+	}
+	if o.point.Folder != "" && !slices.ContainsFunc(all, o.ownsFolder) {
+		return core.Errorf(core.CodeNotFound, "the folder %s belongs to no database of environment %s", o.point.Folder, o.filter.Environment)
 	}
 
 	var results []fillResult
@@ -102,6 +107,9 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 	if listed.Tags[radapp.TagRetained] != "" {
 		return skipped("It is retained, and nothing requests it.")
 	}
+	if isTemporary(listed) {
+		return skipped("An earlier restore has created it. If it remains when all databases have their data, delete it.")
+	}
 	r, err := o.awaitProvisioning(ctx, cp, listed)
 	if err != nil {
 		return backups.Filling{}, err
@@ -109,7 +117,7 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 
 	switch {
 	case backups.HasArchive(r.Resource):
-		return o.checkArchive(ctx, r)
+		return o.fillFromArchive(ctx, cp, r)
 	case backups.HasSettings(r.Resource):
 	case !dbclient.Supports(r.Type), strings.HasSuffix(strings.ToLower(r.Type), "/rediscaches"):
 		return skipped("Radial has no backups of it.")
@@ -131,35 +139,6 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 		recordRestore(ctx, cp, r)
 	}
 	return f, err
-}
-
-// checkArchive fails for a database of CloudNativePG that lacks the data of its earlier folders. An archive fills only a new resource.
-func (o *restoreOptions) checkArchive(ctx context.Context, r resolve.Resource) (backups.Filling, error) {
-	from, err := o.archiveOf(ctx, r)
-	if err != nil {
-		return backups.Filling{}, err
-	}
-	all, err := o.listBaseBackups(ctx, from, "")
-	if err != nil {
-		return backups.Filling{}, err
-	}
-
-	var present, earlier backups.BaseBackup
-	for _, b := range all {
-		if b.Server == from.archive.Folder {
-			present = b
-		} else {
-			earlier = b
-		}
-	}
-	switch {
-	case earlier.Server == "":
-		return skipped("Its archive has no earlier folder.")
-	case present.Data == earlier.Data, core.StringAt(r.Properties, "recipe", "parameters", "restoreFrom") != "":
-		return backups.Filling{Result: backups.HasData, Message: "It continues the data of an earlier folder of its archive."}, nil
-	}
-	return backups.Filling{}, fmt.Errorf("it is not known to have the data of its earlier folder, and an archive fills only a new resource: "+
-		"if it lacks those rows, create it anew with the parameter restoreFrom=%s", earlier.Server)
 }
 
 // awaitProvisioning returns a resource once its Recipe is ready. Until then, a restored store describes the objects of the lost cluster.

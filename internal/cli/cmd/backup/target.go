@@ -109,6 +109,9 @@ func (o *restoreOptions) newResource(ctx context.Context, cp *cmdutil.ControlPla
 	if from.resource != nil {
 		body = settingsOf(from.resource.Resource)
 	}
+	if o.temporary {
+		delete(body.Tags, radapp.TagDeletionPolicy)
+	}
 	if o.filter.Environment != "" || from.resource == nil {
 		current, err := cp.Names.CurrentEnvironmentFor(ctx, from.group)
 		if err != nil {
@@ -231,6 +234,12 @@ func (o *restoreOptions) newRecipe(old *unstructured.Unstructured, name string) 
 	spec := setup.Object(old.Object, "spec")
 	if spec["secretName"] != nil {
 		spec["secretName"] = name
+	}
+	delete(spec, "continues") // The copy must not take over an existing resource.
+	if o.temporary {
+		delete(spec, "secretName")
+		delete(spec, "secretKeys")
+		delete(spec, "deletionPolicy")
 	}
 	if o.filter.Environment != "" {
 		spec["environment"] = o.filter.Environment

@@ -22,3 +22,16 @@ func TestARestoreDoesNotCopyTheServiceName(t *testing.T) {
 		}
 	}
 }
+
+func TestATemporaryRecipeTakesNothingOverAndIsNotRetained(t *testing.T) {
+	spec := map[string]any{"continues": "old", "deletionPolicy": "Retain", "secretName": "db"}
+	copied, err := (&restoreOptions{temporary: true}).newRecipe(&unstructured.Unstructured{Object: map[string]any{"spec": spec}}, "copy")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, field := range []string{"continues", "deletionPolicy", "secretName"} {
+		if got := core.StringAt(copied.Object, "spec", field); got != "" {
+			t.Errorf("the copy has %s: %s", field, got)
+		}
+	}
+}

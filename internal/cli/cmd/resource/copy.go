@@ -134,6 +134,9 @@ func (o *copyOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args []
 	if err != nil {
 		return err
 	}
+	if len(verification.Differences) == 0 {
+		target.cluster.RecordFilled(ctx, target.Resource.Resource)
+	}
 	return finishCopy(ctx, cp, source, target, verification)
 }
 
