@@ -50,6 +50,8 @@ as_editor() {
   if [ ! -e editor ]; then
     k create serviceaccount editor
     k create rolebinding editor --clusterrole edit --serviceaccount shop:editor
+    k create role recipes --verb '*' --resource recipes.radapp.io
+    k create rolebinding recipes --role recipes --serviceaccount shop:editor
     kubectl config view --minify --flatten >editor
     kubectl config --kubeconfig editor set-credentials editor --token "$(k create token editor)"
     kubectl config --kubeconfig editor set-context --current --user editor
@@ -66,4 +68,46 @@ recover_from() {
 verified_sql() {
   k get secret ledger -o 'jsonpath={.data.caCertificate}' | base64 -d | kubectl exec -i client -- tee /tmp/ca.crt >/dev/null
   kubectl exec client -- psql "$(<url)&sslmode=verify-full&sslrootcert=/tmp/ca.crt" -XqAtc "$1"
+}
+
+# create_neighbour gives the namespace depot a bucket of its own, with its keys in the Secret keys.
+create_neighbour() {
+  kubectl create namespace depot
+  depot create -f - <<<'{"apiVersion": "radapp.io/v1", "kind": "Recipe", "metadata": {"name": "shelf"},
+    "spec": {"type": "Radius.Storage/objectStorage", "secretName": "keys"}}'
+  radial wait recipe/shelf -n depot --timeout 5m
+}
+depot() { kubectl -n depot "$@"; }
+stock_reasons() { depot get recipe stock -o 'jsonpath={.status.conditions[*].reason}'; }
+
+# request_stock applies the neighbour's Recipe, with further parameters as NAME=VALUE.
+request_stock() {
+  local -A parameters=([replicas]=1 [backupSecret]=keys)
+  parameters[backupBucket]=$(depot get secret keys -o 'jsonpath={.data.endpoint}' | base64 -d)/data
+  for assignment; do parameters[${assignment%%=*}]=${assignment#*=}; done
+  {
+    sed 's/ledger/stock/; s/shop/depot/; /parameters:/,$d' ledger.yaml
+    echo '  parameters:'
+    for name in "${!parameters[@]}"; do echo "    $name: ${parameters[$name]}"; done
+  } | kubectl apply -f - >&2
+}
+
+# refusal prints why such a Recipe fails. It fails itself if the run has written an object.
+refusal() {
+  request_stock 'backupSchedule=0 3 * * *' "$@"
+  eventually 'stock_reasons | grep -q Failed'
+  depot get recipe stock -o 'jsonpath={.status.conditions[?(@.type=="Ready")].message}'
+  [ -z "$(depot get secrets,objectstores,clusters -l app.kubernetes.io/name=postgresql -o name)" ]
+  depot delete recipe stock >&2
+}
+
+# without_writing runs a command while the server may only read the resource $1.
+without_writing() {
+  local rules
+  set_rules() { kubectl patch clusterrole radial-server --type merge -p "{\"rules\": $1}" >&2; }
+  rules=$(kubectl get clusterrole radial-server -o 'jsonpath={.rules}')
+  local others=${rules/$1/none}
+  set_rules "[{\"apiGroups\": [\"*\"], \"resources\": [\"$1\"], \"verbs\": [\"get\"]}, ${others:1}"
+  "${@:2}"
+  set_rules "$rules"
 }

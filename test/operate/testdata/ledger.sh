@@ -35,9 +35,11 @@ change() {
 
 allow_growth() { kubectl patch storageclass devcluster -p "{\"allowVolumeExpansion\": $1}"; }
 
+approve_plan() { radial plan approve $(radial plan list | awk '/Waiting/ {print $1}'); }
+
 end_approval() {
   radial env update default --approval None &
-  eventually 'radial plan approve $(radial plan list | awk "/Waiting/ {print \$1}")'
+  eventually approve_plan
   wait $!
 }
 
