@@ -139,7 +139,7 @@ func (c *Cluster) RecordFilled(ctx context.Context, r *arm.Resource) {
 
 	a, err := c.Archive(ctx, r)
 	if err == nil && a.Folder != "" {
-		value := time.Now().UTC().Format(time.RFC3339) + " " + dataOf(cloudnativepg.Cluster(a.cluster.Object).SystemID())
+		value := timestamp(time.Now()) + " " + dataOf(cloudnativepg.Cluster(a.cluster.Object).SystemID())
 		patch := fmt.Appendf(nil, `{"metadata": {"annotations": {%q: %q}}}`, radapp.AnnotationRestoreFinished, value)
 		_, err = c.typed.CoreV1().Secrets(a.Namespace).Patch(ctx, a.Location.Secret, types.MergePatchType, patch, recordOptions)
 	}
