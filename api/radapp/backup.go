@@ -18,9 +18,9 @@ const (
 	//
 	//radial:annotation on the backup settings of a bundled server; by `radial backup`
 	AnnotationRestoreBegun = "radapp.io/restore-begun"
-	// AnnotationRestoreFinished holds the time at which such a restore last succeeded.
+	// AnnotationRestoreFinished holds the time at which such a restore last succeeded, and then the identity of the data.
 	//
-	//radial:annotation on the backup settings of a bundled server; by `radial backup`
+	//radial:annotation on the backup settings of a bundled server, or the Secret of an archive; by `radial backup`
 	AnnotationRestoreFinished = "radapp.io/restore-finished"
 )
 
