@@ -43,7 +43,9 @@ func TestALostClusterReturnsFromItsBucketsOnARealNode(t *testing.T) {
 		c.follow(lostPage, "2. Request the databases, without their clients")
 		c.run("radial wait recipe/db -n billing && radial wait recipe/ledger -n billing")
 		c.runSchedules("backup") // Neither this restore nor the next may take the backups of the empty databases.
-		c.restoreAndStart(rows)
+		c.killRestore()
+		c.expect("radial backup restore --all -e production", "It was restored at", "It has the data of backup")
+		c.startClients(rows)
 		c.run("sha256sum --check --quiet production.sums")
 	})
 
@@ -54,7 +56,8 @@ func TestALostClusterReturnsFromItsBucketsOnARealNode(t *testing.T) {
 		c.awaitProxy()
 		c.perform(steps[2])
 		c.follow(lostPage, "2. Request the databases, without their clients")
-		c.restoreAndStart(rows)
+		c.follow(lostPage, "3. Restore all databases")
+		c.startClients(rows)
 		if reports := c.run("radial recovery abandoned -o json"); strings.Contains(reports, "postgreSqlDatabases") {
 			t.Errorf("the data of a restored database is still reported as lost: %s", reports)
 		}
@@ -143,8 +146,15 @@ func (c *company) runSchedules(suffix string) {
 		kubectl -n billing wait jobs --all --for=condition=Complete --timeout=3m`)
 }
 
-func (c *company) restoreAndStart(wantRows string) {
-	c.follow(lostPage, "3. Restore all databases")
+// killRestore kills the command while it restores the first database, and lets that Job finish.
+func (c *company) killRestore() {
+	c.run(`radial backup restore --all -e production &
+		until job=$(kubectl -n billing get jobs -o name | grep -e '-restore$'); do kill -0 $! || exit; done
+		kill -KILL $!
+		kubectl -n billing wait "$job" --for=condition=Complete --timeout=3m`)
+}
+
+func (c *company) startClients(wantRows string) {
 	c.follow(lostPage, "4. Start the clients")
 	if got := c.queryBoth(allRows); got != wantRows {
 		c.Errorf("the application reads %s, want %s", got, wantRows)
