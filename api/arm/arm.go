@@ -150,7 +150,7 @@ type Operation struct {
 	// Causes are the ids of the resources whose changes a refresh follows, as far as the caller may read them.
 	Causes *[]string `json:"causes,omitempty"`
 	// ChangeType is set for the write of a resource. It is Create, Modify, NoChange, or Deploy for an unchanged resource that is
-	// provisioned again.
+	// provisioned again. For a refresh that is part of a rotation, it is the step, such as [RotationApply].
 	ChangeType string `json:"changeType,omitempty"`
 	// Changes are the first fields that a write modifies, and Omitted is the number of further ones.
 	Changes *[]FieldChange `json:"changes,omitempty"`

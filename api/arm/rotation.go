@@ -6,7 +6,18 @@ package arm
 //	GET  RotationPath          a [Rotation]
 //	POST RotationPath/start    asks for the approval of the rotation and of the refreshes that follow from it
 //	POST RotationPath/deliver  refreshes the resource, and returns a [RotationDelivery]
+//	POST RotationPath/finish   records that the old password has ended, unless its [RotationDelivery] names an earlier operation
 const RotationPath = "/planes/radius/local/providers/System.Resources/rotation"
+
+// These are the values of the optional query parameter step of a delivery, which become the ChangeType of its [Operation].
+const (
+	// RotationPrepare runs the recipe with the old password, and RotationApply with the new one.
+	RotationPrepare = "PrepareRotation"
+	RotationApply   = "Rotate"
+	// RotationFinish follows the end of the old password on a server that accepts two, and RotationUndo returns to the old one.
+	RotationFinish = "FinishRotation"
+	RotationUndo   = "UndoRotation"
+)
 
 // Rotation says where the password of a resource may be, and which resources receive it.
 type Rotation struct {
