@@ -137,12 +137,14 @@ type RecoveryExcess struct {
 }
 
 // PlacementsPath is the path of a [PlacementList]. A controller asks it where its namespace has had the resource of a Recipe, with the
-// query parameters type and name.
+// query parameters type and name. Without both, it asks for the team of its namespace.
 const PlacementsPath = RecoveryPath + "/placements"
 
 // PlacementList has the placements of live and retained resources, followed by those of recoverable ones.
 type PlacementList struct {
 	Value []Placement `json:"value"`
+	// Team is set only in the answer to a request for it.
+	Team *NamespaceTeam `json:"team,omitempty"`
 }
 
 // Placement has the ids of a resource's environment and application.

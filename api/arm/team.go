@@ -12,7 +12,10 @@ type TeamProperties struct {
 	// EnvironmentID is the environment that the team uses. The team is not among that environment's resources.
 	EnvironmentID string `json:"environmentId"`
 	// Namespace is NAME, or CLUSTER/NAME outside the local cluster.
-	Namespace string `json:"namespace"`
+	Namespace string `json:"namespace,omitempty"`
+	// NamespacePrefix takes the place of Namespace in a team for pull requests, which is in the group of its environment. It is PREFIX or
+	// CLUSTER/PREFIX. Releases before 0.6.0 give such a team no role, because it has no namespace.
+	NamespacePrefix string `json:"namespacePrefix,omitempty"`
 	// Application is that of the namespace's Recipes and workloads. In a shared environment, it defaults to the namespace's name.
 	Application string `json:"applicationName,omitempty"`
 	// Members are written as user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME.
@@ -21,4 +24,13 @@ type TeamProperties struct {
 	OwnEnvironment bool `json:"ownEnvironment,omitempty"`
 	// InheritsDeletedData lets the members recover what was deleted before the team was created.
 	InheritsDeletedData bool `json:"inheritsDeletedData,omitempty"`
+}
+
+// NamespaceTeam describes the team of a namespace, if that team does not use the environment "default".
+type NamespaceTeam struct {
+	Name string `json:"name"`
+	// Environments are the ids of those that the team uses in the namespace. There is at least one.
+	Environments []string `json:"environments"`
+	// UsesDefault means that the namespace has a live, retained or recoverable resource of a Recipe in the environment "default".
+	UsesDefault bool `json:"usesDefault,omitempty"`
 }
