@@ -22,7 +22,13 @@ func (c *Client) StartRotation(ctx context.Context, id core.ID) error {
 }
 
 // DeliverRotation has the recipe of a resource read its password again.
-func (c *Client) DeliverRotation(ctx context.Context, id core.ID) (d arm.RotationDelivery, err error) {
-	_, err = c.callJSON(ctx, http.MethodPost, arm.RotationPath+"/deliver", url.Values{"id": {id.String()}}, nil, nil, &d)
+func (c *Client) DeliverRotation(ctx context.Context, id core.ID, step string) (d arm.RotationDelivery, err error) {
+	_, err = c.callJSON(ctx, http.MethodPost, arm.RotationPath+"/deliver", url.Values{"id": {id.String()}, "step": {step}}, nil, nil, &d)
+	return d, err
+}
+
+// FinishRotation records that the old password of a resource has ended, unless the result names an earlier operation.
+func (c *Client) FinishRotation(ctx context.Context, id core.ID) (d arm.RotationDelivery, err error) {
+	_, err = c.callJSON(ctx, http.MethodPost, arm.RotationPath+"/finish", url.Values{"id": {id.String()}}, nil, nil, &d)
 	return d, err
 }

@@ -141,7 +141,7 @@ func (r *Rotation) Approve(ctx context.Context) error {
 	if err := r.cp.API.StartRotation(ctx, r.id); err != nil {
 		return err
 	}
-	if err := r.deliver(ctx); err != nil {
+	if err := r.deliver(ctx, arm.RotationPrepare); err != nil {
 		return fmt.Errorf("the password was not changed: %w", err)
 	}
 	return r.cp.API.StartRotation(ctx, r.id) // A run that has changed something has used the approval.
@@ -153,7 +153,7 @@ func (r *Rotation) Run(ctx context.Context, abandoned []string) error {
 		return err
 	}
 	// Kubernetes reports the end of a Job seconds late, in which the clients would be locked out. So they start to move at once.
-	if err := r.deliver(ctx); err != nil {
+	if err := r.deliver(ctx, arm.RotationApply); err != nil {
 		return err
 	}
 	if err := r.awaitServer(ctx); err != nil {
@@ -168,7 +168,7 @@ func (r *Rotation) Run(ctx context.Context, abandoned []string) error {
 	if r.Overlap {
 		return r.retire(ctx)
 	}
-	return r.update(ctx, map[string]string{keyPrevious: ""})
+	return r.finish(ctx)
 }
 
 // retire ends the old password on a server that accepts two, and then the resource's warning that it is still valid.
@@ -176,14 +176,34 @@ func (r *Rotation) retire(ctx context.Context) error {
 	if err := r.run(ctx, Retire); err != nil {
 		return err
 	}
-	if err := r.update(ctx, map[string]string{keyPrevious: ""}); err != nil {
+	if err := r.finish(ctx); err != nil {
 		return err
 	}
 
-	if err := r.deliver(ctx); err != nil {
+	if err := r.deliver(ctx, arm.RotationFinish); err != nil {
 		r.cp.Term.PrintLine("Warning: the old password has ended, but the resource says otherwise until its recipe runs: " + err.Error())
 	}
 	return nil
+}
+
+// finish records the rotation before it forgets the old password, so that an attempt after a kill records it too.
+func (r *Rotation) finish(ctx context.Context) error {
+	if err := r.record(ctx); err != nil && ctx.Err() == nil {
+		r.cp.Term.PrintLine("Warning: radial show will not know of this rotation, because it cannot be recorded: " + err.Error())
+	}
+	return r.update(ctx, map[string]string{keyPrevious: ""})
+}
+
+func (r *Rotation) record(ctx context.Context) error {
+	for {
+		d, err := r.cp.API.FinishRotation(ctx, r.id)
+		if err != nil || !d.Earlier {
+			return err
+		}
+		if _, err := r.cp.AwaitOperation(ctx, "running the recipe of "+r.id.Name(), d.Operation); err != nil {
+			return err
+		}
+	}
 }
 
 // changePassword gives the new password to the Secret and the server. The Job that applies it is created first, and waits for the Secret.
@@ -230,7 +250,7 @@ func (r *Rotation) undo(ctx context.Context) error {
 	if err := r.update(ctx, map[string]string{r.Key: previous, keyNext: next, keyPrevious: ""}); err != nil {
 		return err
 	}
-	return r.deliver(ctx)
+	return r.deliver(ctx, arm.RotationUndo)
 }
 
 // update sets keys of the Secret, and removes those without a value. It fails if somebody else has changed a password.
@@ -273,9 +293,9 @@ func (r *Rotation) redact(err error, unsaved string) error {
 }
 
 // deliver runs the recipe, which reads the Secret and returns its password to the clients.
-func (r *Rotation) deliver(ctx context.Context) error {
+func (r *Rotation) deliver(ctx context.Context, step string) error {
 	for {
-		d, err := r.cp.API.DeliverRotation(ctx, r.id)
+		d, err := r.cp.API.DeliverRotation(ctx, r.id, step)
 		if err != nil {
 			return err
 		}

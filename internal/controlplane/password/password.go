@@ -5,6 +5,8 @@ package password
 import (
 	"context"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
@@ -34,6 +36,7 @@ func (s API) Routes(add auth.AddRoute) {
 	add(armhttp.SystemPattern+"/rotation", auth.Methods{"GET": operates.To(s.show).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/rotation/start", auth.Methods{"POST": operates.To(s.start).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/rotation/deliver", auth.Methods{"POST": operates.To(s.deliver).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/rotation/finish", auth.Methods{"POST": operates.To(s.finish).As(quota.Lists)})
 }
 
 // subject returns the resource in the query parameter id, which must have a recipe.
@@ -116,6 +119,18 @@ func (s API) start(w http.ResponseWriter, r *armhttp.Request) error {
 }
 
 func (s API) deliver(w http.ResponseWriter, r *armhttp.Request) error {
+	step, steps := r.Query("step"), []string{arm.RotationPrepare, arm.RotationApply, arm.RotationFinish, arm.RotationUndo}
+	if step != "" && !slices.Contains(steps, step) {
+		return core.Errorf(core.CodeBadRequest, "invalid step %.80q: must be one of %s", step, strings.Join(steps, ", ")).WithTarget("step")
+	}
+	s.Refreshes = s.Refreshes.ForRotation(step, r.SystemData().LastModifiedBy)
+	return s.update(w, r, s.refresh)
+}
+
+func (s API) finish(w http.ResponseWriter, r *armhttp.Request) error { return s.update(w, r, s.record) }
+
+// update responds with the result of a change to the request's resource, which it repeats after a concurrent write.
+func (s API) update(w http.ResponseWriter, r *armhttp.Request, change func(context.Context, core.ID) (arm.RotationDelivery, error)) error {
 	target, err := s.subject(r)
 	if err != nil {
 		return err
@@ -123,13 +138,25 @@ func (s API) deliver(w http.ResponseWriter, r *armhttp.Request) error {
 
 	var out arm.RotationDelivery
 	err = store.Retry(r.Context(), "", target.ID, func() error {
-		out, err = s.refresh(r.Context(), target.ID)
+		out, err = change(r.Context(), target.ID)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, out)
+}
+
+// record stores the present time as that of a resource's last rotation, unless the resource has an operation.
+func (s API) record(ctx context.Context, id core.ID) (out arm.RotationDelivery, _ error) {
+	stored, live, err := s.Store.Get(ctx, id)
+	if err != nil {
+		return out, err
+	}
+	if live != nil {
+		return arm.RotationDelivery{Operation: live.ID, Earlier: true}, nil
+	}
+	return out, s.Provider.SaveObserved(ctx, stored, func(status *resource.Status) { status.LastRotation = s.Provider.Now().UTC() })
 }
 
 // refresh runs the recipe of a resource, unless that has an operation.

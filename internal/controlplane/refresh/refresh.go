@@ -27,10 +27,17 @@ import (
 type Service struct {
 	provider   *resource.Provider
 	controller *provision.Controller
+	// author and step are set by ForRotation.
+	author, step string
 }
 
 // New returns the service for the resources of a controller.
-func New(c *provision.Controller) *Service { return &Service{c.Provider(), c} }
+func New(c *provision.Controller) *Service { return &Service{provider: c.Provider(), controller: c} }
+
+// ForRotation returns a service whose refreshes appear in the history as a step of somebody's rotation, unless step is empty.
+func (s *Service) ForRotation(step, author string) *Service {
+	return &Service{provider: s.provider, controller: s.controller, author: core.Truncate(author, core.MaxIDBytes), step: step}
+}
 
 // record is what an idle resource remembers, in [resource.Status].Refresh, of the operations that the server has started since the
 // last request of a client. The history of operations cannot serve for that, because it is pruned.
@@ -281,7 +288,11 @@ func (s *Service) queueRefresh(ctx context.Context, r *resource.Opened, kind cor
 	}
 	op := s.provider.Admitter.OwnOperation(ctx, r.Resource, kind)
 	op.Causes = causes
-	op.Request.Source, op.Request.Author = s.lastWriteAmong(ctx, r.Resource, causes)
+	if s.step != "" {
+		op.Request.ChangeType, op.Request.Author = core.ChangeType(s.step), s.author
+	} else {
+		op.Request.Source, op.Request.Author = s.lastWriteAmong(ctx, r.Resource, causes)
+	}
 	return s.queue(ctx, r, op, refresh)
 }
 

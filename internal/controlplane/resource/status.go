@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/abandonment"
@@ -63,6 +64,8 @@ type Status struct {
 	Data abandonment.State `json:"data,omitzero"`
 	// Backups is what package backupmonitor has last seen.
 	Backups arm.BackupStatus `json:"backups,omitzero"`
+	// LastRotation is when a rotation last ended an old password.
+	LastRotation time.Time `json:"lastRotation,omitzero"`
 	// Write is what the last write has added to the policy for drift.
 	Write driftpolicy.Write `json:"write,omitzero"`
 	// Existing means that the computed values and secrets came from a request instead of a recipe.

@@ -72,7 +72,7 @@ finished operations for seven days.`,
 
 func operationsView(ctx context.Context, cp *cmdutil.ControlPlane, all ...arm.Operation) ui.View {
 	environmentOf := cp.EnvironmentColumn(ctx)
-	t := ui.NewTable("OPERATION", "VERB", "RESOURCE", "ENVIRONMENT", "STATUS", "STARTED", "TOOK").
+	t := ui.NewTable("OPERATION", "ACTION", "RESOURCE", "ENVIRONMENT", "STATUS", "STARTED", "TOOK").
 		WithWide("GROUP", "ATTEMPTS", "PARENT", "ERROR")
 	t.Empty = "No operations found."
 	for _, op := range all {
@@ -80,10 +80,24 @@ func operationsView(ctx context.Context, cp *cmdutil.ControlPlane, all ...arm.Op
 		if op.Error != nil {
 			cause = ui.OneLine(op.Error.Message)
 		}
-		t.Add(op.Name, op.Verb, ui.NameAndType(op.ResourceID), environmentOf(op.ResourceID), operationStatus(op),
+		t.Add(op.Name, actionOf(op), ui.NameAndType(op.ResourceID), environmentOf(op.ResourceID), operationStatus(op),
 			ui.FormatTime(op.StartTime), durationText(op), ui.GroupFromID(op.ResourceID), strconv.Itoa(op.Attempts), op.Parent, cause)
 	}
 	return ui.View{Data: ui.OrEmpty(all), Table: t}
+}
+
+// actionOf says in one word what an operation does. Of an earlier release's operation, only the verb is known.
+func actionOf(op arm.Operation) string {
+	switch core.ChangeType(op.ChangeType) {
+	case core.ChangeModify, core.ChangeNone:
+		return "Update"
+	case core.ChangeDeploy:
+		return "Redeploy"
+	}
+	if core.Verb(op.Verb) == core.VerbDelete {
+		return cmp.Or(op.Kind, string(core.KindDelete))
+	}
+	return cmp.Or(op.ChangeType, op.Kind, string(core.KindWrite))
 }
 
 // listOperations returns the operations of the resource in the arguments, or else of all that pass the filter.
@@ -142,7 +156,7 @@ func operationText(op arm.Operation) string {
 	out := ui.Fields(
 		"Operation", op.Name,
 		"Resource", ui.Describe(op.ResourceID, ""),
-		"Verb", op.Verb,
+		"Action", actionOf(op),
 		"Status", operationStatus(op),
 		"Started", ui.FormatTime(op.StartTime),
 		"Ended", ui.FormatOptionalTime(op.EndTime),
