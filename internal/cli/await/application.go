@@ -106,6 +106,9 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 	} else {
 		found, err = w.find(ctx)
 	}
+	if namesakes := resolve.Namesakes(err); w.differOnlyInCluster(ctx, namesakes) {
+		return w.waitInEachCluster(ctx, f, namesakes)
+	}
 	if err != nil {
 		return waitResult{}, cmp.Or(ctx.Err(), err)
 	} else if !t.mayBeApplication() || !core.IsApplication(found.Type) {
@@ -114,7 +117,7 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 	w.id = found.ParsedID
 	if err = w.awaitVerdict(ctx); err == nil {
 		// A namesake in another environment may have appeared, and may be the one that the user means.
-		if found, err = w.find(ctx); err == nil && !found.ParsedID.Equal(w.id) {
+		if found, err = w.find(ctx); resolve.Namesakes(err) != nil || (err == nil && !found.ParsedID.Equal(w.id)) {
 			return waitNamed(ctx, f, t, settle)
 		}
 	}

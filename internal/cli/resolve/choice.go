@@ -45,6 +45,8 @@ func SameEnvironment(value, flag string) bool {
 // excludeOthers takes what is in other environments than the current one out of the results of a search.
 func (s *search) excludeOthers(current string) {
 	isOther := func(r Resource) bool { return len(r.Environments) > 0 && !hasNamed(r.Environments, current) }
-	s.elsewhere = append(s.elsewhere, keep(s.found, isOther)...)
+	for _, r := range keep(s.found, isOther) {
+		s.elsewhere, s.otherEnvironment = append(s.elsewhere, r), r.EnvironmentName()
+	}
 	s.found = slices.DeleteFunc(s.found, isOther)
 }

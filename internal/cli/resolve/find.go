@@ -37,6 +37,12 @@ type ambiguous struct {
 
 func (e ambiguous) Unwrap() error { return e.error }
 
+// Namesakes returns the resources among which a lookup could not choose, or nil for any other error.
+func Namesakes(err error) []Resource {
+	several, _ := errors.AsType[ambiguous](err)
+	return several.namesakes
+}
+
 // Lookup is [Resolver.FindSubject] for the arguments of a command.
 func (res *Resolver) Lookup(ctx context.Context, f Filter, args []string, kinds ...Kind) (Resource, error) {
 	ref, err := Parse(args...)
@@ -169,6 +175,8 @@ type search struct {
 	found, elsewhere []Resource
 	// namespaces are those of the namesakes that only --namespace has excluded.
 	namespaces []string
+	// otherEnvironment is that of a namesake that only the current environment has excluded.
+	otherEnvironment string
 	// known has names to suggest.
 	known []string
 }
@@ -326,6 +334,10 @@ func (res *Resolver) missing(ctx context.Context, f Filter, searches []*search) 
 	var nouns, known []string
 	for _, s := range searches {
 		switch {
+		case len(s.namespaces) > 0 && s.otherEnvironment != "":
+			return Missing{Elsewhere: s.elsewhere, error: core.Errorf(core.CodeNotFound,
+				"%s %q of namespace %.80s is in environment %s, which is not the current one: specify --environment",
+				s.noun, s.name, f.Namespace, s.otherEnvironment)}
 		case len(s.namespaces) > 0:
 			return Missing{Elsewhere: s.elsewhere, error: core.Errorf(core.CodeNotFound, "%s %q runs in namespace %s, not in %.80s",
 				s.noun, s.name, strings.Join(slices.Compact(slices.Sorted(slices.Values(s.namespaces))), ", "), f.Namespace)}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -50,12 +51,7 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 				return err
 			}
 			health, hints := readHealth(ctx, cp)
-			t := ui.NewTable("APPLICATION", "ENVIRONMENT", "STATE", "HEALTH").WithWide("GROUP", "TYPE", "ID", "REASON")
-			for _, r := range all {
-				h := health[strings.ToLower(r.ID)]
-				t.Add(r.Name, ui.NameFromID(core.StringAt(r.Properties, "environment")), ui.State(r),
-					cmp.Or(h.Health, arm.HealthUnknown), ui.GroupFromID(r.ID), r.Type, r.ID, ui.OneLine(h.Reason))
-			}
+			t := applicationTable(ctx, cp, all, health)
 			if t.Empty = "There are no applications yet."; environment != "" {
 				t.Empty = fmt.Sprintf("There are no applications in environment %q.", environment)
 			}
@@ -65,6 +61,40 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 	f.EnvironmentFlag(c, &environment, "list only the applications of this environment")
 	watch.AddFlag(f, c, "/applications")
 	return c
+}
+
+// applicationTable shows the cluster and the group if an environment has several applications with one name.
+func applicationTable(ctx context.Context, cp *cmdutil.ControlPlane, all []arm.Resource, health map[string]arm.HealthReport) ui.Table {
+	environmentOf := func(r arm.Resource) string { return ui.NameFromID(core.StringAt(r.Properties, "environment")) }
+	namesakes := map[[2]string]int{}
+	for _, r := range all {
+		namesakes[[2]string{r.Name, environmentOf(r)}]++
+	}
+
+	t := ui.NewTable("APPLICATION", "ENVIRONMENT", "HEALTH").WithWide("STATE", "GROUP", "TYPE", "ID", "REASON")
+	for _, r := range all {
+		h, environment := health[strings.ToLower(r.ID)], environmentOf(r)
+		if namesakes[[2]string{r.Name, environment}] > 1 && !cp.Term.PrintsData() {
+			environment += " (" + locate(ctx, cp, r) + ")"
+		}
+		t.Add(r.Name, environment, cmp.Or(h.Health, arm.HealthUnknown), ui.State(r), ui.GroupFromID(r.ID), r.Type, r.ID, ui.OneLine(h.Reason))
+	}
+	return t
+}
+
+// locate names the clusters of an application's members, and its group.
+func locate(ctx context.Context, cp *cmdutil.ControlPlane, application arm.Resource) string {
+	id, _ := core.ParseID(application.ID)                         // The server has formatted it.
+	list, _ := cp.API.Health(ctx, client.HealthQuery{ID: id}, "") // Without the clusters, the group still tells the rows apart.
+	var names []string
+	for _, report := range list.Value {
+		for _, m := range report.Members {
+			if m.Cluster != "" && !slices.Contains(names, "cluster "+m.Cluster) {
+				names = append(names, "cluster "+m.Cluster)
+			}
+		}
+	}
+	return strings.Join(append(names, "group "+id.Group()), ", ")
 }
 
 // readHealth returns the health of all applications by their keys, if the format shows it and the server is recent enough.
