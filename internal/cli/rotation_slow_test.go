@@ -131,6 +131,10 @@ func TestTeamMemberRotatesWithOneApprovalAndSurvivesKills(t *testing.T) {
 	if strings.Contains(c.k("get secret "+server+" -o jsonpath={.data}"), "Password") || c.serverVersion() != "1" {
 		t.Error("the rotation has left its keys in the Secret, or has changed the server's StatefulSet")
 	}
+	if shown := c.run("show db --kubeconfig root") + c.run("operation list db"); !strings.Contains(shown, "Last rotation:  2") ||
+		!strings.Contains(shown, " Rotate ") {
+		t.Errorf("the rotation is not recorded:\n%s", shown)
+	}
 	c.run("drift check db --exit-code")
 	if shown := c.run("resource show db -o json"); strings.Contains(shown, "recipeWarning") {
 		t.Errorf("the warning has outlasted the rotation:\n%s", shown)

@@ -59,6 +59,12 @@ func (c *Client) Objects(ctx context.Context, id core.ID) (list arm.ObjectList, 
 	return list, err
 }
 
+// Database returns the description of a database, which is empty for a resource of another kind.
+func (c *Client) Database(ctx context.Context, id core.ID) (d arm.Database, err error) {
+	err = c.CallJSON(ctx, http.MethodGet, arm.DatabasePath, url.Values{"id": {id.String()}}, nil, &d)
+	return d, err
+}
+
 // Explain returns the server's explanation of a resource or a Kubernetes object.
 func (c *Client) Explain(ctx context.Context, id core.ID) (e arm.Explanation, err error) {
 	err = c.CallJSON(ctx, http.MethodGet, arm.ExplanationPath, url.Values{"id": {id.String()}}, nil, &e)

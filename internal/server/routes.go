@@ -46,7 +46,9 @@ func (s *Server) featureRoutes(resources *resourceapi.API, manifests *resourcety
 	clusters := &membership.API{
 		Store: o.Store, OwnCluster: o.Deployments.Base.Cluster, IsUnknown: s.isClusterUnknown, CABundle: o.CABundle, Now: o.Now,
 	}
-	objects := &inspect.Service{Store: o.Store, Topology: s.topology, Connect: s.connectCluster, Confine: o.Deployments.Confine}
+	objects := &inspect.Service{
+		Store: o.Store, Topology: s.topology, Connect: s.connectCluster, Confine: o.Deployments.Confine, RetentionOf: s.provider.RetentionOf,
+	}
 	types := &resourcetype.API{Types: o.Types, Manifests: manifests, Cascades: s.cascades}
 
 	return []func(auth.AddRoute){

@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/confine"
 	"github.com/radial-project/radial/internal/controlplane/freetext"
+	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/topology"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -37,6 +38,8 @@ type Service struct {
 	Connect func(ctx context.Context, cluster string) (*kubernetes.Target, error)
 	// Confine decides which namespaces are granted. If it is nil, only developer mode may inspect anything.
 	Confine *confine.Policy
+	// RetentionOf says whether a deletion would keep a resource.
+	RetentionOf func(context.Context, core.Resource) (resource.Retention, error)
 }
 
 var (

@@ -27,11 +27,12 @@ type API struct {
 	Types *manifest.Registry
 }
 
-// Routes adds the routes of health, objects and logs.
+// Routes adds the routes of health, objects, databases and logs.
 func (api API) Routes(add auth.AddRoute) {
 	inspects := auth.AtQuery("resource", auth.Inspect)
 	add(armhttp.SystemPattern+"/health", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(api.health).As(quota.LongPolls)})
 	add(armhttp.SystemPattern+"/objects", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.objects)).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/database", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.database)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/objectyaml", auth.Methods{"GET": inspects.To(inspection(api.yaml)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/podlog", auth.Methods{"GET": inspects.To(inspection(api.log)).As(quota.Lists)})
 }
@@ -91,6 +92,17 @@ func (api API) objects(ctx context.Context, r *armhttp.Request) (wire.ObjectList
 		return wire.ObjectList{}, err
 	}
 	return api.List(ctx, id)
+}
+
+func (api API) database(ctx context.Context, r *armhttp.Request) (wire.Database, error) {
+	id, err := api.id(r, "id")
+	if err != nil {
+		return wire.Database{}, err
+	}
+	if !auth.Viewer(ctx)(id) { // The route also runs for a resource that did not exist when the request was admitted.
+		return wire.Database{}, core.Errorf(core.CodeNotFound, "%s does not exist", id)
+	}
+	return api.Database(ctx, id)
 }
 
 func (api API) subject(r *armhttp.Request) (resource, object core.ID, _ error) {

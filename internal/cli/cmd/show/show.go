@@ -41,6 +41,7 @@ type summary struct {
 	// Backups is set for a database, and MemberBackups for an application or an environment.
 	Backups       *arm.BackupStatus     `json:"backups,omitempty"`
 	MemberBackups []arm.ResourceBackups `json:"memberBackups,omitempty"`
+	Database      *database             `json:"database,omitempty"`
 }
 
 // NewCommand returns radial show.
@@ -50,13 +51,15 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "show " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Show the health, members and pods of an application, a workload or a resource",
 		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its members
-and pods.
+and pods. For a database, it adds the product and its version, the disks, the last backup, proof and
+rotation, the clients, and what a deletion would do. It measures the use of a disk by running df in the
+database's pod, with your own rights in the cluster of --kubeconfig and --kube-context.
 
 ` + subject.Help + `
 
 An object without a resource is Ready or NotReady, as radial why finds it. The exit code does not
 depend on the health. radial resource show prints the properties of a resource.`,
-		Example: "  radial show shop -e production\n  radial show deployment/web -n shop -o json",
+		Example: "  radial show shop -e production\n  radial show db -e production\n  radial show deployment/web -n shop -o json",
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := o.Find(c.Context(), f, args...)
 			if err != nil {
@@ -65,6 +68,9 @@ depend on the health. radial resource show prints the properties of a resource.`
 			s, err := summarize(c.Context(), f, &o.Cluster, id)
 			if err != nil {
 				return err
+			}
+			if s.Database != nil {
+				s.measureDisks(c.Context(), &o.Cluster)
 			}
 			return f.Term.Show(ui.View{Data: s, Text: s.text()})
 		},
@@ -145,15 +151,18 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	if err := s.addBackups(ctx, cp.API, r.Resource); err != nil {
 		s.Skipped = append(s.Skipped, "its backups: "+err.Error())
 	}
+	if !core.IsApplication(r.Type) {
+		s.addDatabase(ctx, cp.API, id)
+	}
 	return s, ctx.Err()
 }
 
 func (s summary) text() string {
-	lastBackup, lastProof := s.backupTimes()
-	text := ui.Fields("Name", s.Name, "Type", s.Type, "Application", ui.NameFromID(s.Application),
-		"Environment", ui.NameFromID(s.Environment), "Group", s.Group, "Owner", s.Owner, "Health", s.Health, "Reason", s.Reason,
-		"Last backup", lastBackup, "Last proof", lastProof)
-	text += s.backupsText()
+	fields := []string{
+		"Name", s.Name, "Type", s.Type, "Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
+		"Group", s.Group, "Owner", s.Owner, "Health", s.Health, "Reason", s.Reason,
+	}
+	text := ui.Fields(append(fields, s.databaseFields()...)...) + s.backupsText()
 	members, podTable := ui.NewTable("MEMBER", "TYPE", "HEALTH", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
 	for _, m := range s.Members {
 		members.Add(m.Name, m.Type, m.Health, ui.OneLine(cmp.Or(m.Reason, m.Detail)))
