@@ -4,6 +4,8 @@ package e2e
 
 import (
 	"encoding/json"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -39,6 +41,32 @@ func (s dataSite) failRunOf(cronJob string) {
 	s.apply("%s", manifest)
 }
 
+// checkShowAndRun needs the database db with its client web.
+func (s dataSite) checkShowAndRun() {
+	shown := s.i.mustRun(s.T, "show", "db", "-e", s.name, s.kubeconfigFlag())
+	for _, want := range []string{`Product: +PostgreSQL \d`, `Disk: .*8Gi`, `Clients: +Deployment shop/web`, `Deletion: +deletes `} {
+		if !regexp.MustCompile(want).MatchString(shown) {
+			s.Errorf("radial show does not say %q:\n%s", want, shown)
+		}
+	}
+
+	s.Setenv("RADIAL_CONTEXTS", filepath.Join(s.TempDir(), "contexts"))
+	defer s.i.mustRun(s.T, "env", "switch", "--unset")
+	s.i.mustRun(s.T, "env", "switch", "default")
+	url := s.i.mustRun(s.T, "run", "db", "-n", s.name, s.kubeconfigFlag(), "--", "printenv", "CONNECTION_DB_URL")
+	if !strings.Contains(url, "@127.0.0.1:") {
+		s.Error("the program has no forwarded URL of the database")
+	}
+
+	s.kubectl("config", "set", "contexts."+strings.TrimSpace(s.kubectl("config", "current-context"))+".namespace", s.name)
+	pod := regexp.MustCompile(`pod/web-\S+`).FindString(s.kubectl("get", "pods", "-o", "name"))
+	for _, name := range []string{"recipe/db", "deployment/web", pod} {
+		if a := s.i.run(s.T, "run", name, s.kubeconfigFlag(), "--", "true"); !strings.Contains(a.err, "but the current one is default") {
+			s.Errorf("radial run does not refuse %s in another environment: %s", name, a.err)
+		}
+	}
+}
+
 func TestTheStateOfBackupsIsToldAndHoldsNothing(t *testing.T) {
 	s := dataSite{t, newInstallation(t), "shop"}
 	s.i.mustRun(t, "env", "create", s.name, "--from", "default")
@@ -55,6 +83,8 @@ func TestTheStateOfBackupsIsToldAndHoldsNothing(t *testing.T) {
 	for _, command := range []string{"why deployment/web", "show recipe/db", "doctor"} {
 		s.mustSay(command, "the last backup has failed")
 	}
+
+	s.checkShowAndRun()
 
 	later := time.Now().Add(time.Minute).UTC().Format(time.RFC3339)
 	s.kubectl("annotate", "configmap", name, radapp.AnnotationLastBackup+"="+later, radapp.AnnotationLastProof+"="+later)

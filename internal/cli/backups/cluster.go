@@ -96,9 +96,6 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 		return Server{}, nil
 	}
 	namespace := output.Scopes[0].Name
-	if err := c.checkRights(ctx, namespace); err != nil {
-		return Server{}, err
-	}
 	settings, err := c.typed.CoreV1().ConfigMaps(namespace).Get(ctx, output.Name(), metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return Server{}, fmt.Errorf("cannot read the backup settings of %s: %w", r.Name, err)

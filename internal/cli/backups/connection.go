@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -28,6 +29,11 @@ import (
 
 // Server returns the server of a resource for backups. Only one that is not bundled has a login.
 func (c *Cluster) Server(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (Server, error) {
+	if settings, _ := findSettings(r.Resource); !settings.IsZero() {
+		if err := c.checkRights(ctx, settings.Scopes[0].Name); err != nil {
+			return Server{}, err
+		}
+	}
 	s, err := c.bundledServer(ctx, r.Resource)
 	if err != nil || s.IsBundled() {
 		return s, err
@@ -41,33 +47,90 @@ func (c *Cluster) Server(ctx context.Context, cp *cmdutil.ControlPlane, r resolv
 	return s, err
 }
 
-// Client returns the server of a resource with a login.
-func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (Server, error) {
+// Connection is the connection data of a resource.
+type Connection struct {
+	// Values are as in [connection.Values]. OnlyPassword means that they lack the other secrets, which the user may not read.
+	Values       map[string]any
+	OnlyPassword bool
+	// Namespace is where the resource's clients run.
+	Namespace string
+
+	server Server
+}
+
+// Login returns the login to a database.
+func (c Connection) Login() (dbclient.Login, error) {
+	values := map[string]string{}
+	for name, value := range c.Values {
+		switch value.(type) {
+		case map[string]any, []any:
+		default:
+			values[name] = fmt.Sprint(value)
+		}
+	}
+	return dbclient.NewLogin(c.server.Resource.Type(), values)
+}
+
+// Connection reads the connection data of a resource. It fails if the resource is known to be in another cluster.
+func (c *Cluster) Connection(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (Connection, error) {
 	s, err := c.bundledServer(ctx, r.Resource)
 	if err != nil {
-		return Server{}, err
+		return Connection{}, err
 	}
 	spec, err := c.recipeOf(ctx, r)
 	if err != nil {
-		return Server{}, err
+		return Connection{}, err
 	}
 	if !s.IsBundled() {
 		namespace, err := namespaceOf(ctx, cp, r)
 		if err != nil {
-			return Server{}, err
+			return Connection{}, err
 		}
 		var written core.SystemData
 		_ = json.Unmarshal(r.SystemData, &written) // Without the time, all resources with this id count as one.
 		s = NewForeignServer(r.ParsedID, written.CreatedAt, namespace)
 	}
 
-	login, err := c.login(ctx, cp, r, s, spec)
-	if state := ui.State(*r.Resource); err != nil && state != string(core.StateSucceeded) {
-		return Server{}, core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, state, r.ID)
-	} else if err != nil {
-		return Server{}, fmt.Errorf("cannot connect to %s: %w", ui.Describe(r.ID, ""), err)
+	found := Connection{Namespace: s.namespace, server: s}
+	var secrets map[string]any
+	err = cp.API.Action(ctx, r.ParsedID, "listSecrets", r.APIVersion, map[string]any{}, &secrets)
+	if core.IsCode(err, core.CodeForbidden) {
+		secrets, err = c.secretsInNamespace(ctx, r, s, spec)
+		found.OnlyPassword = s.IsBundled() && len(secrets) == 1
+	}
+	status, _ := r.Properties["status"].(map[string]any)
+	computed, _ := status["computedValues"].(map[string]any)
+	if err != nil || (len(computed)+len(secrets) == 0 && !isProvisioned(r)) {
+		return Connection{}, cannotConnect(r, err)
+	}
+	found.Values = connection.Values(r.Properties, computed, secrets)
+	return found, nil
+}
+
+func isProvisioned(r resolve.Resource) bool {
+	return ui.State(*r.Resource) == string(core.StateSucceeded)
+}
+
+// cannotConnect names the state of a resource that is not provisioned, and otherwise the given cause.
+func cannotConnect(r resolve.Resource, cause error) error {
+	if !isProvisioned(r) {
+		return core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, ui.State(*r.Resource), r.ID)
+	}
+	return fmt.Errorf("cannot connect to %s: %w", ui.Describe(r.ID, ""), cause)
+}
+
+// Client returns the server of a resource with a login.
+func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (Server, error) {
+	found, err := c.Connection(ctx, cp, r)
+	if err != nil {
+		return Server{}, err
+	}
+	login, err := found.Login()
+	if err != nil {
+		return Server{}, cannotConnect(r, err)
 	}
 
+	s := found.server
 	if !s.IsBundled() {
 		c.suitOpenShift(s.security)
 	}
@@ -148,36 +211,10 @@ func namespaceOf(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resour
 	return "", core.Errorf(core.CodeConflict, "%s has no namespace in which its client could run: give it an environment with one", r.Name)
 }
 
-func (c *Cluster) login(
-	ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource, s Server, spec radapp.RecipeSpec,
-) (dbclient.Login, error) {
-	var secrets map[string]any
-	err := cp.API.Action(ctx, r.ParsedID, "listSecrets", r.APIVersion, map[string]any{}, &secrets)
-	if core.IsCode(err, core.CodeForbidden) {
-		secrets, err = c.secretsInNamespace(ctx, r, s, spec)
-	}
-	if err != nil {
-		return dbclient.Login{}, err
-	}
-
-	status, _ := r.Properties["status"].(map[string]any)
-	computed, _ := status["computedValues"].(map[string]any)
-	values := map[string]string{}
-	for _, source := range []map[string]any{r.Properties, computed, secrets} {
-		for name, value := range source {
-			switch value.(type) {
-			case nil, map[string]any, []any:
-			default:
-				values[name] = fmt.Sprint(value)
-			}
-		}
-	}
-	return dbclient.NewLogin(r.Type, values)
-}
-
 // secretsInNamespace reads a resource's secrets from the cluster. The members of a team may do that, but may not call listSecrets.
 func (c *Cluster) secretsInNamespace(ctx context.Context, r resolve.Resource, s Server, spec radapp.RecipeSpec) (map[string]any, error) {
 	from := radapp.ValuesSource{SecretName: core.StringAt(r.Properties, "secrets", "name")}
+	returned := core.StringAt(r.Properties, "status", "computedValues", "secrets", "name")
 	switch {
 	case spec.ValuesFrom != nil:
 		from = *spec.ValuesFrom
@@ -185,6 +222,8 @@ func (c *Cluster) secretsInNamespace(ctx context.Context, r resolve.Resource, s 
 		return nil, nil
 	case spec.SecretName != "" && spec.SecretKeys == nil && from.SecretName == "" && r.Owner.Namespace == s.namespace:
 		from.SecretName = spec.SecretName
+	case returned != "" && from.SecretName == "":
+		from.SecretName = returned
 	case s.IsBundled() && from.SecretName == "":
 		from = radapp.ValuesSource{SecretName: s.name, Keys: map[string]string{"password": "password"}}
 	case from.SecretName == "":

@@ -231,6 +231,7 @@ func TestDataMovesBetweenRealServersWithOrdinaryOwners(t *testing.T) {
 	for product := range products {
 		t.Run(product, func(t *testing.T) {
 			s := startServers(t, product)
+			s.openPrompt()
 			s.copyIn()
 			if product == "redis" {
 				s.checkKeys()
@@ -240,6 +241,30 @@ func TestDataMovesBetweenRealServersWithOrdinaryOwners(t *testing.T) {
 			}
 			s.mustShow("other", "in the end", changed)
 		})
+	}
+}
+
+// openPrompt signs the product's client in as radial run does: by the server's name, and by a local port.
+func (s *servers) openPrompt() {
+	login := s.owner("old")
+	question := map[*dbclient.Product][]string{
+		dbclient.PostgreSQL: {"-Atc", "SELECT current_user"}, dbclient.MySQL: {"-Ne", "SELECT DATABASE()"}, dbclient.Redis: {"ACL", "WHOAMI"},
+		dbclient.MongoDB: {"--eval", "db.getCollectionNames(); db.getName()"},
+	}[login.Product]
+	_, port := login.Address()
+
+	for _, local := range []int{0, port} {
+		invocation := login.Invoke(dbclient.InvocationOptions{LocalPort: local, RootsFile: "server.crt", Arguments: question})
+		var command []string
+		for name, value := range invocation.Variables {
+			if value != "" {
+				command = append(command, name+"="+value)
+			}
+		}
+		command = append(append(command, login.Product.Programs[0]), invocation.Arguments...)
+		if out, err := s.handMade.Exec(`env "$@"`, command...); err != nil || !strings.HasSuffix(out, "old") {
+			s.Errorf("with the local port %d, the client has printed %q: %v", local, out, err)
+		}
 	}
 }
 

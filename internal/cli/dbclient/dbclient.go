@@ -20,6 +20,8 @@ type Product struct {
 	Image string
 	// Row and Table are its words for these things.
 	Row, Table string
+	// Programs are the clients that take an [Invocation]. The first has the prompt.
+	Programs []string
 
 	port string
 	// typeName is the last segment of its resource types, and schemes are those of its URLs.
@@ -33,20 +35,24 @@ type Product struct {
 var (
 	PostgreSQL = &Product{
 		Name: "postgresql", Title: "PostgreSQL", Image: "docker.io/library/postgres:18", Row: "row", Table: "table",
-		port: "5432", typeName: "postgreSqlDatabases", schemes: []string{"postgresql", "postgres", "postgis", "pgsql"},
+		Programs: []string{"psql", "pg_dump"},
+		port:     "5432", typeName: "postgreSqlDatabases", schemes: []string{"postgresql", "postgres", "postgis", "pgsql"},
 	}
 	MySQL = &Product{
 		Name: "mysql", Title: "MySQL", Image: "docker.io/library/mysql:8.4", Row: "row", Table: "table",
-		port: "3306", typeName: "mySqlDatabases", schemes: []string{"mysql", "mysql2", "mariadb"},
+		Programs: []string{"mysql"},
+		port:     "3306", typeName: "mySqlDatabases", schemes: []string{"mysql", "mysql2", "mariadb"},
 		systemDatabases: []string{"mysql", "sys", "information_schema", "performance_schema"},
 	}
 	MongoDB = &Product{
 		Name: "mongodb", Title: "MongoDB", Image: "docker.io/library/mongo:7.0", Row: "document", Table: "collection",
-		port: "27017", typeName: "mongoDatabases", schemes: []string{"mongodb"}, systemDatabases: []string{"admin", "config", "local"},
+		Programs: []string{"mongosh"},
+		port:     "27017", typeName: "mongoDatabases", schemes: []string{"mongodb"}, systemDatabases: []string{"admin", "config", "local"},
 	}
 	Redis = &Product{
 		Name: "redis", Title: "Redis", Image: "docker.io/library/redis:7.4", Row: "persistent key", Table: "database",
-		port: "6379", typeName: "redisCaches", schemes: []string{"redis", "rediss"},
+		Programs: []string{"redis-cli"},
+		port:     "6379", typeName: "redisCaches", schemes: []string{"redis", "rediss"},
 	}
 
 	products = []*Product{PostgreSQL, MySQL, MongoDB, Redis}

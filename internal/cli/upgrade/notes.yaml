@@ -33,6 +33,10 @@
         Existing environments [stay as they are](guides/without-keep-data.md) until you run `radial env update NAME --keep-data`. Set the
         chart value `keepData=true` for new ones. If a registration has an empty `storage`, set `storage` in the Recipes that were
         created under that rule before a downgrade to 0.5.0.
+    - topic: all
+      text: >-
+        After `radial env switch`, `radial run` needs `-n` if the kubeconfig's namespace is in another environment. The tables of
+        `radial app list` and `radial operation list` have other columns, so let scripts read `-o json`, which is unchanged.
     - topic: data
       text: >-
         [Roll out the bundled recipes](guides/bundled-recipes.md#new-versions-of-a-recipe) to get their corrected backups and restores,

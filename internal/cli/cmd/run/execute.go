@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/radial-project/radial/internal/cli/exit"
@@ -16,16 +19,47 @@ import (
 // signalExitBase plus the number of a signal is the exit code with which shells report that it has ended a program.
 const signalExitBase = 128
 
-// execute runs a program on the command's own streams with more variables, and returns its exit code as an [exit.Status].
-func execute(ctx context.Context, term *ui.Terminal, command, variables []string) error {
-	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Env = append(os.Environ(), variables...)
+// program is a local program with the changes to its environment.
+type program struct {
+	command   []string
+	variables map[string]string
+	unset     []string
+	// temporaryDir has its certificates, if it needs any.
+	temporaryDir string
+}
+
+func (p *program) removeFiles() {
+	if p.temporaryDir != "" {
+		_ = os.RemoveAll(p.temporaryDir) // Nothing in it is secret.
+	}
+}
+
+func (p *program) environment() ([]string, error) {
+	environment := slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(p.unset, name)
+	})
+	for _, name := range slices.Sorted(maps.Keys(p.variables)) {
+		if strings.ContainsRune(p.variables[name], 0) {
+			return nil, fmt.Errorf("variable %s has a NUL character, which no program can receive", name)
+		}
+		environment = append(environment, name+"="+p.variables[name])
+	}
+	return environment, nil
+}
+
+// execute runs the program on the command's own streams, and returns its exit code as an [exit.Status].
+func (p *program) execute(ctx context.Context, term *ui.Terminal) (err error) {
+	cmd := exec.Command(p.command[0], p.command[1:]...)
+	if cmd.Env, err = p.environment(); err != nil {
+		return err
+	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = term.Raw.In, term.Raw.Out, term.Raw.Err
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(signals)
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("cannot run %.200q: %w", command[0], err)
+		return fmt.Errorf("cannot run %.200q: %w", p.command[0], err)
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()

@@ -4,7 +4,6 @@ package run
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os/exec"
 	"slices"
 	"strings"
@@ -16,91 +15,130 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/pods"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
-// NewCommand returns radial run.
-func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	o := subject.Selector{PreferMember: true}
-	var container string
-	var takePorts bool
-	c := &cobra.Command{
-		Use: "run [" + subject.Usage + "] -- COMMAND [ARGUMENT ...]", Args: cobra.MinimumNArgs(1),
-		Short: "Run a local program with the connection variables of a workload",
-		Long: `Run a program on this machine with the CONNECTION_ variables of a workload, and with the variables
-that are built from them. Their hosts, ports, URLs and connection strings lead to ports of 127.0.0.1,
-which are forwarded to the cluster for as long as the program runs. A connected container, whose
-variable has no port, gets a loopback address at which its ports keep their numbers.
+const help = `Open the prompt of a database, or run a program on this machine with the CONNECTION_ variables of a
+workload or a resource. Hosts in the cluster are forwarded to ports of 127.0.0.1 while the program runs.
+
+For a database, the command starts psql, mysql, mongosh or redis-cli from your PATH, and signs it in.
+To give that client arguments, name it after --. For a workload, a program also gets the variables
+that are built from the CONNECTION_ ones. A connected container, whose variable has no port, gets a
+loopback address at which its ports keep their numbers.
 
 ` + subject.Help + `
 
-Without a workload, it takes the only one with connections in --application, or else in --namespace.
+Without a name, it takes the only workload with connections in --application, or else in --namespace.
+It refuses to leave the current environment unless an id, -e, -g or -n names another place.
 The command uses your own rights in the cluster of --kubeconfig and --kube-context, including the
-right to read the workload's Secret. Values go only into the program's environment. The program gets
-the signals of the command, which ends with the program's exit code.`,
-		Example: `  radial run web -e staging -- npm start
-  radial run deployment/api -n shop -- sh -c 'psql "$CONNECTION_DB_URL"'`,
+right to read the connection's Secret. A password goes only into the program's environment. The program
+gets the signals of the command, which ends with the program's exit code.`
+
+type options struct {
+	subject.Selector
+	factory   *cmdutil.Factory
+	container string
+	takePorts bool
+	// hasID means that the argument is an id.
+	hasID bool
+}
+
+// NewCommand returns radial run.
+func NewCommand(f *cmdutil.Factory) *cobra.Command {
+	o := &options{Selector: subject.Selector{PreferMember: true}, factory: f}
+	c := &cobra.Command{
+		Use: "run [" + subject.Usage + "] [-- COMMAND [ARGUMENT ...]]", Args: cobra.MinimumNArgs(1),
+		Short: "Open a database's prompt, or run a local program with connection variables", Long: help,
+		Example: `  radial run db -e staging
+  radial run db -e staging -- psql -c 'SELECT count(*) FROM orders'
+  radial run web -e staging -- npm start`,
 		RunE: func(c *cobra.Command, args []string) error {
 			dash := c.ArgsLenAtDash()
+			if dash < 0 && len(args) == 1 {
+				return o.run(c.Context(), args, nil)
+			}
 			if dash < 0 || dash > 2 || dash == len(args) {
-				return exit.Usagef("the program must follow --, as in radial run deployment/web -- npm start")
+				return missingProgram()
 			}
 			if _, err := exec.LookPath(args[dash]); err != nil {
 				return fmt.Errorf("cannot run %.200q: %w", args[dash], err)
 			}
-			cluster, w, err := findWorkload(c.Context(), f, &o, args[:dash])
-			if err != nil {
-				return err
-			}
-			// The program may need its connections while it reacts to a signal.
-			forwarding, stop := context.WithCancel(context.WithoutCancel(c.Context()))
-			defer stop()
-			keep := context.AfterFunc(c.Context(), stop)
-			environment, err := prepare(forwarding, cluster, w, container, takePorts)
-			if !keep() {
-				return c.Context().Err()
-			} else if err != nil {
-				return err
-			}
-			return execute(c.Context(), f.Term, args[dash:], environment)
+			return o.run(c.Context(), args[:dash], args[dash:])
 		},
 	}
 	o.AddFlags(f, c, "p")
-	o.NoFallback = true
-	c.Flags().StringVarP(&container, "container", "c", "", "`name` of the container (default: the first with connection variables)")
-	c.Flags().BoolVar(&takePorts, "take-ports", false, "also reach a container that has one of the workload's own ports; "+
+	c.Flags().StringVarP(&o.container, "container", "c", "", "`name` of the container (default: the first with connection variables)")
+	c.Flags().BoolVar(&o.takePorts, "take-ports", false, "also reach a container that has one of the workload's own ports; "+
 		"the program must then listen on 127.0.0.1 or on another port")
 	return c
 }
 
-// findWorkload returns the workload that the argument, if there is one, or the flags select.
-func findWorkload(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, args []string) (
-	*pods.Cluster, *unstructured.Unstructured, error,
-) {
+func missingProgram() error {
+	return exit.Usagef("the program must follow --, as in radial run web -- npm start; only a database needs none")
+}
+
+func (o *options) run(ctx context.Context, name, command []string) error {
+	s, err := o.open(ctx, name)
+	if err != nil {
+		return err
+	}
+	p := &program{command: command}
+	defer p.removeFiles()
+
+	// The program may need its connections while it reacts to a signal.
+	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	keep := context.AfterFunc(ctx, stop)
+	err = o.prepare(forwarding, s, p)
+	if !keep() {
+		return ctx.Err()
+	} else if err != nil {
+		return err
+	}
+	return p.execute(ctx, o.factory.Term)
+}
+
+// open returns what the argument, if there is one, or the flags select.
+func (o *options) open(ctx context.Context, args []string) (*pods.Subject, error) {
+	o.NoFallback = o.Cluster.Namespace == ""
 	if len(args) == 0 && o.Application != "" {
 		args = []string{"app", strings.TrimPrefix(o.Application, "app/")}
 	}
-	var s *pods.Subject
-	var err error
-	if len(args) > 0 {
-		s, err = pods.Open(ctx, f, o, args...)
-	} else {
-		s, err = openNamespace(ctx, f, o)
+	if len(args) == 0 {
+		return openNamespace(ctx, o.factory, &o.Selector)
 	}
-	if err != nil {
-		return nil, nil, err
-	}
+
+	ref, _ := resolve.Parse(args...) // Open reports the error.
+	o.hasID = !ref.ID.IsZero()
+	return pods.Open(ctx, o.factory, &o.Selector, args...)
+}
+
+// prepare gives a program the connections of the subject's workload, or else the connection to the subject itself.
+func (o *options) prepare(ctx context.Context, s *pods.Subject, p *program) error {
 	connected := slices.DeleteFunc(s.Owners, func(w *unstructured.Unstructured) bool { return findContainer(pods.SpecOf(w), "") == nil })
-	switch len(connected) {
-	case 0:
-		return nil, nil, core.Errorf(core.CodeNotFound,
+	offersConnection := !s.Resource.IsZero() && !core.IsApplication(s.Resource.Type()) && !connection.IsContainer(s.Resource.Type())
+	switch {
+	case offersConnection && (len(connected) == 0 || len(p.command) == 0):
+		return o.prepareForResource(ctx, s, p)
+	case len(p.command) == 0:
+		return missingProgram()
+	case len(connected) == 0:
+		return core.Errorf(core.CodeNotFound,
 			"%s has no workload with connection variables: add a connection, or see radial why if its rollout is held", s.Name)
-	case 1:
-		return s.Cluster, connected[0], nil
+	case len(connected) > 1:
+		return pods.Ambiguous(s.Name, connected)
 	}
-	return nil, nil, pods.Ambiguous(s.Name, connected)
+
+	w := connected[0]
+	err := o.checkEnvironment(pods.Describe(w), w.GetNamespace(), func() ([]string, error) { return o.environmentsOf(ctx, s, w) })
+	if err == nil {
+		p.variables, err = o.variablesOf(ctx, s.Cluster, w)
+	}
+	return err
 }
 
 // openNamespace returns the workloads of the selected namespace that keep running.
@@ -133,11 +171,11 @@ func openNamespace(ctx context.Context, f *cmdutil.Factory, o *subject.Selector)
 	return s, nil
 }
 
-// prepare forwards the ports that a workload's variables lead to, and returns the variables as NAME=VALUE.
-func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured, container string, takePorts bool) ([]string, error) {
-	c := findContainer(pods.SpecOf(w), container)
+// variablesOf forwards the ports that a workload's variables lead to, and returns the variables.
+func (o *options) variablesOf(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured) (map[string]string, error) {
+	c := findContainer(pods.SpecOf(w), o.container)
 	if c == nil {
-		return nil, core.Errorf(core.CodeNotFound, "%s has no container %q with connection variables", pods.Describe(w), container)
+		return nil, core.Errorf(core.CodeNotFound, "%s has no container %q with connection variables", pods.Describe(w), o.container)
 	}
 	references := newReferences(ctx, cluster, w.GetNamespace())
 	env, err := references.expand(c)
@@ -148,7 +186,7 @@ func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstruc
 	if err != nil {
 		return nil, err
 	}
-	r := redirection{cluster: cluster, namespace: w.GetNamespace(), ownPorts: pods.ToWorkload(w).Ports, takePorts: takePorts}
+	r := redirection{cluster: cluster, namespace: w.GetNamespace(), ownPorts: pods.ToWorkload(w).Ports, takePorts: o.takePorts}
 	values, err := r.apply(ctx, v.values)
 	if err != nil {
 		return nil, err
@@ -156,12 +194,5 @@ func prepare(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstruc
 	for alias, name := range v.aliases {
 		values[alias] = values[name]
 	}
-	var environment []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if strings.ContainsRune(values[name], 0) {
-			return nil, fmt.Errorf("variable %s has a NUL character, which no program can receive", name)
-		}
-		environment = append(environment, name+"="+values[name])
-	}
-	return environment, nil
+	return values, nil
 }
