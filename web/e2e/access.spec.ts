@@ -66,7 +66,9 @@ test('a Reader sees one group, and is told what else needs a role', async ({ pag
   await expect(remove).toHaveAccessibleDescription(/Contributor/);
   await expect(remove).toBeDisabled();
   await expectAccessible(page);
-  await page.getByRole('link', { name: 'Clusters' }).click();
+  const tabs = page.getByRole('navigation', { name: 'Pages' }).getByRole('link');
+  await expect(tabs).toHaveText(['Applications', 'Catalog', 'Graph', 'Environments', 'Recipes']);
+  await page.goto(`${server.url}/dashboard/?page=clusters`);
   await expect(page.getByText('You do not have permission')).toBeVisible();
 });
 
@@ -147,7 +149,8 @@ test('a Reader sees the pods of a workload, and is told which role reads their l
   await expect(page.getByRole('list', { name: 'Versions' })).toHaveText('web latest');
   await page.getByRole('link', { name: 'History' }).click();
   await expect(page.getByRole('button', { name: 'Create web' })).toContainText('by system:serviceaccount:access:root');
-  await page.getByRole('link', { name: 'YAML' }).click();
+  await expect(page.getByRole('link', { name: /^(Logs|YAML)$/ })).toHaveCount(0);
+  await page.goto(`${server.url}/dashboard/?page=applications&id=${application}&tab=yaml`);
   await expect(page.locator('.notice', { hasText: 'You may not read this object' })).toContainText('Contributor');
   await expectAccessible(page);
 });

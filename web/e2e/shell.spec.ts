@@ -15,10 +15,10 @@ test('on a narrow screen, the link to every page is in view', async ({ page }) =
   for (const link of await links.all()) await expect(link).toBeInViewport({ ratio: 0.99 });
 });
 
-test('the pages are grouped by who needs them', async ({ page }) => {
-  await page.goto('');
+test('the pages are grouped by who needs them, and the open one always has a tab', async ({ page }) => {
+  await page.goto('?page=drift');
   const operations = page.getByRole('navigation', { name: 'Pages' }).getByRole('group', { name: 'Operations' });
-  await expect(operations.getByRole('link')).toHaveText(['Plans', 'Drift', 'Recovery']);
+  await expect(operations.getByRole('link', { name: 'Drift' })).toBeVisible();
 });
 
 test('the shortcuts are listed', async ({ page }) => {

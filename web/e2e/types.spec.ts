@@ -182,5 +182,6 @@ test('a type shows a Recipe, an annotation and the variables', async ({ page }) 
   await expect(request).toContainText('type: Radius.Data/redisCaches');
   await expect(request).toContainText('radapp.io/connection-redis');
   await expect(request.getByRole('list', { name: 'Variables' })).toContainText('CONNECTION_REDIS_URL');
+  await expect(request.getByRole('table', { name: 'Parameters' })).toContainText('backupSchedule');
   await expectAccessible(page);
 });

@@ -41,6 +41,7 @@ test('one open page follows the walkthrough from the first annotation to the uni
     await expect(section('Objects')).toContainText('StatefulSet');
     await expect(section('Operations').getByRole('log')).toContainText('StatefulSet');
     await expect(section('Properties')).toContainText('host');
+    await expect(section('Database')).toContainText(/Redis \d/);
     await expect(section('Deletion')).toContainText(`kubectl delete recipe db --namespace ${namespace}`);
     await expect(panel.getByRole('button', { name: 'Delete', exact: true })).toBeHidden();
     await kubectl('wait', 'recipe', 'db', '--for=condition=Ready');

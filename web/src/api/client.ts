@@ -82,13 +82,13 @@ export class Client {
     return (await this.send(path, o)).json();
   }
 
-  /** Returns the entries of all pages of a list. */
-  async list<T>(path: string, o: RequestOptions = {}): Promise<T[]> {
+  /** Returns the entries of all pages of a list, or of as many pages as have `enough` entries. */
+  async list<T>(path: string, o: RequestOptions = {}, enough = Infinity): Promise<T[]> {
     const all: T[] = [];
     for (let query = o.query; ;) {
       const page = await this.json<{ value: T[]; nextLink?: string }>(path, { ...o, query });
       all.push(...page.value);
-      if (!page.nextLink) return all;
+      if (!page.nextLink || all.length >= enough) return all;
       // Behind a proxy, the link names a host that the browser cannot reach.
       query = Object.fromEntries(new URL(page.nextLink).searchParams);
     }

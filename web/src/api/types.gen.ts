@@ -140,6 +140,23 @@ export interface ContentLink {
   contentVersion?: string;
 }
 
+export interface Database {
+  product?: string;
+  image?: string;
+  version?: string;
+  disks?: Disk[];
+  lastRotation?: string;
+  clients?: DatabaseClient[];
+  hiddenClients?: number;
+  keptBecause?: string;
+  skipped?: string[];
+}
+
+export interface DatabaseClient {
+  id: string;
+  owner?: Owner;
+}
+
 export interface DeletedList {
   value: DeletedResource[];
   bytes: number;
@@ -186,6 +203,16 @@ export interface DenySettings {
   excludedPrincipals?: string[];
   excludedActions?: string[];
   applyToChildScopes?: boolean;
+}
+
+export interface Disk {
+  namespace: string;
+  claim: string;
+  bytes: number;
+  pod: string;
+  podUid: string;
+  container: string;
+  mountPath: string;
 }
 
 export interface DriftList {
@@ -768,6 +795,16 @@ export interface StackWhatIfProperties {
 export interface StackWhatIfResult {
   properties: StackWhatIfProperties;
   status: string;
+}
+
+export interface TeamProperties {
+  environmentId: string;
+  namespace?: string;
+  namespacePrefix?: string;
+  applicationName?: string;
+  members: string[];
+  ownEnvironment?: boolean;
+  inheritsDeletedData?: boolean;
 }
 
 export interface TopologyEdge {

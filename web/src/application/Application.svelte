@@ -1,6 +1,7 @@
 <!-- @component The page of one application: its health and problems, and a tab for each way to look at it. -->
 <script lang="ts">
   import { keyOf, nameOf } from '../api/client.ts';
+  import type { ClusterObject } from '../api/types.gen.ts';
   import Health from '../components/Health.svelte';
   import Loaded from '../components/Loaded.svelte';
   import Name from '../components/Name.svelte';
@@ -47,11 +48,23 @@
       .filter((a) => a.node && a.name === node?.name && keyOf(a.environment) !== keyOf(node.environment))
       .slice(0, MAX_NAMESAKES),
   );
-  const inspected = $derived(node && ['endpoints', 'variables', 'logs', 'yaml'].includes(tab) ? id : undefined);
+  const existing = $derived(node ? id : undefined);
+  const inspected = $derived(['endpoints', 'variables', 'logs', 'yaml'].includes(tab));
   const objects = objectsOf(
-    () => inspected,
-    () => filtered.matches.keys(),
+    () => existing,
+    () => (inspected ? filtered.matches.keys() : members.map(({ id }) => keyOf(id))),
   );
+  // A tab is left out only if a complete list shows that it has nothing for this user.
+  const empty: Record<string, boolean> = $derived.by(() => {
+    const none = (test: (object: ClusterObject) => unknown) =>
+      objects.value !== undefined && !objects.value.skipped?.length && !objects.value.objects.some(test);
+    return {
+      endpoints: members.every(({ layer }) => layer !== 'resource') && none((o) => o.endpoints ?? o.ports),
+      variables: none(({ variables }) => variables),
+      logs: none(({ pod, denied }) => pod && !denied),
+      yaml: none(({ denied }) => !denied),
+    };
+  });
   let heading: HTMLElement;
 
   // The link that led here is gone, so the keyboard would have to start again at the top of the document.
@@ -90,7 +103,7 @@
         />
       </div>
       <nav class="tab-links" aria-label="Views of the application">
-        {#each Object.entries(tabs) as [name, title] (name)}
+        {#each Object.entries(tabs).filter(([name]) => name === tab || !empty[name]) as [name, title] (name)}
           <a href={applicationPage(id, { tab: name })} aria-current={name === tab ? 'page' : undefined}>{title}</a>
         {/each}
       </nav>

@@ -18,7 +18,7 @@
       </dd>
     {/each}
   </dl>
-  {#if !status.scheduled}<p class="muted">No backup is scheduled.</p>{/if}
+  {#if !status.scheduled}<p class="muted">Radial has no backup scheduled for it.</p>{/if}
   {#if status.problem}
     <p class="warn">{status.problem.message}.</p>
     <NextStep text={status.problem.nextStep} />

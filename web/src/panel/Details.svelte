@@ -13,8 +13,8 @@
   import { keysWhere, reachable } from '../overview/filter.ts';
   import { graph } from '../overview/graph.svelte.ts';
   import { api } from '../shell/session.svelte.ts';
-  import Backups from './Backups.svelte';
   import Causes from './Causes.svelte';
+  import Database from './Database.svelte';
   import Deletion from './Deletion.svelte';
   import Abandoned from '../pages/recovery/Abandoned.svelte';
   import Drift from './Drift.svelte';
@@ -105,7 +105,7 @@
   <p class="notice">{node.reason}</p>
 {/if}
 <Abandoned id={drifting || id} />
-{#if node.backups}<Backups status={node.backups} />{/if}
+{#if node.backups || (isResource && node.layer === 'resource')}<Database {node} />{/if}
 {#if drifting}<Drift id={drifting} />{/if}
 {#if node.images}<Images images={node.images} />{/if}
 {#if provisioned && !cloudOf(id)}<Inspection {node} />{/if}

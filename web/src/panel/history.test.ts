@@ -53,3 +53,8 @@ test('the history keeps every failure, and a canceled refresh that nothing has r
   ].map((fields) => ({ resourceId: '/web', ...fields }) as Operation);
   expect(withoutNoise(operations).map(({ name }) => name)).toEqual(['latest', 'failed', 'released']);
 });
+
+test('a rotation is named with its author', () => {
+  const step = { kind: 'Refresh', changeType: 'Rotate', author: 'ana', resourceId: '/caches/db' } as Operation;
+  expect(`${titleOf(step)} ${originOf(step)}`).toBe('Rotate the password of db by ana');
+});

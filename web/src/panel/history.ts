@@ -1,7 +1,14 @@
 import { keyOf, nameOf } from '../api/client.ts';
 import type { FieldChange, Operation } from '../api/types.gen.ts';
 
+const rotationSteps = new Map([
+  ['PrepareRotation', 'Prepare to rotate the password of'],
+  ['Rotate', 'Rotate the password of'],
+  ['FinishRotation', 'End the old password of'],
+  ['UndoRotation', 'Return to the old password of'],
+]);
 const actions = new Map([
+  ...rotationSteps,
   ['Create', 'Create'],
   ['Modify', 'Update'],
   ['Deploy', 'Redeploy'],
@@ -33,9 +40,11 @@ function describe(id: string): string {
 }
 
 /** Says who started an operation and in which way, as far as that was recorded. `parent` is the one that it was part of. */
-export function originOf({ kind, author = '', owner, manager, causes = [] }: Operation, parent?: Operation): string {
+export function originOf(operation: Operation, parent?: Operation): string {
+  const { kind, changeType = '', author = '', owner, manager, causes = [] } = operation;
   // A recipe writes under the id of its resource.
   const name = author.startsWith('/') ? `the recipe of ${nameOf(author)}` : author;
+  if (rotationSteps.has(changeType)) return `by ${name || 'anonymous'}`;
   if (kind === 'Repair' && name) return `by ${name}`;
   if (kind && !['Write', 'Delete', 'Undelete'].includes(kind)) {
     const changed = causes.map(describe).join(' and ');

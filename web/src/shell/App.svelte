@@ -8,6 +8,7 @@
   import Search from '../search/Search.svelte';
   import { address, href } from './address.svelte.ts';
   import { followMarks } from './marks.svelte.ts';
+  import { followTabs } from './navigation.svelte.ts';
   import { api, session, setToken, shownTopology, summary, topology } from './session.svelte.ts';
   import Shortcuts from './Shortcuts.svelte';
   import SignIn from './SignIn.svelte';
@@ -16,6 +17,7 @@
   const page = $derived(pages.find(({ name }) => name === address.get('page')));
   const caller = query((signal) => api.json<Permissions>(`${SYSTEM}/permissions`, { signal }));
   const { drift } = followMarks();
+  const hasTab = followTabs();
   let main: HTMLElement;
 
   const shown = $derived(shownTopology());
@@ -47,10 +49,10 @@
     <button type="button" class="skip" onclick={() => main.focus()}>Skip to the content</button>
     <a class="brand" href={href({})}><img src="./icon.svg" alt="" width="22" height="22" /> Radial</a>
     <nav class="tab-links" aria-label="Pages">
-      {#each audiences as audience (audience.title)}
+      {#each audiences.filter(({ pages }) => pages.some(hasTab)) as audience (audience.title)}
         <div role="group" aria-label={audience.title}>
           <small class="muted" aria-hidden="true">{audience.title}</small>
-          {#each audience.pages as { name, title } (name)}
+          {#each audience.pages.filter(hasTab) as { name, title } (name)}
             <a href={href({ page: name })} aria-current={name === page?.name ? 'page' : undefined}>{title}</a>
           {/each}
         </div>
@@ -130,6 +132,7 @@
     position: relative;
     display: flex;
     flex-wrap: wrap;
+    min-width: 76px;
   }
   nav small {
     position: absolute;
@@ -188,16 +191,13 @@
     }
     nav {
       margin-inline: -4px;
+      column-gap: 0;
     }
     nav small {
-      position: static;
-      align-self: center;
-      width: 76px;
-      padding-left: 4px;
+      display: none;
     }
-    /* On a phone, each group then fits into one row. */
     header nav.tab-links a {
-      padding: 4px 3px 2px;
+      padding: 4px 5px 2px;
     }
   }
 </style>

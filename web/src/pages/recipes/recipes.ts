@@ -3,7 +3,7 @@ import type { EffectiveRecipe, EnvironmentRecipes, TopologyNode } from '../../ap
 import { exactJson, type JsonObject } from '../../forms/json.ts';
 import { sameId, sortedBy } from '../catalog/ids.ts';
 
-const CORE_VERSION = '2025-08-01-preview';
+export const CORE_VERSION = '2025-08-01-preview';
 
 /** Matches the ids of the resources that register recipes. */
 export const REGISTRATIONS = /\/(environments|recipePacks)\/[^/]+$/i;

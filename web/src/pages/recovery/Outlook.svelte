@@ -8,8 +8,12 @@
   import { OUTLOOK, undoText } from './recovery.ts';
 
   const LIMIT = 10;
-  let { id }: { id: string } = $props();
-  const outlook = query((signal) => api.json<DeletionOutlook>(OUTLOOK, { query: { id }, signal }));
+  /** A change of `revision` reads the outlook again. */
+  let { id, revision }: { id: string; revision?: string } = $props();
+  const outlook = query(
+    (signal) => api.json<DeletionOutlook>(OUTLOOK, { query: { id }, signal }),
+    () => revision,
+  );
   const objects = $derived(outlook.value?.objects ?? []);
 </script>
 

@@ -3,12 +3,12 @@ import type { Stack, StackResource } from '../../api/types.gen.ts';
 import { entryOf, exactJson, type JsonObject } from '../../forms/json.ts';
 import { sortedBy } from '../catalog/ids.ts';
 
+export const STACKS = `${PLANE}/providers/Microsoft.Resources/deploymentStacks`;
 export const STACK_VERSION = '2025-07-01';
 export const STACK_ID = /\/providers\/Microsoft\.Resources\/deploymentStacks\/[^/]+$/i;
 
 export async function readStacks(api: Client, signal: AbortSignal): Promise<Stack[]> {
-  const path = `${PLANE}/providers/Microsoft.Resources/deploymentStacks`;
-  return sortedBy(await api.list<Stack>(path, { apiVersion: STACK_VERSION, signal }), ({ name }) => name);
+  return sortedBy(await api.list<Stack>(STACKS, { apiVersion: STACK_VERSION, signal }), ({ name }) => name);
 }
 
 export interface StoredStack extends Stack {

@@ -6,6 +6,7 @@
   import { address } from '../../shell/address.svelte.ts';
   import { api } from '../../shell/session.svelte.ts';
   import { live } from '../catalog/live.svelte.ts';
+  import Table from '../catalog/Table.svelte';
   import { changesCatalog, environmentsOf, readCatalog } from './offers.ts';
 
   let { offered }: { offered: CatalogType } = $props();
@@ -60,6 +61,33 @@
             </ul>
           </div>
         </div>
+        {#if example.parameters?.length}
+          <div class="parameters">
+            <p>
+              <strong>Parameters</strong>
+              <span class="muted">Set them in <code>spec.parameters</code> of the Recipe.</span>
+            </p>
+            <Table
+              label="Parameters"
+              columns={['Parameter', 'Type', 'Default', 'Description']}
+              rows={example.parameters}
+            >
+              {#snippet children(parameter)}
+                <td class="unbroken"><code>{parameter.name}</code></td>
+                <td class="unbroken">{parameter.type}</td>
+                <td>
+                  {#if parameter.required}
+                    <strong>Required</strong>
+                  {:else if parameter.default}
+                    <code>{parameter.default}</code>
+                  {/if}
+                  {#if parameter.registered}<small>Set by the environment</small>{/if}
+                </td>
+                <td>{parameter.description}</td>
+              {/snippet}
+            </Table>
+          </div>
+        {/if}
         {#if example.rules?.length || example.lockedParameters?.length}
           <strong>Rules</strong>
           <ul aria-label="Rules">
@@ -89,6 +117,13 @@
     grid-template-columns: repeat(auto-fit, minmax(min(100%, 320px), 1fr));
     gap: 8px 20px;
     margin-top: 16px;
+  }
+  .parameters,
+  .parameters p {
+    margin-bottom: 8px;
+  }
+  .unbroken {
+    white-space: nowrap;
   }
   ul {
     margin: 8px 0;

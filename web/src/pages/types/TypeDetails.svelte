@@ -55,7 +55,9 @@
   {#if offered}
     <Request {offered} />
   {:else if needsRecipe(type)}
-    <p class="notice">No environment offers this type. An operator can add a recipe with radial recipe register.</p>
+    <p class="notice">
+      No environment offers this type. An administrator can add a recipe with radial recipe register.
+    </p>
   {/if}
   <section class="card" aria-label="Schema">
     {#key version}<SchemaTree declared={schema} root={schema} />{/key}

@@ -49,7 +49,7 @@
   columns={['Type', 'Offered in', 'Recipes', 'Resources']}
   {rows}
   text={(type) => [type.name, type.description]}
-  empty="Nothing is offered here. An operator can add a recipe with radial recipe register."
+  empty="Nothing is offered here. An administrator can add a recipe with radial recipe register."
 >
   {#snippet children(row)}
     <td>

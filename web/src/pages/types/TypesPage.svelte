@@ -22,7 +22,7 @@
 
 {#key id}
   {#if id}
-    <Frame title="Types" item={type?.name ?? id} about={clip(type?.description, 1000)}>
+    <Frame title="Catalog" item={type?.name ?? id} about={clip(type?.description, 1000)}>
       <Loaded query={types}>
         {#if type}
           <Loaded query={catalog}>
@@ -37,7 +37,7 @@
       </Loaded>
     </Frame>
   {:else}
-    <Frame title="Types" about="What you can request, and where. Choose a type to get a Recipe to paste.">
+    <Frame title="Catalog" about="What you can request, and where. Choose a type to get a Recipe to paste.">
       <Loaded query={types}>
         {#snippet children(all)}
           <Loaded query={catalog}>
