@@ -31,7 +31,7 @@ func Teams(ctx context.Context, s store.Lister, environment core.ID) (teams []te
 	return teams, nil
 }
 
-// reviewTeam refuses a team in another group than its own, where its members would get their role.
+// reviewTeam refuses a team in another group than its own, where its members would get their role, and one that overlaps another.
 func (r *Rules) reviewTeam(ctx context.Context, w resource.Revision) (warnings []string, _ error) {
 	t, err := team.Parse(w.ID, w.Properties)
 	if err != nil {
@@ -43,7 +43,9 @@ func (r *Rules) reviewTeam(ctx context.Context, w resource.Revision) (warnings [
 	}
 
 	group := t.RecipeGroup()
-	if t.Properties.OwnEnvironment {
+	if t.IsPrefix() {
+		group = t.Environment.Scope()
+	} else if t.Properties.OwnEnvironment {
 		settings, _ := jsonvalue.Decode(environment.Properties) // An unreadable environment has no default group.
 		group = core.GroupID(core.StringAt(settings, "defaultGroup"))
 		if group.Name() == "" {
@@ -52,22 +54,55 @@ func (r *Rules) reviewTeam(ctx context.Context, w resource.Revision) (warnings [
 		}
 	}
 	if !group.Equal(w.ID.Scope()) {
-		return nil, core.Errorf(core.CodeInvalidContent, "team %s belongs in resource group %s, which holds its resources in environment %s: "+
-			"write it there", w.ID.Name(), group.Name(), t.Environment.Name())
+		return nil, core.Errorf(core.CodeInvalidContent, "team %s belongs in resource group %s for environment %s: write it there",
+			w.ID.Name(), group.Name(), t.Environment.Name())
+	}
+	if err := r.checkOverlap(ctx, t); err != nil {
+		return nil, err
 	}
 
 	// A team does not change its environment, whose changes may need approval.
 	if err := MayUse(environment, t.Namespace); err != nil {
 		warnings = append(warnings, core.AsError(err).Message)
 	}
-	return append(warnings, describeLeavers(w.Stored, t)...), nil
+	if w.Conditional { // The commands for teams write so, and change the RoleBindings themselves.
+		return warnings, nil
+	}
+	return slices.Concat(warnings, describeLeavers(w.Stored, t), describeNewcomers(w.Stored, t)), nil
+}
+
+// checkOverlap lets a team keep the namespace that it has, so that its members can always be removed.
+func (r *Rules) checkOverlap(ctx context.Context, t team.Team) error {
+	others, err := Teams(ctx, r.store, t.Environment)
+	if err != nil || slices.ContainsFunc(others, func(o team.Team) bool { return o.ID.Equal(t.ID) && o.Namespace == t.Namespace }) {
+		return err
+	}
+	if i := slices.IndexFunc(others, t.Overlaps); i >= 0 {
+		return core.Errorf(core.CodeInvalidContent, "%s overlaps %s, which another team has in environment %s: choose another name or prefix",
+			t.Namespace, others[i].Namespace, t.Environment.Name())
+	}
+	return nil
+}
+
+// describeNewcomers warns that a write gives new members no rights in Kubernetes.
+func describeNewcomers(stored core.Resource, next team.Team) []string {
+	before, _ := team.Read(stored) // A new team had no members.
+	isNew := func(member string) bool {
+		return before.Namespace != next.Namespace || !slices.Contains(before.Properties.Members, member)
+	}
+	if next.IsPrefix() || !slices.ContainsFunc(next.Properties.Members, isNew) {
+		return nil
+	}
+	return []string{fmt.Sprintf("the new members of team %s also need namespace %s and its RoleBindings: "+
+		"apply the file of `radial team export --kubernetes`, or run `%s`",
+		next.ID.Name(), next.Namespace, team.SetupCommand(next.ID.Name(), next.Environment, next.Namespace.Name))}
 }
 
 // describeLeavers warns of members that a write takes from a team's namespace, whose RoleBindings the server may not change.
 func describeLeavers(stored core.Resource, next team.Team) []string {
 	before, err := team.Read(stored)
-	if err != nil {
-		return nil // The team is new.
+	if err != nil || before.IsPrefix() {
+		return nil // The team is new, or has no RoleBindings.
 	}
 
 	leavers := slices.DeleteFunc(before.Properties.Members, func(member string) bool {
@@ -77,7 +112,7 @@ func describeLeavers(stored core.Resource, next team.Team) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("removing %s from team %s does not end their access to namespace %s and its Secrets: "+
-		"radial doctor -n %s names the RoleBindings to change",
+		"radial doctor -n %s names the RoleBindings to change, and radial role revoke MEMBER takes all of a person's roles",
 		strings.Join(leavers, ", "), next.ID.Name(), before.Namespace, before.Namespace.Name)}
 }
 

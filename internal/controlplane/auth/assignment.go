@@ -35,7 +35,7 @@ func parseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 		return Assignment{}, core.Errorf(core.CodeInvalidContent, "properties."+target+" "+format, args...).WithTarget("properties." + target)
 	}
 	a := Assignment{ID: id, Principal: p.Principal, Role: p.Role, Scope: id.Scope(), Cluster: p.Cluster}
-	if _, ok := roleVerbs[p.Role]; !ok || p.Role == organizationMember {
+	if _, ok := roleVerbs[p.Role]; !ok || p.Role == organizationMember || p.Role == teamMember {
 		return invalid("role", "is %q: it must be Reader, Approver, Operator, Contributor, Owner or Controller", p.Role)
 	}
 	switch p.Principal.Kind {
@@ -98,7 +98,7 @@ func Kinds() map[string]resource.Kind {
 // Assignments caches the role assignments of a store. It reloads them when one has changed, so that a decision never uses
 // data that the process already knows to be stale.
 type Assignments struct {
-	store     store.Lister
+	store     Store
 	static    []Assignment
 	onInvalid func(core.ID, error)
 	grants    *changefeed.Cache[*Grants]
@@ -107,13 +107,13 @@ type Assignments struct {
 // NewAssignments returns a cache of the assignments in s, whose changes must be published to b. The static
 // assignments come from the server's configuration and always apply. A stored assignment that cannot be parsed
 // grants nothing and is reported to onInvalid, which may be nil.
-func NewAssignments(s store.Lister, b *changefeed.Broker, onInvalid func(core.ID, error), static ...Assignment) *Assignments {
+func NewAssignments(s Store, b *changefeed.Broker, onInvalid func(core.ID, error), static ...Assignment) *Assignments {
 	if onInvalid == nil {
 		onInvalid = func(core.ID, error) {}
 	}
 
 	a := &Assignments{store: s, onInvalid: onInvalid, static: static}
-	a.grants = changefeed.NewCache(b, changefeed.Source[*Grants]{Concerns: ChangesRoles, Load: a.load})
+	a.grants = changefeed.NewCache(b, changefeed.Source[*Grants]{Concerns: mayChangeGrants, Load: a.load, Update: a.update})
 	return a
 }
 
@@ -146,12 +146,28 @@ func (a *Assignments) load(ctx context.Context) (*Grants, error) {
 		return nil, err
 	}
 	for _, t := range teams {
-		all = append(all, assignmentsOf(t)...)
+		ofPrefix, err := a.prefixRoles(ctx, t, teams)
+		if err != nil {
+			return nil, core.Errorf(core.CodeUnavailable, "cannot read the applications of a team to authorize the request: %w", err)
+		}
+		all = append(all, assignmentsOf(t, append(t.Roles(), ofPrefix...))...)
 	}
 	grants := newGrants(all)
 	grants.teams = teams
 	return grants, nil
 }
+
+// update keeps the grants if only applications have changed that have no team's prefix.
+func (a *Assignments) update(ctx context.Context, grants *Grants, changed []core.ID) (*Grants, error) {
+	for _, id := range changed {
+		if !core.IsApplication(id.Type()) || slices.ContainsFunc(grants.teams, func(t team.Team) bool { return hasPrefixOf(t, id) }) {
+			return a.load(ctx)
+		}
+	}
+	return grants, nil
+}
+
+func mayChangeGrants(c store.Change) bool { return ChangesRoles(c) || core.IsApplication(c.ID.Type()) }
 
 // ChangesRoles reports whether a change may give or take a role.
 func ChangesRoles(c store.Change) bool {

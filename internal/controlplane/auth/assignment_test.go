@@ -12,6 +12,7 @@ import (
 
 // countingLister returns a list of assignments and counts how often it is read.
 type countingLister struct {
+	Store
 	list  []core.Resource
 	reads int
 	err   error

@@ -78,6 +78,9 @@ func (h *Authorizer) decideByRoles(ctx context.Context, grants *Grants, identity
 		return h.decideNamedOperation(ctx, grants, identity, w)
 	}
 	d := grants.Decide(identity, w.Access)
+	if !d.Allowed && w.orTeams && grants.hasTeamIn(identity, w.ID) {
+		return grants.Decide(identity, Access{Read, w.ID}), nil
+	}
 	if d.Allowed && d.Clusters != nil && (w.Verb == Read || w.Verb == Secrets) {
 		return h.decideForNamespaces(ctx, identity, w.Access, d)
 	}

@@ -111,6 +111,18 @@ func AtQuery(parameter string, v Verb) Permission {
 	}}
 }
 
+// OrTeams also allows the members of an environment's teams, if the request names that environment. The handler must then decide about
+// each of its resources.
+func (permission Permission) OrTeams() Permission {
+	required := permission.requirement
+	permission.requirement = func(r *armhttp.Request) (requirement, error) {
+		w, err := required(r)
+		w.orTeams = true
+		return w, err
+	}
+	return permission
+}
+
 // Refuse returns the permission for an invalid request: it rejects every authenticated caller with err.
 func Refuse(err error) Permission {
 	return Permission{requirement: func(*armhttp.Request) (requirement, error) { return requirement{}, err }}
@@ -207,6 +219,8 @@ type requirement struct {
 	operation string
 	// body is true if the body may contain an owner and references to other resources.
 	body bool
+	// orTeams is set by [Permission.OrTeams].
+	orTeams bool
 }
 
 // governedTypes are the types that control other resources: they define which recipes run, the credentials that

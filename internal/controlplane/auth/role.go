@@ -55,6 +55,8 @@ const (
 	Controller Role = "Controller"
 	// organizationMember is what the members of an organization are at its services. It cannot be assigned.
 	organizationMember Role = "Member"
+	// teamMember is what the members of a team are beside Operators. It reaches only the team's namespace, and cannot be assigned.
+	teamMember Role = "TeamMember"
 )
 
 var roleVerbs = map[Role][]Verb{
@@ -66,6 +68,7 @@ var roleVerbs = map[Role][]Verb{
 	Controller:  {Discover, Read, Operate, Secrets, Write, Delete},
 
 	organizationMember: {Discover, Read, Inspect},
+	teamMember:         {Inspect},
 }
 
 // Allows reports whether the role includes the verb.
@@ -194,6 +197,9 @@ type Decision struct {
 // allowsOutright reports whether the access is allowed without a further check for a controller's namespaces.
 func (d Decision) allowsOutright() bool { return d.Allowed && d.Clusters == nil }
 
+// ByMembership reports whether the access is allowed to a member of a team, for whom it must be limited to the team's namespace.
+func (d Decision) ByMembership() bool { return d.Role == teamMember }
+
 // Root is the role that a [Review] grants. It cannot be assigned.
 const Root Role = "Root"
 
@@ -282,38 +288,4 @@ func appliesTo(scope, id string, v Verb) bool {
 		return true
 	}
 	return coversKey(scope, id)
-}
-
-func (g *Grants) deny(identity Identity, a Access) Decision {
-	role := minimumRole(a.Verb)
-	scope := suggestedScope(a)
-	if role == "" {
-		return Decision{
-			Reason: identity.Principal().String() + " is not root, and only root may " + string(a.Verb) +
-				". Unknown paths and actions are also restricted to root: check the spelling",
-		}
-	}
-
-	advice := "ask an owner for the role " + string(role) + " at scope " + displayID(scope)
-	if role.Allows(Write) && g.onlyShares(identity) {
-		advice = "in a shared environment, work through the Recipes, workloads and Secrets of your namespace, or ask an owner to do it. " +
-			"A team that deploys templates needs its own environment (radial team create --own-environment)"
-	}
-	return Decision{Scope: scope,
-		Reason: identity.Principal().String() + " has no role that may " + string(a.Verb) + " at " + displayID(a.ID) + ": " + advice}
-}
-
-// suggestedScope returns the scope at which a denied caller should request a role: the group, or the plane.
-func suggestedScope(a Access) core.ID {
-	if a.ID.IsZero() {
-		return core.ID{Plane: core.Segment{Type: "radius", Name: "local"}}
-	}
-	return a.ID.Scope()
-}
-
-func displayID(id core.ID) string {
-	if id.IsZero() {
-		return "/planes"
-	}
-	return id.String()
 }

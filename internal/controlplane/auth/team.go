@@ -29,22 +29,92 @@ func (a *Assignments) loadTeams(ctx context.Context) (teams []team.Team, _ error
 	return teams, nil
 }
 
-func assignmentsOf(t team.Team) (all []Assignment) {
-	for _, role := range t.Roles() {
+func assignmentsOf(t team.Team, roles []team.Role) (all []Assignment) {
+	for _, role := range roles {
 		for _, member := range t.Properties.Members {
 			kind, name, _ := strings.Cut(member, ":")
-			all = append(all, Assignment{
-				ID: t.ID, Principal: Principal{PrincipalKind(kind), name}, Role: Role(role.Name), Scope: role.Scope, team: &t,
-			})
+			a := Assignment{ID: t.ID, Principal: Principal{PrincipalKind(kind), name}, Role: Role(role.Name), Scope: role.Scope, team: &t}
+			all = append(all, a)
+			if a.Role == Operator {
+				a.Role = teamMember
+				all = append(all, a)
+			}
 		}
 	}
 	return all
 }
 
+// hasPrefixOf reports whether an application has the id that a controller derives for a namespace with the prefix of a team.
+func hasPrefixOf(t team.Team, app core.ID) bool {
+	n := core.Namespace{Cluster: t.Namespace.Cluster, Name: strings.ToLower(app.Name())}
+	return t.IsPrefix() && t.Has(n) && app.Scope().Equal(core.GroupID(core.ImplicitGroup(n.Cluster, t.Environment.Name(), n.Name)))
+}
+
+// prefixRoles returns a role for each group that was created for a namespace with the team's prefix, in the team's environment. The
+// name of a group proves neither, because any tenant can choose the name of an environment or of an application.
+func (a *Assignments) prefixRoles(ctx context.Context, t team.Team, all []team.Team) (roles []team.Role, _ error) {
+	if !t.IsPrefix() {
+		return nil, nil
+	}
+
+	for app, err := range store.All(ctx, a.store, store.Query{Type: t.Environment.Provider + "/applications", Environment: t.Environment}) {
+		if err != nil {
+			return nil, err
+		}
+		n := core.Namespace{Cluster: t.Namespace.Cluster, Name: strings.ToLower(app.ID.Name())}
+		if !app.Implicit || !hasPrefixOf(t, app.ID) || !ownsApplication(app, n) {
+			continue
+		}
+		// Two teams that were written at the same moment can overlap.
+		if slices.ContainsFunc(all, func(other team.Team) bool { return other.Overlaps(t) && other.Has(n) }) {
+			continue
+		}
+
+		group, _, err := a.store.Get(ctx, app.ID.Scope())
+		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+			return nil, err
+		}
+		if group.Implicit {
+			roles = append(roles, team.Role{Name: string(Operator), Scope: group.ID})
+		}
+	}
+	return roles, nil
+}
+
+// hasTeamIn reports whether a caller is a member of a team that uses an environment.
+func (g *Grants) hasTeamIn(identity Identity, environment core.ID) bool {
+	return slices.ContainsFunc(identity.keys(), func(key string) bool {
+		return slices.ContainsFunc(g.grantsOf(identity, key), func(as grant) bool {
+			return as.team != nil && as.team.Environment.Equal(environment)
+		})
+	})
+}
+
+// InspectingTeams returns the teams as whose member the caller may inspect a resource, and whether another role allows that too.
+func (c *Caller) InspectingTeams(ctx context.Context, id core.ID) (teams []team.Team, byRole bool, _ error) {
+	grants, err := c.authorizer.opts.Assignments.Grants(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+
+	for _, key := range c.keys() {
+		for _, as := range grants.grantsOf(c.Identity, key) {
+			switch {
+			case !as.Role.Allows(Inspect), !covers(as.Scope, id):
+			case as.Role == teamMember:
+				teams = append(teams, *as.team)
+			default:
+				byRole = true
+			}
+		}
+	}
+	return teams, byRole, nil
+}
+
 // teamNamespaces returns the namespaces of the teams whose Recipes belong in a group.
 func (g *Grants) teamNamespaces(group core.ID) (namespaces []core.Namespace) {
 	for _, t := range g.teams {
-		if !t.Properties.OwnEnvironment && t.ID.Scope().Equal(group) {
+		if !t.Properties.OwnEnvironment && !t.IsPrefix() && t.ID.Scope().Equal(group) {
 			namespaces = append(namespaces, t.Namespace)
 		}
 	}

@@ -28,7 +28,7 @@ func (p *Policy) Record(ctx context.Context, c resource.Change) (resource.Author
 func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resource.Change) (resource.Authorship, error) {
 	typ := c.Next.ID.Type()
 	if team.IsType(typ) {
-		return resource.Authorship{}, p.checkTeamAuthor(ctx, identity, c.Next)
+		return p.recordTeam(ctx, identity, c)
 	}
 	if !c.RunsRecipe && !core.IsEnvironment(typ) && !core.IsApplication(typ) && !application.IsRecipePack(typ) &&
 		!recipeconfig.NamesSecrets(typ) {
@@ -56,27 +56,6 @@ func (p *Policy) RecordAs(ctx context.Context, identity *auth.Identity, c resour
 		next.Unapproved, err = p.unapprovedNamespaces(ctx, identity, c)
 	}
 	return next, err
-}
-
-// checkTeamAuthor refuses a team with a role that its author could not assign. It sees the whole team, also after a patch.
-func (p *Policy) checkTeamAuthor(ctx context.Context, identity *auth.Identity, r core.Resource) error {
-	t, err := team.Read(r)
-	if err != nil || identity == nil { // Only a dry run has no identity here, because [RecipeAccess] lets no recipe write a team.
-		return err
-	}
-
-	for _, role := range t.Roles() {
-		allowed, err := p.May(ctx, *identity, auth.Access{Verb: auth.Govern, ID: role.Scope.Scope()})
-		if err != nil {
-			return err
-		}
-		if !allowed {
-			return core.Errorf(core.CodeForbidden, "team %s gives its members the role %s at %s, which %s may not assign: "+
-				"ask an Owner of that group to write the team", r.ID.Name(), role.Name, role.Scope, identity.Principal()).
-				WithTarget(role.Scope.String())
-		}
-	}
-	return nil
 }
 
 // unapprovedNamespaces returns the namespaces of a changed environment that were added by a caller who does not

@@ -28,7 +28,7 @@ type Rights struct {
 	// caller is nil without authentication.
 	caller *auth.Caller
 	cache  extension.RunCache
-	// guards holds the caller's guards by group and environment, and unreachable the errors of clusters by their name.
+	// guards holds the caller's guards by guardKey, and unreachable the errors of clusters by their name.
 	guards, unreachable sync.Map
 }
 
@@ -40,7 +40,7 @@ func (r *Rights) Narrow(
 	check func(context.Context, Request) (arm.DriftReport, error),
 ) func(context.Context, Request) (arm.DriftReport, error) {
 	return func(ctx context.Context, q Request) (arm.DriftReport, error) {
-		refusal := r.checkOwner(ctx, q.ID, q.Repair, func(item) bool { return true })
+		refusal := r.checkOwner(ctx, q.ID, auth.Operate, q.Repair, func(item) bool { return true })
 		if refusal == nil {
 			return check(ctx, q)
 		}
@@ -63,11 +63,11 @@ func (r *Rights) MayReadValues(ctx context.Context, id core.ID, report arm.Drift
 			return false
 		}
 	}
-	return r.checkOwner(ctx, id, false, func(it item) bool { return lists(report, it) }) == nil
+	return r.checkOwner(ctx, id, auth.Inspect, false, func(it item) bool { return lists(report, it) }) == nil
 }
 
 // checkOwner says why the caller may not read or write one of the selected objects of an owner, or returns nil.
-func (r *Rights) checkOwner(ctx context.Context, id core.ID, write bool, selected func(item) bool) error {
+func (r *Rights) checkOwner(ctx context.Context, id core.ID, verb auth.Verb, write bool, selected func(item) bool) error {
 	if r.caller == nil || r.s.o.Resolver == nil || !r.s.owns(id) {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (r *Rights) checkOwner(ctx context.Context, id core.ID, write bool, selecte
 	if err != nil {
 		return err
 	}
-	guard, err := r.guardFor(ctx, stored)
+	guard, err := r.guardFor(ctx, verb, stored)
 	if err != nil || guard == extension.Unrestricted {
 		return err
 	}
@@ -107,16 +107,29 @@ func (r *Rights) checkOwner(ctx context.Context, id core.ID, write bool, selecte
 	return nil
 }
 
-// guardFor returns the guard with which the caller may inspect the objects of an owner.
-func (r *Rights) guardFor(ctx context.Context, owner core.Resource) (extension.Guard, error) {
+// guardKey has all that the guard of an owner depends on.
+type guardKey struct {
+	verb               auth.Verb
+	byRole             bool
+	group, environment string
+	namespace          core.Namespace
+}
+
+// guardFor returns the guard with which the caller may inspect or operate the objects of an owner.
+func (r *Rights) guardFor(ctx context.Context, verb auth.Verb, owner core.Resource) (extension.Guard, error) {
 	if r.s.o.Confine == nil {
 		return nil, nil
 	}
-	key := owner.ID.Scope().Key() + " " + owner.Environment.Key()
+	_, byRole, err := r.caller.InspectingTeams(ctx, owner.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	key := guardKey{verb, byRole, owner.ID.Scope().Key(), owner.Environment.Key(), owner.Owner.ClusterNamespace()}
 	if guard, ok := r.guards.Load(key); ok {
 		return guard.(extension.Guard), nil
 	}
-	guard, err := r.s.o.Confine.ForInspection(ctx, r.caller.Identity, owner.ID)
+	guard, err := r.s.o.Confine.ForObjects(ctx, r.caller, verb, owner.ID)
 	if err == nil {
 		r.guards.Store(key, guard)
 	}

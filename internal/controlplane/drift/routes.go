@@ -33,7 +33,7 @@ type API struct {
 
 // Routes adds the routes of reports, checks and repairs.
 func (s API) Routes(add auth.AddRoute) {
-	operates := auth.AtQuery("id", auth.Operate)
+	operates := auth.AtQuery("id", auth.Operate).OrTeams()
 	add(armhttp.SystemPattern+"/drift", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.listDrift).As(quota.LongPolls)})
 	add(armhttp.SystemPattern+"/drift/check", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/drift/repair", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists)})
@@ -111,7 +111,8 @@ func (s API) checkDrift(w http.ResponseWriter, r *armhttp.Request) (err error) {
 	}
 	q.Author = core.Truncate(cmp.Or(r.SystemData().LastModifiedBy, "anonymous"), core.MaxIDBytes)
 	by := Requester{Check: s.Check, MayOperate: auth.May(ctx, auth.Operate), Show: s.driftShower(ctx)}
-	if !by.MayOperate(q.ID) { // The route also runs for a resource that did not exist when the request was admitted.
+	// The route also runs for a resource that did not exist when the request was admitted. Of an environment, only the members are checked.
+	if !by.MayOperate(q.ID) && !core.IsEnvironment(q.ID.Type()) {
 		return core.Errorf(core.CodeNotFound, "%s does not exist", q.ID)
 	}
 	if s.NoWorkers {

@@ -4,7 +4,8 @@
 //
 //   - it has the permission [auth.Inspect] at a resource,
 //   - the object verifiably belongs to that resource, or is a pod of one that does, and
-//   - the object's namespace is granted to the resource's group or environment, or is that of a service's project.
+//   - the object's namespace is granted to the resource's group or environment, or is that of a service's project. For a member of
+//     a team, it must be the team's.
 //
 // The audit log records each such request. Secrets are never read, and the YAML has no value that may be one.
 package inspect
@@ -59,12 +60,12 @@ func (s *Service) guardFor(ctx context.Context, b topology.OwnedObject) extensio
 		return extension.Refuse(err)
 	case !d.Allowed:
 		return extension.Refuse(core.Errorf(core.CodeForbidden, "%s", d.Reason))
-	case b.Operated:
+	case b.Operated && !d.ByMembership():
 		return extension.Unrestricted
 	case s.Confine == nil:
 		return nil
 	}
-	guard, err := s.Confine.ForInspection(ctx, caller.Identity, resource)
+	guard, err := s.Confine.ForObjects(ctx, caller, auth.Inspect, resource)
 	if err != nil {
 		return extension.Refuse(err)
 	}

@@ -23,7 +23,7 @@ const (
 // request has completed. The API neither returns nor accepts it.
 type Authorship struct {
 	Writers Writers `json:"writers,omitempty"`
-	// Unapproved lists the namespaces, as cluster/namespace, that were added to an environment by a principal
+	// Unapproved lists the namespaces, as cluster/namespace, that were added to an environment or a team by a principal
 	// who does not administer the plane.
 	Unapproved []string `json:"unapproved,omitempty"`
 	// Authors lists the principals other than root who have changed an environment, settings or a recipe pack. It is nil

@@ -58,6 +58,8 @@ type Revision struct {
 	Stored core.Resource
 	// Overwrites marks a PUT without an entity tag, whose author may not know what is stored.
 	Overwrites bool
+	// Conditional marks a write whose author knows what is stored: it has an entity tag, or may only create.
+	Conditional bool
 	// Visible is as in [Request].
 	Visible func(core.ID) bool
 }

@@ -122,6 +122,7 @@ func (w *write) place(ctx context.Context) error {
 		hasETag := w.Preconditions.IfMatch != "" && w.Preconditions.IfMatch != "*"
 		w.warnings, err = review(ctx, Revision{
 			Subject: w.subject, Stored: w.Stored, Overwrites: w.Verb == core.VerbPut && !hasETag, Visible: w.req.Visible,
+			Conditional: hasETag || w.Preconditions.IfNoneMatch == "*",
 		})
 	}
 	return err

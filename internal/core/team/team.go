@@ -12,12 +12,13 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Team is a team in one namespace.
+// Team is a team in one namespace, or in the namespaces with a prefix.
 type Team struct {
 	ID          core.ID
 	Properties  arm.TeamProperties
 	Environment core.ID
-	Namespace   core.Namespace
+	// Namespace has a name that ends with "*" if the team has a prefix.
+	Namespace core.Namespace
 	// Since is the time before which deleted data is not the team's. It is zero if there is no such limit.
 	Since time.Time
 }
@@ -53,7 +54,7 @@ func Parse(id core.ID, properties any) (Team, error) {
 		return t, core.Errorf(core.CodeInvalidContent, "properties.environmentId must be the id of an environment").
 			WithTarget("properties.environmentId")
 	}
-	if t.Namespace, err = core.ParseNamespace(t.Properties.Namespace); err != nil {
+	if t.Namespace, err = namespaceOf(t.Properties); err != nil {
 		return t, err
 	}
 	for _, member := range t.Properties.Members {
@@ -62,6 +63,20 @@ func Parse(id core.ID, properties any) (Team, error) {
 		}
 	}
 	return t, nil
+}
+
+func namespaceOf(p arm.TeamProperties) (core.Namespace, error) {
+	switch {
+	case p.NamespacePrefix == "" && p.Namespace == "":
+		return core.Namespace{}, core.Errorf(core.CodeInvalidContent, "a team needs properties.namespace or properties.namespacePrefix").
+			WithTarget("properties.namespace")
+	case p.NamespacePrefix == "":
+		return core.ParseNamespace(p.Namespace)
+	case p.Namespace != "", p.Application != "", p.OwnEnvironment:
+		return core.Namespace{}, core.Errorf(core.CodeInvalidContent,
+			"a team with a namespacePrefix cannot have a namespace, an applicationName or ownEnvironment").WithTarget("properties.namespacePrefix")
+	}
+	return core.ParseNamespace(p.NamespacePrefix + "*")
 }
 
 // everybody has the names that Kubernetes gives to whole classes of callers.
@@ -93,8 +108,19 @@ func (t Team) RecipeGroup() core.ID {
 	return core.GroupID(core.ImplicitGroup(t.Namespace.Cluster, t.Environment.Name(), t.Application()))
 }
 
-// Roles returns the roles of each member, beginning with the one at the team's group.
+// MemberRole returns the name of the role that the members have at the team's resources.
+func (t Team) MemberRole() string {
+	if t.Properties.OwnEnvironment {
+		return "Contributor"
+	}
+	return "Operator"
+}
+
+// Roles returns the roles of each member. For a team with a prefix, the server adds Operator at the group of each namespace.
 func (t Team) Roles() []Role {
+	if t.IsPrefix() {
+		return []Role{{"Reader", t.ID}, {"Reader", t.Environment}}
+	}
 	if !t.Properties.OwnEnvironment {
 		return []Role{{"Operator", t.ID.Scope()}, {"Reader", t.Environment}}
 	}
@@ -108,5 +134,19 @@ func (t Team) Roles() []Role {
 
 // Uses reports whether the team is that of a namespace in an environment.
 func (t Team) Uses(environment core.ID, n core.Namespace) bool {
-	return t.Environment.Equal(environment) && t.Namespace.Contains(n)
+	return t.Environment.Equal(environment) && t.Has(n)
+}
+
+// IsPrefix reports whether the team has the namespaces with a prefix, such as those of pull requests.
+func (t Team) IsPrefix() bool { return t.Properties.NamespacePrefix != "" }
+
+// Has reports whether a namespace is the team's, or has its prefix.
+func (t Team) Has(n core.Namespace) bool { return n.AllowedBy([]string{t.Namespace.String()}) }
+
+// Overlaps reports whether two different teams have a namespace in common in one environment, through the prefix of either.
+func (t Team) Overlaps(other Team) bool {
+	if strings.EqualFold(t.ID.Name(), other.ID.Name()) || !t.Environment.Equal(other.Environment) {
+		return false
+	}
+	return (t.IsPrefix() && t.Has(other.Namespace)) || (other.IsPrefix() && other.Has(t.Namespace))
 }

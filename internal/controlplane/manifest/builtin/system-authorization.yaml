@@ -45,6 +45,11 @@ types:
               maxLength: 127
               pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
               description: The team's namespace, as <namespace> or <cluster>/<namespace>.
+            namespacePrefix:
+              type: string
+              maxLength: 126
+              pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[a-z0-9][-a-z0-9]*$'
+              description: In place of a namespace, the prefix of the namespaces of the team's pull requests, as <prefix> or <cluster>/<prefix>.
             applicationName:
               type: string
               maxLength: 63
@@ -60,4 +65,4 @@ types:
             inheritsDeletedData:
               type: boolean
               description: Lets the members recover what was deleted before the team was created.
-          required: [environmentId, namespace, members]
+          required: [environmentId, members]
