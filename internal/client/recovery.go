@@ -82,3 +82,13 @@ func (c *Client) Placements(ctx context.Context, resourceType, name string) ([]a
 	_, err := c.callJSON(ctx, http.MethodGet, arm.PlacementsPath, url.Values{"type": {resourceType}, "name": {name}}, nil, nil, &list)
 	return list.Value, err
 }
+
+// NamespaceTeam returns the team of the context's namespace. It is nil if there is none, or if that uses the environment "default".
+func (c *Client) NamespaceTeam(ctx context.Context) (*arm.NamespaceTeam, error) {
+	var list arm.PlacementList
+	_, err := c.callJSON(ctx, http.MethodGet, arm.PlacementsPath, nil, nil, nil, &list)
+	if core.IsCode(err, core.CodeBadRequest) { // The server of 0.5.0 demands a type and a name.
+		return nil, nil
+	}
+	return list.Team, err
+}

@@ -11,18 +11,24 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
 )
 
-// checkTeams warns of those who have left a team, but still have its roles in Kubernetes.
+// checkTeams warns of those who have left a team, but still have its roles in Kubernetes, and of namespaces without annotations.
 func (e *examination) checkTeams(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout)
 	defer cancel()
 	teams, err := access.ListTeams(ctx, &resolve.Resolver{API: e.api})
 	if err != nil {
+		return err
+	}
+
+	if err := e.checkTeamNamespaces(ctx, teams); err != nil {
 		return err
 	}
 
@@ -35,6 +41,39 @@ func (e *examination) checkTeams(ctx context.Context) error {
 		}
 		for _, binding := range list.Items {
 			e.checkTeamBinding(&binding, e.teamsIn(binding.Namespace, teams))
+		}
+	}
+	return nil
+}
+
+// checkTeamNamespaces warns of the namespaces whose Recipes would miss the environment of their team.
+func (e *examination) checkTeamNamespaces(ctx context.Context, teams []team.Team) error {
+	checked := map[string]bool{}
+	for _, t := range teams {
+		name := t.Namespace.Name
+		if t.IsPrefix() || checked[name] || cmp.Or(e.Namespace, name) != name || !core.SameCluster(t.Namespace.Cluster, e.member) {
+			continue
+		}
+		checked[name] = true
+
+		namespace, err := e.kube.CoreV1().Namespaces().Get(ctx, name, metav1.GetOptions{})
+		switch {
+		case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
+			continue
+		case err != nil:
+			return err
+		case strings.TrimSpace(namespace.Annotations[radapp.AnnotationFixedEnvironment]) != "":
+			continue
+		}
+
+		missed, err := e.api.NamespaceTeam(client.WithNamespace(ctx, t.Namespace))
+		if err != nil {
+			return err
+		}
+		if missed != nil {
+			cause, nextStep := team.DescribeMissed(*missed, name)
+			e.add(Finding{Severity: Warning, Reason: "OutsideTeamEnvironment", Object: Object{Kind: "Namespace", Name: name},
+				Cause: cause, NextStep: nextStep})
 		}
 	}
 	return nil

@@ -77,8 +77,22 @@ func (p *pass) applyContainer(ctx context.Context) error {
 	return nil
 }
 
+// awaitsTeam reports whether a new workload must not join the default environment yet, because its Recipes will go to that of its team.
+// It asks only for a workload that waits for a Recipe anyway.
+func (p *pass) awaitsTeam(ctx context.Context) (bool, error) {
+	unplaced := func(v recipeView) bool { return v.recipe == nil || v.recipe.Status.Resource == "" }
+	if p.session.record.Resource != "" || !slices.ContainsFunc(p.recipes, unplaced) {
+		return false, nil
+	}
+	missed, err := p.namespace.MissedTeam(ctx, p.r.API, p.reference())
+	return missed != nil && !missed.UsesDefault, err
+}
+
 func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 	s := p.session
+	if waits, err := p.awaitsTeam(ctx); waits || err != nil {
+		return pairing.Outcome{State: pairing.InProgress}, err
+	}
 	parents, err := pairing.FindParents(ctx, p.r.API, p.reference())
 	if err == nil && !strings.EqualFold(s.record.Resource, p.containerID().String()) { // A workload holds no data, so it may move.
 		err = p.namespace.CheckFixedEnvironment(ctx, parents, "")

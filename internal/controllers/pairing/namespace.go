@@ -76,6 +76,23 @@ func (n *Namespace) supply(environment, application string) radapp.NamespaceDefa
 	return radapp.NamespaceDefaults{Namespace: n.Name, Environment: environment, Application: application}
 }
 
+// TeamFinder returns the team of the context's namespace; *client.Client implements it.
+type TeamFinder interface {
+	NamespaceTeam(ctx context.Context) (*arm.NamespaceTeam, error)
+}
+
+// MissedTeam returns the team whose environment a new object would miss, because neither it nor its namespace names one. It returns nil
+// if there is none.
+func (n *Namespace) MissedTeam(ctx context.Context, server TeamFinder, r Reference) (*arm.NamespaceTeam, error) {
+	if r.Environment != "" {
+		return nil, nil
+	}
+	if err := n.read(ctx); err != nil || n.annotation(radapp.AnnotationFixedEnvironment) != "" {
+		return nil, err
+	}
+	return server.NamespaceTeam(ctx)
+}
+
 // Position has the ids of an object's resource and of its environment. Each is empty if it is not known.
 type Position struct{ Resource, Environment string }
 

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"path"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/core/team"
 )
 
 // resolveDefaults records the environment and the application that the namespace supplies to a Recipe that names none.
@@ -40,6 +43,24 @@ func (p *pass) resolveDefaults(ctx context.Context) error {
 		p.r.Waker.Track(pairing.Object{Kind: Kind, Namespace: p.recipe.Namespace, Name: p.recipe.Name}, true, p.trackedIDs()...)
 	}
 	return nil
+}
+
+// checkTeam keeps a new Recipe of a team out of the default environment, unless its namespace already has data there.
+func (p *pass) checkTeam(ctx context.Context) error {
+	if p.record.Resource != "" {
+		return nil
+	}
+	missed, err := p.namespace.MissedTeam(ctx, p.r.Server, reference(p.recipe, p.r.Cluster))
+	if err != nil || missed == nil {
+		return err
+	}
+
+	cause, nextStep := team.DescribeMissed(*missed, p.recipe.Namespace)
+	if missed.UsesDefault {
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, "OutsideTeamEnvironment", "Provision", "%s; %s", cause, nextStep)
+		return nil
+	}
+	return &waitingError{reason: radapp.ReasonEnvironmentRefused, message: cause + "; " + nextStep, after: p.r.MaxRetry, failed: true}
 }
 
 // recallDefaults lets a deleted Recipe that has lost its status find its resource.

@@ -62,6 +62,7 @@ type Server interface {
 	pairing.API
 	pairing.ActionAPI
 	pairing.Acknowledger
+	pairing.TeamFinder
 	Type(ctx context.Context, resourceType string) (client.Type, error)
 	List(ctx context.Context, path, apiVersion string) ([]arm.Resource, error)
 	Placements(ctx context.Context, resourceType, name string) ([]arm.Placement, error)

@@ -69,6 +69,7 @@ var (
 		{"finalizer", (*pass).addFinalizer},
 		{"last checkpoint", (*pass).readCheckpoint},
 		{"defaults", (*pass).resolveDefaults},
+		{"team", (*pass).checkTeam},
 		{"predecessor", (*pass).findPredecessor},
 		{"parents", (*pass).resolveParents},
 		{"desired state", (*pass).computeDesiredState},

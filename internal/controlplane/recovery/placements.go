@@ -22,6 +22,9 @@ import (
 func (s *Service) servePlacements(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx := r.Context()
 	n, err := core.ParseNamespace(r.Header.Get(arm.HeaderOwnerNamespace))
+	if err == nil && r.Query("type") == "" && r.Query("name") == "" {
+		return s.serveTeam(ctx, w, n)
+	}
 	if err != nil || r.Query("type") == "" || r.Query("name") == "" {
 		return core.Errorf(core.CodeBadRequest, "the parameters type and name and the header %s are required", arm.HeaderOwnerNamespace)
 	}
@@ -45,7 +48,7 @@ func (s *Service) servePlacements(w http.ResponseWriter, r *armhttp.Request) err
 			list.Value = append(list.Value, arm.Placement{Environment: stored.Environment.String(), Application: stored.Application.String()})
 		}
 	}
-	kept, err := s.keptPlacements(ctx, matches)
+	kept, err := s.keptPlacements(ctx, func(r *record) bool { return matches(r.Resource.ID, r.Owner) })
 	if err != nil {
 		return err
 	}
@@ -56,7 +59,7 @@ func (s *Service) servePlacements(w http.ResponseWriter, r *armhttp.Request) err
 }
 
 // keptPlacements returns the placements of the matching records that still have data, beginning with the one that was used last.
-func (s *Service) keptPlacements(ctx context.Context, matches func(core.ID, core.Owner) bool) (all []arm.Placement, _ error) {
+func (s *Service) keptPlacements(ctx context.Context, matches func(*record) bool) (all []arm.Placement, _ error) {
 	known, err := s.records.Get(ctx)
 	if err != nil {
 		return nil, err
@@ -68,7 +71,7 @@ func (s *Service) keptPlacements(ctx context.Context, matches func(core.ID, core
 
 	var found []*record
 	for _, r := range slices.AppendSeq(slices.Collect(maps.Values(known)), maps.Values(deferred)) {
-		if matches(r.Resource.ID, r.Owner) {
+		if matches(r) {
 			found = append(found, r)
 		}
 	}
