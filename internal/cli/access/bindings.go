@@ -25,7 +25,8 @@ const MembersAnnotation = "radapp.io/team-members"
 // Aliases maps a principal of Kubernetes to the members that it represents. All are written as KIND:NAME.
 type Aliases map[string][]string
 
-func aliasesOf(binding *rbacv1.RoleBinding) (aliases Aliases) {
+// AliasesOf returns the aliases that a binding records.
+func AliasesOf(binding *rbacv1.RoleBinding) (aliases Aliases) {
 	_ = json.Unmarshal([]byte(binding.Annotations[MembersAnnotation]), &aliases) // Without aliases, each subject represents itself.
 	return aliases
 }
@@ -33,7 +34,7 @@ func aliasesOf(binding *rbacv1.RoleBinding) (aliases Aliases) {
 // RecordAliases adds aliases to those of a binding.
 func RecordAliases(binding *rbacv1.RoleBinding, added Aliases) {
 	all := Aliases{}
-	maps.Copy(all, aliasesOf(binding))
+	maps.Copy(all, AliasesOf(binding))
 	maps.Copy(all, added)
 	text, _ := json.Marshal(all) // Strings are always encodable.
 	metav1.SetMetaDataAnnotation(&binding.ObjectMeta, MembersAnnotation, string(text))
@@ -41,17 +42,61 @@ func RecordAliases(binding *rbacv1.RoleBinding, added Aliases) {
 
 // Outsiders returns the subjects of a binding that are not members, and do not represent only members.
 func Outsiders(binding *rbacv1.RoleBinding, members []string) (outsiders []string) {
-	aliases := aliasesOf(binding)
+	aliases := AliasesOf(binding)
 	isOutside := func(principal string) bool { return !slices.Contains(members, principal) }
 	for _, s := range binding.Subjects {
-		principal := strings.ToLower(s.Kind) + ":" + s.Name
-		if s.Kind == rbacv1.ServiceAccountKind {
-			principal = "serviceAccount:" + s.Namespace + "/" + s.Name
-		}
+		principal := principalOf(s)
 		if meant := aliases[principal]; isOutside(principal) && (len(meant) == 0 || slices.ContainsFunc(meant, isOutside)) {
 			outsiders = append(outsiders, principal)
 		}
 	}
 	slices.Sort(outsiders)
 	return outsiders
+}
+
+// Unbind removes a principal from a binding, with the aliases that represent none of the remaining members. It returns the aliases that
+// stay, because they may be either that principal or one of those members.
+func Unbind(binding *rbacv1.RoleBinding, leaver string, remaining []string) (undecided []string) {
+	aliases := AliasesOf(binding)
+	binding.Subjects = slices.DeleteFunc(binding.Subjects, func(s rbacv1.Subject) bool {
+		principal := principalOf(s)
+		if principal == leaver {
+			return true
+		}
+		if !slices.Contains(aliases[principal], leaver) || slices.Contains(remaining, principal) {
+			return false
+		}
+
+		shared := slices.ContainsFunc(aliases[principal], func(member string) bool { return slices.Contains(remaining, member) })
+		if shared {
+			undecided = append(undecided, principal)
+		}
+		return !shared
+	})
+	return undecided
+}
+
+// KubernetesNames returns the principals that represent members in a binding: their aliases among its subjects, or else their own names.
+func KubernetesNames(binding *rbacv1.RoleBinding, members []string) (names []string) {
+	aliases := AliasesOf(binding)
+	for _, member := range members {
+		before := len(names)
+		for _, s := range binding.Subjects {
+			if principal := principalOf(s); principal == member || slices.Contains(aliases[principal], member) {
+				names = append(names, principal)
+			}
+		}
+		if len(names) == before {
+			names = append(names, member)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func principalOf(s rbacv1.Subject) string {
+	if s.Kind == rbacv1.ServiceAccountKind {
+		return "serviceAccount:" + s.Namespace + "/" + s.Name
+	}
+	return strings.ToLower(s.Kind) + ":" + s.Name
 }

@@ -56,7 +56,7 @@ func (g Grant) Opens(assigned []Grant, environments []arm.Resource, teams []team
 	after, inTeam := append(slices.Clone(assigned), g), false
 	for _, t := range teams {
 		// Whoever gets a role at a team's group is likely to be in a group of users that is its member.
-		isOwn := g.Scope.Scope().Equal(t.ID.Scope()) || slices.Contains(t.Properties.Members, g.Subject())
+		isOwn := (!t.IsPrefix() && g.Scope.Scope().Equal(t.ID.Scope())) || slices.Contains(t.Properties.Members, g.Subject())
 		known[t.Namespace] = isOwn
 		if isOwn {
 			after = append(after, Grant{Kind: g.Kind, Principal: g.Principal, Role: "Reader", Scope: t.Environment})

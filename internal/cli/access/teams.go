@@ -14,6 +14,12 @@ import (
 	"github.com/radial-project/radial/internal/core/team"
 )
 
+// TeamKey names the team for which `radial team create` has made something. That command never uses it for another team.
+//
+//radial:label on namespaces; by `radial team create`
+//radial:tag on resource groups and environments; by `radial team create`
+const TeamKey = "radapp.io/team"
+
 // ListTeams returns the teams that the user may read, ordered by name and namespace. A server before 0.5.0 has none.
 func ListTeams(ctx context.Context, res *resolve.Resolver) (teams []team.Team, _ error) {
 	list, err := res.API.List(ctx, resolve.Plane.Resource(arm.TeamType, "").String(), arm.TeamAPIVersion)
@@ -28,9 +34,19 @@ func ListTeams(ctx context.Context, res *resolve.Resolver) (teams []team.Team, _
 		}
 	}
 	slices.SortStableFunc(teams, func(a, b team.Team) int {
-		return cmp.Or(cmp.Compare(a.ID.Name(), b.ID.Name()), cmp.Compare(a.Properties.Namespace, b.Properties.Namespace))
+		return cmp.Or(cmp.Compare(a.ID.Name(), b.ID.Name()), cmp.Compare(a.Namespace.String(), b.Namespace.String()))
 	})
 	return teams, err
+}
+
+// MembersIn returns the members of all teams that name a namespace, and so share its RoleBindings.
+func MembersIn(n core.Namespace, teams []team.Team) (members []string) {
+	for _, t := range teams {
+		if t.Namespace.Contains(n) {
+			members = append(members, t.Properties.Members...)
+		}
+	}
+	return members
 }
 
 // GrantsOf returns the roles that a team gives its members.

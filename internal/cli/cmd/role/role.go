@@ -106,6 +106,9 @@ that namespace.`,
 				return err
 			}
 			grant := access.Grant{Kind: kind, Principal: principal, Role: role, Cluster: cluster, Scope: scopeID}
+			if group == "" && scope == "" && role != "Controller" {
+				f.Term.PrintLine("Warning: without --group or --scope, the role applies to the whole installation, with the resources of every team.")
+			}
 			warnOfOpenedNamespaces(ctx, cp, grant)
 			r, err := grant.Assign(ctx, cp, name)
 			if err != nil {
@@ -151,95 +154,4 @@ func canonicalRole(role string) string {
 		}
 	}
 	return role
-}
-
-func roleRevoke(f *cmdutil.Factory) *cobra.Command {
-	var group string
-	var scope string
-	var yes bool
-	c := &cobra.Command{
-		Use: "revoke PRINCIPAL ROLE | NAME", Aliases: []string{"delete", "rm"}, Short: "Revoke a role assignment", Args: cobra.RangeArgs(1, 2),
-		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completePrincipals, cmdutil.OneOf(roleNames...)),
-		Long: `Revoke a principal's role at a scope, or revoke an assignment by name or id. The scope is the plane
-unless --group or --scope is set. The change takes effect with the next request. Revoking a role that
-a team gives removes the principal from that team.`,
-		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			all, err := access.ListAssignments(ctx, cp.Names, group)
-			if err != nil {
-				return err
-			}
-			found, err := selectAssignments(all, args, group, scope)
-			if err != nil {
-				return err
-			}
-			what := fmt.Sprintf("the role %s of %s at %s", found[0].Role, found[0].Principal, found[0].Scope)
-			for _, a := range found {
-				if a.Team != "" {
-					f.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: this removes %s from team %q in group %s. Its roles in Kubernetes stay: "+
-						"see the RoleBindings radial-team and radial-team-edit.", a.Principal, a.Team, ui.GroupFromID(a.ID))))
-				}
-			}
-			if err := f.Term.Confirm(yes, "Revoke "+what+"?"); err != nil {
-				return err
-			}
-			for _, a := range found {
-				if err := a.Revoke(ctx, cp); err != nil {
-					return err
-				}
-			}
-			return f.Term.ShowResult(found, "Revoked %s.", what)
-		}),
-	}
-	f.GroupFlag(c, &group, "resource group that the role applies to")
-	c.Flags().StringVar(&scope, "scope", "", "id of the plane, group or resource that the role applies to")
-	cmdutil.ConfirmFlag(c, &yes)
-	return c
-}
-
-// selectAssignments returns the assignments that match NAME or PRINCIPAL ROLE. It returns an error if there are
-// none.
-func selectAssignments(all []access.Assignment, args []string, group, scope string) ([]access.Assignment, error) {
-	var found []access.Assignment
-	if len(args) == 1 {
-		var names []string
-		for _, a := range all {
-			names = append(names, a.Name)
-			if strings.EqualFold(a.Name, args[0]) || strings.EqualFold(a.ID, args[0]) {
-				found = append(found, a)
-			}
-		}
-		if len(found) == 0 {
-			return nil, resolve.NotFound("role assignment", args[0], names, "radial role list")
-		}
-		if found[0].Team != "" {
-			return nil, exit.Usagef("%q is a team: name a member and its role, or run radial team delete %s", args[0], found[0].Team)
-		}
-		if len(found) > 1 {
-			return nil, exit.Usagef("more than one role assignment is named %q: specify --group or use its id", args[0])
-		}
-		return found, nil
-	}
-	kind, principal, err := access.ParsePrincipal(args[0])
-	if err != nil {
-		return nil, err
-	}
-	scopeID, err := roleScope(group, scope)
-	if err != nil {
-		return nil, err
-	}
-	for _, a := range all {
-		if a.Principal == kind+":"+principal && strings.EqualFold(a.Role, args[1]) && strings.EqualFold(a.Scope, scopeID.String()) {
-			found = append(found, a)
-		}
-	}
-	if len(found) == 0 {
-		return nil, core.Errorf(core.CodeNotFound, "%s does not have the role %s at %s (see radial role list)", args[0], args[1], scopeID)
-	}
-	return found, nil
-}
-
-func completePrincipals(ctx context.Context, r cmdutil.CompletionRequest) ([]string, error) {
-	return cmdutil.FromServer(r, func(cp *cmdutil.ControlPlane) ([]access.Assignment, error) {
-		return access.ListAssignments(ctx, cp.Names, r.Flag("group"))
-	}, func(a access.Assignment) string { return a.Principal })
 }
