@@ -14,6 +14,11 @@
       text: >-
         New databases of [CloudNativePG](guides/cloudnativepg.md) get the locale `en_US.utf8`, so set `locale` for an image without it. The
         server may write that operator's `ScheduledBackup` and `ObjectStore`, and Kubernetes' role `edit` may create its `Backup`.
+    - topic: all
+      text: >-
+        In a team's namespace [without annotations](reference/roles.md#a-namespace-without-annotations), a new Recipe must name its
+        environment. `radial doctor` names those namespaces. Members can now read logs and YAML of their namespace through the server, and
+        `radial role revoke` also removes them from the team's RoleBindings.
     - topic: data
       critical: true
       text: >-

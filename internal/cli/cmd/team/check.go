@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/envsettings"
@@ -21,8 +21,9 @@ import (
 
 // existing holds the objects and resources that exist before the first step, as far as the caller can read them.
 type existing struct {
-	// storedNamespace and storedGroup have the names that the team needs, or are nil.
+	// storedNamespace, storedBinding and storedGroup have the names that the team needs, or are nil.
 	storedNamespace *corev1.Namespace
+	storedBinding   *rbacv1.RoleBinding
 	storedGroup     *arm.Resource
 	groupETag       string
 	environments    []arm.Resource
@@ -62,7 +63,7 @@ func (t *team) is(stored teams.Team) bool { return stored.ID.Equal(t.resource().
 func (t *team) checkTeam(other teams.Team) error {
 	sameName, sameGroup := strings.EqualFold(other.ID.Name(), t.name), other.ID.Scope().Equal(t.group)
 	switch {
-	case !sameName && other.Namespace.Contains(t.namespace):
+	case !sameName && other.Namespace.Contains(t.namespace), other.Overlaps(t.resource()):
 		return fmt.Errorf("namespace %s belongs to team %q: choose another with --namespace", t.namespace, other.ID.Name())
 	case !sameName && sameGroup:
 		return fmt.Errorf("group %s belongs to team %q: choose another name or --application", t.group.Name(), other.ID.Name())
@@ -77,7 +78,7 @@ func (t *team) checkTeam(other teams.Team) error {
 
 // checkMark refuses something that exists, unless its labels or tags name the team, or name none and the user vouches for it.
 func (t *team) checkMark(what string, marks map[string]string) error {
-	switch owner := marks[teamKey]; {
+	switch owner := marks[access.TeamKey]; {
 	case owner == t.name, owner == "" && t.useExisting:
 		return nil
 	case owner == "":
@@ -89,7 +90,7 @@ func (t *team) checkMark(what string, marks map[string]string) error {
 
 func (t *team) checkEnvironment(other arm.Resource) error {
 	hasNamespace, hasGroup := envsettings.Namespace(other) == t.namespace, strings.EqualFold(resolve.DefaultGroup(&other), t.group.Name())
-	switch owner := other.Tags[teamKey]; {
+	switch owner := other.Tags[access.TeamKey]; {
 	case t.own && t.isTeamEnvironment(other):
 		if !hasNamespace || !hasGroup {
 			return fmt.Errorf("environment %q exists with another namespace or default group: choose another name, or its --namespace", other.Name)
@@ -109,7 +110,8 @@ func (t *team) checkEnvironment(other arm.Resource) error {
 
 func (t *team) checkNamespace(e existing) error {
 	name, stored := t.namespace.Name, e.storedNamespace
-	if strings.HasPrefix(name, "kube-") || strings.HasPrefix(name, v1alpha1.NamespacePrefix) || name == installation.Namespace {
+	reserved := strings.HasPrefix(name, v1alpha1.NamespacePrefix) && t.project() == ""
+	if reserved || strings.HasPrefix(name, "kube-") || name == installation.Namespace {
 		return fmt.Errorf("namespace %s belongs to the platform: choose another with --namespace", name)
 	}
 	if stored == nil {
@@ -123,16 +125,20 @@ func (t *team) checkNamespace(e existing) error {
 		}
 		return nil
 	}
-	if err := t.checkMark("namespace "+name, stored.Labels); err != nil {
+
+	// This command has set the team up before, and something has created its namespace again.
+	recreated := stored.Labels[access.TeamKey] == "" && slices.ContainsFunc(e.teams, t.is) && e.storedGroup != nil &&
+		e.storedGroup.Tags[access.TeamKey] == t.name
+	if err := t.checkMark("namespace "+name, stored.Labels); err != nil && !recreated {
 		return err
 	}
-	fixed := strings.TrimSpace(stored.Annotations[radapp.AnnotationFixedEnvironment])
+	fixed := fixedEnvironment(stored)
 	switch {
 	case stored.DeletionTimestamp != nil:
 		return fmt.Errorf("namespace %s is being deleted: repeat this command when it is gone", name)
 	case fixed != "" && !strings.EqualFold(fixed, t.environment.Name()) && !strings.EqualFold(fixed, t.environment.String()):
 		return fmt.Errorf("namespace %s is fixed to environment %q: choose another with --namespace", name, ui.NameFromID(fixed))
-	case stored.Labels[teamKey] == t.name:
+	case stored.Labels[access.TeamKey] == t.name:
 		return nil
 	}
 	for group := range strings.SplitSeq(stored.Annotations[envsettings.GroupsAnnotation], ",") {
@@ -147,9 +153,10 @@ func (t *team) checkNamespace(e existing) error {
 // the team's. after is the team's environment when all steps are done.
 func (t *team) checkIsolation(e existing, after arm.Resource) (warnings []string, _ error) {
 	environments := append(slices.DeleteFunc(slices.Clone(e.environments), t.isTeamEnvironment), after)
-	grants, checked := slices.Concat(t.grants, e.assigned), map[string]bool{}
+	own := t.grants()
+	grants, checked := slices.Concat(own, e.assigned), map[string]bool{}
 	for i, g := range grants {
-		who, isMember := g.Subject(), i < len(t.grants)
+		who, isMember := g.Subject(), i < len(own)
 		if checked[who] || g.Kind == "namespace" { // The server confines a namespace to itself.
 			continue
 		}

@@ -2,6 +2,7 @@ package team
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
+	teams "github.com/radial-project/radial/internal/core/team"
 )
 
 type marks = map[string]string
@@ -57,7 +59,8 @@ func TestTeamUsesOnlyWhatIsItsOwn(t *testing.T) {
 		o.cluster.Namespace, o.useExisting = name, true
 		return o
 	}
-	ours, theirs, vouched, own := marks{teamKey: "billing"}, marks{teamKey: "shop"}, options{useExisting: true}, options{own: true}
+	ours, theirs := marks{access.TeamKey: "billing"}, marks{access.TeamKey: "shop"}
+	vouched, own := options{useExisting: true}, options{own: true}
 	for name, c := range map[string]struct {
 		options  options
 		existing existing
@@ -71,6 +74,7 @@ func TestTeamUsesOnlyWhatIsItsOwn(t *testing.T) {
 		"a namespace of another group": {vouched, namespace(nil, marks{envsettings.GroupsAnnotation: "default, shop"}), "granted to group shop"},
 		"its namespace for staging":    {vouched, namespace(ours, marks{radapp.AnnotationFixedEnvironment: "staging"}), "fixed to"},
 		"the platform's namespace":     {in("kube-system"), existing{}, "belongs to the platform"},
+		"the provider's namespace":     {in("ankka-cloud-provider"), existing{}, "belongs to the platform"},
 		"an environment's namespace":   {in("production"), environments(environment("production", nil)), "is that of environment"},
 		"a name that has a role": {want: "which the team would get", existing: existing{
 			assigned: []access.Grant{{Kind: "namespace", Principal: "billing", Role: "Owner", Scope: core.GroupID("shop")}},
@@ -140,5 +144,32 @@ func TestMemberIsSomebodyWhomKubernetesKnowsToo(t *testing.T) {
 	} {
 		_, _, err := parseMember(word)
 		checkError(t, word, err, want)
+	}
+}
+
+func TestPrefixOverlapsNoOtherTeam(t *testing.T) {
+	var o options
+	o.cluster.Namespace = "pr-*"
+	wanted := billing(t, o)
+	for _, c := range []struct{ environment, namespace, want string }{
+		{"production", "pr-a*", "overlaps"}, {"production", "p*", "overlaps"}, {"staging", "pr-shop", "overlaps"},
+		{"production", "prod", ""}, {"staging", "pr-*", ""},
+	} {
+		other := team{name: "shop", environment: environmentID(c.environment), namespace: core.Namespace{Name: c.namespace}}
+		checkError(t, c.namespace, wanted.checkPrefix(existing{teams: []teams.Team{other.resource()}}), c.want)
+	}
+}
+
+func TestLeaverTakesOnlyItsOwnSubjects(t *testing.T) {
+	bound := team{aliases: access.Aliases{"user:k-bob": {"user:bob"}, "user:k-ann": {"user:ann"}, "user:both": {"user:ann", "user:bob"}}}
+	for _, name := range []string{"bob", "k-bob", "k-ann", "both", "guest"} {
+		bound.subjects = append(bound.subjects, subjectOf("user", name))
+	}
+	want := slices.Clone(bound.subjects[2:])
+
+	binding := bound.newBinding(access.EditBinding)
+	undecided := access.Unbind(binding, "user:bob", []string{"user:ann"})
+	if !slices.Equal(binding.Subjects, want) || !slices.Equal(undecided, []string{"user:both"}) {
+		t.Errorf("got the subjects %v, of which %v are undecided", binding.Subjects, undecided)
 	}
 }

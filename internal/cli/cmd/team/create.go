@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/radial-project/radial/api/arm"
@@ -22,12 +21,6 @@ import (
 	teams "github.com/radial-project/radial/internal/core/team"
 )
 
-// teamKey names the team for which `radial team create` has made something. That command never uses it for another team.
-//
-//radial:label on namespaces; by `radial team create`
-//radial:tag on resource groups and environments; by `radial team create`
-const teamKey = "radapp.io/team"
-
 const createHelp = `Give a team a namespace, a resource group, access to an environment, and roles in Radial and in
 Kubernetes. The team can see and change nothing of other teams.
 
@@ -35,11 +28,14 @@ Kubernetes. The team can see and change nothing of other teams.
                      into the namespace NAME. It is an Operator of its group, and reads the environment.
   --own-environment  The team also deploys Bicep. It gets a copy of the environment, a namespace and
                      a group, all named NAME-ENVIRONMENT, and is a Contributor of that group.
+  -n 'PREFIX*'       The team is an Operator of the applications of the namespaces with that prefix,
+                     such as its pull requests, in this environment. Nothing changes in Kubernetes.
 
 The command acts with your own rights in Radial and in the cluster of your kubeconfig. Run it again
 to add members, or to complete an interrupted run: it creates what is missing and takes no right.
 Each further environment needs another run with a --namespace of its own. With the same
---application in each, one chart is one application in all of them.`
+--application in each, one chart is one application in all of them. For a team that exists, the
+command needs no --member, and sets up its namespace again, such as in a rebuilt cluster.`
 
 // options are the flags of radial team create.
 type options struct {
@@ -56,6 +52,7 @@ func teamCreate(f *cmdutil.Factory) *cobra.Command {
 		Use: "create NAME", Short: "Give a team a namespace, a group, an environment and roles", Long: createHelp, Args: cobra.ExactArgs(1),
 		Example: `  radial team create billing -e production --member group:corp:billing --dry-run
   radial team create billing -e staging -n billing-staging -a billing --member group:corp:billing
+  radial team create billing -e previews -n 'billing-pr-*' --member group:corp:billing
   radial team create search -e production --member group:corp:search --own-environment`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			return o.run(ctx, f, cp, args[0])
@@ -72,7 +69,6 @@ func teamCreate(f *cmdutil.Factory) *cobra.Command {
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show the steps and change nothing")
 	o.cluster.AddNamespace(f, create, "namespace of the team (default: NAME, or with --own-environment NAME-ENVIRONMENT)")
 	o.cluster.Add(f, create)
-	cmdutil.RequireFlags(create, "member")
 	return create
 }
 
@@ -84,11 +80,11 @@ type team struct {
 	// environment is the one that the team uses. With own it is the copy.
 	environment      core.ID
 	own, useExisting bool
+	// completes means that the command names no member, and sets up the namespace of a stored team.
+	completes bool
 	// application is the one that the namespace supplies, if any.
 	application string
 	members     []string
-	// grants are the roles of the members and of the namespace.
-	grants []access.Grant
 	// subjects are the members in Kubernetes.
 	subjects []rbacv1.Subject
 	aliases  access.Aliases
@@ -102,39 +98,61 @@ func (o *options) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.Contr
 	if _, err := o.team(name, source, core.LocalCluster); err != nil { // A mistake in the arguments needs no cluster.
 		return err
 	}
-	clients, cluster, err := cmdutil.RequesterClients(ctx, f, cp, &o.cluster, envsettings.Cluster(*source.Resource))
-	if err != nil {
-		return err
-	}
-	p := &planner{cp: cp}
-	if p.cluster, err = clients.Typed(); err != nil {
-		return err
-	}
-	if p.storedNamespace, err = orNil(p.cluster.CoreV1().Namespaces().Get(ctx, o.namespace(name, source), metav1.GetOptions{})); err != nil {
-		return fmt.Errorf("cannot set up team %q, and nothing was changed: %w", name, err)
-	}
 
-	o.application = cmp.Or(o.application, defaultApplication(p.storedNamespace))
-	t, err := o.team(name, source, cluster)
-	if err != nil {
-		return err
-	}
-	p.team = t
-	steps, warnings, err := p.steps(ctx, source)
+	p := &planner{cp: cp}
+	steps, warnings, err := o.plan(ctx, f, p, name, source)
 	if err != nil {
 		return fmt.Errorf("cannot set up team %q, and nothing was changed: %w", name, err)
 	}
+	t := p.team
 	for _, warning := range warnings {
 		f.Term.PrintLine(ui.Printable("Warning: " + warning))
 	}
 	r := result{
-		Team: name, Environment: t.environment.String(), Group: t.group.Name(), Namespace: t.namespace.String(), Cluster: clients.Config.Host,
+		Team: name, Environment: t.environment.String(), Group: t.group.Name(), Namespace: t.namespace.String(), Cluster: p.host,
 		DryRun: o.dryRun, Steps: steps,
 	}
 	if !o.dryRun {
+		if err := p.confirmProject(); err != nil {
+			return err
+		}
 		err = runSteps(ctx, steps)
 	}
 	return cmp.Or(f.Term.Show(r.view(t, err)), err)
+}
+
+// plan prepares the planner, and returns its steps.
+func (o *options) plan(
+	ctx context.Context, f *cmdutil.Factory, p *planner, name string, source resolve.Resource,
+) (_ []step, warnings []string, err error) {
+	if p.teams, err = access.ListTeams(ctx, p.cp.Names); err != nil {
+		return nil, nil, err
+	}
+	cluster := envsettings.Cluster(*source.Resource)
+	if !o.isPrefix() || o.cluster.Kubeconfig != "" || o.cluster.Context != "" {
+		if p.clients, cluster, err = cmdutil.RequesterClients(ctx, f, p.cp, &o.cluster, cluster); err != nil {
+			return nil, nil, err
+		}
+		p.host = p.clients.Config.Host
+	}
+	if o.isPrefix() {
+		if p.team, err = o.team(name, source, cluster); err != nil {
+			return nil, nil, err
+		}
+		return p.prefixSteps(ctx, source)
+	}
+
+	if err := p.readNamespace(ctx, o.namespace(name, source)); err != nil {
+		return nil, nil, err
+	}
+	o.application = cmp.Or(o.application, defaultApplication(p.storedNamespace))
+	if p.team, err = o.team(name, source, cluster); err != nil {
+		return nil, nil, err
+	}
+	if err := p.continueStored(); err != nil {
+		return nil, nil, err
+	}
+	return p.steps(ctx, source)
 }
 
 // namespace returns the name of the team's namespace.
@@ -145,22 +163,38 @@ func (o *options) namespace(name string, source resolve.Resource) string {
 	return cmp.Or(o.cluster.Namespace, name)
 }
 
-// team derives the names and the roles of a team in a cluster.
-func (o *options) team(name string, source resolve.Resource, cluster string) (t team, err error) {
+// place derives the names of a team in a cluster.
+func (o *options) place(name string, source resolve.Resource, cluster string) (t team, err error) {
 	t = team{name: name, environment: source.ParsedID, own: o.own, useExisting: o.useExisting, application: o.application}
 	t.namespace = core.Namespace{Cluster: cluster, Name: o.namespace(name, source)}
 	t.group = t.resource().RecipeGroup()
+	labels := []string{name, t.namespace.Name}
+	if o.isPrefix() {
+		if t.namespace, err = o.prefix(cluster); err != nil {
+			return t, err
+		}
+		t.group, labels = t.environment.Scope(), labels[:1]
+	}
 	if o.own {
 		own := strings.ToLower(name + "-" + source.Name)
 		t.environment, t.group = source.ParsedID.Scope().Resource(source.ParsedID.Type(), own), core.GroupID(own)
 	}
-	for _, label := range []string{name, t.namespace.Name} {
+	for _, label := range labels {
 		if len(validation.IsDNS1123Label(label)) > 0 {
 			return t, exit.Usagef("%.80q cannot name a team or its namespace: use at most 63 lowercase letters, digits and dashes", label)
 		}
 	}
 	if t.application != "" && len(validation.IsDNS1123Label(strings.ToLower(t.application))) > 0 {
 		return t, exit.Usagef("%.80q cannot name the application of a team: use at most 63 letters, digits and dashes", t.application)
+	}
+	return t, nil
+}
+
+// team derives the names and the roles of a team in a cluster.
+func (o *options) team(name string, source resolve.Resource, cluster string) (team, error) {
+	t, err := o.place(name, source, cluster)
+	if err != nil {
+		return t, err
 	}
 
 	for _, word := range o.members {
@@ -169,10 +203,6 @@ func (o *options) team(name string, source resolve.Resource, cluster string) (t 
 			return t, err
 		}
 		t.members = union(t.members, kind+":"+principal)
-	}
-	t.grants = access.GrantsOf(t.resource())
-	if o.own {
-		t.grants = append(t.grants, t.namespaceGrant())
 	}
 
 	inKubernetes := o.kubeMembers
@@ -199,7 +229,19 @@ func (t *team) resource() teams.Team {
 		EnvironmentID: t.environment.String(), Namespace: t.namespace.String(), Application: cmp.Or(t.application, t.namespace.Name),
 		Members: t.members, OwnEnvironment: t.own,
 	}
+	if prefix, ok := strings.CutSuffix(properties.Namespace, "*"); ok {
+		properties = arm.TeamProperties{EnvironmentID: properties.EnvironmentID, NamespacePrefix: prefix, Members: t.members}
+	}
 	return teams.Team{ID: t.group.Resource(arm.TeamType, t.name), Properties: properties, Environment: t.environment, Namespace: t.namespace}
+}
+
+// grants returns the roles of the members and of the namespace.
+func (t *team) grants() []access.Grant {
+	all := access.GrantsOf(t.resource())
+	if t.own {
+		all = append(all, t.namespaceGrant())
+	}
+	return all
 }
 
 // namespaceGrant returns the role with which the DeploymentTemplates of a team with its own environment act. It outlives the team.
@@ -239,6 +281,9 @@ func (r result) view(t team, failure error) ui.View {
 		table.Add(s.What, s.text(r.DryRun))
 	}
 	where := fmt.Sprintf("environment %q and namespace %s of %s", t.environment.Name(), t.namespace.Name, r.Cluster)
+	if t.resource().IsPrefix() {
+		where = fmt.Sprintf("the applications of the namespaces %s in environment %q", t.namespace, t.environment.Name())
+	}
 	switch {
 	case failure != nil:
 		table.Footer = fmt.Sprintf("Team %q is not set up yet. The same command continues from here.", r.Team)

@@ -77,7 +77,7 @@ func (o *deleteOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 			return errors.Join(err, unbinding)
 		}
 		remaining = slices.DeleteFunc(remaining, func(other teams.Team) bool { return other.ID.Equal(t.ID) })
-		if slices.ContainsFunc(remaining, func(other teams.Team) bool { return other.Namespace.Contains(t.Namespace) }) {
+		if t.IsPrefix() || slices.ContainsFunc(remaining, func(other teams.Team) bool { return other.Namespace.Contains(t.Namespace) }) {
 			continue
 		}
 		if err := o.unbind(ctx, f, cp, t); err != nil {
@@ -106,7 +106,7 @@ func (o *deleteOptions) unbind(ctx context.Context, f *cmdutil.Factory, cp *cmdu
 	if err != nil {
 		return err
 	}
-	if namespace == nil || namespace.Labels[teamKey] != t.ID.Name() {
+	if namespace == nil || namespace.Labels[access.TeamKey] != t.ID.Name() {
 		f.Term.PrintLine(fmt.Sprintf("Warning: %s has no namespace %s with the team's label, so no role in Kubernetes was revoked.",
 			clients.Config.Host, t.Namespace.Name))
 		return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/envsettings"
-	"github.com/radial-project/radial/internal/cli/setup"
+	teams "github.com/radial-project/radial/internal/core/team"
 )
 
 // roleName is the name of the Role for Radial's kinds, which Kubernetes' role edit does not cover.
@@ -29,14 +29,17 @@ func orNil[T any](object *T, err error) (*T, error) {
 	return object, err
 }
 
-// namespaceStep creates the namespace, or labels an existing one. Only a new one is fixed to the environment and granted to the
-// team's groups, because either could stop what already runs there.
+// namespaceStep creates the namespace, or labels an existing one. Only a new one is granted to the team's groups, because that could
+// stop what already runs there. [planner.decideFixing] decides whether an existing one is fixed to the environment.
 func (p *planner) namespaceStep() step {
 	namespaces, s := p.cluster.CoreV1().Namespaces(), step{What: "namespace " + p.namespace.Name, Action: create}
 	if stored := p.storedNamespace; stored != nil {
 		next := stored.DeepCopy()
 		next.Labels = p.marked(next.Labels)
 		p.supplyApplication(next)
+		if p.fixes {
+			metav1.SetMetaDataAnnotation(&next.ObjectMeta, radapp.AnnotationFixedEnvironment, teams.EnvironmentReference(p.environment))
+		}
 		s.Action, s.run = change, func(ctx context.Context) error {
 			_, err := namespaces.Update(ctx, next, metav1.UpdateOptions{})
 			return err
@@ -46,20 +49,53 @@ func (p *planner) namespaceStep() step {
 		}
 		return s
 	}
-	groups := p.group.Name()
-	if p.own {
-		groups = p.environment.Group() + "," + groups
-	}
 	s.run = func(ctx context.Context) error {
-		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
-			Name: p.namespace.Name, Labels: p.marked(nil),
-			Annotations: map[string]string{radapp.AnnotationFixedEnvironment: p.fixedEnvironment(), envsettings.GroupsAnnotation: groups},
-		}}
-		p.supplyApplication(namespace)
-		_, err := namespaces.Create(ctx, namespace, metav1.CreateOptions{})
+		_, err := namespaces.Create(ctx, p.newNamespace(), metav1.CreateOptions{})
 		return err
 	}
 	return s
+}
+
+func (t *team) newNamespace() *corev1.Namespace {
+	groups := t.group.Name()
+	if t.own {
+		groups = t.environment.Group() + "," + groups
+	}
+
+	namespace := &corev1.Namespace{
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"},
+		ObjectMeta: metav1.ObjectMeta{Name: t.namespace.Name, Labels: t.marked(nil), Annotations: map[string]string{
+			radapp.AnnotationFixedEnvironment: teams.EnvironmentReference(t.environment), envsettings.GroupsAnnotation: groups,
+		}},
+	}
+	t.supplyApplication(namespace)
+	return namespace
+}
+
+func (t *team) newRole() *rbacv1.Role {
+	return &rbacv1.Role{
+		TypeMeta:   metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "Role"},
+		ObjectMeta: metav1.ObjectMeta{Name: roleName, Namespace: t.namespace.Name},
+		Rules: []rbacv1.PolicyRule{{
+			APIGroups: []string{radapp.GroupVersion.Group}, Resources: []string{"recipes", "deploymenttemplates"},
+			Verbs: []string{"get", "list", "watch", "create", "update", "patch", "delete"},
+		}},
+	}
+}
+
+// boundRoles has the role of each of a team's RoleBindings.
+var boundRoles = map[string]rbacv1.RoleRef{
+	access.KindsBinding: {APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleName},
+	access.EditBinding:  {APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "edit"},
+}
+
+func (t *team) newBinding(name string) *rbacv1.RoleBinding {
+	binding := &rbacv1.RoleBinding{
+		TypeMeta:   metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "RoleBinding"},
+		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: t.namespace.Name}, RoleRef: boundRoles[name], Subjects: t.subjects,
+	}
+	access.RecordAliases(binding, t.aliases)
+	return binding
 }
 
 // defaultApplication returns the application that a namespace supplies, or "". The namespace may be nil.
@@ -82,22 +118,19 @@ func (t *team) supplyApplication(n *corev1.Namespace) {
 	}
 }
 
-// fixedEnvironment returns the value of the annotation that fixes a namespace to the team's environment.
-func (t *team) fixedEnvironment() string {
-	if strings.EqualFold(t.environment.Group(), setup.DefaultName) {
-		return t.environment.Name()
-	}
-	return t.environment.String()
+// fixedEnvironment returns the environment to which a namespace is fixed, or "".
+func fixedEnvironment(n *corev1.Namespace) string {
+	return strings.TrimSpace(n.Annotations[radapp.AnnotationFixedEnvironment])
 }
 
 // namespaceWarnings warns of an existing namespace that is not fixed to an environment, because namespaceStep leaves it so.
 func (p *planner) namespaceWarnings() []string {
-	if stored := p.storedNamespace; stored == nil || strings.TrimSpace(stored.Annotations[radapp.AnnotationFixedEnvironment]) != "" {
+	if stored := p.storedNamespace; stored == nil || p.fixes || fixedEnvironment(stored) != "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("namespace %s is not fixed to environment %q, so its Recipes and workloads can join others. "+
+	return []string{fmt.Sprintf("namespace %s is not fixed to environment %q, so its Recipes must name it, and can join others. "+
 		"If none needs another, run: kubectl annotate namespace %s %s=%s",
-		p.namespace, p.environment.Name(), p.namespace.Name, radapp.AnnotationFixedEnvironment, p.fixedEnvironment())}
+		p.namespace, p.environment.Name(), p.namespace.Name, radapp.AnnotationFixedEnvironment, teams.EnvironmentReference(p.environment))}
 }
 
 // rbacSteps let the members edit the namespace. Kubernetes refuses a role or a binding with rights that the caller lacks.
@@ -106,38 +139,34 @@ func (p *planner) rbacSteps(ctx context.Context) ([]step, error) {
 	if err != nil {
 		return nil, err
 	}
-	kinds, err := p.bindingStep(ctx, roleName, rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleName})
+	kinds, err := p.bindingStep(ctx, access.KindsBinding)
 	if err != nil {
 		return nil, err
 	}
-	edit, err := p.bindingStep(ctx, access.EditBinding, rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "edit"})
+	edit, err := p.bindingStep(ctx, access.EditBinding)
 	return []step{role, kinds, edit}, err
 }
 
 func (p *planner) kubernetesRoleStep(ctx context.Context) (step, error) {
 	roles, s := p.cluster.RbacV1().Roles(p.namespace.Name), step{What: "Role " + roleName, Action: none}
-	rule := rbacv1.PolicyRule{
-		APIGroups: []string{radapp.GroupVersion.Group}, Resources: []string{"recipes", "deploymenttemplates"},
-		Verbs: []string{"get", "list", "watch", "create", "update", "patch", "delete"},
-	}
+	role := p.newRole()
 	stored, err := orNil(roles.Get(ctx, roleName, metav1.GetOptions{}))
 	switch {
 	case err != nil:
 		return s, err
 	case stored == nil:
 		s.Action, s.run = create, func(ctx context.Context) error {
-			role := &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: roleName}, Rules: []rbacv1.PolicyRule{rule}}
 			_, err := roles.Create(ctx, role, metav1.CreateOptions{})
 			return err
 		}
-	case !slices.ContainsFunc(stored.Rules, func(other rbacv1.PolicyRule) bool { return reflect.DeepEqual(rule, other) }):
+	case !slices.ContainsFunc(stored.Rules, func(other rbacv1.PolicyRule) bool { return reflect.DeepEqual(role.Rules[0], other) }):
 		return s, fmt.Errorf("the Role %s in namespace %s has other rules: delete it, and this command creates it again", roleName, p.namespace)
 	}
 	return s, nil
 }
 
 // bindingStep adds the members to a RoleBinding, and keeps its other subjects.
-func (p *planner) bindingStep(ctx context.Context, name string, to rbacv1.RoleRef) (step, error) {
+func (p *planner) bindingStep(ctx context.Context, name string) (step, error) {
 	bindings, s := p.cluster.RbacV1().RoleBindings(p.namespace.Name), step{What: "RoleBinding " + name, Action: none}
 	stored, err := orNil(bindings.Get(ctx, name, metav1.GetOptions{}))
 	switch {
@@ -145,12 +174,10 @@ func (p *planner) bindingStep(ctx context.Context, name string, to rbacv1.RoleRe
 		return s, err
 	case stored == nil:
 		s.Action, s.run = create, func(ctx context.Context) error {
-			binding := &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Name: name}, RoleRef: to, Subjects: p.subjects}
-			access.RecordAliases(binding, p.aliases)
-			_, err := bindings.Create(ctx, binding, metav1.CreateOptions{})
+			_, err := bindings.Create(ctx, p.newBinding(name), metav1.CreateOptions{})
 			return err
 		}
-	case stored.RoleRef != to:
+	case stored.RoleRef != boundRoles[name]:
 		return s, fmt.Errorf("the RoleBinding %s in namespace %s binds another role: delete it, and this command creates it again",
 			name, p.namespace)
 	default:

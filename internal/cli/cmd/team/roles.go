@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/client"
@@ -16,11 +14,8 @@ import (
 
 // roleSteps write the team, which gives its members their roles. They then revoke the assignments that did so up to 0.4.0, which
 // would outlive it.
-func (p *planner) roleSteps(ctx context.Context) ([]step, error) {
-	earlier, err := p.earlierMembers(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (p *planner) roleSteps() []step {
+	earlier := p.earlierMembers()
 	p.members = union(p.members, earlier...)
 	steps := []step{p.teamStep(len(earlier) > 0)}
 
@@ -41,13 +36,13 @@ func (p *planner) roleSteps(ctx context.Context) ([]step, error) {
 			return p.revokeEarlierRoles(ctx, member)
 		}})
 	}
-	return steps, nil
+	return steps
 }
 
 // teamStep creates the team, or adds members to it. One that continues a team of 0.4.0 may recover what that has deleted.
 func (p *planner) teamStep(continues bool) step {
 	t := p.resource()
-	s := step{What: fmt.Sprintf("team %s, whose members are %ss", p.name, t.Roles()[0].Name), Action: none}
+	s := step{What: fmt.Sprintf("team %s, whose members are %ss", p.name, t.MemberRole()), Action: none}
 	if i := slices.IndexFunc(p.teams, p.is); i >= 0 {
 		add := func(members []string) []string { return union(members, p.members...) }
 		if stored := p.teams[i].Properties.Members; len(add(stored)) > len(stored) {
@@ -87,13 +82,10 @@ func (t *team) earlierRoles(member string) (atGroup, atEnvironment access.Grant)
 
 // earlierMembers returns the members that the command of 0.4.0 has added. Anybody can have been given their role, so they must also be
 // named on the command line or in the team's RoleBinding.
-func (p *planner) earlierMembers(ctx context.Context) (members []string, _ error) {
-	if p.storedNamespace == nil {
-		return nil, nil
-	}
-	binding, err := orNil(p.cluster.RbacV1().RoleBindings(p.namespace.Name).Get(ctx, roleName, metav1.GetOptions{}))
-	if err != nil || binding == nil {
-		return nil, err
+func (p *planner) earlierMembers() (members []string) {
+	binding := p.storedBinding
+	if binding == nil {
+		return nil
 	}
 
 	for _, a := range p.assignments {
@@ -103,7 +95,7 @@ func (p *planner) earlierMembers(ctx context.Context) (members []string, _ error
 			members = append(members, a.Principal)
 		}
 	}
-	return members, nil
+	return members
 }
 
 // revokeEarlierRoles leaves the role at the environment to a member who has an assignment at the group of another of its teams.

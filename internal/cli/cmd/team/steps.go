@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/radial-project/radial/api/arm"
@@ -12,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/envcopy"
 	"github.com/radial-project/radial/internal/cli/envsettings"
+	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
@@ -25,6 +27,7 @@ const (
 	create  = "create"
 	change  = "change"
 	replace = "replace"
+	resume  = "resume"
 )
 
 // step is one write, or one that is not needed.
@@ -69,8 +72,14 @@ func runSteps(ctx context.Context, steps []step) error {
 type planner struct {
 	team
 	existing
-	cp      *cmdutil.ControlPlane
+	cp *cmdutil.ControlPlane
+	// clients and cluster reach the cluster at host. A team with a prefix needs none.
+	clients *kube.Clients
 	cluster kubernetes.Interface
+	host    string
+	// fixes means that the existing namespace gets fixed to the environment. waiting names its Recipes that have none yet.
+	fixes   bool
+	waiting []string
 }
 
 // steps reads what exists, checks it, and returns the steps. It writes nothing.
@@ -81,9 +90,17 @@ func (p *planner) steps(ctx context.Context, source resolve.Resource) (_ []step,
 	if err := p.read(ctx); err != nil {
 		return nil, nil, err
 	}
+	ofProject, err := p.checkProject(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
 	if err := p.checkOwnership(p.existing); err != nil {
 		return nil, nil, err
 	}
+	if err := p.decideFixing(ctx); err != nil {
+		return nil, nil, err
+	}
+
 	access, after := p.allowStep(source)
 	if p.own {
 		if access, after, warnings, err = p.copyStep(ctx, source); err != nil {
@@ -94,13 +111,27 @@ func (p *planner) steps(ctx context.Context, source resolve.Resource) (_ []step,
 	if err != nil {
 		return nil, nil, err
 	}
-	warnings = slices.Concat(warnings, p.namespaceWarnings(), exposed)
-	roles, err := p.roleSteps(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
+	warnings = slices.Concat(warnings, p.namespaceWarnings(), p.applicationWarnings(p.existing), exposed, ofProject)
+	roles := p.roleSteps()
 	rbac, err := p.rbacSteps(ctx)
-	return slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, roles, rbac), warnings, err
+
+	steps := slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, roles, rbac)
+	if p.fixes && len(p.waiting) > 0 {
+		steps = append(steps, step{What: "waiting Recipes", Action: resume, run: p.wakeRecipes})
+	}
+	return steps, warnings, err
+}
+
+// readNamespace reads a namespace and the team's RoleBinding in it.
+func (p *planner) readNamespace(ctx context.Context, name string) (err error) {
+	if p.cluster, err = p.clients.Typed(); err != nil {
+		return err
+	}
+	if p.storedNamespace, err = orNil(p.cluster.CoreV1().Namespaces().Get(ctx, name, metav1.GetOptions{})); err != nil {
+		return err
+	}
+	p.storedBinding, err = orNil(p.cluster.RbacV1().RoleBindings(name).Get(ctx, roleName, metav1.GetOptions{}))
+	return err
 }
 
 func (p *planner) read(ctx context.Context) (err error) {
@@ -115,9 +146,6 @@ func (p *planner) read(ctx context.Context) (err error) {
 	}
 	if _, err := p.cp.Names.FindType(ctx, arm.TeamType); err != nil {
 		return fmt.Errorf("the server may be too old to store teams: %w", err)
-	}
-	if p.teams, err = access.ListTeams(ctx, p.cp.Names); err != nil {
-		return err
 	}
 	p.assignments, err = access.ListAssignments(ctx, p.cp.Names, resolve.AnyGroup)
 	p.assigned = access.Grants(p.assignments...)
@@ -188,7 +216,7 @@ func (p *planner) copyStep(ctx context.Context, source resolve.Resource) (s step
 
 // markAction returns the action that gives existing labels or tags the team's name.
 func (t *team) markAction(marks map[string]string) string {
-	if marks[teamKey] == t.name {
+	if marks[access.TeamKey] == t.name {
 		return none
 	}
 	return change
@@ -199,6 +227,6 @@ func (t *team) marked(marks map[string]string) map[string]string {
 	if marks == nil {
 		marks = map[string]string{}
 	}
-	marks[teamKey] = t.name
+	marks[access.TeamKey] = t.name
 	return marks
 }

@@ -40,7 +40,7 @@ func (s summary) Argument() string { return s.ID }
 
 func summarize(all []teams.Team) (summaries []summary) {
 	for _, t := range all {
-		summaries = append(summaries, summary{t.ID.Name(), t.ID.String(), t.ID.Group(), t.Roles()[0].Name, t.Properties})
+		summaries = append(summaries, summary{t.ID.Name(), t.ID.String(), t.ID.Group(), t.MemberRole(), t.Properties})
 	}
 	return summaries
 }
@@ -103,7 +103,7 @@ func teamList(f *cmdutil.Factory) *cobra.Command {
 
 			table := ui.NewTable("TEAM", "ENVIRONMENT", "NAMESPACE", "APPLICATION", "ROLE", "MEMBERS").WithWide("GROUP")
 			for _, t := range all {
-				table.Add(t.ID.Name(), t.Environment.Name(), t.Namespace.String(), t.Application(), t.Roles()[0].Name, membersText(t), t.ID.Group())
+				table.Add(t.ID.Name(), t.Environment.Name(), t.Namespace.String(), t.Application(), t.MemberRole(), membersText(t), t.ID.Group())
 			}
 			return ui.ShowList(f.Term, summarize(all), table, "There are no teams. Create one with radial team create.")
 		}),
@@ -138,13 +138,15 @@ func teamShow(f *cmdutil.Factory) *cobra.Command {
 			var paragraphs []string
 			for _, t := range found {
 				var roles []string
+				if t.IsPrefix() {
+					roles = append(roles, t.MemberRole()+" at the applications "+t.Application())
+				}
 				for _, role := range t.Roles() {
 					roles = append(roles, role.Name+" at "+role.Scope.Name())
 				}
 				paragraphs = append(paragraphs, ui.Fields("Team", t.ID.Name(), "Environment", t.Environment.Name(),
 					"Namespace", t.Namespace.String(), "Application", t.Application(), "Group", t.ID.Group(),
-					"Members", strings.Join(t.Properties.Members, ", "), "Roles", strings.Join(roles, ", "),
-					"Kubernetes", "a removed member keeps the RoleBindings (see radial doctor -n "+t.Namespace.Name+")"))
+					"Members", strings.Join(t.Properties.Members, ", "), "Roles", strings.Join(roles, ", ")))
 			}
 			return f.Term.Show(ui.View{Data: summarize(found), Text: strings.Join(paragraphs, "\n")})
 		}),
