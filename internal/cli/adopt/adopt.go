@@ -28,10 +28,12 @@ const (
 
 // Namespace contains the objects that could be read in a namespace.
 type Namespace struct {
-	Name      string
-	Workloads []Workload
-	Services  []corev1.Service
-	Recipes   []radapp.Recipe
+	Name string
+	// TeamApplication is set for the namespace of a team, whose members see no other application.
+	TeamApplication string
+	Workloads       []Workload
+	Services        []corev1.Service
+	Recipes         []radapp.Recipe
 	// Data has the content of Secrets and ConfigMaps. An object that is missing here could not be read, and one
 	// that does not exist has no keys.
 	Data map[Object]map[string]string
@@ -166,7 +168,7 @@ func Propose(ns Namespace, o Options) *Proposal {
 			p.all = append(p.all, w.object())
 		}
 		if w.adopted() && w.skipReason() == "" {
-			owners[newAdoption(ns.Name, w, o).resource()] = w.object()
+			owners[newAdoption(ns, w, o).resource()] = w.object()
 		}
 	}
 	var dependencies []dependency
@@ -174,7 +176,7 @@ func Propose(ns Namespace, o Options) *Proposal {
 		if !o.Selects(w) {
 			continue
 		}
-		a, reason := newAdoption(ns.Name, w, o), w.skipReason()
+		a, reason := newAdoption(ns, w, o), w.skipReason()
 		if owner, taken := owners[a.resource()]; taken && reason == "" && !w.adopted() {
 			reason = fmt.Sprintf("%s has the same name; annotate it with another %s", owner, radapp.AnnotationApplication)
 		}
@@ -216,16 +218,16 @@ func (p *Proposal) unusedServices(ns Namespace, o Options) []string {
 	return names
 }
 
-func newAdoption(namespace string, w Workload, o Options) *Adoption {
+func newAdoption(ns Namespace, w Workload, o Options) *Adoption {
 	a := &Adoption{
 		Object: w.object(), Connections: []Connection{}, Annotations: map[string]string{}, Missing: map[string]string{}, workload: w,
 	}
-	a.Application, a.Reason = chooseApplication(namespace, w, o)
+	a.Application, a.Reason = chooseApplication(ns, w, o)
 	enabled, application, environment := "true", a.Application, o.Environment
 	if w.adopted() { // A change would move the workload's resource and hold its rollout.
 		enabled, environment = "", ""
 	}
-	if application == namespace {
+	if application == cmp.Or(ns.TeamApplication, ns.Name) {
 		application = ""
 	}
 	a.annotate(radapp.AnnotationEnabled, enabled)
@@ -234,13 +236,14 @@ func newAdoption(namespace string, w Workload, o Options) *Adoption {
 	return a
 }
 
-func chooseApplication(namespace string, w Workload, o Options) (name, reason string) {
+func chooseApplication(ns Namespace, w Workload, o Options) (name, reason string) {
 	if w.adopted() {
-		return cmp.Or(w.Annotations[radapp.AnnotationApplication], namespace), "it is already adopted"
+		return cmp.Or(w.Annotations[radapp.AnnotationApplication], ns.TeamApplication, ns.Name), "it is already adopted"
 	}
 	for _, choice := range [][2]string{
 		{w.Annotations[radapp.AnnotationApplication], "named by its annotation " + radapp.AnnotationApplication},
 		{o.Application, "named by --application"},
+		{ns.TeamApplication, "that of the namespace's team"},
 		{toName(w.Labels["app.kubernetes.io/part-of"]), "named by its label app.kubernetes.io/part-of"},
 		{toName(w.Release()), "named after its Helm release"},
 		{toName(w.Labels["app.kubernetes.io/instance"]), "named by its label app.kubernetes.io/instance"},
@@ -249,7 +252,7 @@ func chooseApplication(namespace string, w Workload, o Options) (name, reason st
 			return choice[0], choice[1]
 		}
 	}
-	return namespace, "named after the namespace"
+	return ns.Name, "named after the namespace"
 }
 
 func (a *Adoption) environment() string {

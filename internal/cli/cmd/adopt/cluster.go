@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/adopt"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/core"
@@ -97,11 +99,17 @@ func (c *adoptCluster) read(ctx context.Context) (ns adopt.Namespace, err error)
 	if ns.Workloads, err = c.readWorkloads(ctx); err != nil {
 		return ns, err
 	}
-	if len(ns.Workloads) == 0 {
-		if _, err := c.objects("Namespace").Get(ctx, c.namespace, metav1.GetOptions{}); apierrors.IsNotFound(err) {
-			return ns, core.Errorf(core.CodeNotFound, "namespace %s does not exist (use -n to select another)", c.namespace)
-		}
+
+	switch live, err := c.objects("Namespace").Get(ctx, c.namespace, metav1.GetOptions{}); {
+	case apierrors.IsNotFound(err):
+		return ns, core.Errorf(core.CodeNotFound, "namespace %s does not exist (use -n to select another)", c.namespace)
+	case apierrors.IsForbidden(err): // The members of a team may read their namespace.
+	case err != nil:
+		return ns, fmt.Errorf("cannot read namespace %s: %w", c.namespace, err)
+	case live.GetLabels()[access.TeamKey] != "":
+		ns.TeamApplication = cmp.Or(strings.TrimSpace(live.GetAnnotations()[radapp.AnnotationDefaultApplication]), ns.Name)
 	}
+
 	if ns.Services, err = listPermitted[corev1.Service](ctx, c, "Service", "", "connections between workloads are missing"); err != nil {
 		return ns, err
 	}
