@@ -20,11 +20,13 @@ import (
 type company struct {
 	*session
 	cluster *clustertest.Cluster
+	// address is the URL of the server.
+	address string
 }
 
 func newCompany(t *testing.T, people ...string) company {
 	t.Parallel()
-	c := company{&session{t: t, dir: t.TempDir()}, clustertest.Dedicated(t, 1)[0]}
+	c := company{session: &session{t: t, dir: t.TempDir()}, cluster: clustertest.Dedicated(t, 1)[0]}
 	clustertest.WriteKubeconfig(t, filepath.Join(c.dir, "root"), c.cluster.Config)
 	registry, stop, err := ocitest.Start(proctest.Program(t, "registry"), t.TempDir(), "")
 	if err != nil {
@@ -38,7 +40,7 @@ func newCompany(t *testing.T, people ...string) company {
 	})
 	c.startServer()
 	t.Cleanup(c.stopServer)
-	url := c.url
+	c.address = c.url
 	for _, name := range append(people, "root") {
 		c.mustKubectl("root", "", "create namespace "+name)
 		wait.For(t, "the account of "+name, func() error {
@@ -48,7 +50,7 @@ func newCompany(t *testing.T, people ...string) company {
 			}
 			return err
 		})
-		c.run("login " + url + " --name " + name + " --ca-file tls/ca.crt --kubeconfig root --account " + name + "/default")
+		c.run("login " + c.address + " --name " + name + " --ca-file tls/ca.crt --kubeconfig root --account " + name + "/default")
 	}
 	c.url = "" // Commands use a context.
 	c.run("init --kubeconfig root --plain-http --recipe-registry " + registry + "/recipes")
@@ -58,7 +60,7 @@ func newCompany(t *testing.T, people ...string) company {
 	// Admission lets only this account release a rollout.
 	account := strings.TrimSpace(c.mustKubectl("root", "", "create token radial-controller -n radial-system"))
 	clustertest.WriteKubeconfig(t, filepath.Join(c.dir, "controller"), clustertest.WithToken(c.cluster.Config, account))
-	command := exec.Command(proctest.Program(t, "radial-controller"), "--kubeconfig", "controller", "--server", url,
+	command := exec.Command(proctest.Program(t, "radial-controller"), "--kubeconfig", "controller", "--server", c.address,
 		"--server-ca-file", "tls/ca.crt", "--server-token-file", "token", "--health-listen", "0", "--metrics-listen", "0")
 	command.Dir = c.dir
 	controller, err := proctest.Start(command, filepath.Join(c.dir, "controller.log"))

@@ -160,3 +160,51 @@ func TestEarlierTeamsAndDatabasesKeepWhatTheyHave(t *testing.T) {
 		t.Errorf("the database is in group %s, although %s has a retained one", got, group)
 	}
 }
+
+func TestTeamFromGitGetsItsNamespaceAndLosesALeaver(t *testing.T) {
+	c := newCompany(t, "ann")
+	c.run("env update default --allow-namespace *")
+	c.run(createTeam("shop", "ann") + " --member user:bob")
+	declare := func(name string) {
+		c.write("team.bicep", strings.ReplaceAll(c.run("team export shop"), "shop", name))
+		c.run("group create production-" + name)
+		c.prints("stack apply team -f team.bicep -g production-"+name, "also need namespace "+name)
+	}
+
+	declare("pay")
+	c.mustKubectl("root", "", "create namespace pay")
+	c.mustKubectl("root", unplacedChart, "apply -f - -n pay")
+	const advice = "team create pay -e production -n pay --use-existing"
+	c.refuses(1, "wait recipe/db -n pay --kubeconfig root", advice)
+	c.start("doctor -n pay --kubeconfig root -o json").out.await("OutsideTeamEnvironment")
+	c.prints(advice+" --kubeconfig root", "waiting Recipes +resumed")
+	c.mustKubectl("ann", "", "wait deployment/web -n pay --for condition=Available")
+	c.prints("resource list -e production --context ann", `(?s)db.*web|web.*db`)
+
+	c.mustKubectl("root", "", "create namespace old")
+	c.uninstall("old", c.install("old"))
+	declare("old")
+	c.prints("team create old -e production --use-existing --kubeconfig root", "not fixed")
+	if got := c.install("old"); got != "default-old" {
+		t.Errorf("the database is in group %s, although default-old has its data", got)
+	}
+	wait.Until(t, "the Recipe has a warning", func() bool {
+		return strings.Contains(c.mustKubectl("root", "", "get events -n old"), "OutsideTeamEnvironment")
+	})
+
+	declare("git")
+	c.run("env update production --allow-namespace git")
+	c.mustKubectl("root", c.run("team export git --kubernetes --kubeconfig root"), "apply -f -")
+	if got := c.install("git"); got != "production-git" {
+		t.Errorf("the exported namespace puts the database in group %s", got)
+	}
+
+	c.mustKubectl("root", "", "set subject rolebinding radial-team-edit --user guest -n shop")
+	c.prints("role revoke user:bob Operator -g production-pay --yes", "Warning: user:bob may still read the Secrets of namespace pay")
+	c.prints("role revoke user:bob --yes --kubeconfig root", "8 RoleBindings")
+	got := c.run("role list") + c.mustKubectl("root", "", "get rolebindings -A -o jsonpath={..subjects}")
+	if strings.Contains(got, "bob") || !strings.Contains(got, "guest") {
+		t.Errorf("the leaver has kept a role, or somebody else has lost one:\n%s", got)
+	}
+	c.refuses(4, "role revoke user:bob --yes --kubeconfig root", "has no role")
+}
