@@ -94,6 +94,7 @@ func (p *pass) pair(ctx context.Context) (pairing.Outcome, error) {
 		return pairing.Outcome{State: pairing.InProgress}, err
 	}
 	parents, err := pairing.FindParents(ctx, p.r.API, p.reference())
+	err = p.namespace.ExplainRefusal(ctx, p.reference(), err)
 	if err == nil && !strings.EqualFold(s.record.Resource, p.containerID().String()) { // A workload holds no data, so it may move.
 		err = p.namespace.CheckFixedEnvironment(ctx, parents, "")
 	}

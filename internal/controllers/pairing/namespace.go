@@ -152,3 +152,19 @@ func (n *Namespace) CheckFixedEnvironment(ctx context.Context, to Parents, from 
 	}
 	return nil
 }
+
+// ExplainRefusal replaces an environment's refusal in the error of [FindParents] if the namespace is fixed to another environment.
+// That refusal advises admitting the namespace, which would widen the environment and not help.
+func (n *Namespace) ExplainRefusal(ctx context.Context, r Reference, err error) error {
+	if !core.IsCode(err, core.CodeForbidden) {
+		return err
+	}
+	var mismatch error
+	for _, environment := range r.Candidates() {
+		mismatch = n.CheckFixedEnvironment(ctx, Parents{Environment: environment}, "")
+		if !core.IsCode(mismatch, core.CodeForbidden) {
+			return err
+		}
+	}
+	return cmp.Or(mismatch, err)
+}

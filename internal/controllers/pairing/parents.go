@@ -84,7 +84,7 @@ func (r Reference) application() string {
 
 func (r Reference) environmentID() (core.ID, error) {
 	id, err := core.ParseID(r.environment())
-	if err == nil && id.IsResource() && environmentVersion(id) != "" {
+	if err == nil && id.IsResource() && EnvironmentVersion(id) != "" {
 		return id, nil
 	}
 	return core.ID{}, core.Errorf(core.CodeBadRequest,
@@ -116,7 +116,7 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 	}
 	p := Parents{Group: group}
 	for _, id := range candidates {
-		env, etag, err := api.Get(ctx, id, environmentVersion(id))
+		env, etag, err := api.Get(ctx, id, EnvironmentVersion(id))
 		switch {
 		case core.IsCode(err, core.CodeNotFound):
 		case err != nil:
@@ -143,13 +143,13 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 // Reads returns the reads that [FindParents] sends.
 func (r Reference) Reads() (reads []arm.BatchRead) {
 	for _, id := range r.Candidates() {
-		reads = append(reads, client.GetRead(core.Namespace{Cluster: r.Cluster, Name: r.Namespace}, id, environmentVersion(id)))
+		reads = append(reads, client.GetRead(core.Namespace{Cluster: r.Cluster, Name: r.Namespace}, id, EnvironmentVersion(id)))
 	}
 	return reads
 }
 
-// environmentVersion returns the API version in which to read an environment, or "" for another type of resource.
-func environmentVersion(id core.ID) string {
+// EnvironmentVersion returns the API version in which to read an environment, or "" for another type of resource.
+func EnvironmentVersion(id core.ID) string {
 	for _, t := range environmentTypes {
 		if strings.EqualFold(id.Type(), t.namespace+"/environments") {
 			return t.apiVersion

@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"context"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controllers/pairing"
@@ -128,14 +130,37 @@ func TestPlanSecretChangesOnlyWhatDiffers(t *testing.T) {
 	}
 }
 
-func TestOnlyConnectionsWithSourcesAreTheCommonProperty(t *testing.T) {
-	for value, want := range map[string]bool{`{"db": {"source": "/id"}}`: true, `{"max": 5}`: false, `100`: false} {
-		var recipe radapp.Recipe
-		if err := json.Unmarshal([]byte(`{"spec": {"parameters": {"connections": `+value+`}}}`), &recipe); err != nil {
+// metadataServer answers getMetadata with a document, and fails if that is empty.
+type metadataServer struct {
+	Server
+	metadata string
+}
+
+func (s metadataServer) Action(_ context.Context, _ core.ID, _, _ string, _, out any) error {
+	return json.Unmarshal([]byte(s.metadata), out)
+}
+
+func TestARecipesParameterPrecedesTheCommonProperty(t *testing.T) {
+	const declares, passed = `{"parameters": {"CodeReference": {}}}`, `"recipe": {"parameters": {"codeReference": "a"}}`
+	for name, tc := range map[string]struct {
+		metadata, live string
+		wantProperty   bool
+	}{
+		"the recipe declares it":         {declares, ``, false},
+		"the recipe does not declare it": {`{}`, ``, true},
+		"the recipe cannot be read":      {``, ``, false},
+		"a property outlasts an outage":  {``, `"codeReference": "a"`, true},
+		"a parameter that works stays":   {`{}`, passed, false},
+		"a parameter that was refused":   {`{}`, passed + `, "provisioningState": "Failed"`, true},
+	} {
+		live := &arm.Resource{}
+		if err := json.Unmarshal([]byte("{"+tc.live+"}"), &live.Properties); err != nil {
 			t.Fatal(err)
 		}
-		if got := withCommonProperties(client.Type{Declared: map[string]bool{}}, &recipe); got.Declared["connections"] != want {
-			t.Errorf("%s: got %v, want it declared: %t", value, got.Declared, want)
+		p := &pass{r: &reconciler{Options: Options{Server: metadataServer{metadata: tc.metadata}}}}
+		p.recipe, p.before = &radapp.Recipe{}, &radapp.Recipe{}
+		if got := p.isCommonProperty(t.Context(), client.Type{}, live, "codeReference"); got != tc.wantProperty {
+			t.Errorf("%s: it is a property: %t, want %t", name, got, tc.wantProperty)
 		}
 	}
 }

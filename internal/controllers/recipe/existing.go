@@ -5,18 +5,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 	"unicode/utf8"
 
 	corev1 "k8s.io/api/core/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/core/workload"
-	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/client/recipespec"
 )
 
 // sourceInterval is how often a Secret in spec.valuesFrom or spec.parametersFrom is checked. A rotation waits for it.
@@ -26,63 +23,27 @@ const sourceInterval = 500 * time.Millisecond
 func (p *pass) addExistingValues(ctx context.Context, t client.Type) error {
 	p.r.sources.Forget(kube.ObjectKeyFromObject(p.recipe))
 	spec, body := p.recipe.Spec, &p.desired.Body
-	if spec.Values == nil && spec.ValuesFrom == nil {
-		return nil
-	}
-	if body.Properties["recipe"] != nil {
-		return &stalledError{radapp.ReasonInvalidSpec, "a Recipe with spec.values or spec.valuesFrom runs no recipe; " +
-			"remove spec.recipe, and the parameters that resource type " + t.Name + " does not declare"}
-	}
-	var values map[string]any
-	if spec.Values != nil && document.Unmarshal(spec.Values.Raw, &values) != nil {
-		return &stalledError{radapp.ReasonInvalidSpec, "spec.values is not a JSON object"}
-	}
-	body.Properties["resourceProvisioning"], body.Existing = "manual", &arm.Existing{Values: values}
-	addServers(body.Properties, p.recipe)
-	for _, name := range t.Required {
-		if body.Properties[name] == nil && values[name] != nil {
-			body.Properties[name] = values[name]
-		}
+	if err := recipespec.AddValues(body, p.recipe, t); err != nil {
+		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
 	if spec.ValuesFrom == nil {
+		p.valuesWarning = recipespec.ValuesWarning(spec, *body, t)
 		return nil
 	}
+
 	version, err := p.readSources(ctx)
 	if err != nil {
 		return err
 	}
 	secrets := p.sourceValues
 
-	full := *body
-	full.Properties, full.Existing = maps.Clone(body.Properties), &arm.Existing{Values: values, Secrets: secrets}
-	for _, name := range t.Required {
-		if full.Properties[name] != nil || secrets[name] == nil {
-			continue
-		}
-		if !t.Sensitive[name] {
-			return &stalledError{radapp.ReasonInvalidSpec, fmt.Sprintf(
-				"resource type %s requires %s and does not treat it as a secret; add it to spec.values", t.Name, name)}
-		}
-		full.Properties[name] = secrets[name]
+	full, err := recipespec.WithSecretValues(*body, t, secrets)
+	if err != nil {
+		return &stalledError{radapp.ReasonInvalidSpec, err.Error()}
 	}
+	p.valuesWarning = recipespec.ValuesWarning(spec, full, t)
 	p.desired.WithSecrets, p.desired.SecretsVersion = &full, version
 	return nil
-}
-
-// addServers connects the resource to the workloads that the Recipe's radapp.io/uses- annotations name. The graph resolves
-// such a URL by the container's name. Connections in spec.parameters take precedence.
-func addServers(properties map[string]any, recipe *radapp.Recipe) {
-	connections := map[string]any{}
-	for _, c := range workload.ParseIntent(recipe.Annotations).Uses {
-		if name, ok := strings.CutPrefix(c.Recipe, workload.UsesWorkload); ok {
-			connections[c.Name] = map[string]any{"source": "http://" + name}
-		}
-	}
-	declared, isMap := properties["connections"].(map[string]any)
-	if len(connections) > 0 && (isMap || properties["connections"] == nil) {
-		maps.Copy(connections, declared)
-		properties["connections"] = connections
-	}
 }
 
 // sourcesOf returns the Secrets that a spec reads, and the field that names them. A valid spec has only one of the two fields.

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 )
@@ -126,11 +127,11 @@ func (p *pass) deliverPasswords(ctx context.Context) error {
 		return nil
 	}
 
-	chosen, err := parseSecretKeys(p.recipe.Spec)
+	chosen, err := recipespec.ParseSecretKeys(p.recipe.Spec)
 	if err != nil {
 		return invalidSecretKeys(err)
 	}
-	data, err := chosen.data(connection.Values(nil, c.Values, c.Source))
+	data, err := composeSecret(chosen, connection.Values(nil, c.Values, c.Source))
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/platform/radius"
 )
@@ -43,14 +44,14 @@ func (p *pass) leaveHelmRelease(ctx context.Context) error {
 
 // isRetainedHook reports whether a Recipe leaves its resource and its Secret to the Recipe of the next release.
 func isRetainedHook(recipe *radapp.Recipe) bool {
-	return radapp.IsHook(recipe.Annotations) && hasPolicyRetain(recipe)
+	return radapp.IsHook(recipe.Annotations) && recipespec.HasPolicyRetain(recipe)
 }
 
 // needsFinalizer is false for a retained hook of Helm. Helm 4 may write the next hook without waiting for the deletion of
 // the last one, so that must vanish at once. Consent and protection must end with their Recipe, which takes a finalizer.
 func needsFinalizer(recipe *radapp.Recipe) bool {
-	replacedByHelm := recipe.Annotations[annotationHelmHook] != "" && hasPolicyRetain(recipe)
-	return !replacedByHelm || len(recipe.Spec.AllowedNamespaces) > 0 || isProtected(recipe)
+	replacedByHelm := recipe.Annotations[annotationHelmHook] != "" && recipespec.HasPolicyRetain(recipe)
+	return !replacedByHelm || len(recipe.Spec.AllowedNamespaces) > 0 || recipespec.IsProtected(recipe)
 }
 
 // removeFinalizerOfHook removes a finalizer that is no longer needed. It runs last, when the resource has its policy.

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
@@ -122,7 +123,7 @@ func heldKeys(s *corev1.Secret) []string {
 // up the previous one.
 func (p *pass) applySecret(ctx context.Context) error {
 	name, old := p.recipe.Spec.SecretName, secretName(p.recipe)
-	chosen, err := parseSecretKeys(p.recipe.Spec)
+	chosen, err := recipespec.ParseSecretKeys(p.recipe.Spec)
 	if err != nil {
 		return invalidSecretKeys(err)
 	}
@@ -140,7 +141,7 @@ func (p *pass) applySecret(ctx context.Context) error {
 			}
 		}
 		p.values = values
-		data, err := chosen.data(values)
+		data, err := composeSecret(chosen, values)
 		if err != nil {
 			return err
 		}
@@ -284,7 +285,7 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	if p.successor != nil && p.successor.Spec.SecretName == name {
 		return p.secretError(name, p.handOverSecret(ctx, s))
 	}
-	if readsSecret(p.recipe.Spec, name) {
+	if recipespec.ReadsSecret(p.recipe.Spec, name) {
 		candidate.Keep = deletion.Source
 	}
 	if leavesSecret(p.recipe) && !p.recipe.DeletionTimestamp.IsZero() {
@@ -381,4 +382,25 @@ func (p *pass) removeSecrets(ctx context.Context) error {
 	}
 	p.recipe.Status.Secret, p.recipe.Status.Binding = nil, nil
 	return nil
+}
+
+func invalidSecretKeys(err error) error {
+	return &stalledError{radapp.ReasonInvalidSpec, "no Secret is changed until spec.secretKeys is corrected: " + err.Error()}
+}
+
+// composeSecret returns the data of the Secret for a resource's values, or a [stalledError].
+func composeSecret(keys recipespec.SecretKeys, values map[string]any) (map[string][]byte, error) {
+	if len(keys) == 0 {
+		data, err := secretData(values)
+		if err != nil {
+			return nil, &stalledError{radapp.ReasonSecretFailed, err.Error()}
+		}
+		return data, nil
+	}
+
+	data, err := keys.Data(values)
+	if err != nil {
+		return nil, invalidSecretKeys(err)
+	}
+	return data, nil
 }

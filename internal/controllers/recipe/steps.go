@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
@@ -42,6 +43,8 @@ type pass struct {
 	predecessorReturns bool
 	// sourceValues are those of spec.valuesFrom or spec.parametersFrom, and values is the connection data for spec.secretName.
 	sourceValues, values map[string]any
+	// valuesWarning says what the values of an existing database lack.
+	valuesWarning string
 	// checkpoint is nil if there is none.
 	checkpoint *pairing.Checkpoint
 
@@ -196,6 +199,9 @@ func (p *pass) patchMetadata(ctx context.Context, field string, value any) error
 // resolveParents resolves the environment, the application and the group.
 func (p *pass) resolveParents(ctx context.Context) error {
 	parents, err := pairing.FindParents(ctx, p.r.Server, reference(p.recipe, p.r.Cluster))
+	if p.record.Resource == "" {
+		err = p.namespace.ExplainRefusal(ctx, reference(p.recipe, p.r.Cluster), err)
+	}
 	if err == nil && p.recipe.Status.ContinuedResource != "" {
 		if parents, err = p.continuedParents(ctx, parents); err != nil {
 			return err
@@ -250,7 +256,7 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if t, err = p.keepRecipeParameters(ctx, withCommonProperties(t, p.recipe)); err != nil {
+	if t, err = p.keepRecipeParameters(ctx, t); err != nil {
 		return err
 	}
 	if p.desired, err = desiredState(p.recipe, p.r.Cluster, p.parents, t); err != nil {
@@ -263,27 +269,58 @@ func (p *pass) computeDesiredState(ctx context.Context) error {
 	return p.addSecretParameters(ctx, t)
 }
 
-// keepRecipeParameters returns t without the composed properties that the existing resource passes to its recipe as
-// parameters. The first release sent them there, and moving one would run the recipe again with its default instead.
+// keepRecipeParameters returns t with the properties that this Recipe may set. It lacks the composed properties that the existing
+// resource passes to its recipe as parameters. The first release sent them there, and moving one would run the recipe again with its
+// default instead. It has the common properties that are no parameters of the recipe.
 func (p *pass) keepRecipeParameters(ctx context.Context, t client.Type) (client.Type, error) {
-	if len(t.Composed) == 0 {
+	common := recipespec.CommonProperties(p.recipe, t)
+	if len(t.Composed)+len(common) == 0 {
 		return t, nil
 	}
 	live, _, err := p.r.Server.Get(ctx, p.resourceID(), t.APIVersion)
 	if core.IsCode(err, core.CodeNotFound) {
-		return t, nil
+		live = &arm.Resource{}
 	} else if err != nil {
 		return t, err
 	}
-	chosen, _ := live.Properties["recipe"].(map[string]any)
-	passed, _ := chosen["parameters"].(map[string]any)
+
 	t.Declared = maps.Clone(t.Declared)
 	for _, name := range t.Composed {
-		if _, ok := passed[name]; ok {
+		if passesParameter(live, name) {
 			delete(t.Declared, name)
 		}
 	}
+	for _, name := range common {
+		if p.isCommonProperty(ctx, t, live, name) {
+			t.Declared[name] = true
+		}
+	}
 	return t, nil
+}
+
+func passesParameter(live *arm.Resource, name string) bool {
+	chosen, _ := live.Properties["recipe"].(map[string]any)
+	passed, _ := chosen["parameters"].(map[string]any)
+	_, ok := passed[name]
+	return ok
+}
+
+// isCommonProperty decides between a common property and the recipe's parameter of that name. A value that works stays where it is.
+func (p *pass) isCommonProperty(ctx context.Context, t client.Type, live *arm.Resource, name string) bool {
+	wasProperty := live.Properties[name] != nil
+	switch {
+	case passesParameter(live, name) && client.State(live) != core.StateFailed:
+		return false
+	case wasProperty && p.wasReady():
+		return true
+	}
+
+	env := recipespec.Environment{ID: p.parents.Environment, APIVersion: pairing.EnvironmentVersion(p.parents.Environment)}
+	isParameter, err := recipespec.TakesParameter(ctx, p.r.Server, env, p.recipe.Spec, t, name)
+	if err != nil { // The run reports a recipe that cannot be read, and its retry asks again.
+		return wasProperty
+	}
+	return !isParameter
 }
 
 // beingProvisioned is the message of a Recipe that waits for its resource, whose id is in its status.
@@ -367,8 +404,9 @@ func (p *pass) remover() *pairing.Runner {
 	runner := p.r.runner
 	deleted := !p.recipe.DeletionTimestamp.IsZero()
 	leavesOwn := !deleted && p.recipe.Status.ContinuedResource != "" // Continuing one resource does not ask to delete another.
-	runner.Retain = hasPolicyRetain(p.recipe) || isProtected(p.recipe) || p.successor != nil || leavesOwn
-	runner.Forget = deleted && hasPolicyForget(p.recipe) && !isProtected(p.recipe) && !isRetainedHook(p.recipe) && p.successor == nil
+	runner.Retain = recipespec.HasPolicyRetain(p.recipe) || recipespec.IsProtected(p.recipe) || p.successor != nil || leavesOwn
+	runner.Forget = deleted && hasPolicyForget(p.recipe) && !recipespec.IsProtected(p.recipe) &&
+		!isRetainedHook(p.recipe) && p.successor == nil
 	runner.Interrupt = !runner.Retain
 	return &runner
 }

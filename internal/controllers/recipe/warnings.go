@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -50,7 +51,8 @@ func (p *pass) reportNoVolume(ctx context.Context, live *arm.Resource) {
 // reportRecipeWarning does the same for the condition RecipeWarning.
 func (p *pass) reportRecipeWarning(ctx context.Context, live *arm.Resource) {
 	if live != nil {
-		p.setWarning(ctx, radapp.ConditionRecipeWarning, radapp.ConditionRecipeWarning, core.StringAt(live.Properties, "status", "recipeWarning"))
+		message := cmp.Or(core.StringAt(live.Properties, "status", "recipeWarning"), p.valuesWarning)
+		p.setWarning(ctx, radapp.ConditionRecipeWarning, radapp.ConditionRecipeWarning, message)
 	}
 }
 

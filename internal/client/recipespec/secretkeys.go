@@ -1,4 +1,4 @@
-package recipe
+package recipespec
 
 import (
 	"encoding/json"
@@ -23,8 +23,8 @@ import (
 // This file composes the data of a Secret from spec.secretKeys. Its errors name keys and placeholders, but never a value or
 // the text around a placeholder.
 
-// secretKeys holds the parsed text of each key. If it is empty, the Secret has the default keys.
-type secretKeys map[string][]segment
+// SecretKeys holds the parsed text of each key. If it is empty, the Secret has the default keys.
+type SecretKeys map[string][]segment
 
 // segment is a part of a key's text: the value with a name, or else a literal text.
 type segment struct {
@@ -60,11 +60,8 @@ func quoteJSON(value string) string {
 	return string(quoted)
 }
 
-func invalidSecretKeys(err error) error {
-	return &stalledError{radapp.ReasonInvalidSpec, "no Secret is changed until spec.secretKeys is corrected: " + err.Error()}
-}
-
-func parseSecretKeys(spec radapp.RecipeSpec) (secretKeys, error) {
+// ParseSecretKeys parses spec.secretKeys.
+func ParseSecretKeys(spec radapp.RecipeSpec) (SecretKeys, error) {
 	if spec.SecretKeys == nil || len(spec.SecretKeys.Raw) == 0 {
 		return nil, nil
 	}
@@ -77,7 +74,7 @@ func parseSecretKeys(spec radapp.RecipeSpec) (secretKeys, error) {
 		return nil, errors.New("it needs spec.secretName")
 	}
 
-	keys := secretKeys{}
+	keys := SecretKeys{}
 	for _, key := range slices.Sorted(maps.Keys(written)) {
 		if len(validation.IsConfigMapKey(key)) > 0 {
 			return nil, fmt.Errorf("%.80q cannot be the key of a Secret; use at most 253 letters, digits, '-', '_' and single dots", key)
@@ -124,28 +121,20 @@ func parseKeyText(written any) (segments []segment, _ error) {
 	}
 }
 
-// data returns the data of the Secret for a resource's values, or a [stalledError].
-func (k secretKeys) data(values map[string]any) (map[string][]byte, error) {
-	if len(k) == 0 {
-		data, err := secretData(values)
-		if err != nil {
-			return nil, &stalledError{radapp.ReasonSecretFailed, err.Error()}
-		}
-		return data, nil
-	}
-
+// Data returns the data of the Secret for a resource's values.
+func (k SecretKeys) Data(values map[string]any) (map[string][]byte, error) {
 	data, size := map[string][]byte{}, 0
 	for _, key := range slices.Sorted(maps.Keys(k)) {
 		data[key] = []byte{} // A nil value would be sent as null.
 		for _, s := range k[key] {
 			text, found := s.expand(values)
 			if !found {
-				return nil, invalidSecretKeys(fmt.Errorf("key %q needs the value %.80q, but the resource has only: %s", key, s.name, namesOf(values)))
+				return nil, fmt.Errorf("key %q needs the value %.80q, but the resource has only: %s", key, s.name, namesOf(values))
 			}
 
 			size += len(text)
 			if size > corev1.MaxSecretSize {
-				return nil, invalidSecretKeys(fmt.Errorf("key %q takes the Secret past its limit of 1 MiB", key))
+				return nil, fmt.Errorf("key %q takes the Secret past its limit of 1 MiB", key)
 			}
 			data[key] = append(data[key], text...)
 		}
@@ -172,6 +161,9 @@ func (s segment) expand(values map[string]any) (text string, found bool) {
 	return text, true
 }
 
+// maxNames limits a list of names, so that its message fits into an event.
+const maxNames = 500
+
 func namesOf[V any](m map[string]V) string {
-	return core.Truncate(strings.Join(slices.Sorted(maps.Keys(m)), ", "), maxNote/2)
+	return core.Truncate(strings.Join(slices.Sorted(maps.Keys(m)), ", "), maxNames)
 }

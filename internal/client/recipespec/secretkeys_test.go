@@ -1,4 +1,4 @@
-package recipe
+package recipespec
 
 import (
 	"encoding/csv"
@@ -14,11 +14,11 @@ import (
 )
 
 func composeKeys(written string, values map[string]any) (map[string][]byte, error) {
-	keys, err := parseSecretKeys(radapp.RecipeSpec{SecretName: "db", SecretKeys: &runtime.RawExtension{Raw: []byte(written)}})
+	keys, err := ParseSecretKeys(radapp.RecipeSpec{SecretName: "db", SecretKeys: &runtime.RawExtension{Raw: []byte(written)}})
 	if err != nil {
 		return nil, err
 	}
-	return keys.data(values)
+	return keys.Data(values)
 }
 
 func composeText(t *testing.T, text string, values map[string]any) string {
@@ -52,9 +52,9 @@ func TestSecretKeysComposeValues(t *testing.T) {
 		}
 	}
 
-	for _, written := range []string{`{}`, `null`, `{"port":5432}`} {
-		if data, err := composeKeys(written, values); err != nil || string(data["port"]) != "5432" {
-			t.Errorf("%s: got %q and %v, want the port", written, data, err)
+	for written, want := range map[string]string{`{}`: "", `null`: "", `{"port":5432}`: "5432"} {
+		if data, err := composeKeys(written, values); err != nil || string(data["port"]) != want {
+			t.Errorf("%s: got %q and %v, want the port %q", written, data, err, want)
 		}
 	}
 }
