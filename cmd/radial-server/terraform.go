@@ -54,7 +54,7 @@ func (t *terraformOptions) check() error {
 func newTerraformDriver(c options, fetcher *oci.Fetcher, resolver extension.Resolver, images *imagebuild.Builder) *terraform.Driver {
 	o := c.terraform.driver
 	if !c.terraform.enabled && !c.developerMode {
-		o.Disabled = "Terraform recipes are disabled on this server: an operator can enable them with --terraform " +
+		o.Disabled = "Terraform recipes are disabled on this server: an administrator can enable them with --terraform " +
 			"(the chart's terraform.enabled)"
 	}
 	o.Sandbox, o.Resolver, o.Images = c.sandbox(), resolver, images

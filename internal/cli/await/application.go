@@ -111,7 +111,10 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 	}
 	if err != nil {
 		return waitResult{}, cmp.Or(ctx.Err(), err)
-	} else if !t.mayBeApplication() || !core.IsApplication(found.Type) {
+	}
+
+	w.warnOfGuess(ctx, found)
+	if !t.mayBeApplication() || !core.IsApplication(found.Type) {
 		return waitResource(ctx, f, found)
 	}
 	w.id = found.ParsedID
@@ -125,6 +128,20 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 		fmt.Fprint(f.Term.Err, w.explain(ctx))
 	}
 	return waitResult{Name: "Application " + w.id.Name(), ID: w.id.String(), State: arm.HealthReady}, cmp.Or(ctx.Err(), err)
+}
+
+// warnOfGuess says in which of several environments a name was found, if nothing has chosen one. Before its first installation in
+// production, an application exists only in staging.
+func (w *applicationWait) warnOfGuess(ctx context.Context, found resolve.Resource) {
+	f, environment := w.target.filter, core.StringAt(found.Properties, "environment")
+	current, _ := w.cp.Names.CurrentEnvironment() // The search for the name has reported an error.
+	if cmp.Or(f.Environment, f.Group, f.Namespace, current) != "" || !w.target.ID.IsZero() || environment == "" {
+		return
+	}
+	if all, err := w.cp.Names.ListKind(ctx, resolve.Environment, resolve.AnyGroup); err == nil && len(all) > 1 {
+		w.cp.Term.PrintLine(fmt.Sprintf("Warning: %q was found in environment %q, which is one of %d. Pass -e to wait in the one that you mean.",
+			found.Name, ui.NameFromID(environment), len(all)))
+	}
 }
 
 // tolerate returns nil, after a pause, for the outage of a server that has answered before. It returns any other error.

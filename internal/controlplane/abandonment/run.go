@@ -82,7 +82,7 @@ func (s *State) reportAllLeft(before State, r Run) {
 	case returned:
 		s.add(Move{Time: r.Time, Summary: summarizeReturn(describeData(gone)), Left: gone, Displaced: true})
 	case slices.ContainsFunc(arrived, func(store Store) bool { return !store.Filled }):
-		s.add(Move{Time: r.Time, Summary: summarize(describeData(gone), arrived), Left: gone, To: namesOf(arrived)})
+		s.add(Move{Time: r.Time, Summary: summarizeStores(gone, arrived), Left: gone, To: namesOf(arrived)})
 	}
 }
 

@@ -67,7 +67,7 @@ func (s *State) Observe(current []Store, now time.Time) {
 	case len(empty) == 0:
 		s.Reused = s.Reused || gotData
 	case len(left) > 0:
-		s.add(Move{Time: now, Summary: summarize(describeData(left), empty), Left: left, To: namesOf(empty)})
+		s.add(Move{Time: now, Summary: summarizeStores(left, empty), Left: left, To: namesOf(empty)})
 	case s.Origin != nil:
 		s.add(Move{Time: now, Summary: summarize(s.Origin.describe(), empty), From: s.Origin.Resource, To: namesOf(empty)})
 	}
@@ -167,6 +167,14 @@ func summarize(from string, to []Store) string {
 		return "moves from " + from + " to a new, empty " + list(namesOf(to))
 	}
 	return "moves from " + from + " to new, empty volumes (" + list(namesOf(to)) + ")"
+}
+
+// summarizeStores names claims only once if new ones have taken their names.
+func summarizeStores(from, to []Store) string {
+	if !anyOutside(from) && list(namesOf(from)) == list(namesOf(to)) {
+		return "moves to new, empty volumes, because claim " + list(namesOf(to)) + " was created again without its data"
+	}
+	return summarize(describeData(from), to)
 }
 
 func describeData(stores []Store) string {

@@ -29,7 +29,7 @@ func (a *Authenticator) checkReservedNames(identity Identity, byCluster bool) (I
 		}
 		advice := "sign in with a token of that issuer (radial login)"
 		if byCluster {
-			advice += ", or ask the operator to change the issuer's prefix or, if the cluster uses the same issuer, " +
+			advice += ", or ask the administrator to change the issuer's prefix or, if the cluster uses the same issuer, " +
 				"to set --oidc-shared-with-cluster (sharedWithCluster in --oidc-file)"
 		}
 		return Identity{}, unauthorized("the %s names %q, but names that begin with %q belong to the OIDC issuer %s: %s",

@@ -291,7 +291,7 @@ func failureOutcome(job *worker.Job, status resource.Status, result recipe.Resul
 		return worker.Outcome{}, encodeErr
 	}
 	r.Status = raw
-	return worker.Outcome{Resource: &r, Failure: e}, nil
+	return worker.Outcome{Resource: &r, Failure: plainRefusal(job, e, result.Definition)}, nil
 }
 
 // StoreResult copies a recipe's result into r. Values that the recipe or the schema marks as secret are sealed,

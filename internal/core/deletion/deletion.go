@@ -15,7 +15,7 @@ type Cause string
 const (
 	Named        Cause = "it was named for deletion"
 	Cascaded     Cause = "a cascading deletion includes it"
-	OwnerDeleted Cause = "it is part of what is being deleted"
+	OwnerDeleted Cause = "its owner is being deleted"
 	Removed      Cause = "it is no longer declared"
 	Replaced     Cause = "it was replaced"
 	Withdrawn    Cause = "the workload may no longer have this role"

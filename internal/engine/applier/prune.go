@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
@@ -50,7 +53,7 @@ func (r *Run) newRemoval(a Affected, owner core.ID) *reportedRemoval {
 
 	id, err := extensionid.Parse(a.ID)
 	m.ref.Type, _, _ = strings.Cut(id.Get(extensionid.KeyType), "@")
-	m.name, m.err = cmp.Or(id.Get(extensionid.KeyName), m.ref.Type), err
+	m.name, m.err = cmp.Or(id.Get(extensionid.KeyName), nameAndType(id, m.ref.Type)), err
 	m.ref.Identifiers = a.Identifiers
 	if len(a.Identifiers) == 0 {
 		m.ref.Identifiers = identifiersOf(id)
@@ -62,6 +65,16 @@ func (r *Run) newRemoval(a Affected, owner core.ID) *reportedRemoval {
 	m.ref.Unverified = m.ref.UID == "" && owner.IsZero()
 	m.out.Identifiers, m.out.Unverified = m.ref.Identifiers, m.ref.Unverified
 	return m
+}
+
+// nameAndType names a resource of an extension other than Kubernetes by its last identifier, which may be an id.
+func nameAndType(id extensionid.ID, resourceType string) string {
+	for _, part := range slices.Backward(id.Parts) {
+		if !strings.EqualFold(part.Key, extensionid.KeyType) {
+			return fmt.Sprintf("%s (%s)", path.Base(part.Value), resourceType)
+		}
+	}
+	return resourceType
 }
 
 // PruneRequest describes resources that their owner has recorded, and now deletes or detaches.

@@ -83,7 +83,7 @@ func TestPreviewsAndTheLogNameTheClaimsOfAStatefulSet(t *testing.T) {
 	if changes, err := r.e.PreviewRemove(t.Context(), q); err != nil || changes[0].Detail != want {
 		t.Errorf("PreviewDelete: got %+v and %v, want the effect %q", changes, err, want)
 	}
-	if _, err := r.e.Remove(t.Context(), q); err != nil || !strings.Contains(log, "it is part of what is being deleted; "+want) {
+	if _, err := r.e.Remove(t.Context(), q); err != nil || !strings.Contains(log, "its owner is being deleted; "+want) {
 		t.Errorf("Delete: got the log %q and %v, want %q", log, err, want)
 	}
 }

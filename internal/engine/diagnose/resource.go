@@ -302,13 +302,13 @@ func failedOperation(op arm.Operation, all parts, outdated bool) *link {
 	first := root
 	if step != "" {
 		root.Kind, root.Name = "Template resource", step
-		first = l.because(op.Error.Code, "the "+op.Verb+" has failed", root)
+		first = l.because(op.Error.Code, describeFailure(op), root)
 	}
 	if id := azureSubject(inner); id != "" {
 		subject := azureCause(id)
 		root.ID, root.Kind, root.Name = subject.ID, subject.Kind, subject.Name
 		root.nextStep = afterStep("do what the message says", op, all.isRetried(op))
-		first = l.because(op.Error.Code, "the "+op.Verb+" has failed", root)
+		first = l.because(op.Error.Code, describeFailure(op), root)
 	}
 	if core.Code(inner.Code) == extension.CodeNotReady {
 		if root.cause = firstFailing(existing(append([]*link{all.byName[step]}, all.outputs...))...); root.cause != nil {
@@ -324,6 +324,13 @@ func failedOperation(op arm.Operation, all parts, outdated bool) *link {
 		}
 	}
 	return first
+}
+
+func describeFailure(op arm.Operation) string {
+	if op.Verb == string(core.VerbDelete) {
+		return "the deletion has failed"
+	}
+	return "provisioning has failed"
 }
 
 // errorSteps maps the codes of operations' errors to what the user should do.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -41,4 +42,10 @@ func (s Source) VersionOf(object map[string]any, hashKey []byte) string {
 		fmt.Fprintln(h, key, value)
 	}
 	return hex.EncodeToString(h.Sum(nil)[:16])
+}
+
+// Origin names a recipe and its source at the end of a message. It leaves out a digest.
+func (d Definition) Origin() string {
+	source, _, _ := strings.Cut(d.Path, "@sha256:")
+	return fmt.Sprintf("recipe %q from %s", d.Name, source)
 }

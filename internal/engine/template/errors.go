@@ -49,12 +49,14 @@ type exprError struct {
 	msg string
 	// redacted is msg without the quoted values. It is empty if msg quotes none.
 	redacted string
+	// refusal means that the template has called fail().
+	refusal bool
 }
 
 func (e *exprError) Error() string { return e.msg }
 
 func exprErrorf(off int, format string, args ...any) error {
-	return &exprError{off, messagef(format, args), redactedMessage(format, args)}
+	return &exprError{off: off, msg: messagef(format, args), redacted: redactedMessage(format, args)}
 }
 
 // locate adds the position of n to an exprError. For other errors, see interrupt.
@@ -66,8 +68,23 @@ func (n *node) locate(err error) error {
 	// Add the opening quote and the offset in characters to the column of the string. If the string contains
 	// escapes, the result is a few characters too low.
 	col := n.col + 1 + len([]rune(n.text[:min(e.off, len(n.text))]))
-	return n.errorAt(col, "%s", e.msg)
+	located := n.errorAt(col, "%s", e.msg)
+	if !e.refusal {
+		return located
+	}
+	_, text, _ := strings.Cut(e.msg, ": ") // The message begins with the function's name.
+	return core.Errorf(located.Code, "%w", &Refusal{error: located, Text: text}).WithTarget(located.Target)
 }
+
+// Refusal is the error of a template that calls fail() with a text that is computed from no secret.
+type Refusal struct {
+	error
+	// Text is what the template's author has written, without a position.
+	Text string
+}
+
+// Unwrap returns the error with its position.
+func (r *Refusal) Unwrap() error { return r.error }
 
 // errRuntime indicates that a value is known only while the deployment runs.
 var errRuntime = errors.New("needs the state of a resource that is not deployed yet")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 )
@@ -434,8 +435,9 @@ func (e *evaluator) property(base any, name string, off int) (any, error) {
 			names = append(names, "…")
 		}
 		return nil, &exprError{
-			off, fmt.Sprintf("the object has no property %q (available: %s)", core.Truncate(name, maxQuoted), listOr(names, "none")),
-			"the object has no such property",
+			off:      off,
+			msg:      fmt.Sprintf("the object has no property %q (available: %s)", core.Truncate(name, maxQuoted), listOr(names, "none")),
+			redacted: "the object has no such property",
 		}
 	}
 	return v, nil
@@ -462,7 +464,7 @@ func (e *evaluator) index(base, index any, off int) (any, error) {
 func wrapCallError(err error, c *call) error {
 	var f *functionError
 	if errors.As(err, &f) {
-		x := &exprError{off: c.off, msg: c.name + ": " + f.msg}
+		x := &exprError{off: c.off, msg: c.name + ": " + f.msg, refusal: strings.EqualFold(c.name, "fail")}
 		if f.redacted != "" {
 			x.redacted = c.name + ": " + f.redacted
 		}

@@ -144,7 +144,8 @@ func checkNotSealed(properties *orderedMap, name string, off int) error {
 		return nil
 	}
 	const reason = "is stored as a secret, because the recipe computes it from a secret or it contains one: read it with listSecrets()"
-	return &exprError{off, fmt.Sprintf("the property %q %s", core.Truncate(name, maxQuoted), reason), "the property " + reason}
+	msg := fmt.Sprintf("the property %q %s", core.Truncate(name, maxQuoted), reason)
+	return &exprError{off: off, msg: msg, redacted: "the property " + reason}
 }
 
 // exposesArgument reports whether an argument can be displayed without being a

@@ -71,7 +71,7 @@ func (o *Options) checkHost(host string) error {
 		return nil
 	}
 	return fmt.Errorf("host %.260q is not an allowed template host (--template-hosts): send the template inline, "+
-		"or ask an operator to add the host", host)
+		"or ask an administrator to add the host", host)
 }
 
 func (o *Options) fetch(ctx context.Context, l template.Link) ([]byte, error) {

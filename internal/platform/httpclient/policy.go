@@ -113,7 +113,7 @@ func (p *Policy) check(host, port string, ip netip.Addr) error {
 	case ip.IsLoopback():
 		kind = "loopback"
 	}
-	return refuse("%.260q is a %s address, which the server does not connect to for users: ask an operator to add %s to %s",
+	return refuse("%.260q is a %s address, which the server does not connect to for users: ask an administrator to add %s to %s",
 		net.JoinHostPort(host, port), kind, entry, allowHint)
 }
 

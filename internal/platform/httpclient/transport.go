@@ -144,7 +144,7 @@ func (g *guard) pin(r *http.Request) (*http.Request, error) {
 	ips, err := g.lookup(r.Context(), "ip", host)
 	if err != nil || len(ips) == 0 {
 		return nil, refuse("the server cannot resolve %.260q to check its address: "+
-			"if only the proxy can, ask an operator to add the name to %s", host, allowHint)
+			"if only the proxy can, ask an administrator to add the name to %s", host, allowHint)
 	}
 	for _, ip := range ips {
 		if err := g.policy.check(host, port, ip); err != nil {

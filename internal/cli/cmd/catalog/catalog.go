@@ -111,7 +111,7 @@ func findType(ctx context.Context, cp *cmdutil.ControlPlane, catalog arm.Catalog
 }
 
 func notOffered(ctx context.Context, cp *cmdutil.ControlPlane, name, where string) error {
-	advice := "an operator can offer it with radial recipe register"
+	advice := "an administrator can offer it with radial recipe register"
 	if all, err := cp.API.Catalog(ctx, "", name, ""); err == nil && all.Example != nil {
 		advice = "it is offered in " + offeredIn(all.Types[0], environmentLabels(all.Types))
 	}
@@ -168,7 +168,7 @@ func description(t arm.CatalogType) string {
 
 func listView(catalog arm.Catalog, where string) ui.View {
 	table := ui.NewTable("TYPE", "OFFERED IN", "RECIPES", "DESCRIPTION")
-	table.Empty = fmt.Sprintf("Nothing is offered in %s. An operator can add a recipe with radial recipe register.", where)
+	table.Empty = fmt.Sprintf("Nothing is offered in %s. An administrator can add a recipe with radial recipe register.", where)
 	table.Footer = "\nTo request one, run radial catalog TYPE."
 	labels, names := environmentLabels(catalog.Types), []string{}
 	for _, t := range catalog.Types {

@@ -142,8 +142,11 @@ func (o *createOptions) createEmpty(ctx context.Context, cp *cmdutil.ControlPlan
 	if err != nil {
 		return err
 	}
-	return cp.Term.ShowResult(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %[1]s.\n"+
-		"Only --from ENVIRONMENT or --bundled-recipes would also have given it recipes, a namespace and a group of its own.%[3]s",
+
+	cp.Term.PrintLine(fmt.Sprintf("Warning: environment %q is empty. It has no recipes, so every Recipe fails in it, and no group of its "+
+		"own, so its stacks can collide with those of other environments. With --bundled-recipes or --from ENVIRONMENT, "+
+		"a new environment gets both, and a namespace.", name))
+	return cp.Term.ShowResult(r, "Environment %q created in group %q. Register recipes with radial recipe register -e %[1]s.%[3]s",
 		name, id.Group(), describeKeepData(ctx, cp.API, r))
 }
 

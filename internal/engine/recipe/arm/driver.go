@@ -100,7 +100,7 @@ func wrapRecipeError(err error, code core.Code, def recipe.Definition) error {
 		!core.IsCode(err, applier.CodeFailed) && !core.IsCode(err, applier.CodeDeleteFailed) {
 		return err // Other errors, such as a lost lease or an unreachable target, pass through.
 	}
-	return core.Errorf(code, "recipe %q (%s): %w", def.Name, def.Path, err).WithTarget(e.Target).WithDetails(e.Details...)
+	return core.Errorf(code, "%w (%s)", err, def.Origin()).WithTarget(e.Target).WithDetails(e.Details...)
 }
 
 // Execute implements recipe.Driver.

@@ -247,7 +247,7 @@ func TestInvalidParametersAndTemplatesAreRejected(t *testing.T) {
 		want       string
 	}{
 		"unknown name": {map[string]any{"sise": "M"},
-			`recipe "default" (file://` + b.file + `): the template has no parameter "sise"; did you mean "size"?`},
+			`the template has no parameter "sise"; did you mean "size"?`},
 		"disallowed value": {map[string]any{"size": "XXL"}, `parameter "size" must be one of ["S","M"]`},
 		"supplied context": {map[string]any{"Context": map[string]any{}}, `the parameter "Context" is set by Radial`},
 	} {

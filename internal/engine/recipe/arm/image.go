@@ -36,7 +36,7 @@ func (d *Driver) result(ctx context.Context, t *lang.Template, run recipe.Run, o
 	case ctx.Err() != nil:
 		return res, ctx.Err()
 	case err != nil:
-		return res, core.Errorf(core.CodeOf(err), "recipe %q (%s): %w", def.Name, def.Path, err)
+		return res, core.Errorf(core.CodeOf(err), "%w (%s)", err, def.Origin())
 	}
 	res.Values[imagebuild.ReferenceField] = reference
 	return res, nil

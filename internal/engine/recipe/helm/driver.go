@@ -115,7 +115,7 @@ func recipeError(err error, def recipe.Definition) error {
 	default:
 		return err
 	}
-	return core.Errorf(code, "recipe %q (%s): %w", def.Name, def.Path, err).WithTarget(e.Target).WithDetails(e.Details...)
+	return core.Errorf(code, "%w (%s)", err, def.Origin()).WithTarget(e.Target).WithDetails(e.Details...)
 }
 
 // maxAnswers limits [Driver].answers, and maxAnswerParameters the size of each.

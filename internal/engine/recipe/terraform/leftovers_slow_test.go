@@ -76,7 +76,7 @@ resource "kubernetes_namespace_v1" "own" {
 	f.wantLog("/forgotten because its module gave it up", "/kept because it has the annotation")
 	wantJSON(t, f.previewDeletion(), []string{"forgotten Retain", "kept Retain", "plain Delete", own + " Retain"})
 	f.destroy()
-	f.wantLog("/plain because it is part of what is being deleted", own+" because deleting it would also delete")
+	f.wantLog("/plain because its owner is being deleted", own+" because deleting it would also delete")
 	wantJSON(t, f.configMapsIn(client, own), []string{"forgotten", "kept"})
 }
 
