@@ -15,36 +15,36 @@ var tasks = []struct {
 	title    string
 	commands []dailyCommand
 }{
-	{"Deploy", []dailyCommand{
-		{"env create", "Create environments, such as staging and production"},
-		{"catalog", "See which databases and other resources you can request"},
-		{"stack what-if", "Preview what a Bicep file would change"},
-		{"stack apply", "Deploy a Bicep file, or promote it to the next environment"},
+	{"Deploy a chart with Helm, Argo CD or Flux", []dailyCommand{
+		{"catalog", "See which databases you can request, and what to add to your chart"},
+		{"validate", "Check the chart before you merge: helm template . | radial validate -"},
 		{"wait", "Wait until an application is ready"},
-		{"plan", "Review and approve a change that waits for approval"},
 	}},
-	{"See what runs", []dailyCommand{
+	{"Work with what runs", []dailyCommand{
 		{"app list", "List the applications with their environments and health"},
-		{"show", "Show the health, members and pods of one"},
-		{"graph", "Show what is connected to what"},
+		{"show", "Describe an application, a workload or a database"},
 		{"logs", "Print or follow the logs of all its pods"},
-	}},
-	{"Find a problem", []dailyCommand{
+		{"run", "Open a database's prompt, or run a local program with its variables"},
 		{"why", "Explain why something is not ready, and what to do next"},
 		{"drift", "Find and repair what somebody has changed by hand"},
 	}},
+	{"Deploy Bicep", []dailyCommand{
+		{"stack what-if", "Preview what a Bicep file would change"},
+		{"stack apply", "Deploy a Bicep file, or promote it to the next environment"},
+		{"plan", "Review and approve a change that waits for approval"},
+	}},
 }
 
-const firstScreen = `Radial deploys applications to Kubernetes, provisions what they need, and connects the two.
+const firstScreen = `Radial provisions the databases that your chart requests, and connects your workloads to them.
 
 Usage:
   radial [command]
 %s
 To begin, sign in with radial login, or run all of Radial on this machine with radial dev start.
-If you deploy with Helm or kubectl, keep doing so, and begin with radial adopt.
+For workloads that already run, begin with radial adopt.
 
   radial COMMAND --help   explains a command, with examples
-  radial help --all       lists all commands, also those for recipes, teams and administration
+  radial help --all       lists all commands, also those for environments, teams and administration
 
 Flags:
 %s`
