@@ -122,7 +122,7 @@ $(BIN)/buildkit/buildkitd: tools/buildkit/go.mod tools/buildkit/go.sum
 
 .PHONY: tools
 tools: $(if $(filter 1,$(CONTAINERS)),buildkit)
-tools: $(TOOLS) postgresql older-kubernetes helm3 argocd neovim opentofu promtool ## Build or install the test tools, such as helm, registry and PostgreSQL
+tools: $(TOOLS) postgresql older-kubernetes helm3 argocd neovim yaml-language-server opentofu promtool ## Build or install the test tools, such as helm, registry and PostgreSQL
 
 .PHONY: older-kubernetes
 older-kubernetes: ## Install Kubernetes OLDER_KUBERNETES from conda-forge into bin/, if micromamba is available
@@ -135,6 +135,10 @@ helm3: ## Install Helm 3 from conda-forge into bin/, if micromamba is available
 .PHONY: argocd
 argocd: ## Install Argo CD from conda-forge into bin/, if micromamba is available
 	@tools/conda-package.sh $(BIN)/argocd $(ARGOCD_PACKAGES)
+
+.PHONY: yaml-language-server
+yaml-language-server: ## Install the YAML language server from npm into bin/, if micromamba is available
+	@tools/npm-package.sh $(BIN)/yaml-language-server yaml-language-server 2.0.0 $(NODEJS)
 
 .PHONY: neovim
 neovim: ## Install Neovim from conda-forge into bin/, if micromamba is available
@@ -187,7 +191,7 @@ azurerm: opentofu ## Install the provider azurerm from conda-forge into bin/ (40
 # internal/testenv/podtest runs the pods of the bundled recipes with these. No test in CI needs mongosh.
 .PHONY: databases database-servers
 databases: database-servers ## Install the servers of the bundled recipes and mongosh into bin/ (2 GB), if micromamba is available
-	@tools/mongosh.sh $(BIN)/databases/mongosh 2.12.0 $(NODEJS)
+	@tools/npm-package.sh $(BIN)/databases/mongosh mongosh 2.12.0 $(NODEJS)
 	@[ ! -d $(BIN)/databases/mongosh ] || ln -sf databases/mongosh/bin/mongosh $(BIN)/mongosh
 database-servers:
 	@tools/conda-package.sh $(BIN)/databases/postgresql-17 postgresql 17.10

@@ -31,6 +31,8 @@ type ParameterOptions struct {
 	environment, application string
 	// Group is the resource group that the user has named. It selects among namesakes of the environment and the application.
 	Group string
+	// Text is the content of a JSON template that the caller has read already, or nil.
+	Text []byte
 	// Local is set if there is no control plane to look up the default environment in.
 	Local bool
 	// Unresolved passes --environment and --application as they are, instead of looking up their ids.
@@ -151,6 +153,9 @@ func templateText(ctx context.Context, f *cmdutil.Factory, file string, o Parame
 			err = checkNotEmptied(compiled)
 		}
 		return compiled.Template, err
+	}
+	if o.Text != nil {
+		return o.Text, nil
 	}
 	text, err := input.Limited(file, f.Term.In)
 	if err != nil {

@@ -46,6 +46,14 @@ func TestCatalogShowsOnlyWhatTheCallerMayRead(t *testing.T) {
 	}
 	for _, name := range []string{"ledger", "absent"} {
 		reader.want(404, "GET", arm.CatalogPath+"?environment="+url.QueryEscape(bank+env+name), "", "or you may not read it")
+		query := "?environment=" + url.QueryEscape(bank+env+name)
+		reader.want(404, "GET", arm.CatalogPath+"/schema"+query, "", "or you may not read it")
+		reader.want(404, "POST", arm.CatalogPath+"/validate"+query,
+			`{"id":"`+shop+`/providers/Radius.Data/redisCaches/db","owner":{}}`, "or you may not read it")
+	}
+	got := reader.want(200, "GET", arm.CatalogPath+"/schema", "").raw
+	if strings.Contains(got, "hunter2") || strings.Contains(got, `"large"`) {
+		t.Errorf("the Reader's schema has a parameter's value or a hidden recipe: %s", got)
 	}
 	reader.want(400, "GET", arm.CatalogPath+"?environment=staging", "")
 	as("nobody").want(403, "GET", arm.CatalogPath, "")

@@ -68,7 +68,8 @@ func routeCases(operation string) []routeCase {
 	}
 	add("GET", withAnyRole, "/watch/topology?application=none")
 	add("GET", shopReaders, "/watch/graph?root="+shop+apps+"missing")
-	add("POST", withAnyRole, plane+"/getGraph")
+	add("GET", withAnyRole, system+"/catalog/schema")
+	add("POST", withAnyRole, plane+"/getGraph", system+"/catalog/validate")
 	add("POST", withAnyRole, system+"/batch")      // Each of its reads has the permission of its own route.
 	add("GET", withAnyRole, system+"/explanation") // Its handler authorizes the subject.
 	add("GET", withAnyRole, system+"/health", system+"/drift")

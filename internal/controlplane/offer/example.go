@@ -17,7 +17,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/schema/outline"
+	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -54,10 +56,27 @@ func (s Source) withExample(ctx context.Context, c arm.Catalog, q Query, offers 
 	if err == nil {
 		e.environment, _, err = s.Store.Get(ctx, id)
 	}
+	// An administrator who asks for an environment may use it from a namespace that belongs to no team.
+	if err == nil && (q.Environment.IsZero() || !s.MayGovern(id)) {
+		e.forTeam, err = s.hasTeam(ctx, id)
+	}
 	if err == nil {
 		c.Example, err = s.build(ctx, &e)
 	}
 	return c, err
+}
+
+// hasTeam reports whether the caller may read a team of an environment.
+func (s Source) hasTeam(ctx context.Context, environment core.ID) (bool, error) {
+	for r, err := range store.All(ctx, s.Store, store.Query{Type: arm.TeamType}) {
+		if err != nil {
+			return false, err
+		}
+		if t, err := team.Read(r); err == nil && t.Environment.Equal(environment) && s.MayRead(r.ID) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // exampleName returns a short name for a resource of a type, such as redis for redisCaches.
@@ -79,6 +98,8 @@ type example struct {
 	environment  core.Resource
 	name, recipe string
 	notes        []string
+	// forTeam means that the namespace supplies the environment.
+	forTeam bool
 }
 
 func (e *example) note(format string, args ...any) {
@@ -98,6 +119,12 @@ func (s Source) build(ctx context.Context, e *example) (*arm.CatalogExample, err
 	maps.DeleteFunc(spec, func(key string, v any) bool {
 		return key == "parameters" && len(parameters) == 0 || key != "parameters" && (v == "" || v == defaultName)
 	})
+	if e.forTeam {
+		delete(spec, "environment")
+		e.note("The example names no environment, so it fits all of them: each namespace of a team supplies its own.")
+	} else if spec["environment"] != nil {
+		e.note("In a team's chart, leave out the environment: each namespace of the team supplies its own.")
+	}
 	text, err := manifestOf(e.name, e.version.Type, spec)
 	if err != nil {
 		return nil, err
@@ -107,7 +134,7 @@ func (s Source) build(ctx context.Context, e *example) (*arm.CatalogExample, err
 	rules, locked := s.constraints(ctx, e)
 	return &arm.CatalogExample{
 		Environment: e.environment.ID.String(), Manifest: text, Variables: variables, Notes: e.notes, Rules: rules, LockedParameters: locked,
-		Parameters: parametersOf(description, locked),
+		Parameters: catalogParameters(parametersOf(s.outline(e), description, locked)),
 		Annotations: fmt.Sprintf("metadata:\n  annotations:\n    %s%s: %s\n", radapp.AnnotationConnection, e.name, e.name) +
 			environmentAnnotation(spec),
 	}, nil
@@ -163,13 +190,9 @@ func (s Source) sample(e *example) map[string]any {
 }
 
 // sampleParameter returns an example value for a parameter of a template or a variable of a module.
-func sampleParameter(declaration json.RawMessage) any {
-	var d struct {
-		Type          string
-		AllowedValues []any
-		MinValue      json.Number
-	}
-	_ = document.Unmarshal(declaration, &d) // Any other declaration gets a string.
+func sampleParameter(raw json.RawMessage) any {
+	var d declaration
+	_ = document.Unmarshal(raw, &d) // Any other declaration gets a string.
 	kind, _, _ := strings.Cut(strings.ToLower(d.Type), "(")
 	switch kind {
 	case "array", "list", "set", "tuple":
@@ -231,6 +254,7 @@ func (e *example) noteAccess() {
 	}
 	_ = document.Unmarshal(e.environment.Properties, &settings) // The environment has been read before.
 	switch allowed := settings.AllowedNamespaces; {
+	case e.forTeam:
 	case len(allowed) == 0:
 		e.note("No namespace may use environment %q yet (see radial env update --allow-namespace).", e.environment.ID.Name())
 	case !slices.Contains(allowed, "*"):
@@ -251,6 +275,12 @@ func (e *example) variables(properties map[string]any, results recipe.ResultName
 			always[name] = true
 		} else if always[name] == nil {
 			sometimes[name] = true
+		}
+	}
+	if always["cloudAccess"] != nil && e.version.Type == "Radius.Storage/objectStorage" { // The controller resolves this reference.
+		delete(always, "cloudAccess")
+		for _, name := range []string{"accountKey", "accountName", "connectionString", "host", "port", "secrets"} {
+			always[name] = true
 		}
 	}
 	names := func(values map[string]any) []string {

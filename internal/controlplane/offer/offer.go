@@ -23,6 +23,7 @@ import (
 // Describer reads the template of a registered recipe. [recipe.Engine] implements it.
 type Describer interface {
 	Describe(ctx context.Context, environment core.Resource, resourceType, name string) (recipe.Description, error)
+	Validate(ctx context.Context, r recipe.Request, unknown []string) ([]core.Error, error)
 }
 
 // Source is what a catalog is computed from.
@@ -31,8 +32,8 @@ type Source struct {
 	Types *manifest.Registry
 	// Recipes may be nil. An example then lacks what only the template shows.
 	Recipes Describer
-	// MayRead reports whether the caller may read an environment or a recipe pack.
-	MayRead func(core.ID) bool
+	// MayRead reports whether the caller may read an environment or a recipe pack, and MayGovern whether it may change one.
+	MayRead, MayGovern func(core.ID) bool
 }
 
 // Query selects a part of the catalog. Zero fields select everything.

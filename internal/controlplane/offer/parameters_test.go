@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core/schema/outline"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -30,7 +31,7 @@ func TestParametersShowNoSecretAndNoLockedParameter(t *testing.T) {
 		{Name: "replicas", Type: "int", Description: "How many.", Default: "1"}, {Name: "seed", Type: "string"},
 		{Name: "size", Type: "string", Description: "How large.", Required: true}, {Name: "storage", Type: "string", Registered: true},
 	}
-	if diff := cmp.Diff(want, parametersOf(d, []string{"image"})); diff != "" {
+	if diff := cmp.Diff(want, catalogParameters(parametersOf(outline.Outline{}, d, []string{"image"}))); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -14,13 +14,7 @@ func (s Source) constraints(ctx context.Context, e *example) (rules []arm.RuleSu
 	if !e.version.RulesInactive {
 		rules = s.outline(e).Rules()
 	}
-	env, _ := recipe.ReadEnvironment(ctx, e.environment, func(ctx context.Context, id core.ID) (core.Resource, error) {
-		if !s.MayRead(id) {
-			return recipe.NoPacks(ctx, id)
-		}
-		pack, _, err := s.Store.Get(ctx, id)
-		return pack, err
-	}) // The catalog has a warning for a pack that it cannot read.
+	env, _ := recipe.ReadEnvironment(ctx, e.environment, s.readPack) // The catalog has a warning for a pack that it cannot read.
 	add := func(source string, c recipe.Constraints) {
 		for _, r := range c.Rules {
 			rules = append(rules, arm.RuleSummary{Source: source, Rule: r.Rule, Message: r.Message})
@@ -33,4 +27,13 @@ func (s Source) constraints(ctx context.Context, e *example) (rules []arm.RuleSu
 	add("recipe", env.RecipeConstraints(e.version.Type, e.recipe, s.Types.Canonical))
 	slices.Sort(locked)
 	return rules, slices.Compact(locked)
+}
+
+// readPack reads a recipe pack, which is empty for a caller who may not read it.
+func (s Source) readPack(ctx context.Context, id core.ID) (core.Resource, error) {
+	if !s.MayRead(id) {
+		return recipe.NoPacks(ctx, id)
+	}
+	pack, _, err := s.Store.Get(ctx, id)
+	return pack, err
 }

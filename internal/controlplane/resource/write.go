@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"maps"
 
@@ -148,6 +149,26 @@ func (p *Provider) Prepare(
 	w.Stored, w.body = stored, body
 	err := p.steps.Run(ctx, p.Admitter, w, admission.SystemData, admission.Authorship)
 	return w.Write, err
+}
+
+// CheckNew applies the schema, the rules and the locks to a new resource in an environment. It reads no stored resource other than
+// recipe packs, so its caller needs no right to write.
+func (p *Provider) CheckNew(ctx context.Context, id core.ID, tv *manifest.TypeVersion, environment core.Resource, body arm.Put) error {
+	w := p.newWrite(id, tv, Request{}, core.VerbPut)
+	w.body = body
+	w.body.Properties = jsonvalue.Clone(body.Properties)
+	if err := cmp.Or(w.checkName(ctx), w.validate(ctx)); err != nil {
+		return err
+	}
+
+	w.subject = Subject{
+		ID: id, Type: tv, Properties: w.body.Properties, SecretParameters: body.SecretParameters, Owner: core.Owner(*body.Owner),
+		Placement: Placement{Environment: environment.ID, StoredEnvironment: environment},
+	}
+	if err := w.seal(ctx); err != nil {
+		return err
+	}
+	return cmp.Or(w.checkRules(ctx), w.storeExisting(ctx))
 }
 
 // checkOwnerPresent rejects a write without an owner to a resource that has one. The values would reach the

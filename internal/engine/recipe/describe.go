@@ -54,6 +54,8 @@ type Description struct {
 	Registered []string
 	Marks      secrecy.Marks
 	Results    ResultNames
+	// Kind is that of the recipe's template.
+	Kind string
 }
 
 // Describe fetches a registered recipe and describes it. It runs nothing.
@@ -64,7 +66,7 @@ func (e *Engine) Describe(ctx context.Context, environment core.Resource, resour
 	}
 	env, _ := ReadEnvironment(ctx, environment, NoPacks) // Parameters has reported any error.
 	given := slices.Collect(maps.Keys(replaceParameters(def.Parameters, env.parametersFor(def, resourceType, e.o.Canonical))))
-	d := Description{Required: map[string]json.RawMessage{}, Optional: map[string]json.RawMessage{}, Marks: def.Marks}
+	d := Description{Required: map[string]json.RawMessage{}, Optional: map[string]json.RawMessage{}, Marks: def.Marks, Kind: def.Kind}
 	for name, declaration := range declared {
 		registered := containsFold(given, name)
 		if registered {

@@ -35,6 +35,9 @@ type Driver interface {
 	Classify(ctx context.Context, d Definition) (secrecy.Tree, error)
 	// CheckValues returns a RecipeValidationFailed error for the value of a parameter that the template refuses in every run.
 	CheckValues(ctx context.Context, d Definition) error
+	// PredictRefusal returns the text with which a recipe would refuse its parameters and its context, or "" if none is known without
+	// a cluster or a credential. unknown names the parameters whose values only a run has.
+	PredictRefusal(ctx context.Context, run Run, unknown []string) (string, error)
 	// RoleKinds returns the kinds of RBAC that a recipe is known to create for any resource.
 	RoleKinds(ctx context.Context, d Definition) ([]string, error)
 	// ResultNames reads the names of a recipe's results from its source.
@@ -75,6 +78,9 @@ func (Unsupported) Classify(_ context.Context, d Definition) (secrecy.Tree, erro
 
 // CheckValues implements [Driver].
 func (Unsupported) CheckValues(context.Context, Definition) error { return nil }
+
+// PredictRefusal knows of none.
+func (Unsupported) PredictRefusal(context.Context, Run, []string) (string, error) { return "", nil }
 
 // RoleKinds knows of none.
 func (Unsupported) RoleKinds(context.Context, Definition) ([]string, error) { return nil, nil }

@@ -29,7 +29,10 @@ type Client struct {
 }
 
 // Connect returns a client that reads a server's output and writes to its input. It answers every request with null.
-func Connect(output io.Reader, input io.Writer) *Client {
+func Connect(output io.Reader, input io.Writer) *Client { return ConnectWith(output, input, nil) }
+
+// ConnectWith is like [Connect], but answers the server's requests with the results for their methods.
+func ConnectWith(output io.Reader, input io.Writer, results Object) *Client {
 	const backlog = 1 << 12
 	c := &Client{Conn: lsp.NewConn(output, input), messages: make(chan lsp.Message, backlog)}
 	go func() {
@@ -37,7 +40,7 @@ func Connect(output io.Reader, input io.Writer) *Client {
 		for c.readErr == nil {
 			var m lsp.Message
 			if m, c.readErr = c.Read(); m.ID != nil && m.Method != "" {
-				c.readErr = c.Reply(m.ID, nil, nil)
+				c.readErr = c.Reply(m.ID, results[m.Method], nil)
 			} else if c.readErr == nil {
 				c.messages <- m
 			}

@@ -4,6 +4,7 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,7 +19,10 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-const manifestFormat = "manifest"
+const (
+	manifestFormat = "manifest"
+	schemaFormat   = "schema"
+)
 
 type options struct{ environment, recipe string }
 
@@ -30,11 +34,16 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Long: `List the types that the environments offer, through their own recipes or through recipe packs.
 
 With TYPE, print a Recipe object that requests it, the annotation that connects a workload to it,
-the variables that the workload gets, and the recipe's parameters. -o manifest prints only the Recipe.`,
+the variables that the workload gets, and all parameters. -o manifest prints only the Recipe.
+TYPE may be a product, such as postgres or redis.
+
+-o schema prints a JSON Schema of the Recipes that are offered. Editors complete spec.parameters
+with it, and radial validate --schema checks a chart against it without a sign-in.`,
 		Example: `  radial catalog -e production
-  radial catalog redisCaches
-  radial catalog postgreSqlDatabases -o manifest | kubectl apply -f -`,
-		Annotations: cmdutil.Formats("name", manifestFormat), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes),
+  radial catalog postgres
+  radial catalog redis -o manifest > templates/redis.yaml
+  radial catalog -e production -o schema > recipes.schema.json`,
+		Annotations: cmdutil.Formats("name", manifestFormat, schemaFormat), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error { return o.run(ctx, cp, args) }),
 	}
 	f.EnvironmentFlag(c, &o.environment, "show only what this environment offers (default: all environments)")
@@ -61,6 +70,9 @@ func (o options) run(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	for _, warning := range catalog.Warnings {
 		fmt.Fprintln(cp.Term.Err, "Warning: "+ui.Printable(warning))
 	}
+	if cp.Term.Output == schemaFormat {
+		return o.printSchema(ctx, cp, catalog, id, args)
+	}
 	if len(args) == 0 {
 		return cp.Term.Show(listView(catalog, where))
 	}
@@ -81,6 +93,26 @@ func (o options) run(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 		return err
 	}
 	return cp.Term.Show(ui.View{Data: catalog, Text: exampleText(catalog.Types[0], catalog.Example), Names: []string{name}})
+}
+
+func (o options) printSchema(ctx context.Context, cp *cmdutil.ControlPlane, c arm.Catalog, environment string, args []string) (err error) {
+	if o.recipe != "" {
+		return exit.Usagef("a schema has all recipes of a type: remove --recipe")
+	}
+	name := ""
+	if len(args) > 0 {
+		if name, err = findType(ctx, cp, c, args[0]); err != nil {
+			return err
+		}
+	}
+
+	schema, err := cp.API.CatalogSchema(ctx, environment, name)
+	if err != nil {
+		return err
+	}
+	out := json.NewEncoder(cp.Term.Out)
+	out.SetIndent("", "  ")
+	return out.Encode(schema)
 }
 
 // example returns the catalog of one type. Without an environment, it is that of the current one if that offers the type.
@@ -107,7 +139,36 @@ func findType(ctx context.Context, cp *cmdutil.ControlPlane, catalog arm.Catalog
 		return matches[0].Name, nil
 	}
 	t, err := cp.Names.FindType(ctx, name)
-	return t.Name, err
+	if !core.IsCode(err, core.CodeNotFound) {
+		return t.Name, err
+	}
+
+	switch products := typesOfProduct(catalog, name); len(products) {
+	case 0:
+		return "", err
+	case 1:
+		return products[0], nil
+	default:
+		return "", exit.Usagef("%q may mean several types: specify one of %s", name, strings.Join(products, ", "))
+	}
+}
+
+// synonyms maps the usual names of products to the start of their type's name.
+var synonyms = map[string]string{
+	"pg": "postgres", "psql": "postgres", "mariadb": "mysql", "mongodb": "mongo", "mssql": "sqlserver", "valkey": "redis",
+	"bucket": "objectstorage", "s3": "objectstorage",
+}
+
+// typesOfProduct returns the offered types without a successor whose names begin with a word, such as postgres.
+func typesOfProduct(catalog arm.Catalog, word string) (names []string) {
+	word = strings.ToLower(word)
+	for _, t := range catalog.Types {
+		_, short, _ := strings.Cut(strings.ToLower(t.Name), "/")
+		if t.Successor == "" && (strings.HasPrefix(short, word) || strings.HasPrefix(short, cmp.Or(synonyms[word], word))) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
 }
 
 func notOffered(ctx context.Context, cp *cmdutil.ControlPlane, name, where string) error {
@@ -195,13 +256,13 @@ func parametersText(all []arm.CatalogParameter) string {
 func exampleText(t arm.CatalogType, e *arm.CatalogExample) string {
 	text := ui.Fields("Type", t.Name, "Description", description(t), "Offered in", offeredIn(t, environmentLabels([]arm.CatalogType{t})),
 		"Recipes", recipeNames(t.Offers...), "Properties", "see radial resource-type show "+t.Name)
-	text += fmt.Sprintf("\nTo request it in environment %q, add this to your chart:\n\n%s", ui.NameFromID(e.Environment), e.Manifest)
+	text += "\nTo request it, add this to your chart:\n\n" + e.Manifest
 	text += "\nTo connect a workload, annotate it:\n\n" + e.Annotations
 	if len(e.Variables) > 0 {
 		text += "\nIts containers get these variables:\n\n" + strings.Join(e.Variables, "\n") + "\n"
 	}
 	if len(e.Parameters) > 0 {
-		text += "\nThe recipe takes these parameters in spec.parameters:\n\n" + parametersText(e.Parameters)
+		text += fmt.Sprintf("\nIn environment %q, spec.parameters takes:\n\n%s", ui.NameFromID(e.Environment), parametersText(e.Parameters))
 	}
 	if len(e.LockedParameters) > 0 {
 		text += "\nThese parameters are locked: " + ui.Printable(strings.Join(e.LockedParameters, ", ")) + "\n"

@@ -84,21 +84,6 @@ func (o *deployOptions) addTargetFlags(f *cmdutil.Factory, c *cobra.Command) {
 	cmdutil.ForceConflictsFlag(c, &o.write.ForceConflicts)
 }
 
-// NewValidateCommand returns radial validate.
-func NewValidateCommand(f *cmdutil.Factory) *cobra.Command {
-	o := deployOptions{validate: true}
-	c := &cobra.Command{
-		Use: "validate FILE", Short: "Check a template without deploying it", Args: cobra.ExactArgs(1),
-		Long: `Have the control plane check a .bicep file, a .bicepparam file or an ARM JSON template, and list the
-resources that it would deploy. This is the same as radial deploy --validate-only. To check Bicep
-without a server, use radial bicep lint.`,
-		Example: "  radial validate app.bicep -p replicas=3",
-		RunE:    func(c *cobra.Command, args []string) error { return runDeploy(c.Context(), f, args[0], o) },
-	}
-	o.addTargetFlags(f, c)
-	return c
-}
-
 // check rejects flags that contradict each other.
 func (o deployOptions) check(format string) error {
 	switch {

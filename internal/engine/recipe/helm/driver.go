@@ -226,6 +226,9 @@ func (d *Driver) CheckValues(ctx context.Context, def recipe.Definition) error {
 	return err
 }
 
+// PredictRefusal implements [recipe.Driver]. It knows of none, because a chart may look up objects.
+func (*Driver) PredictRefusal(context.Context, recipe.Run, []string) (string, error) { return "", nil }
+
 // ResultNames implements [recipe.Driver] for a definition without outputs of its own.
 func (d *Driver) ResultNames(ctx context.Context, def recipe.Definition) (recipe.ResultNames, error) {
 	r, err := d.describe(ctx, def, wire.Request{})

@@ -179,6 +179,14 @@ func (d *Driver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, e
 	return preview, err
 }
 
+// PredictRefusal implements [recipe.Driver]. Only a run assigns the name of a database.
+func (d *Driver) PredictRefusal(ctx context.Context, run recipe.Run, unknown []string) (string, error) {
+	if isShared(run.Definition) {
+		unknown = append(slices.Clip(unknown), nameParameter)
+	}
+	return d.Driver.PredictRefusal(ctx, run, unknown)
+}
+
 // Parameters implements [recipe.Driver].
 func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[string]json.RawMessage, error) {
 	declared, err := d.Driver.Parameters(ctx, def)

@@ -1,0 +1,151 @@
+package deploy
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/input"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/cli/validation"
+	"github.com/radial-project/radial/internal/engine/bicep/workspace"
+)
+
+const validateHelp = `Check Kubernetes objects in YAML, such as the output of helm template. Use - as FILE to read
+standard input. Each Recipe is checked against what the environment offers, with the server's own
+rules, and each connection must lead to a Recipe. Nothing is changed, and no Secret is read or sent.
+Each mistake is printed with its document and its field, and makes the command fail.
+
+Without -e, the environment is the one that the object or its namespace's team names, or else the
+current one, or else default, or else each one that you may read. With --schema, the command needs
+no server, and applies only what radial catalog -o schema has exported.
+
+For a .bicep file, a .bicepparam file or an ARM JSON template, have the control plane check it, and
+list the resources that it would deploy. This is the same as radial deploy --validate-only. To check
+Bicep without a server, use radial bicep lint.`
+
+// validateOptions are the flags of radial validate.
+type validateOptions struct {
+	deployOptions
+	schema, namespace string
+}
+
+// NewValidateCommand returns radial validate.
+func NewValidateCommand(f *cmdutil.Factory) *cobra.Command {
+	o := validateOptions{deployOptions: deployOptions{validate: true}}
+	c := &cobra.Command{
+		Use: "validate FILE", Short: "Check a rendered chart or a template without deploying it", Long: validateHelp, Args: cobra.ExactArgs(1),
+		Example: `  helm template . | radial validate - -e production
+  helm template . | radial validate - --schema recipes.schema.json
+  radial validate app.bicep -p replicas=3`,
+		RunE: func(c *cobra.Command, args []string) error { return o.run(c, f, args[0]) },
+	}
+	o.addTargetFlags(f, c)
+	c.Flag("environment").Usage = "environment to check Recipes against, or to pass as a template's \"environment\" parameter"
+	c.Flags().StringVar(&o.schema, "schema", "", "`file` from radial catalog -o schema, to check Recipes against in place of a server")
+	c.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of the Kubernetes objects that name none")
+	f.CompleteFlag(c, "namespace", nil) // The namespace may be in any cluster.
+	return c
+}
+
+func (o validateOptions) run(c *cobra.Command, f *cmdutil.Factory, file string) (err error) {
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return exit.Usagef("%s is a folder. To check a chart, run: helm template %[1]s | radial validate -", file)
+	}
+	if !workspace.IsSource(file) {
+		if o.Text, err = input.Limited(file, f.Term.In); err != nil {
+			return fmt.Errorf("cannot read the file: %w", err)
+		}
+		if file == "-" && len(bytes.TrimSpace(o.Text)) == 0 {
+			return exit.Usagef("standard input is empty: expected a template or Kubernetes objects")
+		}
+	}
+
+	if !validation.IsManifest(o.Text) {
+		if err := refuseFlags(c, "a template", "schema", "namespace"); err != nil {
+			return err
+		}
+		return runDeploy(c.Context(), f, file, o.deployOptions)
+	}
+
+	objects, err := validation.Read(o.Text)
+	if err != nil {
+		return input.InvalidFile(file, err)
+	}
+	against, err := o.against(c, f)
+	if err != nil {
+		return err
+	}
+	report, err := validation.Check(c.Context(), objects, against)
+	if err != nil {
+		return err
+	}
+	return o.show(f.Term, report)
+}
+
+// refuseFlags returns an error for a flag that would have no effect.
+func refuseFlags(c *cobra.Command, what string, names ...string) error {
+	if i := slices.IndexFunc(names, c.Flags().Changed); i >= 0 {
+		return exit.Usagef("--%s cannot be used with %s", names[i], what)
+	}
+	return nil
+}
+
+// against returns what Kubernetes objects are checked against.
+func (o validateOptions) against(c *cobra.Command, f *cmdutil.Factory) (against validation.Options, err error) {
+	against.Namespace = o.namespace
+	if err := refuseFlags(c, "Kubernetes objects", "parameters", "parameters-file", "application", "name", "move"); err != nil {
+		return against, err
+	}
+
+	if o.schema != "" {
+		text, err := input.File(o.schema, f.Term.In)
+		if err != nil {
+			return against, err
+		}
+		if against.Schema, err = validation.ParseSchema(text); err != nil {
+			return against, input.InvalidFile(o.schema, err)
+		}
+		return against, refuseFlags(c, "--schema", "environment", "group")
+	}
+
+	cp, err := f.Connect()
+	if err != nil {
+		return against, err
+	}
+	if against.Schema, err = validation.CRDSchema(); err != nil {
+		return against, err
+	}
+	against.Server, err = validation.NewServer(c.Context(), cp.Names, o.Group, c.Flag("environment").Value.String())
+	return against, err
+}
+
+func (o validateOptions) show(term *ui.Terminal, report validation.Report) error {
+	checked := ui.Pluralize(report.Recipes, "Recipe") + " and " + ui.Pluralize(report.Connections, "connection")
+	if o.schema != "" {
+		checked += ", checked against " + o.schema
+	} else if len(report.Environments) > 0 {
+		checked += ", checked in environment " + strings.Join(report.Environments, " and ")
+	}
+
+	var text strings.Builder
+	for _, finding := range report.Warnings {
+		term.PrintLine(ui.Printable("Warning: " + ui.OneLine(finding.String())))
+	}
+	for _, finding := range report.Errors {
+		fmt.Fprintln(&text, ui.Printable(ui.OneLine(finding.String())))
+	}
+	if len(report.Errors) == 0 {
+		fmt.Fprintf(&text, "Found no mistake in %s.\n", checked)
+	}
+	if err := term.Show(ui.View{Data: report, Text: text.String()}); err != nil || len(report.Errors) == 0 {
+		return err
+	}
+	return fmt.Errorf("found %s in %s", ui.Pluralize(len(report.Errors), "mistake"), checked)
+}
