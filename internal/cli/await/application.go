@@ -107,6 +107,7 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 		found, err = w.find(ctx)
 	}
 	if namesakes := resolve.Namesakes(err); w.differOnlyInCluster(ctx, namesakes) {
+		w.warnOfGuess(ctx, namesakes[0])
 		return w.waitInEachCluster(ctx, f, namesakes)
 	}
 	if err != nil {

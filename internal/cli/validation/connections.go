@@ -122,11 +122,14 @@ func (c *checker) isDeployed(ctx context.Context, name string, places []place) (
 	for _, at := range places {
 		filter := resolve.Filter{Environment: at.environment.ID, Namespace: at.namespace}
 		found, err := c.Server.names.Find(ctx, filter, resolve.Ref{Name: name}, resolve.Member)
-		if core.IsCode(err, core.CodeNotFound) {
-			return false, nil
-		}
-		if err != nil || found.Owner == nil || found.Owner.Kind != "Recipe" {
+		namesakes := resolve.Namesakes(err)
+		if err == nil {
+			namesakes = append(namesakes, found)
+		} else if namesakes == nil && !core.IsCode(err, core.CodeNotFound) {
 			return false, err
+		}
+		if !slices.ContainsFunc(namesakes, func(r resolve.Resource) bool { return r.Owner != nil && r.Owner.Kind == "Recipe" }) {
+			return false, nil
 		}
 	}
 	return len(places) > 0, nil
