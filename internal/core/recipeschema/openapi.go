@@ -77,6 +77,9 @@ func valueKeywords(p outline.Property) Schema {
 			out[keyword] = v
 		}
 	}
+	if out["type"] == "any" { // Only the schemas of resource types have this word.
+		delete(out, "type")
+	}
 	if p.Sensitive {
 		delete(out, "default")
 	}
