@@ -133,7 +133,7 @@ func (c *checker) placeIn(o Object, env resolve.Resource) place {
 
 	at := place{environment: env, namespace: c.namespaceOf(o)}
 	teams := slices.DeleteFunc(slices.Clone(c.Server.teams), func(t team.Team) bool {
-		return !t.Environment.Equal(env.ParsedID) || strings.HasSuffix(t.Namespace.Name, "*") || !mayBeSame(t.Namespace.Name, at.namespace)
+		return !t.Environment.Equal(env.ParsedID) || t.IsPrefix() || !mayBeSame(t.Namespace.Name, at.namespace)
 	})
 	if len(teams) == 1 {
 		at.namespace = teams[0].Namespace.Name
