@@ -4,6 +4,7 @@ package recipe
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,7 +32,7 @@ func TestChosenKeysReplaceTheDefaultsAndMistakesChangeNothing(t *testing.T) {
 		want         map[string][]byte
 	}{
 		{`["host"]`, radapp.ReasonInvalidSpec, defaults},
-		{`{"refused":` + quoteJSON(string(make([]byte, 2000))) + `}`, radapp.ReasonSecretFailed, defaults},
+		{`{"refused":"` + strings.Repeat(`\u0000`, 2000) + `"}`, radapp.ReasonSecretFailed, defaults},
 		{`{"address":"redis://{{host}}","none":"{{\"\"}}"}`, radapp.ReasonReady, chosen},
 		{`{"address":"{{hots}}","port":6379}`, radapp.ReasonInvalidSpec, chosen},
 		{`{}`, radapp.ReasonReady, defaults},
