@@ -138,6 +138,15 @@ func checkHoldForSmallerVolume(t *testing.T, old version) {
 	awaitHolds(radapp.ReasonProvisioningFailed, radapp.ReasonRecipeNotReady)
 	d.radial("dev", "stop")
 
+	// A member cluster's controller is upgraded after the server, and retries in the meantime.
+	d.version = withCurrentServer(t, old)
+	d.start()
+	wait.Until(t, "the old controller has retried", func() bool {
+		return newPods() > 0 || strings.Contains(get("recipes", ".status.conditions"), "upgrade this cluster's controller")
+	})
+	awaitHolds(radapp.ReasonProvisioningFailed, radapp.ReasonRecipeNotReady)
+	d.radial("dev", "stop")
+
 	d.version = thisTree(t)
 	d.start()
 	statuses := awaitHolds(radapp.ReasonReady, radapp.ReasonHeldBeforeUpgrade)
@@ -147,4 +156,14 @@ func checkHoldForSmallerVolume(t *testing.T, old version) {
 	}
 	d.awaitWorkloads()
 	wait.Until(t, "every workload runs the new image", func() bool { return newPods() == len(heldWorkloads) })
+}
+
+// withCurrentServer returns the programs of a release, except that the server is that of this tree.
+func withCurrentServer(t *testing.T, old version) version {
+	mixed := version{old.commit, t.TempDir()}
+	run(t, nil, "cp", old.program("radial"), mixed.bin) // It looks for the others beside its own file.
+	for name, from := range map[string]version{"radial-controller": old, "devcluster": old, "radial-server": thisTree(t)} {
+		check(t, os.Symlink(from.program(name), mixed.program(name)))
+	}
+	return mixed
 }

@@ -70,8 +70,8 @@
     - topic: all
       text: >-
         A rollout that a failed Recipe holds [stays held](reference/holding.md#holds-from-before-an-upgrade), even if the upgrade makes
-        that Recipe Ready, as with a smaller `storage`. `radial why` prints the command that starts it. A controller of 0.5.0 that reaches
-        the new server lacks this rule, so correct such releases first, above all in member clusters.
+        that Recipe Ready, as with a smaller `storage`. `radial why` prints the command that starts it. In a member cluster, that Recipe
+        goes on failing until you upgrade the cluster's controller.
     - topic: all
       text: >-
         A running controller leaves the label `radapp.io/bypass-hold` until the next change of the pod template, or for ten minutes.

@@ -61,6 +61,8 @@ const (
 	Abandonment
 	// Prune records which replaced outputs a controller has confirmed as unused.
 	Prune
+	// Skew refuses an older controller's retry that would succeed only because the server has been upgraded.
+	Skew
 	// Policy skips to Approval if an owner changes nothing but policies, which needs no operation.
 	Policy
 	// Operation creates the operation, unless the type has none.

@@ -234,6 +234,8 @@ type Request struct {
 	Manager string
 	// Predecessor is the resource that this owner has used until now, according to its controller.
 	Predecessor core.ID
+	// LegacyController marks a request by a controller up to 0.5.0.
+	LegacyController bool
 	// Parent is the ID of the operation that waits for this request's operation, if any.
 	Parent string
 	// Authorship, if not nil, overrides [Options].Authorship.

@@ -52,6 +52,7 @@ func writeSteps() admission.Steps[*write] {
 		admission.Existing:      (*write).storeExisting,
 		admission.Abandonment:   (*write).recordAbandonment,
 		admission.Prune:         (*write).confirmUnused,
+		admission.Skew:          (*write).checkSkew,
 		admission.Policy:        (*write).skipRunForPolicies,
 		admission.History:       (*write).recordChanges,
 		admission.Approval:      (*write).askGate,

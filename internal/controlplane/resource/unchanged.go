@@ -47,7 +47,12 @@ func (p *Provider) onlyPolicyChanges(ctx context.Context, stored, next core.Reso
 		!slices.ContainsFunc(policyTags, func(tag string) bool { return stored.Tags[tag] != next.Tags[tag] }) {
 		return false
 	}
-	otherFields := func(r core.Resource) []any {
+	return p.haveSameInputs(ctx, stored, next, tv)
+}
+
+// haveSameInputs reports whether two states of a resource ask the same of its recipe.
+func (p *Provider) haveSameInputs(ctx context.Context, stored, next core.Resource, tv *manifest.TypeVersion) bool {
+	inputs := func(r core.Resource) []any {
 		r, err := p.WithOpenParameters(ctx, r)
 		if err != nil {
 			return nil
@@ -58,8 +63,8 @@ func (p *Provider) onlyPolicyChanges(ctx context.Context, stored, next core.Reso
 		}
 		return []any{props, r.APIVersion, r.Location, TagsForRecipe(r), r.Owner}
 	}
-	before := otherFields(stored)
-	return before != nil && reflect.DeepEqual(before, otherFields(next))
+	before := inputs(stored)
+	return before != nil && reflect.DeepEqual(before, inputs(next))
 }
 
 // TagsForRecipe returns the tags that cause the recipe to run again when they change.

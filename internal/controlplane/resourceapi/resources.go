@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/plan"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/useragent"
 )
 
 // resourceRequest converts an HTTP request for a single resource, including its preconditions.
@@ -30,6 +31,7 @@ func resourceRequest(r *armhttp.Request) (resource.Request, error) {
 	return resource.Request{
 		ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Move: r.Move(), Visible: visibleTo(r),
 		Drift: driftpolicy.Write{Force: r.ForceConflicts()}, Manager: r.Header.Get(wire.HeaderOwnerManager), Predecessor: predecessor,
+		LegacyController: useragent.IsLegacyController(r.UserAgent()),
 	}, nil
 }
 
