@@ -10,6 +10,7 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resourceapi"
 	"github.com/radial-project/radial/internal/controlplane/resourcetype"
@@ -21,7 +22,9 @@ import (
 const maxBatchBytes = 16 << 20
 
 func (s *Server) batchRoutes(add auth.AddRoute) {
-	add(strings.TrimPrefix(wire.BatchPath, "/"), auth.Methods{"POST": auth.AnyRole.To(s.serveBatch).As(quota.Lists)})
+	add(strings.TrimPrefix(wire.BatchPath, "/"), auth.Methods{
+		"POST": auth.AnyRole.To(s.serveBatch).As(quota.Lists).Within(boundary.Exempt),
+	})
 }
 
 // serveBatch serves the reads of a batch in order, each through the permission and the handler of its own route.

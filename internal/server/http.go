@@ -14,7 +14,6 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/bundled"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/loopback"
@@ -109,13 +108,8 @@ func (s *Server) serve(w http.ResponseWriter, r *armhttp.Request, endpoint auth.
 	if err := s.pause.CheckDeletion(r); err != nil {
 		return err
 	}
-
-	within, err := boundary.Parse(r.Header)
-	if err != nil {
+	if err := s.applyBoundary(r, endpoint.Boundary); err != nil {
 		return err
-	}
-	if !within.IsZero() {
-		r.Request = r.WithContext(boundary.With(r.Context(), within))
 	}
 	return s.requests.Serve(endpoint.Class, endpoint.Serve, w, r)
 }

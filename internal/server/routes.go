@@ -23,7 +23,7 @@ func (s *Server) Routes() []string { return s.routes.List() }
 
 // addRoutes registers every route with its required permission. The first matching pattern wins.
 func (s *Server) addRoutes(apis ...func(auth.AddRoute)) {
-	add := s.routes.Handle
+	add := s.addRoute
 	add("healthz", auth.Methods{"GET": auth.Public.To(s.healthz)})
 	add("livez", auth.Methods{"GET": auth.Public.To(s.healthz)})
 	add("readyz", auth.Methods{"GET": auth.Public.To(s.readyz)})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -29,9 +30,9 @@ type API struct {
 func (s API) Routes(add auth.AddRoute) {
 	govern := auth.AtScope(auth.Govern)
 	add(armhttp.SystemPattern+"/keysets", auth.Methods{"GET": govern.ToSystem(s.listKeysets).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/keysets/rotate", auth.Methods{"POST": govern.ToSystem(s.rotateKeysets)})
+	add(armhttp.SystemPattern+"/keysets/rotate", auth.Methods{"POST": govern.ToSystem(s.rotateKeysets).Within(boundary.Exempt)})
 	add(armhttp.SystemPattern+"/auditrecords", auth.Methods{"GET": govern.ToSystem(s.listAudit).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/backup", auth.Methods{"POST": auth.Backup.ToSystem(s.backupHandler())})
+	add(armhttp.SystemPattern+"/backup", auth.Methods{"POST": auth.Backup.ToSystem(s.backupHandler()).Within(boundary.Exempt)})
 }
 
 // backupHandler streams backups of the store. They take turns, because each occupies a connection that other requests need.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -17,6 +18,14 @@ type Endpoint struct {
 	Serve      armhttp.Handler
 	// Class selects which of the caller's request limits applies.
 	Class quota.Class
+	// Boundary says where a request is kept inside the environment that it names.
+	Boundary boundary.Enforcement
+}
+
+// Within returns the endpoint with the given enforcement of its boundary.
+func (e Endpoint) Within(enforcement boundary.Enforcement) Endpoint {
+	e.Boundary = enforcement
+	return e
 }
 
 // As returns the endpoint with the given class.

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
@@ -330,10 +331,12 @@ func (s *Service) Routes(add auth.AddRoute) {
 		api, path := s.API(cloud), strings.TrimPrefix(arm.CredentialsPath(cloud), "/")
 		add(path, auth.Methods{"GET": owners.ToSystem(api.List).As(quota.Lists)})
 		add(path+"/{name}", auth.Methods{
-			"GET": owners.ToSystem(api.Get), "PUT": owners.ToSystem(api.Register), "DELETE": owners.ToSystem(api.Unregister),
+			"GET":    owners.ToSystem(api.Get),
+			"PUT":    owners.ToSystem(api.Register).Within(boundary.Exempt),
+			"DELETE": owners.ToSystem(api.Unregister).Within(boundary.Exempt),
 		})
-		add(path+"/{name}/grant", auth.Methods{"POST": owners.ToSystem(api.Grant)})
-		add(path+"/{name}/revoke", auth.Methods{"POST": owners.ToSystem(api.Revoke)})
+		add(path+"/{name}/grant", auth.Methods{"POST": owners.ToSystem(api.Grant).Within(boundary.Exempt)})
+		add(path+"/{name}/revoke", auth.Methods{"POST": owners.ToSystem(api.Revoke).Within(boundary.Exempt)})
 	}
 	add(strings.TrimPrefix(arm.CloudIdentityPath, "/"),
 		auth.Methods{"GET": auth.AtQuery("environment", auth.Read).ToSystem(s.EnvironmentIdentity)})

@@ -11,6 +11,7 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -25,7 +26,7 @@ type SignIn struct{ Issuers map[string]*auth.Issuer }
 func (s SignIn) Routes(add auth.AddRoute) {
 	add("dashboard/signin", auth.Methods{"GET": auth.Public.To(s.list)})
 	add("dashboard/signin/start", auth.Methods{"GET": auth.Public.To(s.start)})
-	add("dashboard/signin/token", auth.Methods{"POST": auth.Public.To(s.exchange)})
+	add("dashboard/signin/token", auth.Methods{"POST": auth.Public.To(s.exchange).Within(boundary.Exempt)})
 }
 
 func (s SignIn) list(w http.ResponseWriter, _ *armhttp.Request) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/template"
@@ -73,11 +74,11 @@ func (h handler) addRoutes(add func(string, auth.Methods), methods auth.Methods,
 		verbs[a.name] = a.verb
 	}
 	post := auth.Actions(verbs).To(h.withID(h.dispatch(actions))).As(quota.Evaluations.ForActions("validate", "whatIf", arm.ActionDeclare))
-	add(groupPattern+collection+"/{name}/{action}", auth.Methods{"POST": post})
+	add(groupPattern+collection+"/{name}/{action}", auth.Methods{"POST": post.Within(boundary.InHandler)})
 }
 
 func (h handler) endpoint(verb auth.Verb, serve idHandler) auth.Endpoint {
-	return auth.AtNamed(h.resourceType, verb).To(h.withID(serve))
+	return auth.AtNamed(h.resourceType, verb).To(h.withID(serve)).Within(boundary.InHandler)
 }
 
 func (h handler) versioned(serve armhttp.Handler) armhttp.Handler {

@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
@@ -37,7 +38,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 		{"getGraph", auth.Read, h.withRow(s.graph)},
 		{actionSecureOutputs, auth.Secrets, h.withRow(s.listSecureOutputs)},
 	})
-	misplaced := auth.AtScope(auth.Discover).To(h.versioned(s.rejectOutsideGroup))
+	misplaced := auth.AtScope(auth.Discover).To(h.versioned(s.rejectOutsideGroup)).Within(boundary.Exempt)
 	add(planePattern+"/providers/"+Type+"/{rest...}",
 		auth.Methods{"GET": misplaced, "PUT": misplaced, "DELETE": misplaced, "POST": misplaced, "PATCH": misplaced})
 }

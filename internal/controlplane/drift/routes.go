@@ -10,6 +10,7 @@ import (
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/relay"
 	"github.com/radial-project/radial/internal/core"
@@ -35,8 +36,8 @@ type API struct {
 func (s API) Routes(add auth.AddRoute) {
 	operates := auth.AtQuery("id", auth.Operate).OrTeams()
 	add(armhttp.SystemPattern+"/drift", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.listDrift).As(quota.LongPolls)})
-	add(armhttp.SystemPattern+"/drift/check", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/drift/repair", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/drift/check", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists).Within(boundary.InHandler)})
+	add(armhttp.SystemPattern+"/drift/repair", auth.Methods{"POST": operates.To(s.checkDrift).As(quota.Lists).Within(boundary.InHandler)})
 }
 
 // driftShower returns the function that limits a report to what the request's caller may see. The values of fields need the

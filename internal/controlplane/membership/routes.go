@@ -5,6 +5,7 @@ import (
 
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 )
 
@@ -14,8 +15,10 @@ func (a *API) Routes(add auth.AddRoute) {
 	owners := auth.ClusterAdministration
 	add(clusters, auth.Methods{"GET": owners.ToSystem(a.List).As(quota.Lists)})
 	add(clusters+"/{cluster}", auth.Methods{
-		"GET": owners.ToSystem(a.Get), "PUT": owners.ToSystem(a.Register), "DELETE": owners.ToSystem(a.Remove),
+		"GET":    owners.ToSystem(a.Get),
+		"PUT":    owners.ToSystem(a.Register).Within(boundary.Exempt),
+		"DELETE": owners.ToSystem(a.Remove).Within(boundary.Exempt),
 	})
-	add(clusters+"/{cluster}/heartbeat", auth.Methods{"POST": auth.Authenticated.ToSystem(a.Heartbeat)})
+	add(clusters+"/{cluster}/heartbeat", auth.Methods{"POST": auth.Authenticated.ToSystem(a.Heartbeat).Within(boundary.Exempt)})
 	add(clusters+"/{cluster}/namespaces", auth.Methods{"GET": auth.AnyRole.ToSystem(a.Namespaces).As(quota.Lists)})
 }

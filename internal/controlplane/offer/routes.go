@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/quota"
@@ -28,7 +29,9 @@ type API struct {
 func (s API) Routes(add auth.AddRoute) {
 	add(armhttp.SystemPattern+"/catalog", auth.Methods{"GET": auth.AnyRole.To(s.getCatalog).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/catalog/schema", auth.Methods{"GET": auth.AnyRole.To(s.getSchema).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/catalog/validate", auth.Methods{"POST": auth.AnyRole.To(s.validate).As(quota.Evaluations)})
+	add(armhttp.SystemPattern+"/catalog/validate", auth.Methods{
+		"POST": auth.AnyRole.To(s.validate).As(quota.Evaluations).Within(boundary.Exempt),
+	})
 	add(armhttp.SystemPattern+"/effectiveRecipes", auth.Methods{
 		"GET": auth.AtQuery("environment", auth.Read).To(s.listEffectiveRecipes).As(quota.Lists),
 	})

@@ -34,9 +34,9 @@ type API struct {
 func (s API) Routes(add auth.AddRoute) {
 	operates := auth.AtQuery("id", auth.Operate)
 	add(armhttp.SystemPattern+"/rotation", auth.Methods{"GET": operates.To(s.show).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/rotation/start", auth.Methods{"POST": operates.To(s.start).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/rotation/deliver", auth.Methods{"POST": operates.To(s.deliver).As(quota.Lists)})
-	add(armhttp.SystemPattern+"/rotation/finish", auth.Methods{"POST": operates.To(s.finish).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/rotation/start", auth.Methods{"POST": operates.To(s.start).As(quota.Lists).Within(boundary.InHandler)})
+	add(armhttp.SystemPattern+"/rotation/deliver", auth.Methods{"POST": operates.To(s.deliver).As(quota.Lists).Within(boundary.InHandler)})
+	add(armhttp.SystemPattern+"/rotation/finish", auth.Methods{"POST": operates.To(s.finish).As(quota.Lists).Within(boundary.InHandler)})
 }
 
 // subject returns the resource in the query parameter id, which must have a recipe.

@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -17,7 +18,7 @@ func (s *Service) Routes(add auth.AddRoute) {
 	const path = armhttp.SystemPattern + "/pause"
 	add(path, auth.Methods{"GET": auth.Authenticated.ToSystem(s.serveStatus)})
 	add(path+"/differences", auth.Methods{"GET": auth.PlaneAdministration.ToSystem(s.serveDiff).As(quota.Lists)})
-	add(path+"/resume", auth.Methods{"POST": auth.PlaneAdministration.ToSystem(s.serveResume).As(quota.Lists)})
+	add(path+"/resume", auth.Methods{"POST": auth.PlaneAdministration.ToSystem(s.serveResume).As(quota.Lists).Within(boundary.Exempt)})
 }
 
 func (s *Service) serveStatus(w http.ResponseWriter, r *armhttp.Request) error {

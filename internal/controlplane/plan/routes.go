@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/tenant"
 	"github.com/radial-project/radial/internal/core"
@@ -36,10 +37,13 @@ type API struct {
 func (s API) Routes(add func(pattern string, methods auth.Methods)) {
 	const plans = "planes/{planeType}/{plane}/providers/" + Type
 	add(plans, auth.Methods{"GET": auth.AnyRole.To(s.list).As(quota.LongPolls)})
-	add(plans+"/{name}", auth.Methods{"GET": auth.AnyRole.To(s.get).As(quota.LongPolls), "DELETE": auth.AnyRole.To(s.delete)})
-	add(plans+"/{name}/approve", auth.Methods{"POST": auth.AnyRole.To(s.decide(true))})
-	add(plans+"/{name}/reject", auth.Methods{"POST": auth.AnyRole.To(s.decide(false))})
-	add(plans+"/{name}/apply", auth.Methods{"POST": auth.AnyRole.To(s.apply)})
+	add(plans+"/{name}", auth.Methods{
+		"GET":    auth.AnyRole.To(s.get).As(quota.LongPolls),
+		"DELETE": auth.AnyRole.To(s.delete).Within(boundary.Exempt),
+	})
+	add(plans+"/{name}/approve", auth.Methods{"POST": auth.AnyRole.To(s.decide(true)).Within(boundary.Exempt)})
+	add(plans+"/{name}/reject", auth.Methods{"POST": auth.AnyRole.To(s.decide(false)).Within(boundary.Exempt)})
+	add(plans+"/{name}/apply", auth.Methods{"POST": auth.AnyRole.To(s.apply).Within(boundary.InHandler)})
 }
 
 func respond(w http.ResponseWriter, body any) error {

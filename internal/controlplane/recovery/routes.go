@@ -26,12 +26,20 @@ import (
 func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	const system = "planes/{planeType}/{plane}/providers/System.Resources/"
 	add(system+"deletedresources", auth.Methods{"GET": auth.AnyRole.To(s.serveList).As(quota.Lists)})
-	add(system+"deletedresources/{name}/undelete", auth.Methods{"POST": auth.AnyRole.To(s.serveUndelete).As(quota.Lists)})
-	add(system+"deletedresources/{name}/expunge", auth.Methods{"POST": auth.AnyRole.To(s.serveExpunge).As(quota.Lists)})
-	add(system+"deletedresources/{name}/forget", auth.Methods{"POST": auth.AnyRole.To(s.serveForget).As(quota.Lists)})
+	add(system+"deletedresources/{name}/undelete", auth.Methods{
+		"POST": auth.AnyRole.To(s.serveUndelete).As(quota.Lists).Within(boundary.InHandler),
+	})
+	add(system+"deletedresources/{name}/expunge", auth.Methods{
+		"POST": auth.AnyRole.To(s.serveExpunge).As(quota.Lists).Within(boundary.InHandler),
+	})
+	add(system+"deletedresources/{name}/forget", auth.Methods{
+		"POST": auth.AnyRole.To(s.serveForget).As(quota.Lists).Within(boundary.InHandler),
+	})
 	add(system+"abandoneddata", auth.Methods{"GET": auth.AnyRole.To(s.serveAbandoned).As(quota.Lists)})
-	add(system+"abandoneddata/copied", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveCopied)})
-	add(system+"abandoneddata/{name}/acknowledge", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveAcknowledge)})
+	add(system+"abandoneddata/copied", auth.Methods{"POST": auth.AtQuery("id", auth.Operate).To(s.serveCopied).Within(boundary.InHandler)})
+	add(system+"abandoneddata/{name}/acknowledge", auth.Methods{
+		"POST": auth.AtQuery("id", auth.Operate).To(s.serveAcknowledge).Within(boundary.Exempt),
+	})
 	add(system+"recovery", auth.Methods{"GET": auth.AnyRole.To(s.serveSettings).As(quota.Lists)})
 	add(system+"recovery/placements", auth.Methods{"GET": auth.AnyRole.To(s.servePlacements).As(quota.Lists)})
 	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveOutlook).As(quota.Lists)})
@@ -265,7 +273,9 @@ func (s *Service) bodyOf(ctx context.Context, from *record, saved *request, stor
 
 // undeleteInStack starts the operation of [Service.UndeleteInStack].
 func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.Resource, u admission.Undeletion) (string, error) {
-	ctx, id, admitter := context.WithoutCancel(r.Context()), from.Resource.ID, s.o.Provider.Admitter
+	ctx := context.WithoutCancel(r.Context())
+	id := from.Resource.ID
+	admitter := s.o.Provider.Admitter
 	if err := s.allow(ctx, auth.Operate, id); err != nil {
 		return "", err
 	}
@@ -286,7 +296,9 @@ func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.
 	if stored.ID.IsZero() {
 		row := core.Resource{Location: "global", Properties: []byte("{}"), State: core.StateSucceeded, SystemData: r.SystemData()}
 		write.Resource, write.Parents = row, []core.Resource{row}
-		write.Resource.ID, write.Resource.Owner, write.Parents[0].ID = id, from.Owner, id.Scope()
+		write.Resource.ID = id
+		write.Resource.Owner = from.Owner
+		write.Parents[0].ID = id.Scope()
 	}
 	op := admitter.NewOperation(ctx, write.Resource, core.VerbPatch, core.KindUndelete, r.APIVersion, r.SystemData().LastModifiedBy)
 	if err := admitter.NameAfterRequest(ctx, op, r.SystemData()); err != nil {

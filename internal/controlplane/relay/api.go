@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -152,6 +153,6 @@ func (a API) Answer(w http.ResponseWriter, r *armhttp.Request) error {
 // Routes adds the routes on which the controller of a registered cluster leases and answers calls.
 func (a API) Routes(add auth.AddRoute) {
 	const calls = armhttp.SystemPattern + "/clusters/{cluster}/calls"
-	add(calls+"/lease", auth.Methods{"POST": auth.ClusterAgent.ToSystem(a.Lease)})
-	add(calls+"/{call}", auth.Methods{"PUT": auth.ClusterAgent.ToSystem(a.Answer)})
+	add(calls+"/lease", auth.Methods{"POST": auth.ClusterAgent.ToSystem(a.Lease).Within(boundary.Exempt)})
+	add(calls+"/{call}", auth.Methods{"PUT": auth.ClusterAgent.ToSystem(a.Answer).Within(boundary.Exempt)})
 }

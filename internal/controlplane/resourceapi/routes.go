@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 )
 
@@ -26,13 +27,16 @@ func (s *API) ScopeRoutes(add auth.AddRoute) {
 	add("planes", auth.Methods{"GET": auth.AnyRole.ToSystem(s.listPlanes).As(quota.Lists)})
 	add("planes/{planeType}", auth.Methods{"GET": auth.AnyRole.ToSystem(s.listPlanes).As(quota.Lists)})
 	add(armhttp.PlanePattern, auth.Methods{
-		"GET": discover.ToSystem(s.getScope), "PUT": govern.ToSystem(s.putScope), "DELETE": govern.ToSystem(s.deleteScope),
+		"GET":    discover.ToSystem(s.getScope),
+		"PUT":    govern.ToSystem(s.putScope).Within(boundary.Exempt),
+		"DELETE": govern.ToSystem(s.deleteScope).Within(boundary.InHandler),
 	})
 	add(armhttp.PlanePattern+"/resourcegroups", auth.Methods{"GET": discover.ToSystem(s.listGroups).As(quota.Lists)})
 	add(armhttp.GroupPattern,
 		auth.Methods{
-			"GET": auth.AtScope(auth.Read).ToSystem(s.getScope), "PUT": auth.AtScope(auth.Write).ToSystem(s.putScope),
-			"DELETE": auth.AtScope(auth.Delete).ToSystem(s.deleteScope),
+			"GET":    auth.AtScope(auth.Read).ToSystem(s.getScope),
+			"PUT":    auth.AtScope(auth.Write).ToSystem(s.putScope).Within(boundary.Exempt),
+			"DELETE": auth.AtScope(auth.Delete).ToSystem(s.deleteScope).Within(boundary.InHandler),
 		})
 	add(armhttp.GroupPattern+"/resources", auth.Methods{"GET": discover.ToSystem(s.listResources).As(quota.Lists)})
 	add(armhttp.PlanePattern+"/resources", auth.Methods{"GET": discover.ToSystem(s.listResources).As(quota.Lists)})
@@ -46,25 +50,31 @@ func (s *API) OperationRoutes(add auth.AddRoute) {
 	add(statuses, auth.Methods{"GET": discover.To(s.listOperations).As(quota.Lists)})
 	add(statuses+"/{operation}", auth.Methods{"GET": auth.AtOperation(auth.Read).To(s.operationStatus).As(quota.LongPolls)})
 	add(statuses+"/{operation}/messages", auth.Methods{"GET": auth.AtOperation(auth.Read).To(s.operationMessages).As(quota.LongPolls)})
-	add(statuses+"/{operation}/cancel", auth.Methods{"POST": auth.AtOperation(auth.Write).To(s.cancelOperation)})
-	add(statuses+"/{operation}/supersede", auth.Methods{"POST": auth.AtOperation(auth.Write).To(s.supersedeOperation)})
-	add(statuses+"/{operation}/retry", auth.Methods{"POST": auth.AtOperation(auth.Operate).To(s.retryOperation)})
+	add(statuses+"/{operation}/cancel", auth.Methods{"POST": auth.AtOperation(auth.Write).To(s.cancelOperation).Within(boundary.Exempt)})
+	add(statuses+"/{operation}/supersede", auth.Methods{
+		"POST": auth.AtOperation(auth.Write).To(s.supersedeOperation).Within(boundary.Exempt),
+	})
+	add(statuses+"/{operation}/retry", auth.Methods{
+		"POST": auth.AtOperation(auth.Operate).To(s.retryOperation).Within(boundary.AtAdmission),
+	})
 	add(armhttp.PlanePattern+"/providers/{namespace}/locations/{location}/operationresults/{operation}",
 		auth.Methods{"GET": auth.AtOperation(auth.Read).To(s.operationResult).As(quota.LongPolls)})
 }
 
 // ResourceRoutes adds the routes of resources, whose patterns match every type.
 func (s *API) ResourceRoutes(add auth.AddRoute) {
-	add(armhttp.PlanePattern+"/getgraph", auth.Methods{"POST": discover.ToSystem(s.getInstallationGraph).As(quota.Lists)})
+	add(armhttp.PlanePattern+"/getgraph", auth.Methods{
+		"POST": discover.ToSystem(s.getInstallationGraph).As(quota.Lists).Within(boundary.Exempt),
+	})
 	// These routes serve every registered type, at plane or resource group scope.
 	generic := auth.Methods{
 		"GET":    auth.AtResource(auth.Read).To(s.get).As(quota.Lists.When(isCollection)),
-		"PUT":    auth.AtResource(auth.Write).To(s.put),
-		"PATCH":  auth.AtResource(auth.Write).To(s.patch),
-		"DELETE": auth.AtResource(auth.Delete).To(s.delete),
+		"PUT":    auth.AtResource(auth.Write).To(s.put).Within(boundary.AtAdmission),
+		"PATCH":  auth.AtResource(auth.Write).To(s.patch).Within(boundary.AtAdmission),
+		"DELETE": auth.AtResource(auth.Delete).To(s.delete).Within(boundary.InHandler),
 		"POST": auth.Actions(map[string]auth.Verb{
 			"listSecrets": auth.Secrets, "getGraph": auth.Read, "getMetadata": auth.Read, "pinRecipe": auth.Govern, "forget": auth.Delete,
-		}).To(s.action).As(quota.Lists.ForActions("getGraph", "getMetadata")),
+		}).To(s.action).As(quota.Lists.ForActions("getGraph", "getMetadata")).Within(boundary.AtAdmission),
 	}
 	add(planeResourcePattern, generic)
 	add(groupResourcePattern, generic)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 )
 
@@ -16,7 +17,9 @@ var discover, govern = auth.AtScope(auth.Discover), auth.AtScope(auth.Govern)
 // Routes adds the routes of registrations and of the OpenAPI document.
 func (s *API) Routes(add auth.AddRoute) {
 	const registered = armhttp.SystemPattern + "/resourceproviders"
-	register := func(h armhttp.Handler) auth.Endpoint { return govern.ToSystem(s.withPreconditions(h)) }
+	register := func(h armhttp.Handler) auth.Endpoint { // Only a cascading deletion affects resources, and it checks them.
+		return govern.ToSystem(s.withPreconditions(h)).Within(boundary.InHandler)
+	}
 	add("openapi/v3", auth.Methods{"GET": auth.AnyRole.To(s.openAPIIndex)})
 	add(strings.TrimPrefix(openAPIPath, "/"), auth.Methods{"GET": auth.AnyRole.To(s.openAPIDocument)})
 	add(SummaryPattern, auth.Methods{"GET": discover.ToSystem(s.getSummary)})

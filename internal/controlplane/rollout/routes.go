@@ -43,34 +43,20 @@ type API struct {
 // Routes adds the routes for previews and rollouts. A preview needs the same permission as registering a recipe, because the proposed
 // template receives the secrets of the resources.
 func (s API) Routes(add auth.AddRoute) {
-	post := func(action string, verb auth.Verb, class quota.Class, h armhttp.Handler) {
+	post := func(action string, verb auth.Verb, class quota.Class, enforcement boundary.Enforcement, h armhttp.Handler) {
 		for _, scope := range []string{armhttp.PlanePattern, armhttp.GroupPattern} {
 			add(scope+"/providers/{namespace}/{type}/{name}/"+strings.ToLower(action),
-				auth.Methods{"POST": auth.Actions(map[string]auth.Verb{action: verb}).To(h).As(class)})
+				auth.Methods{"POST": auth.Actions(map[string]auth.Verb{action: verb}).To(h).As(class).Within(enforcement)})
 		}
 	}
-	post("checkRecipes", auth.Govern, quota.Submissions, s.check)
-	post("whatIfRecipe", auth.Govern, quota.Submissions, s.preview)
-	post("planRollout", auth.Govern, quota.Submissions, s.bounded(s.savePlan))
-	post("startRollout", auth.Govern, quota.Class{}, s.bounded(s.start))
-	post("getRollout", auth.Read, quota.LongPolls, s.get)
-	post("pauseRollout", auth.Govern, quota.Class{}, s.bounded(s.edit((*Service).PauseRollout)))
-	post("resumeRollout", auth.Govern, quota.Class{}, s.bounded(s.edit((*Service).ResumeRollout)))
-	post("undoRollout", auth.Govern, quota.Class{}, s.bounded(s.undo))
-}
-
-// bounded refuses an action on a recipe set that reaches beyond the environment of its request.
-func (s API) bounded(action armhttp.Handler) armhttp.Handler {
-	return func(w http.ResponseWriter, r *armhttp.Request) error {
-		id, err := r.ParentID()
-		if err != nil {
-			return err
-		}
-		if err := boundary.From(r.Context()).CheckStored(r.Context(), s.Rollouts.Store, id); err != nil {
-			return err
-		}
-		return action(w, r)
-	}
+	post("checkRecipes", auth.Govern, quota.Submissions, boundary.Exempt, s.check)
+	post("whatIfRecipe", auth.Govern, quota.Submissions, boundary.Exempt, s.preview)
+	post("planRollout", auth.Govern, quota.Submissions, boundary.AtParent, s.savePlan)
+	post("startRollout", auth.Govern, quota.Class{}, boundary.AtParent, s.start)
+	post("getRollout", auth.Read, quota.LongPolls, boundary.Exempt, s.get)
+	post("pauseRollout", auth.Govern, quota.Class{}, boundary.AtParent, s.edit((*Service).PauseRollout))
+	post("resumeRollout", auth.Govern, quota.Class{}, boundary.AtParent, s.edit((*Service).ResumeRollout))
+	post("undoRollout", auth.Govern, quota.Class{}, boundary.AtParent, s.undo)
 }
 
 // read decodes the body of an action, and returns the environment or recipe pack that it is for.

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/boundary"
 	"github.com/radial-project/radial/internal/controlplane/quota"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
@@ -33,7 +34,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 			}
 			w.Header().Set("Cache-Control", "no-store")
 			return h(w, r)
-		})
+		}).Within(boundary.Exempt)
 	}
 	add("installation", methods{"GET": endpoint(s.getInstallation)})
 	add("auth/whoami", methods{"GET": endpoint(s.whoami)})
