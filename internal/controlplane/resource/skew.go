@@ -11,7 +11,8 @@ import (
 
 // smallerVolume matches what versions up to 0.5.0 have stored when a StatefulSet, a claim or a CloudNativePG Cluster refused a smaller
 // size. These errors have no code of their own.
-var smallerVolume = regexp.MustCompile(`a volume cannot shrink|storage: Forbidden: field can not be less than|can't shrink existing storage`)
+var smallerVolume = regexp.MustCompile(
+	`a volume cannot shrink|storage: Forbidden: field can not be less than|can't shrink existing storage`)
 
 // checkSkew lets a request for a smaller volume go on failing while a controller up to 0.5.0 retries it. This server would accept the
 // size, and that controller would then start a release that has failed before the upgrade. A changed request is accepted.
