@@ -89,6 +89,21 @@ func refuseAuthor(w *write) {
 	w.req.Authorship = func(context.Context, Change) (Authorship, error) { return Authorship{}, errRefused }
 }
 
+// failedStore answers that the last operation has failed with a message.
+type failedStore struct {
+	Store
+	message string
+}
+
+func (s failedStore) Operations(context.Context, store.OperationQuery) (store.OperationPage, error) {
+	return store.OperationPage{Operations: []core.Operation{{Error: &core.Error{Message: s.message}}}}, nil
+}
+
+func legacyRetryOfSmallerVolume(w *write) {
+	w.req.LegacyController, w.Stored.State = true, core.StateFailed
+	w.p.Store = failedStore{w.p.Store, "a volume cannot shrink from 20Gi to 8Gi"}
+}
+
 var stepCases = map[string]stepCase{
 	"Body reports why there is none": {step: admission.Body, refusal: "refused by the hook", arrange: func(w *write) {
 		w.buildBody = func(core.Resource, *manifest.TypeVersion) (arm.Put, error) { return arm.Put{}, errRefused }
@@ -223,6 +238,15 @@ var stepCases = map[string]stepCase{
 		step: admission.History, arrange: func(w *write) { w.Stored.State = core.StateFailed },
 		holds: func(w *write) bool { return w.Write.Operation.Request.ChangeType == core.ChangeDeploy },
 	},
+	"Skew refuses an older controller's retry": {step: admission.Skew, refusal: "cannot shrink", arrange: legacyRetryOfSmallerVolume},
+	"Skew accepts a changed request": {step: admission.Skew, arrange: func(w *write) {
+		legacyRetryOfSmallerVolume(w)
+		w.body.Properties["storage"] = "20Gi"
+	}},
+	"Skew accepts the current controller's retry": {step: admission.Skew, arrange: func(w *write) {
+		legacyRetryOfSmallerVolume(w)
+		w.req.LegacyController = false
+	}},
 	"History names the manager of an owner": {
 		step: admission.History, arrange: func(w *write) { withOwner(w); w.req.Manager, w.body.Properties["a"] = "helm", true },
 		holds: func(w *write) bool {
