@@ -258,14 +258,15 @@ func TestMemberFollowsEveryGuideAndASecondTeamIsRefused(t *testing.T) {
 }
 
 func TestEveryGuideForApplicationsHasAMembersSteps(t *testing.T) {
-	// In these guides, an administrator installs something. A member then only applies a Recipe.
-	covered := []string{"replace-radius", "shared-postgresql", "cloudnativepg", "images"}
+	var covered []string
 	for _, guide := range teamGuides {
 		covered = append(covered, strings.Fields(guide.pages)...)
 	}
 
-	rows := regexp.MustCompile(`(?m)^\| (Bring existing|Deploy a chart|See what runs|Get a database|Keep your data).*`)
-	listed := strings.Join(rows.FindAllString(doctest.Section(t, "docs/README.md", "Guides"), -1), "")
+	var listed string
+	for _, group := range []string{"Connect a database", "Deploy", "Protect data", "Observe"} {
+		listed += doctest.Section(t, "docs/README.md", group)
+	}
 	for _, link := range regexp.MustCompile(`guides/([a-z-]+)\.md`).FindAllStringSubmatch(listed, -1) {
 		if !slices.Contains(covered, link[1]) {
 			t.Errorf("teamGuides has no steps for %s", link[0])
