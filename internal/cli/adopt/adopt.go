@@ -3,6 +3,16 @@
 //
 // A proposal never changes a pod template, so applying it restarts nothing. Secret values are read to recognize
 // addresses, but a proposal only refers to them by the Secret's name and key.
+//
+// It looks for addresses in env, envFrom, commands, arguments, and the files of mounted ConfigMaps and Secrets:
+//
+//   - A host without a scheme or a port counts only under a name such as DB_HOST or --upstream, or in a command such as "nc -z db 5432".
+//   - DB_PORT, DB_NAME, DB_USER and DB_PASSWORD complete an address. So do the port and the database in the same block of a file, and the
+//     arguments of clients such as psql. A note says so if a file leaves open which address a database belongs to.
+//   - Addresses under names such as NO_PROXY and ALLOWED_ORIGINS, and Services that select the workload itself, are not connections.
+//
+// A new Recipe gets a type of Radius.* where one fits. A database or a user that was not found is the empty string, so that a connection
+// does not pass the type's default. Where a template may render several workloads, the annotations are conditional on the name.
 package adopt
 
 import (
