@@ -132,13 +132,13 @@ var teamGuides = []struct {
 	pages  string
 	follow func(guides)
 }{
-	{"gitops adoption", func(g guides) {
+	{"gitops", func(g guides) {
 		g.as("ann", `mkdir -p chart/templates && echo '{apiVersion: v2, name: shop, version: 1.0.0}' > chart/Chart.yaml`)
 		g.write("chart/templates/all.yaml", strings.Replace(unplacedChart, "image: web", `image: "web:{{ .Release.Revision }}"`, 1))
 		g.take("helm upgrade --install shop ./chart -n shop", "radial wait recipe/db")
-		g.follow("adoption", "Add a connection")
+		g.follow("bundled-recipes", "Add a connection")
 	}},
-	{"work-with-an-application graph troubleshooting", func(g guides) {
+	{"dashboard troubleshooting", func(g guides) {
 		g.shows("radial app list", "shop")
 		g.shows("radial graph -e production -o mermaid", "web")
 		g.shows("radial operation list", "web")
@@ -200,7 +200,7 @@ var teamGuides = []struct {
 		g.save("third-party-charts", 1, "site/templates/database.yaml")
 		g.take("helm install site ./site", "radial wait recipe/blog-db", "kubectl get service/blog-db secret/blog-db")
 	}},
-	{"recovery keep-data without-keep-data", func(g guides) {
+	{"recovery", func(g guides) {
 		g.take("kubectl delete recipe blog-db")
 		var entry string
 		wait.Until(g.t, "the database can be recovered", func() bool {
@@ -210,8 +210,8 @@ var teamGuides = []struct {
 		g.shows("radial recovery list -e production", "blog-db")
 		g.take("radial recovery undelete "+entry+" --yes", "helm upgrade site ./site", "radial wait recipe/blog-db")
 	}},
-	{"rename", func(g guides) {
-		g.save("rename", 0, "renamed.yaml")
+	{"recovery", func(g guides) {
+		g.save("recovery", 0, "renamed.yaml")
 		g.take("sed s/orders/renamed/ renamed.yaml | kubectl apply -f -", "kubectl delete recipe db", "radial wait recipe/renamed")
 	}},
 	{"adopt-a-namespace", func(g guides) {
