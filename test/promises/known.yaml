@@ -1,4 +1,4 @@
-# These are the promises (docs/concepts/promises.md) that Radial breaks today. A generated history ends at one of them without failing.
+# These are the promises (docs/reference/maturity.md) that Radial breaks today. A generated history ends at one of them without failing.
 # Remove an entry when you mend its fault, and move its history to the folder histories: TestKnownFailuresStillHappen fails until you do.
 #
 #   name         identifies the entry.

@@ -55,7 +55,7 @@ func TestOracleKnowsThePromisesAndExceptionsOfThePageAndNoOthers(t *testing.T) {
 		return found
 	}
 	const row = `(?m)^\| \*\*(.+?)\*\* \|`
-	page := append(matches("../../../docs/concepts/promises.md", row), matches("../../../docs/reference/promises.md", row)...)
+	page := matches("../../../docs/reference/maturity.md", row)
 	if code := matches("oracle.go", `(?:Promise|Exception) = "(.+)"`); len(page) == 0 || !slices.Equal(page, code) {
 		t.Errorf("the page has %q, and the oracle %q", page, code)
 	}

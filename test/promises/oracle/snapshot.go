@@ -1,4 +1,4 @@
-// Package oracle decides whether Radial has kept the promises of docs/concepts/promises.md. It reads the cluster and the cloud
+// Package oracle decides whether Radial has kept the promises of docs/reference/maturity.md. It reads the cluster and the cloud
 // itself and imports only the standard library, so that it shares no decision with the product.
 package oracle
 
