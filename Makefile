@@ -85,6 +85,11 @@ core-programs:
 dashboard: web/node_modules/.package-lock.json ## Build the dashboard from web/ into the files that radial-server embeds (needs Node.js)
 	cd web && npm run --silent build
 
+.PHONY: docs
+docs: ## Build the manual as a web site with search into dist/site (needs micromamba and Node.js)
+	@$(HAS_NODE)
+	tools/site/build.sh $(BIN)/site
+
 .PHONY: pictures
 pictures: core-programs $(BIN)/devcluster $(BIN)/helm browser ## Take the screenshots in docs/images again, in Chromium
 	cd web && $(TEST_ENV) npx playwright test --config pictures
