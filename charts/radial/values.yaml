@@ -13,7 +13,7 @@ image:
 # Name of this cluster in resource IDs and environments.
 cluster: local
 
-# Turn on the rule that no edit destroys data (docs/guides/keep-data.md) in each new environment that does not say otherwise, including
+# Turn on the rule that no edit destroys data (docs/guides/recovery.md) in each new environment that does not say otherwise, including
 # "default". Existing environments stay as they are: use radial env update NAME --keep-data.
 keepData: false
 
@@ -62,7 +62,7 @@ openShift: false
 crds:
   install: true
 
-# Admission policy or webhook that holds a rollout until its connections are ready (docs/concepts/holding.md).
+# Admission policy or webhook that holds a rollout until its connections are ready (docs/reference/holding.md).
 holding:
   enabled: true
   # Before Kubernetes 1.36, what happens to a rollout with connections while the webhook is unavailable: Fail rejects it,

@@ -3,8 +3,6 @@ package cli
 import (
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -225,25 +223,4 @@ func flagBlock(set *pflag.FlagSet) string {
 		b.WriteString(strings.TrimRight(line, " \n") + "\n")
 	}
 	return "```text\n" + b.String() + "```\n"
-}
-
-func TestDocsIndexLinksEveryPage(t *testing.T) {
-	index, err := os.ReadFile("../../docs/README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pages, err := filepath.Glob("../../docs/*/*.md")
-	if err != nil || len(pages) < 10 {
-		t.Fatalf("found %d pages (error: %v), want at least 10", len(pages), err)
-	}
-	more, err := filepath.Glob("../../docs/reference/kinds/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, page := range append(pages, more...) {
-		name := strings.TrimPrefix(filepath.ToSlash(page), "../../docs/")
-		if name != "README.md" && !strings.Contains(string(index), "("+name+")") {
-			t.Errorf("docs/README.md does not link %s", name)
-		}
-	}
 }

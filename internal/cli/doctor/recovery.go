@@ -70,7 +70,7 @@ func (e *examination) noteKeepData() {
 		names = append(names[:maxNamed], "...")
 	}
 	e.report.Notes = append(e.report.Notes, fmt.Sprintf("an edit can destroy data in %s (%s): run radial env update NAME --keep-data, "+
-		"and set the chart value keepData=true for new ones (docs/guides/keep-data.md)", count, strings.Join(names, ", ")))
+		"and set the chart value keepData=true for new ones (docs/guides/recovery.md)", count, strings.Join(names, ", ")))
 }
 
 // describeExcess says how much an environment keeps, and for whom.

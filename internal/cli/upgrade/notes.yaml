@@ -35,7 +35,7 @@
         changed or used it. If a script ignores that command's failure and relies on the bundled recipes, remove the command.
     - topic: all
       text: >-
-        Existing environments [stay as they are](guides/without-keep-data.md) until you run `radial env update NAME --keep-data`. Set the
+        Existing environments [stay as they are](reference/recovery.md#environments-without---keep-data) until you run `radial env update NAME --keep-data`. Set the
         chart value `keepData=true` for new ones. If a registration has an empty `storage`, set `storage` in the Recipes that were
         created under that rule before a downgrade to 0.5.0.
     - topic: all
@@ -44,7 +44,7 @@
         `radial app list` and `radial operation list` have other columns, so let scripts read `-o json`, which is unchanged.
     - topic: data
       text: >-
-        [Roll out the bundled recipes](guides/bundled-recipes.md#new-versions-of-a-recipe) to get their corrected backups and restores,
+        [Roll out the bundled recipes](reference/data-services.md#new-versions-of-a-recipe) to get their corrected backups and restores,
         which restarts no server. Your own recipe for `Radius.Data/mySqlDatabases` may now get a request without `username` or
         `password`, and 0.5.0 refuses such a request after a downgrade.
     - topic: all
@@ -108,7 +108,7 @@
       critical: true
       text: >-
         Version 0.4.0 ignores a Recipe's `continues` and `deletionPolicy: Forget`, and would replace or delete its database. Before a
-        downgrade, [rename such Recipes back](guides/rename.md) and set `Retain`.
+        downgrade, [rename such Recipes back](guides/recovery.md#rename-a-recipe) and set `Retain`.
     - topic: workloads
       text: >-
         In developer mode, a Recipe can no longer take over another namespace's database.
@@ -478,7 +478,7 @@
         values.
     - topic: all
       text: >-
-        The server watches more kinds [across the cluster](reference/topology.md), with its existing rights.
+        The server watches more kinds [across the cluster](reference/api.md#the-live-topology), with its existing rights.
     - topic: all
       text: >-
         For Helm recipes, add `radial-helm` beside `radial-server` in your own image.
@@ -499,7 +499,7 @@
         [`--move`](guides/deployments.md#environments-and-moves).
     - topic: all
       text: >-
-        Deletions [leave](concepts/deletion.md#what-else-is-left) kept, released and unmarked objects, and namespaces with others'
+        Deletions [leave](reference/recovery.md#what-is-left) kept, released and unmarked objects, and namespaces with others'
         objects. A stack lists them in `detachedResources`.
     - topic: all
       text: >-
@@ -645,13 +645,13 @@
     - topic: replicas
       critical: true
       text: >-
-        Old replicas still move resources, [delete what is kept](concepts/deletion.md), may run an apply twice, and ignore rules, locks
+        Old replicas still move resources, [delete what is kept](guides/recovery.md#what-each-action-does-to-data), may run an apply twice, and ignore rules, locks
         and approval. An old `radial recipe register` drops a recipe's rules and locks. Upgrade everything before you rely on these
         protections.
     - topic: replicas
       text: >-
         A killed worker's apply, destroy or build resumes [when its program has certainly
-        ended](reference/operations.md#failure-handling), not after 2 s.
+        ended](reference/limits.md#failure-handling), not after 2 s.
     - topic: replicas
       text: >-
         While a long transaction stalls PostgreSQL's feed, `/watch/changes` sends no `reset`. Waiting changes arrive with one shared
@@ -689,7 +689,7 @@
     - topic: all
       critical: true
       text: >-
-        Older servers, CRDs and controllers ignore [retention](concepts/deletion.md#retain-data). Upgrade all before you rely on it.
+        Older servers, CRDs and controllers ignore [retention](guides/recovery.md#retain-data). Upgrade all before you rely on it.
     - topic: all
       critical: true
       text: >-
@@ -745,11 +745,11 @@
         `RadialOperationsWaiting` instead of `RadialWorkersSaturated`.
     - topic: all
       text: >-
-        Waiting operations [no longer occupy a worker](reference/operations.md#sharing-the-workers), so more run at once and the server
+        Waiting operations [no longer occupy a worker](reference/limits.md#sharing-the-workers), so more run at once and the server
         may need more memory.
     - topic: all
       text: >-
-        Files and request bodies are read [strictly](reference/files.md): no repeated key, second document, invalid UTF-8, binary `-p
+        Files and request bodies are read [strictly](reference/limits.md#files-and-values): no repeated key, second document, invalid UTF-8, binary `-p
         name=@FILE` or empty file. A secret with a byte order mark or in UTF-16 is decoded, and so changes, when it is next set.
     - topic: all
       text: >-
@@ -934,7 +934,7 @@
         running, because an idle old replica may miss expired leases.
     - topic: replicas
       text: >-
-        An operation that [crashes its process](reference/operations.md#crashes) repeatedly fails. With PostgreSQL, operations other than
+        An operation that [crashes its process](reference/limits.md#crashes) repeatedly fails. With PostgreSQL, operations other than
         running programs pause after 1 s without the database, unless you set `--fast-takeover=false`.
     - topic: oidc
       text: >-
