@@ -1,5 +1,5 @@
 # The server records here which store has changed the cluster, and how far it had come. The kind is cluster-scoped, so that the
-# record outlives Radial's namespace. See docs/operate/pause.md.
+# record outlives Radial's namespace. See docs/operate/backup.md.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -124,7 +124,7 @@ server:
   # dashboard.existingSecret names a Secret with the secret of that client (key clientSecret).
   oidcIssuers: []
   # Private destinations that users' recipes, kubeconfigs, linked templates and Bicep modules may refer to, such as an
-  # in-cluster registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/operate/private-addresses.md).
+  # in-cluster registry: HOST[:PORT], *.DOMAIN, IP[:PORT] or CIDR (docs/operate/company-clusters.md).
   allowPrivateAddresses: []
   # Access to clusters in Azure. scopes lists the Azure IDs under which clusters may be used; an empty list disables the
   # feature. workloadIdentity labels the pods for the Azure Workload Identity webhook. Set the identity in

@@ -1,4 +1,4 @@
-# Pass this file after values.yaml to restore the store in another cluster while production runs (docs/operate/backup.md#a-drill).
+# Pass this file after values.yaml to restore the store in another cluster while production runs (docs/operate/lost-cluster.md#a-drill).
 # Replace the addresses.
 
 # The saved Secret names production's database, which a second control plane must never open.

@@ -1,4 +1,4 @@
-# The chart's values for production (docs/start/install.md#install-for-production). Replace the addresses, the tag and the group of
+# The chart's values for production (docs/operate/production.md#install-for-production). Replace the addresses, the tag and the group of
 # administrators. The folder secrets creates the Secrets that this file names.
 
 image:

@@ -134,17 +134,17 @@ func TestPathsThatReleasesPrintLeadToAPage(t *testing.T) {
 }
 
 func TestEveryMitigationNamesATest(t *testing.T) {
-	lines, rows := strings.Split(readFile(t, "docs/reference/threats.md")+"\n", "\n"), 0
+	lines, rows := strings.Split(readFile(t, "docs/development/threats.md")+"\n", "\n"), 0
 	for i, line := range lines {
 		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(lines[i+1], "|-") {
 			continue
 		}
 		rows++
 		if !testName.MatchString(line) {
-			t.Errorf("docs/reference/threats.md:%d names no test", i+1)
+			t.Errorf("docs/development/threats.md:%d names no test", i+1)
 		}
 	}
 	if rows < 15 {
-		t.Errorf("docs/reference/threats.md has %d mitigations, want at least 15: has its format changed?", rows)
+		t.Errorf("docs/development/threats.md has %d mitigations, want at least 15: has its format changed?", rows)
 	}
 }

@@ -37,7 +37,7 @@ func TestALostClusterReturnsFromItsBucketsOnARealNode(t *testing.T) {
 	t.Run("a drill", func(t *testing.T) {
 		c := office.withProductionCluster(t)
 		steps := c.steps(lostPage, "1. Bring Radial back")
-		c.perform(steps[0], c.steps(backupPage, "A drill")[0])
+		c.perform(steps[0], c.steps(lostPage, "A drill")[0])
 		c.awaitProxy()
 		c.perform(steps[2])
 		c.follow(lostPage, "2. Request the databases, without their clients")
@@ -114,7 +114,7 @@ func (c *company) withProductionCluster(t *testing.T) *company {
 // runProduction installs Radial and a team's chart, takes and proves the backups, and returns what the application reads.
 func runProduction(c *company) (rows string) {
 	c.follow(installPage, "Push the images")
-	for _, step := range c.steps(installPage, "Install for production") {
+	for _, step := range c.steps("operate/production", "Install for production") {
 		switch {
 		case strings.HasPrefix(step.Command, "radial login"):
 			c.awaitProxy()

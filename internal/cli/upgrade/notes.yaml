@@ -137,7 +137,7 @@
         `loadYamlContent` refuses a repeated key that hides a list or a mapping.
     - topic: templates
       text: >-
-        A member cluster's DeploymentTemplate provisions new resources [in that cluster](reference/member-clusters.md#which-cluster), and
+        A member cluster's DeploymentTemplate provisions new resources [in that cluster](guides/member-clusters.md#which-cluster), and
         0.4.0 refuses to update their recipes. Existing resources stay in place. To delete the resources of an already removed cluster,
         repeat `radial cluster remove NAME --force`.
     - topic: services
@@ -204,7 +204,7 @@
         `RadialRecoveryOverLimit`, whose metric names resources.
     - topic: all
       text: >-
-        With an older or an empty store, Radial now [pauses](operate/pause.md) until you run `radial store resume`. With
+        With an older or an empty store, Radial now [pauses](operate/backup.md#resume-after-a-restore) until you run `radial store resume`. With
         `crds.install=false`, apply `installation/crd-store.yaml`. Without the chart, also pass `--store-mark radial`.
     - topic: all
       text: >-
@@ -707,7 +707,7 @@
     - topic: all
       text: >-
         List private registries (with their token services and blob storage), `UserOwned` clusters and AKS clusters in
-        [`--allow-private-addresses`](operate/private-addresses.md). `--template-hosts=*` covers only public hosts. Behind a proxy that
+        [`--allow-private-addresses`](operate/company-clusters.md#allow-a-private-address). `--template-hosts=*` covers only public hosts. Behind a proxy that
         filters or resolves names, list public hosts too.
     - topic: all
       text: >-
@@ -958,5 +958,5 @@
         return 403 except to root. In `/openapi/v3`, `example`, `examples`, `components` and `externalDocs` have the prefix `x-`.
     - topic: scripts
       text: >-
-        Messages, log lines and text output are reworded, and repeated denials are [counted](operate/audit.md). Match error codes,
+        Messages, log lines and text output are reworded, and repeated denials are [counted](operate/access.md#the-audit-log). Match error codes,
         condition reasons, exit codes and JSON fields, which are unchanged.

@@ -109,7 +109,7 @@ func (p *Provider) misplacement(r core.Resource, status Status) string {
 		return ""
 	}
 	return fmt.Sprintf("it is provisioned in cluster %q, so workloads beside its DeploymentTemplate in cluster %q may not reach it "+
-		"(docs/reference/member-clusters.md)", at.Cluster, requester.Cluster)
+		"(docs/guides/member-clusters.md)", at.Cluster, requester.Cluster)
 }
 
 // IsOrphan reports whether the owner of a resource or a stack is in a removed cluster. It can then neither request nor release it.
