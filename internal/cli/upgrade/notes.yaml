@@ -361,7 +361,7 @@
         workers share `--buildkit-host`, give each worker its own BuildKit, or set `--share-build-cache`.
     - topic: approval
       text: >-
-        The change of a [shared recipe pack](reference/plans.md#shared-packs) no longer waits. Each environment with approval gets a plan
+        The change of a [shared recipe pack](guides/plans.md#shared-packs) no longer waits. Each environment with approval gets a plan
         of its own.
     - topic: approval
       text: >-
@@ -684,7 +684,7 @@
       critical: true
       text: >-
         Changing a recipe's registration or a connected value now [runs the affected recipes and containers at
-        once](reference/recipe-changes.md#how-changes-reach-the-cluster), and deletes outputs that a new template lacks. The upgrade
+        once](guides/change-a-recipe.md#how-changes-reach-the-cluster), and deletes outputs that a new template lacks. The upgrade
         itself runs nothing; an earlier change applies with a resource's next write or refresh.
     - topic: all
       critical: true

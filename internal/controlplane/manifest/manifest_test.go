@@ -346,9 +346,9 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-// The manifest in docs/guides/types.md must be valid, and the errors that the page quotes must match the real ones.
+// The manifest in docs/reference/types.md must be valid, and the errors that the page quotes must match the real ones.
 func TestDocumentationMatchesBehavior(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/types.md")
+	page, err := os.ReadFile("../../../docs/reference/types.md")
 	if err != nil {
 		t.Fatal(err)
 	}

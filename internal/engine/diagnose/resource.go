@@ -159,7 +159,7 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 	case output != nil && (dependency == nil || !symptoms[output.root().Reason]):
 		if output.Reason == ReasonNotFound {
 			output.nextStep = "create it again with radial drift repair, or by running the recipe again, for example by changing a tag of the " +
-				"resource (docs/guides/recipes.md)"
+				"resource (docs/guides/offer-a-type.md)"
 		}
 		return l.because("OutputNotReady", "it is provisioned, but one of its objects is not ready", output)
 	case all.owner.failing() && r.Owner.Kind != "Recipe":
@@ -340,7 +340,7 @@ var errorSteps = map[core.Code]string{
 	core.CodeRecipeInvalid:    "correct the recipe or its parameters (radial recipe test checks them)",
 	core.CodeRecipeDeployment: "correct the recipe or its parameters (radial recipe test checks them)",
 	core.CodeInvalidTemplate:  "correct the template or its parameters",
-	core.CodeRecipeOutputs:    "correct the outputs of the recipe (docs/guides/recipes.md)",
+	core.CodeRecipeOutputs:    "correct the outputs of the recipe (docs/guides/offer-a-type.md)",
 	core.CodeForbidden:        "grant the permission or change the policy that the message names",
 	core.CodeTarget:           "restore the connection to the cluster or service that the message names",
 	core.CodeCanceled:         "check why it was canceled",
