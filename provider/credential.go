@@ -13,7 +13,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 )
 
-// This file implements the credential lifecycle of docs/services/rotate-a-credential.md. A credential is issued, journalled
+// This file implements the credential lifecycle of docs/services/run-a-service.md. A credential is issued, journalled
 // as Offered, written to the Secret, marked InPlace and reported. Its predecessor becomes Retiring and is
 // revoked after the grace period. A credential that never reached a Secret is revoked immediately.
 //

@@ -5,7 +5,7 @@
 // server, rejects references to resources of other subjects, claims the request with a conditional status
 // update, calls the cloud and writes the result to the status. It also journals credentials in the status,
 // writes Secrets without reading them, and revokes credentials when they are due. See
-// docs/services/write-a-provider.md for a guide, docs/services/rotate-a-credential.md for the credential lifecycle and
+// docs/services/write-a-provider.md for a guide, docs/services/run-a-service.md for the credential lifecycle and
 // docs/reference/cloud-protocol.md for the protocol.
 //
 // A provider runs as a single replica with the Recreate strategy. Its permissions, in

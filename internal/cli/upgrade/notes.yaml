@@ -312,7 +312,7 @@
     - topic: templates
       text: >-
         A template's parameter `environment` may not hold a missing environment's id. A default value or a name there brings that
-        environment's [approval](reference/deploying.md#the-environments-of-a-template) and, from the next update, its drift mode.
+        environment's [approval](guides/deployments.md#the-environments-of-a-template) and, from the next update, its drift mode.
     - topic: templates
       text: >-
         Values that a Bicep or ARM recipe computes from a secret under eight characters are
@@ -914,7 +914,7 @@
         [`nodeSelector`](services/enable.md#google-cloud-provider).
     - topic: services
       text: >-
-        A replaced storage key [stays valid while pods use it](services/rotate-a-credential.md#keys-in-use-are-not-revoked). If you roll
+        A replaced storage key [stays valid while pods use it](services/run-a-service.md#keys-in-use-are-not-revoked). If you roll
         back only the operator, remove the annotation `ankka.thinkmorestupidless.com/credential-generation-in-use` from cloud requests, or
         their old keys are never revoked. A rotation at the key limit is `Waiting`, and a changed identity binding replaces a service's
         instances.

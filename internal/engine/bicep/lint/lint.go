@@ -1,5 +1,5 @@
 // Package lint finds what is legal in a Bicep file but probably unintended, unsafe or needlessly complicated. The rules
-// have the names that Bicep gives them, and bicepconfig.json sets their levels. docs/reference/bicep-linter.md lists them.
+// have the names that Bicep gives them, and bicepconfig.json sets their levels. docs/reference/bicep.md lists them.
 package lint
 
 import (

@@ -1,5 +1,5 @@
 // Command radial-provider-s3 is the cloud provider for on-premises S3-compatible object stores. See
-// docs/services/s3.md.
+// docs/services/enable.md.
 package main
 
 import (
