@@ -84,7 +84,7 @@ func readCompiled(t *testing.T) compiledFiles {
 
 func TestCompiledExceptionsAreDocumented(t *testing.T) {
 	t.Parallel()
-	pages := []string{"docs/reference/compatibility.md", "docs/development/comparisons.md"}
+	pages := []string{"docs/reference/compatibility.md", "test/compat/README.md"}
 	var text string
 	for _, name := range pages {
 		page, err := os.ReadFile(filepath.Join("..", "..", name))

@@ -32,7 +32,7 @@ func count(m map[string]map[string]int, key, value string) {
 // TestAnswersAgreeWithAzure replays Microsoft's recordings and API examples. Azure itself answers one situation in several
 // ways, depending on the API version and on timing, so the fake must give one of the answers that Azure gave.
 func TestAnswersAgreeWithAzure(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/development/comparisons.md")
+	page, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestAnswersAgreeWithAzure(t *testing.T) {
 	}
 	for _, member := range slices.Sorted(maps.Keys(c.added)) {
 		if _, name, _ := strings.Cut(member, " "); !c.published[strings.ToLower(member)] && !documented(name) {
-			t.Errorf("the fake returns %s, which Azure never did, and the page on comparisons does not say so", member)
+			t.Errorf("the fake returns %s, which Azure never did, and README.md does not say so", member)
 		}
 	}
 	checkErrors(t, slices.Concat(slices.Concat(operator...), slices.Concat(sdk...)), documented)
@@ -85,7 +85,7 @@ func checkErrors(t *testing.T, recorded []exchange, documented func(string) bool
 		r.arrange(s)
 		switch status := fmt.Sprint(s.exchange(r.method, r.id, r.body).Code); {
 		case statuses[code] == nil && !documented(code):
-			t.Errorf("no recording has the code %s, and the page on comparisons does not say so", code)
+			t.Errorf("no recording has the code %s, and README.md does not say so", code)
 		case statuses[code] != nil && statuses[code][status] == 0:
 			t.Errorf("%s has the status %s, and in Azure %v", code, status, statuses[code])
 		}

@@ -1,5 +1,5 @@
 # The connections that the manifests of public applications contain, by application and workload. They are model-labelled.
-# docs/development/comparisons.md has the method and says how each application is rendered.
+# internal/cli/adopt/README.md has the method and says how each application is rendered.
 # Those that the source code shows to be unused are in unused.yaml instead.
 
 # The rules were written with these applications in view.

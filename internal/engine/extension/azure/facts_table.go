@@ -14,7 +14,7 @@ const (
 	fromOperator = "Azure/azure-service-operator, v2/api/network/customizations and issue 1944"
 	// fromDefaults is Pulumi's list of the resources that exist before their first PUT.
 	fromDefaults = "pulumi/pulumi-azure-native, defaultResourcesState.go"
-	// fromCustomResource is followed by a file of Pulumi's exceptions. docs/development/comparisons.md accounts for all of them.
+	// fromCustomResource is followed by a file of Pulumi's exceptions. internal/testenv/armtest/README.md accounts for all of them.
 	fromCustomResource = "pulumi/pulumi-azure-native, "
 	// fromSpecsInferred is for a type whose specification prescribes its names. That they exist from the start is inferred.
 	fromSpecsInferred = "inferred from " + fromSpecs
