@@ -13,7 +13,7 @@ extra:
 theme:
   name: material
   font: false # The theme's fonts would come from Google.
-  features: [navigation.tabs, navigation.sections, navigation.footer, content.code.copy]
+  features: [navigation.tabs, navigation.sections, navigation.footer]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
