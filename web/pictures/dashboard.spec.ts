@@ -4,8 +4,9 @@ import { applicationOf, box, expectFinalLayout, test } from '../e2e/picture.ts';
 import { ROOT } from '../e2e/stack.ts';
 import { partsOf } from '../e2e/views.ts';
 
-const recipe = (name: string, type: string) =>
-  `{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: ${name}, namespace: shop}, spec: {type: Radius.Data/${type}}}`;
+const recipe = (name: string, type: string, parameters = '') =>
+  `{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: ${name}, namespace: shop},
+    spec: {type: Radius.Data/${type}, parameters: {${parameters}}}}`;
 
 const deployment = (name: string, ...recipes: string[]) =>
   `{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}, namespace: shop,
@@ -13,7 +14,7 @@ const deployment = (name: string, ...recipes: string[]) =>
     spec: {selector: {matchLabels: {app: ${name}}}, template: {metadata: {labels: {app: ${name}}},
     spec: {containers: [{name: app, image: example.com/${name}:1.4}]}}}}`;
 
-test('an application whose worker crashes', async ({ page, stack }) => {
+test('an application whose rollout is held', async ({ page, stack }) => {
   await stack.kubectl('create', 'namespace', 'shop');
   const objects = [
     recipe('cache', 'redisCaches'),
@@ -25,15 +26,20 @@ test('an application whose worker crashes', async ({ page, stack }) => {
   ];
   await stack.apply(objects.join('\n---\n'));
   for (const name of ['web', 'api', 'worker']) await stack.radial('wait', `deployment/${name}`, '-n', 'shop');
-  await stack.kubectl('annotate', 'pods', '-n', 'shop', '-l', 'app=worker', 'fakenode/fate=crash');
+  await stack.apply(recipe('queue', 'redisCaches', 'size: XL'));
+  await stack.apply(deployment('worker', 'orders', 'reports', 'queue').replace(':1.4', ':1.5'));
+  await expect(stack.radial('wait', 'deployment/worker', '-n', 'shop')).rejects.toThrow('must be one of');
   await page.goto(`?page=applications&id=${await applicationOf(stack, 'shop')}`);
   await box(page, 'worker, Deployment').click();
-  await expect(partsOf(page).panel).toContainText('keeps crashing');
-  await expect(box(page, 'worker, Deployment')).toContainText('Failed');
+  await expect(partsOf(page).panel).toContainText('must be one of');
+  await expect(partsOf(page).panel).toContainText('held');
   await expectFinalLayout(page);
   await page.getByRole('button', { name: 'Fit', exact: true }).click();
   await page.mouse.move(0, 0);
   await page.screenshot({ path: join(ROOT, 'docs/images/dashboard.png'), animations: 'disabled' });
+
+  // The next scene waits until no rollout is under way.
+  await stack.apply(deployment('worker', 'orders', 'reports'));
 });
 
 test('two environments with drift and a plan that waits', async ({ page, stack }) => {

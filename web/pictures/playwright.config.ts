@@ -5,5 +5,5 @@ import tests from '../playwright.config.ts';
 export default defineConfig(tests, {
   testDir: '.',
   outputDir: '../test-results',
-  use: { viewport: { width: 1240, height: 532 }, deviceScaleFactor: 2, colorScheme: 'light' },
+  use: { viewport: { width: 1240, height: 640 }, deviceScaleFactor: 2, colorScheme: 'light' },
 });
