@@ -36,7 +36,7 @@ func (cp *ControlPlane) WarnOfUsers(ctx context.Context, r *arm.Resource, what s
 func (cp *ControlPlane) warnOfConnections(
 	ctx context.Context, what string, members []arm.Resource, describe func(user, used string) string,
 ) error {
-	cp.WarnOfSecretUsers(ctx, members)
+	cp.WarnOfUses(ctx, members)
 
 	g, err := cp.API.Graph(ctx, resolve.Plane, setup.CoreVersion, false)
 	if err != nil && ctx.Err() == nil {

@@ -129,11 +129,11 @@ func (p remoteStacks) preview(ctx context.Context, name string, in stackInput) (
 	return p.cp.API.PreviewStack(ctx, p.id(name), body, in.precondition())
 }
 
-// confirmPrunedSecrets names the users, outside a stack, of the secrets that an update deletes, and asks at a terminal. Only a stack with
-// such users costs a preview.
-func (p remoteStacks) confirmPrunedSecrets(ctx context.Context, name string, in stackInput, yes bool) error {
+// confirmPruning names the users, outside a stack, of the secrets and teams that an update deletes, and asks at a terminal. Only a stack
+// with such users costs a preview.
+func (p remoteStacks) confirmPruning(ctx context.Context, name string, in stackInput, yes bool) error {
 	stored, _ := p.show(ctx, name) // A new stack deletes nothing, and the update reports any other error.
-	uses := p.cp.SecretsInUse(ctx, resolve.ManagedBy(stored))
+	uses := p.cp.UsesOf(ctx, resolve.ManagedBy(stored))
 	if len(uses) == 0 {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (p remoteStacks) confirmPrunedSecrets(ctx context.Context, name string, in 
 	in.plan = ""
 	changes, err := p.preview(ctx, name, in)
 	if err != nil {
-		p.cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell whether the update deletes a secret that is in use: %v", err)))
+		p.cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell whether the update deletes what is in use: %v", err)))
 	}
 	pruned := arm.Stack{ID: stored.ID}
 	for _, c := range changes {

@@ -267,7 +267,7 @@ func stackApply(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			if remote, ok := backend.(remoteStacks); ok && in.unmanage != stack.Detach {
-				if err := remote.confirmPrunedSecrets(ctx, args[0], in, o.yes); err != nil {
+				if err := remote.confirmPruning(ctx, args[0], in, o.yes); err != nil {
 					return err
 				}
 			}
@@ -437,7 +437,7 @@ func runStackDelete(ctx context.Context, f *cmdutil.Factory, name string, o stac
 	var entries []string
 	remote, isRemote := backend.(remoteStacks) // A local stack has no recovery window.
 	if isRemote && action != stack.Detach {
-		remote.cp.WarnOfSecretUsers(ctx, resolve.ManagedBy(w))
+		remote.cp.WarnOfUses(ctx, resolve.ManagedBy(w))
 		if entries, err = remote.cp.ShowOutlook(ctx, backend.id(name), o.purge); err != nil {
 			return err
 		}

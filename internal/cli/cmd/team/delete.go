@@ -71,13 +71,21 @@ func (o *deleteOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 		return err
 	}
 
+	remaining = slices.DeleteFunc(remaining, func(other teams.Team) bool {
+		return slices.ContainsFunc(found, func(t teams.Team) bool { return t.ID.Equal(other.ID) })
+	})
 	var unbinding error
 	for _, t := range found {
 		if _, err := cp.API.Delete(ctx, t.ID, arm.TeamAPIVersion, ""); err != nil {
 			return errors.Join(err, unbinding)
 		}
-		remaining = slices.DeleteFunc(remaining, func(other teams.Team) bool { return other.ID.Equal(t.ID) })
-		if t.IsPrefix() || slices.ContainsFunc(remaining, func(other teams.Team) bool { return other.Namespace.Contains(t.Namespace) }) {
+		if t.IsPrefix() {
+			continue
+		}
+		if i := slices.IndexFunc(remaining, func(other teams.Team) bool { return other.Namespace.Contains(t.Namespace) }); i >= 0 {
+			f.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: the members keep their access to namespace %s and its Secrets, because team %q "+
+				"in group %s shares its RoleBindings. radial doctor -n %s names those who are not in that team.",
+				t.Namespace, remaining[i].ID.Name(), remaining[i].ID.Group(), t.Namespace.Name)))
 			continue
 		}
 		if err := o.unbind(ctx, f, cp, t); err != nil {

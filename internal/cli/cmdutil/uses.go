@@ -3,6 +3,7 @@ package cmdutil
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,20 +11,57 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 )
 
-// WarnOfSecretUsers prints the result of [ControlPlane.SecretsInUse].
-func (cp *ControlPlane) WarnOfSecretUsers(ctx context.Context, deleted []arm.Resource) {
-	uses := cp.SecretsInUse(ctx, deleted)
+// WarnOfUses prints the result of [ControlPlane.UsesOf].
+func (cp *ControlPlane) WarnOfUses(ctx context.Context, deleted []arm.Resource) {
+	uses := cp.UsesOf(ctx, deleted)
 	for _, r := range deleted {
 		cp.Term.WarnOfUsers(uses[r.ID])
 	}
 }
 
-// SecretsInUse returns, by id, the secrets among resources that may be deleted to which other resources refer. Such references are
-// no connections, so the graph lacks them.
-func (cp *ControlPlane) SecretsInUse(ctx context.Context, deleted []arm.Resource) map[string]ui.InUse {
+// UsesOf returns, by id, those uses of resources that may be deleted which are no connections, so that the graph lacks them.
+func (cp *ControlPlane) UsesOf(ctx context.Context, deleted []arm.Resource) map[string]ui.InUse {
+	uses := cp.teamsInUse(ctx, deleted)
+	maps.Copy(uses, cp.secretsInUse(ctx, deleted))
+	return uses
+}
+
+// teamsInUse returns the teams whose members are in RoleBindings, which the server may not delete.
+func (cp *ControlPlane) teamsInUse(ctx context.Context, deleted []arm.Resource) map[string]ui.InUse {
+	uses := map[string]ui.InUse{}
+	for _, r := range deleted {
+		id, err := core.ParseID(r.ID)
+		if err != nil || !team.IsType(id.Type()) {
+			continue
+		}
+
+		stored, _, err := cp.API.Get(ctx, id, arm.TeamAPIVersion)
+		if core.IsCode(err, core.CodeNotFound) {
+			continue
+		} else if err != nil {
+			cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell who is in the RoleBindings of team %q: %v", id.Name(), err)))
+			continue
+		}
+
+		if t, err := team.Parse(id, stored.Properties); err == nil && !t.IsPrefix() {
+			uses[r.ID] = ui.InUse{
+				What: fmt.Sprintf("team %q", id.Name()), Users: t.Properties.Members,
+				Consequence: ui.Printable(fmt.Sprintf("They keep their access to namespace %s and its Secrets, unless you run "+
+					"radial team delete %s -g %s first. Afterwards, radial doctor -n %s names the RoleBindings to change.",
+					t.Namespace, id.Name(), id.Group(), t.Namespace.Name)),
+			}
+		}
+	}
+	return uses
+}
+
+// secretsInUse returns the secrets to which other resources refer.
+func (cp *ControlPlane) secretsInUse(ctx context.Context, deleted []arm.Resource) map[string]ui.InUse {
 	secrets := slices.DeleteFunc(slices.Clone(deleted), func(r arm.Resource) bool { return !recipeconfig.IsSecret(r.Type) })
 	if len(secrets) == 0 {
 		return nil
