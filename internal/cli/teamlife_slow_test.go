@@ -132,7 +132,7 @@ func TestEarlierTeamsAndDatabasesKeepWhatTheyHave(t *testing.T) {
 	c := newCompany(t, "ann")
 	const member = "group:system:serviceaccounts:ann"
 	c.run(createTeam("billing", "ann"))
-	c.run("resource delete --yes " + c.run("team list -o name"))
+	c.prints("resource delete --yes "+c.run("team list -o name"), "They keep their access to namespace billing")
 	c.run("role assign " + member + " Reader -g production-billing")
 	c.run("role assign " + member + " Reader --scope " + c.run("env show production -o jsonpath={.id}"))
 
@@ -201,10 +201,17 @@ func TestTeamFromGitGetsItsNamespaceAndLosesALeaver(t *testing.T) {
 
 	c.mustKubectl("root", "", "set subject rolebinding radial-team-edit --user guest -n shop")
 	c.prints("role revoke user:bob Operator -g production-pay --yes", "Warning: user:bob may still read the Secrets of namespace pay")
+	c.write("empty.bicep", "output none int = 0")
+	c.prints("stack delete team -g production-git --yes", `user:bob\nThey keep their access to namespace git`)
+	c.prints("stack apply team -f empty.bicep -g production-old", "They keep their access to namespace old")
+	c.run(createTeam("shop", "ann") + " --member user:bob -a second")
+	c.prints("role revoke user:bob Operator -g production-second --yes --kubeconfig root", "namespace shop, as a member of another team")
+	c.prints("team delete shop -g production-second --yes --kubeconfig root", "keep their access to namespace shop")
 	c.prints("role revoke user:bob --yes --kubeconfig root", "8 RoleBindings")
 	got := c.run("role list") + c.mustKubectl("root", "", "get rolebindings -A -o jsonpath={..subjects}")
 	if strings.Contains(got, "bob") || !strings.Contains(got, "guest") {
 		t.Errorf("the leaver has kept a role, or somebody else has lost one:\n%s", got)
 	}
 	c.refuses(4, "role revoke user:bob --yes --kubeconfig root", "has no role")
+	c.prints("group delete production-shop --cascade --yes", "They keep their access to namespace shop")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -39,15 +40,20 @@ func (u *unbinder) run(ctx context.Context) (failures error) {
 		return fmt.Errorf("%s may still be in the RoleBindings of its teams: %w", u.principal, err)
 	}
 	teams = slices.DeleteFunc(teams, func(t team.Team) bool { return t.IsPrefix() })
-	if len(teams) == 0 {
+	if !u.allTeams && !slices.ContainsFunc(teams, u.hasLeft) {
 		return nil
 	}
 
 	cluster, reached, unreachable := u.connect(ctx)
 	var unsearched []string
 	for _, t := range teams {
-		hasLeft, members := slices.Contains(u.left, t.ID.String()), access.MembersIn(t.Namespace, teams)
-		if (!hasLeft && !u.allTeams) || slices.Contains(members, u.principal) {
+		hasLeft, members := u.hasLeft(t), access.MembersIn(t.Namespace, teams)
+		stays := slices.Contains(members, u.principal)
+		if hasLeft && stays {
+			failures = errors.Join(failures, fmt.Errorf("%s still reads the Secrets of namespace %s, as a member of another team "+
+				"(see radial team list)", u.principal, t.Namespace))
+		}
+		if stays || (!hasLeft && !u.allTeams) {
 			continue
 		}
 
@@ -62,12 +68,14 @@ func (u *unbinder) run(ctx context.Context) (failures error) {
 		if err == nil {
 			err = u.unbind(ctx, cluster, t.Namespace.Name, members, hasLeft)
 		}
-		if err != nil {
-			failures = errors.Join(failures, fmt.Errorf("%s may still read the Secrets of namespace %s: %w. %s",
-				u.principal, t.Namespace, err, u.nextStep(t.Namespace.Name)))
-		}
+		failures = errors.Join(failures, u.explain(t.Namespace, err))
 	}
 
+	if u.allTeams && unreachable == nil {
+		failures = errors.Join(failures, u.unbindOrphans(ctx, cluster, reached, teams))
+	} else if u.allTeams {
+		unsearched = append(unsearched, core.LocalCluster)
+	}
 	slices.Sort(unsearched)
 	for _, name := range slices.Compact(unsearched) {
 		u.cp.Term.PrintLine(ui.Printable("Warning: the RoleBindings of cluster " + name + " were not searched: select it with --kube-context."))
@@ -75,12 +83,46 @@ func (u *unbinder) run(ctx context.Context) (failures error) {
 	return failures
 }
 
-func (u *unbinder) nextStep(namespace string) string {
-	edit := fmt.Sprintf("kubectl -n %s edit rolebinding %s %s", namespace, access.KindsBinding, access.EditBinding)
-	if u.allTeams {
-		return "Repeat this command with the --kube-context of that cluster's administrator, or run: " + edit
+func (u *unbinder) hasLeft(t team.Team) bool { return slices.Contains(u.left, t.ID.String()) }
+
+// unbindOrphans changes the RoleBindings in the namespaces that no team names. Their team was deleted, or is from 0.4.0, which stored none.
+func (u *unbinder) unbindOrphans(ctx context.Context, cluster kubernetes.Interface, reached string, teams []team.Team) (failures error) {
+	searched := map[string]bool{}
+	for _, name := range []string{access.EditBinding, access.KindsBinding} {
+		list, err := cluster.RbacV1().RoleBindings(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
+		if err != nil {
+			u.cp.Term.PrintLine(ui.Printable("Warning: the RoleBindings of deleted teams were not searched: " + err.Error()))
+			break
+		}
+
+		for _, binding := range list.Items {
+			n := core.Namespace{Cluster: reached, Name: binding.Namespace}
+			if searched[n.Name] || slices.ContainsFunc(teams, func(t team.Team) bool { return t.Namespace.Contains(n) }) {
+				continue
+			}
+			searched[n.Name] = true
+
+			// The team may only be hidden from the user, so a subject that also represents others must stay.
+			others := slices.Concat(slices.Collect(maps.Values(access.AliasesOf(&binding)))...)
+			others = slices.DeleteFunc(others, func(member string) bool { return member == u.principal })
+			failures = errors.Join(failures, u.explain(n, u.unbind(ctx, cluster, n.Name, others, false)))
+		}
 	}
-	return "In that cluster, run: " + edit
+	return failures
+}
+
+// explain adds the consequence and the next step to the error of a namespace, which may be nil.
+func (u *unbinder) explain(n core.Namespace, err error) error {
+	if err == nil {
+		return nil
+	}
+
+	nextStep := "In that cluster, run"
+	if u.allTeams {
+		nextStep = "Repeat this command with the --kube-context of that cluster's administrator, or run"
+	}
+	return fmt.Errorf("%s may still read the Secrets of namespace %s: %w. %s: kubectl -n %s edit rolebinding %s %s",
+		u.principal, n, err, nextStep, n.Name, access.KindsBinding, access.EditBinding)
 }
 
 // connect returns the cluster of the user's kubeconfig, and its name.
