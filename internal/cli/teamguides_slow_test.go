@@ -12,8 +12,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/doctest"
+	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -143,13 +147,20 @@ var teamGuides = []struct {
 		g.shows("radial graph -e production -o mermaid", "web")
 		g.shows("radial operation list", "web")
 		g.take("radial show shop -e production", "radial why shop -e production", "radial wait app/shop -e production", "radial graph app/shop",
-			"radial logs shop -e production --tail 20", "radial run web -e production -- printenv CONNECTION_DB_HOST")
+			"radial logs shop -e production --tail 20", "radial run web -e production -- printenv CONNECTION_DB_HOST",
+			"radial run db -e production -- printenv CONNECTION_DB_HOST")
 		g.refused("radial port-forward db -e production")
 		forward := g.start("port-forward db :5432 -e production --context ann --kubeconfig ann")
 		wait.Until(g.t, "the port is forwarded", func() bool {
 			return strings.Contains(forward.out.String()+forward.err.String(), "Forwarding")
 		})
 		g.as("ann", "radial catalog postgreSqlDatabases -e production && radial doctor -n shop")
+	}},
+	{"validate", func(g guides) {
+		// Every team may read the offer, so nobody is refused these steps.
+		g.as("ann", `helm template shop ./chart | radial validate - -e production
+			radial catalog -e production -o schema > schema.json
+			helm template shop ./chart | radial validate - --schema schema.json`)
 	}},
 	{"dashboard embed-the-graph", func(g guides) { g.inspect("production-shop", "shop") }},
 	{"outages", func(g guides) {
@@ -218,6 +229,28 @@ var teamGuides = []struct {
 		g.take("kubectl create deployment api --image api", "kubectl annotate deployment api meta.helm.sh/release-name=backend",
 			"radial adopt -n shop --dry-run", "radial adopt -n shop", "radial wait deployment/api", "radial show api -e production")
 	}},
+	{"shared-postgresql", func(g guides) {
+		server, err := pgx.ParseConfig(pgtest.Start(g.t).DSN("postgres"))
+		if err != nil {
+			g.t.Fatal(err)
+		}
+		g.request("postgresql-shared", "reports",
+			fmt.Sprint("-p host=127.0.0.1 -p sslMode=disable -p adminPassword=unchecked -p port=", server.Port))
+		g.take("radial wait recipe/reports", "radial show reports", "radial run reports -- psql -c 'CREATE TABLE sales ()'",
+			"radial resource rotate-password reports --yes", "radial run reports -- psql -c 'TABLE sales'")
+		g.startsJob("radial backup create reports --bucket http://127.0.0.1/b --bucket-secret keys")
+	}},
+	{"cloudnativepg", func(g guides) {
+		// The operator needs a real node, on which test/operate takes the further steps with the role edit.
+		for _, kind := range []string{"Cluster", "Backup", "ScheduledBackup"} {
+			crdtest.Schemaless(g.t, g.cluster.Config, "postgresql.cnpg.io", "v1", kind)
+		}
+		g.request("cloudnativepg", "ledger", "")
+		wait.For(g.t, "the Cluster", func() error { return g.shell("ann", "kubectl get clusters.postgresql.cnpg.io -o name | grep .").Run() })
+		g.take("kubectl get clusters.postgresql.cnpg.io", "radial show ledger",
+			"echo '{apiVersion: postgresql.cnpg.io/v1, kind: Backup, metadata: {name: first}}' | kubectl create -f -",
+			`kubectl patch recipe ledger --type merge -p '{"spec":{"parameters":{"settings":{"max_connections":200}}}}'`)
+	}},
 	{"pull-requests", func(g guides) {
 		g.as("root", `radial env create previews --from default
 			radial team create shop -e previews -n 'shop-pr-*' --member group:system:serviceaccounts:ann
@@ -230,6 +263,16 @@ var teamGuides = []struct {
 		g.take("radial wait app/shop-pr-42 -e previews", "radial why shop-pr-42 -e previews", "radial drift check db -e previews --exit-code")
 		g.inspect(group, "shop-pr-42")
 	}},
+}
+
+// request lets an administrator register a bundled recipe for PostgreSQL, and the member select it.
+func (g guides) request(recipe, name, flags string) {
+	g.t.Helper()
+	const postgres = "Radius.Data/postgreSqlDatabases"
+	g.run(fmt.Sprintf("recipe register %s -e production --template-path builtin:%[1]s --resource-type %s %s", recipe, postgres, flags))
+	g.write("request.yaml", fmt.Sprintf("{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: %s}, spec: {type: %s, recipe: %s}}",
+		name, postgres, recipe))
+	g.take("kubectl apply -f request.yaml")
 }
 
 // inspect reads the objects, the YAML and the log of the workload web, as the dashboard does.

@@ -24,6 +24,7 @@ type platform struct {
 	store   *store
 	cluster *ankkatest.Env
 	env     []string
+	url     string
 }
 
 func newPlatform(t *testing.T) *platform {
@@ -46,6 +47,7 @@ func newPlatform(t *testing.T) *platform {
 			"--roots serviceAccount:default/root --controllers local=serviceAccount:radial-system/radial-controller")
 	url, err := server.WaitFor(filepath.Join(p.dir, "ready"), `(https://\S+)`)
 	p.must(err)
+	p.url = url
 	p.write("token", p.run("kubectl -n radial-system create token radial-controller --audience radial"))
 	p.start(proctest.Program(t, "radial-controller"), ankkatest.Account{Namespace: "radial-system", Name: "radial-controller"},
 		"--health-listen 0 --server-ca-file tls/ca.crt --server-token-file token --server "+url)
@@ -56,15 +58,20 @@ func newPlatform(t *testing.T) *platform {
 		" --iam-endpoint "+p.store.iamURL+" --ca-file "+p.store.ca+" --credentials-file "+p.store.key)
 
 	for _, user := range []string{"ann", "bob", "root"} {
-		p.run("kubectl -n default create serviceaccount " + user)
-		p.write(user, p.run("kubectl -n default create token --audience radial "+user))
-		p.run("radial login " + url + " --ca-file tls/ca.crt --name " + user + " --token-file " + user)
+		p.signIn(user)
 	}
 	for user, project := range map[string]string{"ann": "shop", "bob": "other"} {
 		p.run("radial organizations create " + user + " --owner serviceAccount:default/" + user)
 		p.run(user + " projects create " + project + " -O " + user)
 	}
 	return p
+}
+
+// signIn creates a user, and makes its context the current one.
+func (p *platform) signIn(user string) {
+	p.run("kubectl -n default create serviceaccount " + user)
+	p.write(user, p.run("kubectl -n default create token --audience radial "+user))
+	p.run("radial login " + p.url + " --ca-file tls/ca.crt --name " + user + " --token-file " + user)
 }
 
 func (p *platform) must(err error) {
