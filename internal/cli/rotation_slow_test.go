@@ -132,7 +132,7 @@ func TestTeamMemberRotatesWithOneApprovalAndSurvivesKills(t *testing.T) {
 		t.Error("the rotation has left its keys in the Secret, or has changed the server's StatefulSet")
 	}
 	if shown := c.run("show db --kubeconfig root") + c.run("operation list db"); !strings.Contains(shown, "Last rotation:  2") ||
-		!strings.Contains(shown, " Rotate ") {
+		!strings.Contains(shown, " Rotate\n") {
 		t.Errorf("the rotation is not recorded:\n%s", shown)
 	}
 	c.run("drift check db --exit-code")

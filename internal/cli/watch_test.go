@@ -106,7 +106,7 @@ func TestWatchOfLiveOperationsShowsHowTheyEnd(t *testing.T) {
 	watch := s.start("operation list --live -w")
 	watch.err.await(`^No operations found`)
 	s.start("resource create " + extenders + " slow -e default")
-	watch.out.await(`^OPERATION .*\n.* Create +slow `)
+	watch.out.await(`^OPERATION .*\n.* PUT +slow `)
 	s.run("operation cancel " + s.run("operation list --live -o name"))
 	watch.out.await(` slow .* Canceled `)
 }
@@ -181,7 +181,7 @@ resource app 'Applications.Core/applications@2023-10-01-preview' = {
 		{"env list -o name", "/default\n", "env create prod", "/prod\n"},
 		{"stack list -o wide", "", "stack apply infra -f app.bicep", `^infra +default +succeeded`},
 		{"app show shop", "State: +Succeeded", "stack delete infra --yes", "State: +Deleted"},
-		{"app list", "", "deploy app.bicep", `^shop .* Ready`},
+		{"app list", "", "deploy app.bicep", `^shop .* Succeeded`},
 		{"app graph shop", `\(empty\)`, "resource create extenders x -a shop --set resourceProvisioning=manual", `^Name: x `},
 		{"resource-type list", "^TYPE", "resource-type create -f types.yaml", `^Acme.Test/things`},
 		{"recipe list", "", "recipe register tiny --resource-type Acme.Test/things --template-path file:///tiny.json", `^tiny `},

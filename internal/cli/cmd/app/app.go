@@ -55,7 +55,11 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 			if t.Empty = "There are no applications yet."; environment != "" {
 				t.Empty = fmt.Sprintf("There are no applications in environment %q.", environment)
 			}
-			return f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Watch: hints})
+			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Watch: hints}); err != nil {
+				return err
+			}
+			explainState(f.Term, all, health)
+			return nil
 		}),
 	}
 	f.EnvironmentFlag(c, &environment, "list only the applications of this environment")
@@ -63,7 +67,20 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 	return c
 }
 
-// applicationTable shows the cluster and the group if an environment has several applications with one name.
+// explainState says why a row can be both Succeeded and Failed. It is silent during a watch, which would repeat it.
+func explainState(term *ui.Terminal, all []arm.Resource, health map[string]arm.HealthReport) {
+	isUnhealthy := func(r arm.Resource) bool {
+		h := health[strings.ToLower(r.ID)].Health
+		return ui.State(r) == string(core.StateSucceeded) && (h == arm.HealthFailed || h == arm.HealthDegraded)
+	}
+	if i := slices.IndexFunc(all, isUnhealthy); i >= 0 && term.Capture == nil {
+		term.PrintLine(fmt.Sprintf("Note: HEALTH says whether an application works, and STATE only that it is registered. "+
+			"For the cause, run: radial why %s -g %s", all[i].Name, ui.GroupFromID(all[i].ID)))
+	}
+}
+
+// applicationTable adds the cluster and the group if an environment has several applications with one name. They come last, because
+// scripts read the other columns by their positions.
 func applicationTable(ctx context.Context, cp *cmdutil.ControlPlane, all []arm.Resource, health map[string]arm.HealthReport) ui.Table {
 	environmentOf := func(r arm.Resource) string { return ui.NameFromID(core.StringAt(r.Properties, "environment")) }
 	namesakes := map[[2]string]int{}
@@ -71,13 +88,22 @@ func applicationTable(ctx context.Context, cp *cmdutil.ControlPlane, all []arm.R
 		namesakes[[2]string{r.Name, environmentOf(r)}]++
 	}
 
-	t := ui.NewTable("APPLICATION", "ENVIRONMENT", "HEALTH").WithWide("STATE", "GROUP", "TYPE", "ID", "REASON")
+	t := ui.NewTable("APPLICATION", "ENVIRONMENT", "STATE", "HEALTH")
+	if cp.Term.Wide {
+		t.Columns = append(t.Columns, "GROUP", "TYPE", "ID", "REASON")
+	} else if len(namesakes) < len(all) {
+		t.Columns = append(t.Columns, "LOCATION")
+	}
+
 	for _, r := range all {
 		h, environment := health[strings.ToLower(r.ID)], environmentOf(r)
-		if namesakes[[2]string{r.Name, environment}] > 1 && !cp.Term.PrintsData() {
-			environment += " (" + locate(ctx, cp, r) + ")"
+		row := []string{r.Name, environment, ui.State(r), cmp.Or(h.Health, arm.HealthUnknown)}
+		if cp.Term.Wide {
+			row = append(row, ui.GroupFromID(r.ID), r.Type, r.ID, ui.OneLine(h.Reason))
+		} else if namesakes[[2]string{r.Name, environment}] > 1 && !cp.Term.PrintsData() {
+			row = append(row, locate(ctx, cp, r))
 		}
-		t.Add(r.Name, environment, cmp.Or(h.Health, arm.HealthUnknown), ui.State(r), ui.GroupFromID(r.ID), r.Type, r.ID, ui.OneLine(h.Reason))
+		t.Add(row...)
 	}
 	return t
 }

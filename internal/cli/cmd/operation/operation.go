@@ -72,16 +72,24 @@ finished operations for seven days.`,
 
 func operationsView(ctx context.Context, cp *cmdutil.ControlPlane, all ...arm.Operation) ui.View {
 	environmentOf := cp.EnvironmentColumn(ctx)
-	t := ui.NewTable("OPERATION", "ACTION", "RESOURCE", "ENVIRONMENT", "STATUS", "STARTED", "TOOK").
-		WithWide("GROUP", "ATTEMPTS", "PARENT", "ERROR")
+	columns := []string{"OPERATION", "VERB", "RESOURCE", "ENVIRONMENT", "STATUS", "STARTED", "TOOK"}
+	if cp.Term.Wide {
+		columns = append(columns, "GROUP", "ATTEMPTS", "PARENT", "ERROR")
+	}
+
+	// The action comes last in both formats, because scripts read the other columns by their positions.
+	t := ui.NewTable(append(columns, "ACTION")...)
 	t.Empty = "No operations found."
 	for _, op := range all {
 		cause := ""
 		if op.Error != nil {
 			cause = ui.OneLine(op.Error.Message)
 		}
-		t.Add(op.Name, actionOf(op), ui.NameAndType(op.ResourceID), environmentOf(op.ResourceID), operationStatus(op),
-			ui.FormatTime(op.StartTime), durationText(op), ui.GroupFromID(op.ResourceID), strconv.Itoa(op.Attempts), op.Parent, cause)
+		row := []string{
+			op.Name, op.Verb, ui.NameAndType(op.ResourceID), environmentOf(op.ResourceID), operationStatus(op),
+			ui.FormatTime(op.StartTime), durationText(op), ui.GroupFromID(op.ResourceID), strconv.Itoa(op.Attempts), op.Parent, cause,
+		}
+		t.Add(append(row[:len(columns)], actionOf(op))...)
 	}
 	return ui.View{Data: ui.OrEmpty(all), Table: t}
 }
@@ -157,6 +165,7 @@ func operationText(op arm.Operation) string {
 		"Operation", op.Name,
 		"Resource", ui.Describe(op.ResourceID, ""),
 		"Action", actionOf(op),
+		"Verb", op.Verb,
 		"Status", operationStatus(op),
 		"Started", ui.FormatTime(op.StartTime),
 		"Ended", ui.FormatOptionalTime(op.EndTime),
