@@ -151,6 +151,10 @@ func enforceUsage(c *cobra.Command) {
 				if err := args(c, words); err != nil {
 					return exit.Usagef("%s: %w; usage: %s", c.CommandPath(), err, c.UseLine())
 				}
+				// A request for an empty name would reach the list of all names.
+				if len(words) == 1 && words[0] == "" && args(c, nil) != nil {
+					return exit.Usagef("%s: its argument is empty; usage: %s", c.CommandPath(), c.UseLine())
+				}
 				return nil
 			}
 		}

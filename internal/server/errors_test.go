@@ -103,6 +103,8 @@ func TestInvalidRequestsGetSpecificErrors(t *testing.T) {
 		"no API version": {"PUT", list + "/x", `{}`, nil, 400, "InvalidApiVersionParameter", []string{testVersion}},
 		"unknown type": {"PUT", version(group+"/providers/Test.Things/innert/x", testVersion),
 			`{}`, nil, 400, "InvalidResourceType", []string{"Test.Things/innert", "did you mean", inertType}},
+		"bad id: in an action": {"POST", version(list+"//forget", testVersion), nil, nil,
+			400, "BadRequest", []string{"empty segment"}},
 		"bad id: an empty segment": {"GET", version(group+"/providers//inert/x", testVersion), nil, nil,
 			400, "BadRequest", []string{"empty segment"}},
 		"bad id: a control character": {"GET", version(list+"/a%00b", testVersion), nil, nil, 400, "BadRequest", nil},

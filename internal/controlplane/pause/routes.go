@@ -100,6 +100,10 @@ func (s *Service) CheckController(r *armhttp.Request) error {
 // CheckDeletion refuses a deletion or a purge while Radial is paused, also of something that the store does not know. Access can
 // still be revoked, because the store may have brought it back.
 func (s *Service) CheckDeletion(r *armhttp.Request) error {
+	if len(r.Segments) == 0 { // The path is the root or is invalid, which its endpoint reports.
+		return nil
+	}
+
 	revokes := strings.Contains(strings.ToLower(r.URL.Path), "/providers/system.") || strings.Contains(r.Pattern, "/members/")
 	forgets := r.Method == http.MethodPost && strings.EqualFold(r.Segments[len(r.Segments)-1], arm.ActionForget)
 	if forgets || strings.HasSuffix(r.Pattern, "/expunge") || (r.Method == http.MethodDelete && !revokes) {
