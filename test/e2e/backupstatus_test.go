@@ -60,8 +60,10 @@ func (s dataSite) checkShowAndRun() {
 
 	s.kubectl("config", "set", "contexts."+strings.TrimSpace(s.kubectl("config", "current-context"))+".namespace", s.name)
 	pod := regexp.MustCompile(`pod/web-\S+`).FindString(s.kubectl("get", "pods", "-o", "name"))
-	for _, name := range []string{"recipe/db", "deployment/web", pod} {
-		if a := s.i.run(s.T, "run", name, s.kubeconfigFlag(), "--", "true"); !strings.Contains(a.err, "but the current one is default") {
+	id := strings.TrimSpace(s.kubectl("get", "recipe", "db", "-o", "jsonpath={.status.resource}"))
+	for _, name := range []string{"recipe/db", "deployment/web", pod, id, "web -g shop-shop"} {
+		args := append(strings.Fields("run "+name), s.kubeconfigFlag(), "--", "true")
+		if a := s.i.run(s.T, args...); !strings.Contains(a.err, "but the current one is default") {
 			s.Errorf("radial run does not refuse %s in another environment: %s", name, a.err)
 		}
 	}

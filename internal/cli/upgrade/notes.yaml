@@ -40,8 +40,8 @@
         created under that rule before a downgrade to 0.5.0.
     - topic: all
       text: >-
-        After `radial env switch`, `radial run` needs `-n` if the kubeconfig's namespace is in another environment. The tables of
-        `radial app list` and `radial operation list` have other columns, so let scripts read `-o json`, which is unchanged.
+        After `radial env switch`, `radial run` needs `-e` or `-n` to reach another environment. The kubeconfig's namespace, an id or `-g`
+        is no longer enough.
     - topic: data
       text: >-
         [Roll out the bundled recipes](reference/data-services.md#new-versions-of-a-recipe) to get their corrected backups and restores,

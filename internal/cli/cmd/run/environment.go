@@ -19,10 +19,11 @@ import (
 // maxOwners limits the chain of controllers above a pod.
 const maxOwners = 4
 
-// checkEnvironment refuses a subject outside the current environment, unless --namespace names its namespace. As in every command, an
-// id, --environment or --group replaces the current environment. locate returns the subject's environments.
+// checkEnvironment refuses a subject outside the current environment, unless --namespace names its namespace or --environment has
+// selected it. Unlike in other commands, an id or a group is not enough, because neither need show its environment, and the server cannot
+// limit what the program does. locate returns the subject's environments.
 func (o *options) checkEnvironment(name, namespace string, locate func() ([]string, error)) error {
-	if o.hasID || o.Cluster.Namespace == namespace {
+	if o.Environment != "" || o.Cluster.Namespace == namespace {
 		return nil
 	}
 	cp, err := o.factory.Connect()
@@ -31,7 +32,7 @@ func (o *options) checkEnvironment(name, namespace string, locate func() ([]stri
 	} else if err != nil {
 		return err
 	}
-	current, err := cp.Names.ImpliedEnvironment(o.Filter)
+	current, err := cp.Names.CurrentEnvironment()
 	if err != nil || current == "" {
 		return err
 	}
@@ -46,7 +47,7 @@ func (o *options) checkEnvironment(name, namespace string, locate func() ([]stri
 			name, ui.NameFromID(current), namespace)
 	case !slices.ContainsFunc(environments, func(id string) bool { return resolve.SameEnvironment(id, current) }):
 		return exit.Usagef("%[1]s is in environment %[2]s, but the current one is %[3]s: "+
-			"for %[3]s, give only a name, as in radial run NAME -- PROGRAM; for %[2]s, add -n %[4]s",
+			"choose one with radial run NAME -e ENVIRONMENT, or add -n %[4]s for %[2]s",
 			name, ui.NameFromID(environments[0]), ui.NameFromID(current), namespace)
 	}
 	return nil

@@ -15,7 +15,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/pods"
-	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
@@ -33,7 +32,7 @@ loopback address at which its ports keep their numbers.
 ` + subject.Help + `
 
 Without a name, it takes the only workload with connections in --application, or else in --namespace.
-It refuses to leave the current environment unless an id, -e, -g or -n names another place.
+It refuses to leave the current environment unless -e or -n asks for it. An id or -g is not enough.
 The command uses your own rights in the cluster of --kubeconfig and --kube-context, including the
 right to read the connection's Secret. A password goes only into the program's environment. The program
 gets the signals of the command, which ends with the program's exit code.`
@@ -43,8 +42,6 @@ type options struct {
 	factory   *cmdutil.Factory
 	container string
 	takePorts bool
-	// hasID means that the argument is an id.
-	hasID bool
 }
 
 // NewCommand returns radial run.
@@ -111,9 +108,6 @@ func (o *options) open(ctx context.Context, args []string) (*pods.Subject, error
 	if len(args) == 0 {
 		return openNamespace(ctx, o.factory, &o.Selector)
 	}
-
-	ref, _ := resolve.Parse(args...) // Open reports the error.
-	o.hasID = !ref.ID.IsZero()
 	return pods.Open(ctx, o.factory, &o.Selector, args...)
 }
 
