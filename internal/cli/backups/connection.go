@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -114,7 +115,8 @@ func isProvisioned(r resolve.Resource) bool {
 // cannotConnect names the state of a resource that is not provisioned, and otherwise the given cause.
 func cannotConnect(r resolve.Resource, cause error) error {
 	if !isProvisioned(r) {
-		return core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why resource%s)", r.Name, ui.State(*r.Resource), r.ID)
+		return core.Errorf(core.CodeConflict, "%s is not provisioned, but %s (see radial why %s/%[1]s -g %[4]s)",
+			r.Name, ui.State(*r.Resource), path.Base(r.Type), r.ParsedID.Group())
 	}
 	return fmt.Errorf("cannot connect to %s: %w", ui.Describe(r.ID, ""), cause)
 }
