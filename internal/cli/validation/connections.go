@@ -29,6 +29,21 @@ func (c *checker) checkAnnotationTypes(o Object) {
 	}
 }
 
+// checkIgnoredConnections finds the connections that no controller would read. Another kind than a workload only gets a warning,
+// because many charts give all their objects the same annotations.
+func (c *checker) checkIgnoredConnections(o Object, isWorkload bool) {
+	for _, key := range slices.Sorted(maps.Keys(o.GetAnnotations())) {
+		domain, name, isConnection := strings.Cut(key, "/connection-")
+		switch own := radapp.GroupVersion.Group; {
+		case !isConnection:
+		case domain == own && !isWorkload:
+			c.warn(o, annotationField(key), "has no effect on this kind: Radial connects only "+strings.Join(workload.Singulars(), ", "))
+		case domain != own && (domain == "radial.io" || core.Misspelt(domain, []string{own}) != ""):
+			c.fail(o, annotationField(key), fmt.Sprintf("is unknown: did you mean %q?", radapp.AnnotationConnection+name))
+		}
+	}
+}
+
 func (c *checker) checkWorkload(ctx context.Context, o Object, w *workload.Workload) error {
 	c.checkAnnotationTypes(o)
 	c.checkPodTemplate(o, w)

@@ -3,6 +3,7 @@ package validation
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -24,13 +25,18 @@ type Object struct {
 	// Document counts the documents with content from 1. Source is the file that helm template names in a comment, if it does.
 	Document int
 	Source   string
+	// repeatsKey means that the document has a key twice in one mapping.
+	repeatsKey bool
 }
 
 func (o Object) isRecipe() bool {
 	return o.GroupVersionKind().Group == radapp.GroupVersion.Group && o.GetKind() == "Recipe"
 }
 
-var helmSource = lazyregexp.New(`(?m)^# Source: (\S+)`)
+var (
+	helmSource = lazyregexp.New(`(?m)^# Source: (\S+)`)
+	kindLine   = lazyregexp.New(`(?m)^kind:\s`)
+)
 
 // IsManifest reports whether a text is meant as Kubernetes objects, and not as a template in JSON, which may begin with a comment.
 func IsManifest(text []byte) bool {
@@ -47,7 +53,7 @@ func IsManifest(text []byte) bool {
 
 // Read returns the objects in a stream of YAML documents, and the items of its lists.
 func Read(text []byte) (all []Object, _ error) {
-	stream := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(text)))
+	stream := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(separateJSON(text))))
 	for n := 1; ; {
 		raw, err := stream.Read()
 		if errors.Is(err, io.EOF) {
@@ -64,6 +70,7 @@ func Read(text []byte) (all []Object, _ error) {
 			content, err = decode(raw)
 		}
 		if content != nil {
+			at.repeatsKey = repeatsKey(raw)
 			all, err = appendObjects(all, at, content)
 			n++
 		}
@@ -73,9 +80,30 @@ func Read(text []byte) (all []Object, _ error) {
 	}
 }
 
+// separateJSON turns a sequence of JSON values, which kubectl accepts too, into YAML documents. It returns any other text as it is.
+func separateJSON(text []byte) []byte {
+	var documents [][]byte
+	for values := json.NewDecoder(bytes.NewReader(text)); ; {
+		var value json.RawMessage
+		if err := values.Decode(&value); errors.Is(err, io.EOF) {
+			return bytes.Join(documents, []byte("\n---\n"))
+		} else if err != nil {
+			return text
+		}
+		documents = append(documents, value)
+	}
+}
+
+// repeatsKey reports whether a valid document has a key twice in one mapping. The strict parser also counts one that overrides a merge.
+func repeatsKey(raw []byte) bool {
+	return !bytes.Contains(raw, []byte("<<:")) && new(document.KubernetesYAML).UnmarshalStrict(raw, new(any)) != nil
+}
+
 func decode(raw []byte) (content any, _ error) {
 	converted, err := new(document.KubernetesYAML).ToJSON(raw)
 	switch {
+	case err == nil && len(kindLine().FindAll(raw, 2)) > 1:
+		return nil, errors.New("it has several objects, of which only one would be applied: put a line with --- between them")
 	case err == nil:
 		err = kubejson.Unmarshal(converted, &content)
 		return content, err

@@ -91,7 +91,14 @@ func (c *checker) addViolations(o Object, e *jsonschema.ValidationError) {
 			c.fail(o, field(name), "is required")
 		}
 	case *kind.Pattern:
-		c.fail(o, field(), strings.TrimSpace("must match "+k.Want+". "+core.StringAt(c.Schema.keywordsAt(e), "description")))
+		if field() == "spec.type" {
+			c.fail(o, field(), "must be a full name, such as Radius.Data/redisCaches: radial catalog lists them")
+		} else {
+			c.fail(o, field(), strings.TrimSpace("must match "+k.Want+". "+core.StringAt(c.Schema.keywordsAt(e), "description")))
+		}
+	case *kind.Type:
+		wanted := slices.DeleteFunc(slices.Clone(k.Want), func(name string) bool { return name == "null" })
+		c.fail(o, field(), fmt.Sprintf("must be of type %s, not %s", cmp.Or(strings.Join(wanted, " or "), "null"), k.Got))
 	case *kind.Not:
 		c.fail(o, field(), core.StringAt(c.Schema.keywordsAt(e), "description"))
 	default:

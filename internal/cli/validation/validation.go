@@ -108,7 +108,13 @@ func (c *checker) addRecipe(o Object) {
 
 func (c *checker) check(ctx context.Context, o Object) error {
 	group, own := o.GroupVersionKind().Group, radapp.GroupVersion.Group
-	switch w := workload.Of(&o.Unstructured); {
+	w := workload.Of(&o.Unstructured)
+	if o.repeatsKey && (w != nil || o.isRecipe()) {
+		c.warn(o, "YAML", "a mapping has the same key twice, so its first value is lost")
+	}
+	c.checkIgnoredConnections(o, w != nil)
+
+	switch {
 	case w != nil:
 		return c.checkWorkload(ctx, o, w)
 	case o.isRecipe():
