@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
@@ -83,6 +84,9 @@ func (s *Service) Database(ctx context.Context, id core.ID) (d arm.Database, _ e
 	if stored.State == core.StateSucceeded && status.Recipe == nil && !slices.ContainsFunc(outputs, resource.IsManaged) {
 		d.KeptBecause = "Radial has not created the server"
 	}
+	if d.KeptBecause == "" && slices.ContainsFunc(outputs, staysOnSharedServer) {
+		d.KeptBecause = "the recipe of its shared server does not set deleteData"
+	}
 	if err := s.addClients(ctx, &d, id); err != nil {
 		return d, err
 	}
@@ -93,6 +97,10 @@ func (s *Service) Database(ctx context.Context, id core.ID) (d arm.Database, _ e
 	d.Product, d.Version = identify(id.Type(), d.Image)
 	d.Product = cmp.Or(d.Product, path.Base(id.Type()))
 	return d, nil
+}
+
+func staysOnSharedServer(o core.Output) bool {
+	return dataloss.KindOf(o.ID, o.LocalID) == dataloss.SharedDatabase && !dataloss.DestroysOutside(o.ID, o.LocalID)
 }
 
 func isDatabase(id core.ID, outputs []core.Output) bool {
