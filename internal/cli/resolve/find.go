@@ -339,8 +339,12 @@ func (res *Resolver) missing(ctx context.Context, f Filter, searches []*search) 
 				"%s %q of namespace %.80s is in environment %s, which is not the current one: specify --environment",
 				s.noun, s.name, f.Namespace, s.otherEnvironment)}
 		case len(s.namespaces) > 0:
-			return Missing{Elsewhere: s.elsewhere, error: core.Errorf(core.CodeNotFound, "%s %q runs in namespace %s, not in %.80s",
-				s.noun, s.name, strings.Join(slices.Compact(slices.Sorted(slices.Values(s.namespaces))), ", "), f.Namespace)}
+			subject := fmt.Sprintf("%s %q", s.noun, s.name)
+			if within := f.String(); within != "" { // A namesake outside the filter may well run in that namespace.
+				subject += " of " + within
+			}
+			return Missing{Elsewhere: s.elsewhere, error: core.Errorf(core.CodeNotFound, "%s runs in namespace %s, not in %.80s",
+				subject, strings.Join(slices.Compact(slices.Sorted(slices.Values(s.namespaces))), ", "), f.Namespace)}
 		case s.kind == Stack && f.Environment != "" && slices.ContainsFunc(s.elsewhere, hasNoEnvironment):
 			return exit.Usagef("stack %q has no parameter environment and no resource there, so --environment cannot select it: "+
 				"use --group instead (see radial stack list)", s.name)
