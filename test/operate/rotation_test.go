@@ -5,6 +5,7 @@ package operate
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -25,9 +26,11 @@ func TestRotationOnARealNode(t *testing.T) {
 	for _, s := range []struct {
 		recipe, kind, image, login string
 		overlap                    bool
+		// programs is the folder of the client, which answers the question with 42.
+		programs, question string
 	}{
-		{"cache", "redisCaches", "redis:7.4-bookworm", "redis-cli -e -u $CONNECTION_DB_URL ping", true},
-		{"orders", "postgreSqlDatabases", "postgres:17-trixie", "psql $CONNECTION_DB_URL -c SELECT", false},
+		{"cache", "redisCaches", "redis:7.4-bookworm", "redis-cli -e -u $CONNECTION_DB_URL ping", true, "redis-7.4", "INCRBY n 42"},
+		{"orders", "postgreSqlDatabases", "postgres:17-trixie", "psql $CONNECTION_DB_URL -c SELECT", false, "postgresql-17", "SELECT 6 * 7"},
 	} {
 		podtest.PushImage(t, c.hub, s.image)
 		journal, client := c.path(s.recipe+".journal"), "deployment/"+s.recipe+"-client -n shop"
@@ -46,6 +49,10 @@ func TestRotationOnARealNode(t *testing.T) {
 			t.Errorf("a login to %s failed, although it accepts two passwords", s.recipe)
 		}
 		c.run(fmt.Sprintf(`kubectl exec %s -- bash -c 'CONNECTION_DB_URL=$0; ! %s' '%s'`, client, s.login, oldURL))
+
+		c.run(fmt.Sprintf(`radial show %s | grep '^Disk: .* free'`, s.recipe))
+		c.run(fmt.Sprintf(`echo '%s' | PATH=%s/bin:$PATH radial run %s | grep -w 42`,
+			s.question, filepath.Join(filepath.Dir(proctest.Program(t, "radial")), "databases", s.programs), s.recipe))
 
 		start := time.Now()
 		c.run(fmt.Sprintf("kubectl rollout restart %s; radial wait %[1]s; kubectl rollout status %[1]s", client))
