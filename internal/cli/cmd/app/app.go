@@ -167,8 +167,8 @@ func applicationDelete(f *cmdutil.Factory, group *string) *cobra.Command {
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
 		Long: `Delete an application, all of its resources, and everything that their recipes created.
 
-A resource adopted from a cluster is created again as long as its Kubernetes object requests it.
-Remove the object or its annotations instead.`,
+The command refuses an application with resources that Kubernetes objects manage, such as Recipes.
+Remove those objects or their annotations first.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			r, err := cp.Names.Lookup(ctx, resolve.Filter{Group: *group, Environment: environment}, args, resolve.Application)
 			if err != nil {

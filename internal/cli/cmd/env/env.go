@@ -80,8 +80,8 @@ func environmentDelete(f *cmdutil.Factory, group *string) *cobra.Command {
 		Long: `Delete an environment. If applications or resources use it, the command fails and lists them. Use
 --cascade to delete them and their contents first. Its namespace and its default group are never deleted.
 
-A resource adopted from a cluster is created again as long as its Kubernetes object requests it, and
-then waits for the environment.`,
+Even --cascade refuses resources that Kubernetes objects manage, such as Recipes. Remove those objects
+or their annotations first.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			r, err := cp.Names.FindKind(ctx, resolve.Environment, *group, args[0])
 			if err != nil {
