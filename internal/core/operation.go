@@ -155,8 +155,8 @@ type Operation struct {
 	Deadline time.Time
 }
 
-// Request records who asked for an operation and what that changed, for the history. It never contains a secret, and no decision
-// reads it.
+// Request records who asked for an operation and what that changed, for the history. It never contains a secret. The only
+// decision that reads it is about a retry that an upgrade has interrupted.
 type Request struct {
 	// Author is a name as in [SystemData]. Source is the resource that the author wrote, if the operation only follows from that.
 	Author string `json:"author,omitempty"`

@@ -121,7 +121,7 @@ func checkHoldForSmallerVolume(t *testing.T, old version) {
 	awaitHolds := func(recipeReason, reason string) (statuses string) {
 		wait.For(t, "every workload reports "+reason, func() error {
 			if newPods() > 0 {
-				t.Fatal("the failed release has started")
+				t.Fatalf("the failed release has started after these operations:\n%s", d.radial("operation", "list", "-o", "json"))
 			}
 			recipe := get("recipes", `.status.conditions[?(@.type=="Ready")].reason`)
 			statuses = get("deploy,sts,ds", `.metadata.annotations.radapp\.io/status`)

@@ -89,6 +89,9 @@ func (c *Controller) run(ctx context.Context, job *worker.Job) (worker.Outcome, 
 	if err != nil {
 		return worker.Outcome{}, err
 	}
+	if err := c.provider.CheckInterruptedRetry(ctx, job.Operation); err != nil {
+		return worker.Outcome{}, err
+	}
 	props, err := c.provider.Plaintext(job.Resource, tv)
 	if err != nil {
 		return worker.Outcome{}, err

@@ -187,6 +187,8 @@ type Provider struct {
 
 	steps admission.Steps[*write]
 	rules Rules
+	// started is when this process has created the provider.
+	started time.Time
 }
 
 // New returns a provider.
@@ -200,7 +202,7 @@ func New(o Options) *Provider {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	p := &Provider{Options: o, steps: writeSteps()}
+	p := &Provider{Options: o, started: o.Now(), steps: writeSteps()}
 	await := func(ctx context.Context, operation string) error {
 		_, err := p.API(APIOptions{WatchOperation: o.WatchOperation}).Await(ctx, operation)
 		return err

@@ -28,8 +28,30 @@ func (w *write) checkSkew(ctx context.Context) error {
 	if len(history.Operations) == 0 || !refusesSmallerVolume(history.Operations[0].Error) {
 		return nil
 	}
+	return errSmallerVolume(w.ID)
+}
+
+// CheckInterruptedRetry fails such a retry if another process has accepted it, because that may have been the server before the upgrade.
+// The controller then retries again, and [write.checkSkew] decides.
+func (p *Provider) CheckInterruptedRetry(ctx context.Context, op core.Operation) error {
+	interrupted := op.Attempts > 1 || op.Created.Before(p.started)
+	if !interrupted || op.Verb != core.VerbPut || op.Request.Owner == "" || op.Request.ChangeType != core.ChangeDeploy {
+		return nil
+	}
+
+	history, err := p.Store.Operations(ctx, store.OperationQuery{Resource: op.ResourceID, Limit: 2})
+	if err != nil {
+		return err
+	}
+	if len(history.Operations) < 2 || !refusesSmallerVolume(history.Operations[1].Error) { // The first is op itself.
+		return nil
+	}
+	return errSmallerVolume(op.ResourceID)
+}
+
+func errSmallerVolume(id core.ID) error {
 	return core.Errorf(core.CodeInvalidContent, "a volume cannot shrink: ask for at least the present size of %s, "+
-		"or upgrade this cluster's controller, which treats the size as a minimum", w.ID.Name()).WithTarget(w.ID.String())
+		"or upgrade this cluster's controller, which treats the size as a minimum", id.Name()).WithTarget(id.String())
 }
 
 func refusesSmallerVolume(e *core.Error) bool {

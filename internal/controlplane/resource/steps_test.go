@@ -89,14 +89,14 @@ func refuseAuthor(w *write) {
 	w.req.Authorship = func(context.Context, Change) (Authorship, error) { return Authorship{}, errRefused }
 }
 
-// failedStore answers that the last operation has failed with a message.
+// failedStore answers that the last operations have failed with a message.
 type failedStore struct {
 	Store
 	message string
 }
 
-func (s failedStore) Operations(context.Context, store.OperationQuery) (store.OperationPage, error) {
-	return store.OperationPage{Operations: []core.Operation{{Error: &core.Error{Message: s.message}}}}, nil
+func (s failedStore) Operations(_ context.Context, q store.OperationQuery) (store.OperationPage, error) {
+	return store.OperationPage{Operations: slices.Repeat([]core.Operation{{Error: &core.Error{Message: s.message}}}, q.Limit)}, nil
 }
 
 func legacyRetryOfSmallerVolume(w *write) {
