@@ -6,7 +6,7 @@ session="SET sql_mode = '', time_zone = '+00:00', group_concat_max_len = 1 << 24
   sql_select_limit = ~0, transaction_isolation = 'REPEATABLE-READ'"
 sql() { mysql "${options[@]}" --init-command="$session" --binary-mode --raw --quick -N --database="$DATABASE" "$@"; }
 dump() { mysqldump "${options[@]}" --single-transaction --set-gtid-purged=OFF --no-tablespaces "$@" -- "$DATABASE"; }
-save() { { sql -e "SELECT CONCAT('ALTER DATABASE COLLATE ', @@collation_database, ';')" && "$@"; } | gzip >database.sql.gz; }
+save() { { sql -e "SELECT CONCAT('ALTER DATABASE COLLATE ', @@collation_database, ';')" && "$@"; } | gzip -1 >database.sql.gz; }
 
 # row_queries prints two queries for each table. One returns the beginning of an INSERT, and the other a line of values for each row.
 row_queries() {

@@ -4,4 +4,4 @@ set -euo pipefail
 NEO4J_USERNAME=$USERNAME NEO4J_PASSWORD=$PASSWORD cypher-shell -a "bolt://$HOST:7687" -d "$DATABASE" --format plain '
   CALL apoc.export.cypher.all(null, {streamStatements: true}) YIELD cypherStatements
   RETURN apoc.text.base64Encode(coalesce(cypherStatements, "")) AS statements' |
-  tail -n +2 | tr -d '"' | base64 -d | gzip >database.cypher.gz
+  tail -n +2 | tr -d '"' | base64 -d | gzip -1 >database.cypher.gz

@@ -5,7 +5,11 @@ export PGOPTIONS='-c search_path=pg_catalog -c role=none' # The owner of the dat
 query() { PGCLIENTENCODING=UTF8 psql -X -q -A -t -v ON_ERROR_STOP=1 -v user="$USERNAME"; }
 PGOPTIONS= query <<<'SELECT pg_catalog.current_schemas(false)' >SCHEMAS
 [[ $(query <<<'SHOW is_superuser') != off ]] || PGUSER=radial_admin PGPASSWORD=$INTERNAL_KEY
-pg_dump --format=custom --file=database.dump
+
+# Only some builds of version 16 and later have zstd, which a dump without tables reveals. The others get the fastest level of gzip.
+compression=zstd:1
+pg_dump --format=custom --compress=$compression --schema-only --exclude-schema='*' &>/dev/null || compression=1
+pg_dump --format=custom --compress=$compression --file=database.dump
 printf %s "$USERNAME" >USERNAME
 
 # A restore changes no role that exists, and gives this resource's user no login to another resource.

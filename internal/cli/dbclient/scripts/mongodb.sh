@@ -176,7 +176,7 @@ wipe() { run 'for (const c of collections) own.runCommand({ drop: c.name });'; }
 
 backup() {
   printf %s "$DATABASE" >DATABASE
-  archive | gzip >database.archive.gz
+  archive | gzip -1 >database.archive.gz
 }
 
 unpack() {

@@ -243,7 +243,7 @@ wipe() {
     sql --init-command='SET NAMES utf8mb4, foreign_key_checks = 0, lock_wait_timeout = 60'
 }
 
-backup() { dump | gzip >database.sql.gz; }
+backup() { dump | gzip -1 >database.sql.gz; }
 
 restore() {
   [[ -e database.sql.gz ]] || fail "This is no backup of MySQL. Nothing was changed."

@@ -369,8 +369,16 @@ overwrite() {
 
 origin=${OWNER:-$USERNAME}@$HOST/$DATABASE
 
+# has_zstd reads the header of a dump without tables, because version 14 and earlier take the unknown method for no compression.
+has_zstd() {
+  pg_dump -w --format=custom --compress=zstd:1 --schema-only --exclude-schema='*' --no-sync --file="$HOME/probe" 2>/dev/null &&
+    [[ $(pg_restore --list "$HOME/probe") == *'Compression: zstd'* ]]
+}
+
 backup() {
-  dump_with --file=database.dump
+  local compression=1
+  if has_zstd; then compression=zstd:1; fi
+  dump_with --compress=$compression --file=database.dump
   printf %s "$origin" >ORIGIN
 }
 
