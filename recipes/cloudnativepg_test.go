@@ -54,6 +54,13 @@ func TestCloudNativePGWritesWhatItsParametersSay(t *testing.T) {
 	for _, c := range []struct{ before, parameters, kind, want string }{
 		{"", "", "Cluster", `"localeCType":"en_US.utf8"`},
 		{"", "", "Cluster", `"name":"RADIAL_CONFIGURATION","value":"2edmdzggkugwa"`}, // Another value restarts every existing server.
+		{"", "", "Cluster", `"shared_buffers":"64MB"`},
+		{"replicas: 1", "resources: {requests: {memory: 1.5Gi}}", "Cluster", `"shared_buffers":"384MB"`},
+		{"", "resources: {limits: {memory: 2G}}", "Cluster", `"shared_buffers":"476MB"`},
+		{"", "resources: {requests: {memory: 1073741824}}", "Cluster", `"shared_buffers":"256MB"`},
+		{"", "resources: {requests: {memory: 1288490188800m}}", "Cluster", `"parameters":{"password_encryption":"scram-sha-256"}`},
+		{"", "resources: {requests: {cpu: 1}}", "Cluster", `"parameters":{"password_encryption":"scram-sha-256"}`},
+		{"", "settings: {shared_buffers: 100MB}", "Cluster", `"shared_buffers":"100MB"`},
 		{"", "", "ObjectStore", "null"},
 		{"", "", "Service", "null"},
 		{"", "serviceName: db", "Service", `"cnpg.io/instanceRole":"primary"`},

@@ -14,6 +14,15 @@ import (
 	"github.com/radial-project/radial/recipes"
 )
 
+func releasedTemplate(t *testing.T, release, dir string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(releasedRecipe(t, release, dir), recipes.TemplateFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
 func TestServersOfEveryReleaseKeepTheirScripts(t *testing.T) {
 	t.Parallel()
 	for dir, c := range serverCases {
@@ -24,10 +33,7 @@ func TestServersOfEveryReleaseKeepTheirScripts(t *testing.T) {
 		for _, release := range []string{secondRelease, thirdRelease, fourthRelease, fifthRelease} {
 			t.Run(dir+" "+release, func(t *testing.T) {
 				r := podtest.NewRecipe(t, dir, c.resourceType, "db")
-				var err error
-				if r.Template, err = os.ReadFile(filepath.Join(releasedRecipe(t, release, dir), recipes.TemplateFile)); err != nil {
-					t.Fatal(err)
-				}
+				r.Template = releasedTemplate(t, release, dir)
 				r.Deploy(c.properties, nil)
 				before := r.Pod
 
@@ -43,6 +49,21 @@ func TestServersOfEveryReleaseKeepTheirScripts(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestAReleasedClusterOfCloudNativePGKeepsItsSpec(t *testing.T) {
+	t.Parallel()
+	r := newOperatorRecipe(t)
+	current := r.Template
+	r.Template = releasedTemplate(t, fifthRelease, "cloudnativepg")
+	r.Deploy(nil, nil)
+	before := r.Objects("Cluster")[0]["spec"]
+
+	r.Template = current
+	r.Deploy(nil, nil)
+	if diff := cmp.Diff(before, r.Objects("Cluster")[0]["spec"]); diff != "" {
+		t.Errorf("the servers restart:\n%s", diff)
 	}
 }
 

@@ -23,6 +23,7 @@ locals {
     product         = "mongodb"
     port            = 27017
     verify_settings = local.verify_settings
+    sizes_cache     = true
     memory          = { S = "512Mi" }
     settings        = { DATABASE = local.database, USERNAME = var.username }
     unprivileged    = var.unprivilegedOwner

@@ -59,6 +59,13 @@ while (!member.hello().isWritablePrimary && !member.hello().secondary) {
 }
 JS
 
+# The cache gets half of the requested memory beyond 1 GiB. The server would apply that rule to its limit, or to the node's memory.
+options=()
+if ((${MEMORY_REQUEST:-0} > 0)); then
+  cache=$((MEMORY_REQUEST < 1536 ? 256 : (MEMORY_REQUEST - 1024) / 2))
+  options=(--wiredTigerCacheSizeGB "$(printf %d.%02d $((cache / 1024)) $((cache % 1024 * 100 / 1024)))")
+fi
+
 server=$BASHPID
 {
   if [[ $HOSTNAME == "$NAME-0" ]]; then
@@ -71,4 +78,4 @@ server=$BASHPID
   until listens 127.0.0.1 && run /tmp/join.js; do sleep 1; done
   touch /tmp/started
 } &
-exec mongod --dbpath mongodb --bind_ip_all --replSet "$NAME" --keyFile /tmp/keyfile --quiet
+exec mongod --dbpath mongodb --bind_ip_all --replSet "$NAME" --keyFile /tmp/keyfile --quiet "${options[@]}"

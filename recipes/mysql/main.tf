@@ -17,6 +17,7 @@ locals {
     product           = "mysql"
     port              = 3306
     verify_settings   = local.verify_settings
+    sizes_cache       = true
     memory            = { S = "512Mi" }
     fixed_primary     = true
     supplied_password = try(local.properties.password, "")

@@ -17,6 +17,7 @@ locals {
     product           = "postgresql"
     port              = 5432
     verify_settings   = local.verify_settings
+    sizes_cache       = true
     memory            = { S = "256Mi", M = "1Gi", L = "2Gi" }
     fixed_primary     = true
     shared_memory     = true

@@ -291,6 +291,19 @@ resource "kubernetes_stateful_set_v1" "server" {
               }
             }
           }
+          # Kubernetes supplies the pod's own request in mebibytes, which is 0 if it has none.
+          dynamic "env" {
+            for_each = local.memory_env
+            content {
+              name = env.value
+              value_from {
+                resource_field_ref {
+                  resource = "requests.memory"
+                  divisor  = "1Mi"
+                }
+              }
+            }
+          }
           security_context {
             allow_privilege_escalation = false
             run_as_non_root            = true
@@ -407,6 +420,9 @@ locals {
   earlier_mounts = try(local.container.volumeMounts[*].name, [])
   peers_env = [
     for name in ["REPLICAS", "UNPRIVILEGED"] : name if local.has_peers && (!local.keeps || contains(keys(local.earlier_env), name))
+  ]
+  memory_env = [
+    for name in ["MEMORY_REQUEST"] : name if try(local.server.sizes_cache, false) && (!local.keeps || can(local.earlier_env[name]))
   ]
   memory_volumes = try(local.server.shared_memory, false) && (!local.keeps || contains(local.earlier_mounts, "shm")) ? ["shm"] : []
 

@@ -119,6 +119,14 @@ SQL
   pg_ctl stop -D "$1" -t 86400
 }
 
+# cache_option gives the cache a quarter of the requested memory, unless the server's files set another size than initdb's 128 MB.
+cache_option() {
+  ((${MEMORY_REQUEST:-0} > 0)) || return 0
+  if [[ $(postgres -C shared_buffers) == 16384 ]] && ! grep -qs '^shared_buffers' "$PGDATA/postgresql.auto.conf"; then
+    echo "--shared_buffers=$((MEMORY_REQUEST < 64 ? 16 : MEMORY_REQUEST / 4))MB"
+  fi
+}
+
 rm -rf "$new" "$PGDATA/postmaster.pid"
 if [[ -d $PGDATA ]]; then
   chmod 700 "$PGDATA"
@@ -139,4 +147,5 @@ else
   fi
 fi
 [[ -d $PGDATA ]] || mv "$new" "$PGDATA"
-exec postgres -c 'listen_addresses=*' -c "primary_conninfo=host=$primary user=radial_replication application_name=$HOSTNAME"
+read -ra options <<<"$(cache_option)"
+exec postgres "${options[@]}" -c 'listen_addresses=*' -c "primary_conninfo=host=$primary user=radial_replication application_name=$HOSTNAME"

@@ -40,6 +40,9 @@ locals {
   peers_env = [
     for name in ["REPLICAS", "UNPRIVILEGED"] : name if local.has_peers && (!local.keeps || contains(keys(local.earlier_env), name))
   ]
+  memory_env = [
+    for name in ["MEMORY_REQUEST"] : name if try(local.server.sizes_cache, false) && (!local.keeps || can(local.earlier_env[name]))
+  ]
   memory_volumes = try(local.server.shared_memory, false) && (!local.keeps || contains(local.earlier_mounts, "shm")) ? ["shm"] : []
 
   # INIT_SQL stays once the volume has data, because a restart would not run it. Until then, a failing one can be corrected.

@@ -289,6 +289,19 @@ resource "kubernetes_stateful_set_v1" "server" {
               }
             }
           }
+          # Kubernetes supplies the pod's own request in mebibytes, which is 0 if it has none.
+          dynamic "env" {
+            for_each = local.memory_env
+            content {
+              name = env.value
+              value_from {
+                resource_field_ref {
+                  resource = "requests.memory"
+                  divisor  = "1Mi"
+                }
+              }
+            }
+          }
           security_context {
             allow_privilege_escalation = false
             run_as_non_root            = true

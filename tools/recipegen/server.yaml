@@ -47,6 +47,7 @@ variables:
   shell: bash
   fixedPrimary: false # whether only the first pod accepts writes
   sharedMemory: false # whether it needs more than the 64 MB that a container has in /dev/shm
+  sizesCache: false # whether its start script reads MEMORY_REQUEST
   startedCommand: test -e /tmp/started
   suppliedPassword: ""
   suppliedSecrets: {} # environment variables from the user's Secrets
@@ -98,6 +99,11 @@ variables:
     lambda('e', createObject('name', lambdaVariables('e').key, 'value', replace(lambdaVariables('e').value, '$', '$$')))),
     map(items(union(variables('ownSecrets'), variables('suppliedSecrets'))),
     lambda('e', createObject('name', lambdaVariables('e').key, 'valueFrom', createObject('secretKeyRef', lambdaVariables('e').value)))))]
+  # Kubernetes supplies the pod's own request in mebibytes, which is 0 if it has none.
+  memoryEnv: [{name: MEMORY_REQUEST, valueFrom: {resourceFieldRef: {resource: requests.memory, divisor: 1Mi}}}]
+  startEnv: >-
+    [concat(variables('peersEnv'),
+    if(variables('sizesCache'), variables('memoryEnv'), createArray()))]
   size: "[string(coalesce(tryGet(variables('properties'), 'size'), 'S'))]"
   defaultResources:
     requests: {cpu: 50m, memory: "[coalesce(tryGet(variables('memory'), variables('size')), variables('memory').S)]"}
@@ -221,7 +227,7 @@ resources:
                 workingDir: /data
                 env: >-
                   [if(variables('hasPeers'), concat(kept.env(reference('earlierServer'), reference('earlierRecord')),
-                  kept.only(reference('earlierServer'), 'env', variables('peersEnv'))), variables('env'))]
+                  kept.only(reference('earlierServer'), 'env', variables('startEnv'))), variables('env'))]
                 ports: [{name: "[variables('product')]", containerPort: "[variables('port')]"}]
                 resources: "[if(empty(parameters('resources')), variables('defaultResources'), parameters('resources'))]"
                 startupProbe: # Copying the data to a new replica may take up to a day.

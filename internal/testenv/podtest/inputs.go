@@ -66,7 +66,7 @@ func (p *Pod) environment(spec corev1.Container) (map[string]string, error) {
 			env[v.Name] = expand(v.Value, env)
 			continue
 		}
-		values, key, optional, err := p.source(v.ValueFrom)
+		values, key, optional, err := p.source(v.ValueFrom, spec)
 		if value, ok := values[key]; ok {
 			env[v.Name] = value
 		} else if err != nil || !ptr.Deref(optional, false) {
@@ -77,7 +77,7 @@ func (p *Pod) environment(spec corev1.Container) (map[string]string, error) {
 }
 
 // source returns the values among which a variable finds its own, and its key.
-func (p *Pod) source(from *corev1.EnvVarSource) (values map[string]string, key string, optional *bool, err error) {
+func (p *Pod) source(from *corev1.EnvVarSource, c corev1.Container) (values map[string]string, key string, optional *bool, err error) {
 	switch {
 	case from.SecretKeyRef != nil:
 		key, optional = from.SecretKeyRef.Key, from.SecretKeyRef.Optional
@@ -85,6 +85,10 @@ func (p *Pod) source(from *corev1.EnvVarSource) (values map[string]string, key s
 	case from.ConfigMapKeyRef != nil:
 		key, optional = from.ConfigMapKeyRef.Key, from.ConfigMapKeyRef.Optional
 		values, err = p.c.data("ConfigMap", from.ConfigMapKeyRef.Name, optional)
+	case from.ResourceFieldRef != nil:
+		key = from.ResourceFieldRef.Resource
+		divisor := max(1, from.ResourceFieldRef.Divisor.Value())
+		values = map[string]string{"requests.memory": fmt.Sprint((c.Resources.Requests.Memory().Value() + divisor - 1) / divisor)}
 	case from.FieldRef != nil:
 		key = from.FieldRef.FieldPath
 		values = map[string]string{"metadata.name": p.Name, "metadata.namespace": p.c.Namespace, "status.podIP": p.link.address}

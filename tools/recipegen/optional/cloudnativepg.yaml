@@ -126,7 +126,7 @@ functions:
         output:
           type: object
           value: >-
-            [shallowMerge(createArray(variables('spec'), variables('options'),
+            [shallowMerge(createArray(variables('spec'), variables('options'), cache.spec(parameters('cluster')),
             if(and(variables('recovers'),
             or(empty(parameters('record')), not(empty(tryGet(parameters('cluster'), 'spec', 'bootstrap', 'recovery'))))),
             variables('recovery'), cluster.initialization(origin.find(parameters('cluster'), parameters('record')).locale)),
@@ -142,6 +142,18 @@ functions:
               initdb: >-
                 [union(variables('spec').bootstrap.initdb, if(equals(parameters('locale'), 'C'), createObject(),
                 createObject('localeCollate', parameters('locale'), 'localeCType', parameters('locale'))))]
+
+  - namespace: cache
+    members:
+      # spec returns the fields that size the cache. A Cluster that was created without them gets none, because they would restart it.
+      spec:
+        parameters: [{name: cluster, type: object, nullable: true}]
+        output:
+          type: object
+          value: >-
+            [if(or(empty(parameters('cluster')),
+            contains(coalesce(tryGet(parameters('cluster'), 'spec', 'env'), createArray()), variables('cacheMark'))),
+            variables('cacheSpec'), createObject())]
 
   # The origin of a cluster's data is its locale, the distribution whose C library has sorted its indexes, and its recovery.
   - namespace: origin
@@ -399,6 +411,26 @@ variables:
     [union(if(empty(parameters('walStorage')), createObject(), variables('wal')),
     if(empty(parameters('affinity')), createObject(), createObject('affinity', parameters('affinity'))))]
   fixed: "[cluster.fixed(variables('spec'))]"
+
+  # Kubernetes takes a limit for a missing request. A request with another unit than these counts as none.
+  request: >-
+    [string(coalesce(tryGet(variables('spec').resources, 'requests', 'memory'),
+    tryGet(variables('spec').resources, 'limits', 'memory'), 0))]
+  units: {B: 1, kB: 1000, MB: 1000000, GB: 1000000000, TB: 1000000000000, KiB: 1024, MiB: 1048576, GiB: 1073741824, TiB: 1099511627776}
+  requestUnit: "[join(split(variables('request'), split('0 1 2 3 4 5 6 7 8 9 .', ' ')), '')]"
+  requestParts: >-
+    [split(concat('0', take(variables('request'), sub(length(variables('request')), length(variables('requestUnit')))), '.'), '.')]
+  requestBytes: >-
+    [if(and(endsWith(variables('request'), variables('requestUnit')), not(equals(variables('requestUnit'), 'm'))),
+    div(mul(int(concat(variables('requestParts')[0], take(concat(variables('requestParts')[1], '000'), 3))),
+    coalesce(tryGet(variables('units'), concat(variables('requestUnit'), 'B')), 0)), 1000), 0)]
+  cacheMegabytes: "[div(variables('requestBytes'), mul(4, variables('units').MiB))]"
+  cacheSetting: {parameters: {shared_buffers: "[format('{0}MB', variables('cacheMegabytes'))]"}}
+  cacheMark: {name: RADIAL_SIZES_CACHE, value: "true"}
+  cacheSpec:
+    env: "[concat(variables('spec').env, createArray(variables('cacheMark')))]"
+    postgresql: >-
+      [union(if(greater(variables('cacheMegabytes'), 0), variables('cacheSetting'), createObject()), variables('spec').postgresql)]
 
   chosenLocale: "[parameters('locale')]"
   locale: "[if(empty(parameters('locale')), if(contains(parameters('image'), '-minimal'), 'C.utf8', 'en_US.utf8'), parameters('locale'))]"

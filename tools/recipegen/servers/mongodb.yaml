@@ -11,6 +11,7 @@ variables:
   pin: -jammy
   unprivileged: "[parameters('unprivilegedOwner')]"
   port: 27017
+  sizesCache: true
   memory: {S: 512Mi}
   settings:
     DATABASE: "[coalesce(tryGet(variables('properties'), 'database'), 'mongo_db')]"

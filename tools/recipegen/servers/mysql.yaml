@@ -11,6 +11,7 @@ variables:
   pin: "" # MySQL has its own collations, so its data does not depend on the distribution.
   unprivileged: "[parameters('unprivilegedOwner')]"
   port: 3306
+  sizesCache: true
   memory: {S: 512Mi}
   fixedPrimary: true
   twoPasswords: "[or(equals(variables('version'), 0), greaterOrEquals(variables('version'), 80014))]" # since 8.0.14

@@ -15,6 +15,7 @@ variables:
     [if(parameters('openShift'), '',
     'The Alpine images of PostgreSQL start as this recipe''s user only through their entrypoint: set image to a Debian variant.')]
   port: 5432
+  sizesCache: true
   memory: {S: 256Mi, M: 1Gi, L: 2Gi}
   fixedPrimary: true
   sharedMemory: true
