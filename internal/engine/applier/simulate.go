@@ -345,7 +345,11 @@ func restartWarning(id core.ID, before map[string]any, paths []string) string {
 		return ""
 	}
 	volumes, _ := pod["volumes"].([]any)
-	if slices.ContainsFunc(volumes, func(v any) bool { return jsonvalue.Object(v)["emptyDir"] != nil }) {
+	losesFiles := func(v any) bool {
+		isSharedMemory := core.StringAt(v, "name") == "shm" && core.StringAt(v, "emptyDir", "medium") == "Memory"
+		return jsonvalue.Object(v)["emptyDir"] != nil && !isSharedMemory
+	}
+	if slices.ContainsFunc(volumes, losesFiles) {
 		return "its pods restart and lose the contents of their emptyDir volumes"
 	}
 	return "its pods restart"
