@@ -120,6 +120,8 @@ type Change struct {
 	Owner string
 	// Spent reports that deleting the object loses nothing, as for a Job that has finished.
 	Spent bool
+	// Eviction is set if the update lets a Redis evict keys that it has kept so far. Its text differs for every such update.
+	Eviction string
 	// Undo says whether the deletion of the object's data can be undone. A control plane sets it.
 	Undo *arm.Undo
 	// Removal reports that the template names the object in deletedResources.

@@ -16,6 +16,8 @@ func (c Change) WithConsequences(id core.ID, before, after map[string]any) []Cha
 	if c.Action != Update {
 		return all
 	}
+	all[0].Eviction = newEviction(before, after)
+
 	for _, deleted := range dataloss.Consequences(id, before, after, c.Unknown) {
 		if !deleted.ID.Equal(id) {
 			all = append(all, Change{ID: deleted.ID, Affected: c.Affected.sibling(deleted.ID), Reason: Consequence})

@@ -42,11 +42,11 @@ func (r Run) DataRule() DataRule {
 	return r.Request.Data
 }
 
-// Loss is data outside the cluster that a run gives up for good.
+// Loss is data that a run gives up for good.
 type Loss struct {
 	// Object is its address or its id. Instance tells it from every earlier and later object of that name.
 	Object, Instance string
-	// Action is Delete or Replace. It is Create for an object that has vanished.
+	// Action is Delete or Replace. It is Create for an object that has vanished, and Update for a Redis that evicts keys.
 	Action change.Action
 	// Paths names the attributes that force a replacement.
 	Paths []string
@@ -59,6 +59,8 @@ func (l Loss) String() string {
 		return "create an empty " + l.Object + " in the place of one that has vanished"
 	case l.Action == change.Delete:
 		return "destroy " + l.Object
+	case l.Action == change.Update:
+		return "let " + l.Object + " evict keys that it has kept so far"
 	case len(l.Paths) > 0:
 		return "replace " + l.Object + " (because of " + strings.Join(l.Paths, ", ") + ")"
 	}

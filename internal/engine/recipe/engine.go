@@ -210,6 +210,9 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 
 // executeWith runs a recipe once its workload has its roles, so that no pod starts without them.
 func (e *Engine) executeWith(ctx context.Context, driver Driver, run Run) (Result, error) {
+	if err := e.checkEviction(ctx, driver, run); err != nil {
+		return Result{}, err
+	}
 	emptied, err := e.checkVanished(ctx, driver, run)
 	if err != nil {
 		return Result{}, err

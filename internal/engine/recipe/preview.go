@@ -127,6 +127,8 @@ func (e *Engine) preview(ctx context.Context, r Request) (Preview, error) {
 	if err != nil {
 		return preview, err
 	}
+	noteEvictions(preview.Changes, run.DataRule())
+
 	covered := map[string]bool{}
 	for _, id := range preview.Internal {
 		covered[id.Key()] = true

@@ -198,12 +198,21 @@ func (r resourceChange) change(cluster string) change.Change {
 		}
 	case r.Reason == replacedAsTainted:
 		c.Detail = "its creation failed in an earlier run"
+	case action == change.Update && dataloss.KindOf(c.ID, "") == dataloss.StatefulSet && r.changes("/spec/0/template"):
+		c.Detail = "its pods restart"
 	case action == change.Retain:
 		c.Reason, c.Detail = change.Released, string(deletion.Released)
 	case action == change.Update && r.Type == tfstate.HelmReleaseType:
 		c.Set(change.Unknown, change.NoPreview, "only the upgrade shows which objects of the release Helm changes or deletes")
 	}
 	return c
+}
+
+// changes reports whether the attribute at a JSON pointer gets another value.
+func (r resourceChange) changes(pointer string) bool {
+	before, _, _ := core.LookupPointer(r.Change.Before, pointer)
+	after, _, _ := core.LookupPointer(r.Change.After, pointer)
+	return !reflect.DeepEqual(before, after)
 }
 
 // paths names the attributes that force a replacement, or the top-level attributes that an update changes.
@@ -244,7 +253,8 @@ func asManifest(attributes object) object {
 		templates = append(templates, object{"metadata": at(block, "/metadata/0")})
 	}
 	policy := object{"whenScaled": at(attributes, "/spec/0/persistent_volume_claim_retention_policy/0/when_scaled")}
-	return object{"spec": object{
+	return object{"metadata": at(attributes, "/metadata/0"), "spec": object{
+		"template": object{"spec": object{"containers": at(attributes, "/spec/0/template/0/spec/0/container")}},
 		"replicas": at(attributes, "/spec/0/replicas"), "volumeClaimTemplates": templates, "persistentVolumeClaimRetentionPolicy": policy,
 	}}
 }
