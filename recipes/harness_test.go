@@ -55,6 +55,7 @@ type input struct {
 	SecretProperties map[string][]string
 	// References, if set, take the place of the connections' secret values.
 	References map[string]map[string]recipe.SecretReference
+	Data       recipe.DataRule
 }
 
 // fixture runs one recipe for one resource of the application "shop", in a namespace of its own.
@@ -140,7 +141,7 @@ func (f *fixture) request(in input) recipe.Request {
 		Environment: core.Resource{ID: group.Resource("Applications.Core/environments", "dev"), Properties: env},
 		Application: &core.Resource{ID: group.Resource("Applications.Core/applications", "shop"), Properties: []byte("{}")},
 		Properties:  in.Properties, Connections: in.Connections, SecretProperties: in.SecretProperties, SecretReferences: in.References,
-		Previous: slices.Clone(f.inventory), Record: f.record, Recorded: f.recorded, State: f.state,
+		Previous: slices.Clone(f.inventory), Record: f.record, Recorded: f.recorded, State: f.state, Data: in.Data,
 	}
 }
 

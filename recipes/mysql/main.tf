@@ -12,13 +12,27 @@ variable "unprivilegedOwner" {
   default     = false
 }
 
+variable "settings" {
+  description = "Values for max_connections, innodb_buffer_pool_size, sort_buffer_size and tmp_table_size."
+  type        = map(string)
+  default     = {}
+}
+
 locals {
+  allowed_settings = {
+    max_connections         = { kind = "count", min = 20, max = 10000 }
+    innodb_buffer_pool_size = { kind = "size", min = 32, max = 1048576 }
+    sort_buffer_size        = { kind = "size", min = 1, max = 1024 }
+    tmp_table_size          = { kind = "size", min = 1, max = 16384 }
+  }
   server = {
     product           = "mysql"
     port              = 3306
     verify_settings   = local.verify_settings
     sizes_cache       = true
     memory            = { S = "512Mi" }
+    wanted_settings   = var.settings
+    setting_rules     = local.allowed_settings
     fixed_primary     = true
     supplied_password = try(local.properties.password, "")
     settings          = { DATABASE = local.database, USERNAME = local.username }

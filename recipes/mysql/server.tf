@@ -88,7 +88,7 @@ locals {
   # url holds the settings and the password, percent-encoded.
   url = { for name, value in merge(local.server.settings, { PASSWORD = local.password }) : name => replace(urlencode(value), "+", "%20") }
 
-  problems = compact(concat(try(local.server.problems, []), [
+  problems = compact(concat(try(local.server.problems, []), local.setting_problems, [
     var.storage == "" && (var.replicas > 1 || var.storageClass != "") ?
     "Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi." : ""
   ]))
@@ -150,7 +150,12 @@ resource "kubernetes_config_map_v1" "peers" {
     namespace = local.namespace
     labels    = local.labels
   }
-  data = { replicas = var.replicas, image = local.image, unprivileged = try(local.server.unprivileged, false) }
+  data = {
+    replicas     = var.replicas
+    image        = local.image
+    unprivileged = try(local.server.unprivileged, false)
+    settings     = local.setting_words
+  }
 }
 
 resource "kubernetes_service_v1" "service" {
@@ -286,7 +291,7 @@ resource "kubernetes_stateful_set_v1" "server" {
                 config_map_key_ref {
                   name     = kubernetes_config_map_v1.peers[0].metadata[0].name
                   key      = lower(env.value)
-                  optional = env.value == "UNPRIVILEGED"
+                  optional = env.value != "REPLICAS"
                 }
               }
             }
@@ -302,6 +307,15 @@ resource "kubernetes_stateful_set_v1" "server" {
                   divisor  = "1Mi"
                 }
               }
+            }
+          }
+          # This only makes Kubernetes replace the pods. The script reads the ConfigMap, so that a corrected value also reaches a primary
+          # that keeps crashing, which Kubernetes would replace only after its replicas are ready.
+          dynamic "env" {
+            for_each = compact([local.setting_words])
+            content {
+              name  = "ROLLOUT_SETTINGS"
+              value = env.value
             }
           }
           security_context {
@@ -409,7 +423,9 @@ data "kubernetes_resources" "earlier_server" {
 locals {
   earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
   container = try(local.earlier.spec.template.spec.containers[0], null)
-  keeps     = local.container != null && !var.updateScripts
+
+  # The first settings restart a server anyway, so they replace scripts that would not read them.
+  keeps = local.container != null && !var.updateScripts && (local.setting_words == "" || can(local.earlier_env.SETTINGS))
 
   current_start = "${local.has_peers ? file("${path.module}/peers.sh") : ""}${file("${path.module}/start.sh")}"
   current_ready = local.has_peers ? file("${path.module}/ready.sh") : ""
@@ -419,7 +435,8 @@ locals {
   earlier_env    = try({ for e in local.container.env : e.name => try(coalesce(e.value), "") }, {})
   earlier_mounts = try(local.container.volumeMounts[*].name, [])
   peers_env = [
-    for name in ["REPLICAS", "UNPRIVILEGED"] : name if local.has_peers && (!local.keeps || contains(keys(local.earlier_env), name))
+    for name in concat(["REPLICAS", "UNPRIVILEGED"], length(local.setting_rules) > 0 ? ["SETTINGS"] : []) :
+    name if local.has_peers && (!local.keeps || contains(keys(local.earlier_env), name))
   ]
   memory_env = [
     for name in ["MEMORY_REQUEST"] : name if try(local.server.sizes_cache, false) && (!local.keeps || can(local.earlier_env[name]))
@@ -445,4 +462,47 @@ output "recipeWarning" {
       "the servers.",
     ],
   ))
+}
+
+# The part of the module that checks the variable settings, and passes it to the start script as words of the form NAME=VALUE.
+# A rule has the kind choice, count or size, and the bounds of a size are mebibytes.
+
+locals {
+  wanted_settings = { for name, value in try(local.server.wanted_settings, {}) : name => try(lower(trimspace(value)), "") }
+  setting_rules   = try(local.server.setting_rules, {})
+  byte_unit       = try(local.server.byte_unit, "") # It follows a number of bytes, if the server has another default unit.
+
+  size_units = { "" = local.byte_unit == "" ? 1 : 0, k = 1024, m = 1048576, g = 1073741824 }
+  setting_numbers = {
+    for name, text in local.wanted_settings : name => try(
+      local.setting_rules[name].kind == "count" ? tonumber(regex("^\\d+$", text)) :
+      regex("^(\\d+)(?:[kmg][bi]?)?$", text)[0] * local.size_units[regex("^\\d+(.?)", text)[0]] / local.size_units.m,
+      0
+    )
+  }
+
+  setting_problems = concat(
+    [
+      for name in keys(local.wanted_settings) : "This recipe has no setting ${name}: use one of ${join(", ", keys(local.setting_rules))}."
+      if !can(local.setting_rules[name])
+    ],
+    [
+      for name, rule in local.setting_rules : "The setting ${name} must be one of ${join(", ", rule.of)}."
+      if try(!contains(rule.of, local.wanted_settings[name]), false)
+    ],
+    [
+      for name, rule in local.setting_rules : format(
+        "The setting %s must be a whole ${rule.kind == "count" ? "number from %d to %d" : "size from %dMB to %dMB"}.",
+        name, rule.min, rule.max,
+      )
+      if try(local.setting_numbers[name] < rule.min || local.setting_numbers[name] > rule.max, false)
+    ],
+  )
+  setting_words = join(" ", [
+    for name, text in local.wanted_settings : try({
+      choice = "${name}=${text}"
+      count  = "${name}=${local.setting_numbers[name]}"
+      size   = "${name}=${local.setting_numbers[name] * local.size_units.m}${local.byte_unit}"
+    }[local.setting_rules[name].kind], "")
+  ])
 }

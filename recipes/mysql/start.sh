@@ -80,17 +80,19 @@ copy_from() {
 }
 
 # size_cache gives the buffer pool three quarters of the requested memory beyond the 512 MiB that the server needs anyway, unless the
-# image configures the pool. The server would round the size up to 128 MiB for each instance.
+# settings or the image configure the pool. The server would round the size up to 128 MiB for each instance.
 size_cache() {
   local pool=$(((${MEMORY_REQUEST:-0} - 512) * 3 / 4)) instances
   ((pool >= 256)) || return 0
-  [[ ! $(mysqld --print-defaults) =~ innodb.(buffer.pool.(size|chunk|instances)|dedicated) ]] || return 0
+  [[ ! "${SETTINGS-} $(mysqld --print-defaults)" =~ innodb.(buffer.pool.(size|chunk|instances)|dedicated) ]] || return 0
 
   instances=$((pool < 2048 ? 1 : pool < 8192 ? 2 : 8))
   options+=("--innodb-buffer-pool-instances=$instances" "--innodb-buffer-pool-size=$((pool - pool % (128 * instances)))M")
 }
 
 size_cache
+for setting in ${SETTINGS-}; do options+=("--$setting"); done
+
 if [[ ! -d $data ]]; then
   rm -rf "$new"
   mysqld --initialize-insecure --datadir="$new"

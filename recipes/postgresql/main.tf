@@ -12,13 +12,29 @@ variable "unprivilegedOwner" {
   default     = false
 }
 
+variable "settings" {
+  description = "Values for max_connections, shared_buffers, effective_cache_size, work_mem and maintenance_work_mem."
+  type        = map(string)
+  default     = {}
+}
+
 locals {
+  allowed_settings = {
+    max_connections      = { kind = "count", min = 20, max = 10000 }
+    shared_buffers       = { kind = "size", min = 16, max = 1048576 }
+    effective_cache_size = { kind = "size", min = 16, max = 1048576 }
+    work_mem             = { kind = "size", min = 1, max = 16384 }
+    maintenance_work_mem = { kind = "size", min = 1, max = 65536 }
+  }
   server = {
     product           = "postgresql"
     port              = 5432
     verify_settings   = local.verify_settings
     sizes_cache       = true
     memory            = { S = "256Mi", M = "1Gi", L = "2Gi" }
+    wanted_settings   = var.settings
+    setting_rules     = local.allowed_settings
+    byte_unit         = "B"
     fixed_primary     = true
     shared_memory     = true
     started_command   = "pg_isready -q -h 127.0.0.1 -U postgres"

@@ -6,6 +6,23 @@ new=$PGDATA.new # It becomes PGDATA only when it is complete.
 sql() { psql -X -q -v ON_ERROR_STOP=1 "$@"; }
 copy_from() { pg_basebackup -h "$1" -U radial_replication -D "$new" --checkpoint=fast && touch "$new/standby.signal"; }
 
+settings=()
+for setting in ${SETTINGS-}; do settings+=("--$setting"); done
+
+# options_for prints the settings for the data in $1. A standby stops with fewer connections than the primary had when it wrote the log,
+# so it gets at least as many as its control file names, and as $2.
+options_for() {
+  local connections=()
+  if [[ -e $1/standby.signal ]]; then
+    connections=("--max_connections=$({
+      postgres -C max_connections -D "$1" "${settings[@]}"
+      LC_ALL=C pg_controldata "$1" | sed -n 's/^max_connections setting: *//p'
+      echo "${2-0}"
+    } | sort -n | tail -n 1)")
+  fi
+  echo "${settings[@]}" "${connections[@]}"
+}
+
 # A replica has no received location until it has replayed its own log.
 position() {
   PGCONNECT_TIMEOUT=5 sql -A -t -h "$1" -U radial_replication -d postgres -c "SELECT CASE
@@ -26,8 +43,10 @@ wait_for_primary() {
 
 # catch_up replicates the server $1 to the copy of it, because a copy of a replica may lack its last transactions.
 catch_up() {
-  local end at
-  pg_ctl start -D "$new" -t 86400 -o "-c listen_addresses= -c primary_conninfo='host=$1 user=radial_replication'"
+  local end at connections
+  connections=$(sql -A -t -h "$1" -U radial_replication -d postgres -c 'SHOW max_connections')
+  pg_ctl start -D "$new" -t 86400 -o "$(options_for "$new" "$connections")" \
+    -o "-c listen_addresses= -c primary_conninfo='host=$1 user=radial_replication'"
   until end=$(position "$1") && at=$(position "$PGHOST") && [[ $end && $at ]] && ((at >= end)); do
     pg_isready -q -h "$1" # Without that server, the next start begins again.
     sleep 0.2
@@ -100,7 +119,7 @@ configure() {
     PGUSER=radial_admin
     [[ ${2-} ]] || rights=
   fi
-  pg_ctl start -D "$1" -t 86400 -o "-c listen_addresses= -c log_min_error_statement=panic -c log_statement=none"
+  pg_ctl start -D "$1" -t 86400 -o "$(options_for "$1") -c listen_addresses= -c log_min_error_statement=panic -c log_statement=none"
   [[ ! -e $1/standby.signal ]] || pg_ctl promote -D "$1" -t 86400
   sql -d postgres -v rights=$rights <<'SQL'
 \getenv user USERNAME
@@ -147,5 +166,5 @@ else
   fi
 fi
 [[ -d $PGDATA ]] || mv "$new" "$PGDATA"
-read -ra options <<<"$(cache_option)"
+read -ra options <<<"$(cache_option) $(options_for "$PGDATA")" # Of two values, the later one counts.
 exec postgres "${options[@]}" -c 'listen_addresses=*' -c "primary_conninfo=host=$primary user=radial_replication application_name=$HOSTNAME"

@@ -82,6 +82,18 @@ resource "kubernetes_config_map_v1" "record" {
       ])
     }
     precondition {
+      # A server whose first settings have never let it start has nothing to lose.
+      condition = (
+        local.earlier == null || var.storage != "" || lookup(local.earlier_env, "ROLLOUT_SETTINGS", "") == local.setting_words ||
+        (can(local.earlier_env.ROLLOUT_SETTINGS) && !can(data.kubernetes_config_map_v1.earlier_record.data.image) &&
+        !try(local.earlier.status.readyReplicas > 0, false))
+      )
+      error_message = join(" ", [
+        "Changed settings restart the server, which has no volume and would lose its data: take the change back, or create a new resource",
+        "with these settings.",
+      ])
+    }
+    precondition {
       condition = !try(local.images.sorts_by_library, false) || local.writer == "" || local.sorts_alike
       error_message = join(" ", [
         "The version of ${local.image} cannot open the volumes of the existing StatefulSet, which ${local.writer} wrote:",

@@ -6,13 +6,35 @@ variable "image" {
   default     = ""
 }
 
+variable "settings" {
+  description = "Values for maxclients, maxmemory and maxmemory-policy."
+  type        = map(string)
+  default     = {}
+}
+
 locals {
+  allowed_settings = {
+    maxclients = { kind = "count", min = 20, max = 100000 }
+    maxmemory  = { kind = "size", min = 4, max = 1048576 }
+    maxmemory-policy = {
+      kind = "choice"
+      of = [
+        "noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
+      ]
+    }
+  }
   server = {
-    product       = "redis"
-    port          = 6379
-    memory        = { S = "64Mi", M = "512Mi", L = "1Gi" }
-    fixed_primary = true
-    settings      = {}
+    product         = "redis"
+    port            = 6379
+    memory          = { S = "64Mi", M = "512Mi", L = "1Gi" }
+    wanted_settings = var.settings
+    setting_rules   = local.allowed_settings
+    fixed_primary   = true
+    settings        = {}
+    problems = [
+      can(var.settings.maxmemory) || lookup(var.settings, "maxmemory-policy", "noeviction") == "noeviction" ? "" :
+      "The setting maxmemory-policy evicts nothing without maxmemory: set that too.",
+    ]
   }
   values = { username = "default", tls = false }
   secrets = {

@@ -18,6 +18,20 @@ until [[ $(trial ping 2>/dev/null) == PONG ]]; do
   sleep 0.2
 done
 
+# The primary would evict what exceeds its maxmemory, which also counts its clients and its backlog for replicas.
+field() { "$1" info | sed -n "s/^$2:\(.*\)\r$/\1/p"; }
+limit=$(field primary maxmemory)
+clients=$(field primary mem_clients_normal)
+needed=$(($(field trial used_memory) + $(field primary repl_backlog_size) + clients))
+if ((limit > 0 && needed > limit)); then
+  shortage="The backup needs $(((needed >> 20) + 1))MB, but the setting maxmemory is $((limit >> 20))MB"
+  if [[ $(field primary maxmemory_policy) != noeviction ]]; then
+    echo "$shortage, so the server would evict keys: raise it. Nothing was changed." >&2
+    exit 1
+  fi
+  echo "note: $shortage, so the server may refuse writes until you raise it."
+fi
+
 address=$(primary client info | sed -E 's/.* addr=\[?([^] ]*)\]?:[0-9]+ .*/\1/')
 trap 'primary replicaof no one; kill $server' EXIT
 trap 'exit 1' TERM

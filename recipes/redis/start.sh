@@ -6,6 +6,7 @@ options=(--dir "$PWD" --appendonly yes --requirepass "$PASSWORD" --masterauth "$
 for module in /usr/local/lib/redis/modules/*.so; do # The entrypoint of Redis 8 loads these.
   [[ ! -x $module ]] || options+=(--loadmodule "$module")
 done
+for setting in ${SETTINGS-}; do options+=("--${setting%=*}" "${setting#*=}"); done
 
 # A replica that has restarted has its keys, but has forgotten its offset.
 position() {

@@ -29,6 +29,10 @@ var (
 	scriptsTemplate []byte
 	//go:embed scripts.tf
 	scriptsModule string
+	//go:embed settings.yaml
+	settingsTemplate []byte
+	//go:embed settings.tf
+	settingsModule string
 	//go:embed volume.yaml
 	volumeTemplate []byte
 	//go:embed volume.tf
@@ -96,11 +100,13 @@ func generate(dir string) error {
 	if err != nil {
 		return err
 	}
-	err = writeTemplate(dir, scripts, sharedTemplate, scriptsTemplate, volumeTemplate, backupTemplate, verify, rotationTemplate, specific)
+	err = writeTemplate(dir, scripts,
+		sharedTemplate, scriptsTemplate, settingsTemplate, volumeTemplate, backupTemplate, verify, rotationTemplate, specific)
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte("# "+notice+"\n\n"+sharedModule+"\n"+scriptsModule), 0o644); err != nil {
+	server := "# " + notice + "\n\n" + sharedModule + "\n" + scriptsModule + "\n" + settingsModule
+	if err := os.WriteFile(filepath.Join(dir, "server.tf"), []byte(server), 0o644); err != nil {
 		return err
 	}
 	module := fmt.Sprintf("# %s\n\n%s\nlocals {\n  job_script = <<EOT\n%sEOT\n}\n",

@@ -28,7 +28,9 @@ data "kubernetes_resources" "earlier_server" {
 locals {
   earlier   = try(data.kubernetes_resources.earlier_server.objects[0], null)
   container = try(local.earlier.spec.template.spec.containers[0], null)
-  keeps     = local.container != null && !var.updateScripts
+
+  # The first settings restart a server anyway, so they replace scripts that would not read them.
+  keeps = local.container != null && !var.updateScripts && (local.setting_words == "" || can(local.earlier_env.SETTINGS))
 
   current_start = "${local.has_peers ? file("${path.module}/peers.sh") : ""}${file("${path.module}/start.sh")}"
   current_ready = local.has_peers ? file("${path.module}/ready.sh") : ""
@@ -38,7 +40,8 @@ locals {
   earlier_env    = try({ for e in local.container.env : e.name => try(coalesce(e.value), "") }, {})
   earlier_mounts = try(local.container.volumeMounts[*].name, [])
   peers_env = [
-    for name in ["REPLICAS", "UNPRIVILEGED"] : name if local.has_peers && (!local.keeps || contains(keys(local.earlier_env), name))
+    for name in concat(["REPLICAS", "UNPRIVILEGED"], length(local.setting_rules) > 0 ? ["SETTINGS"] : []) :
+    name if local.has_peers && (!local.keeps || contains(keys(local.earlier_env), name))
   ]
   memory_env = [
     for name in ["MEMORY_REQUEST"] : name if try(local.server.sizes_cache, false) && (!local.keeps || can(local.earlier_env[name]))

@@ -8,13 +8,15 @@ parameters:
 functions:
   - namespace: kept
     members:
-      # container returns that of the existing StatefulSet, or an empty object if nothing is kept.
+      # container returns that of the existing StatefulSet, or an empty object if nothing is kept. The first settings restart
+      # a server anyway, so they replace scripts that would not read them.
       container:
         parameters: [&server {name: server, type: object, nullable: true}]
         output:
           type: object
           value: >-
-            [if(variables('updateScripts'), createObject(),
+            [if(or(variables('updateScripts'),
+            if(empty(variables('wantedSettings')), false(), empty(setting.variable(parameters('server'), 'SETTINGS')))), createObject(),
             coalesce(tryGet(parameters('server'), 'spec', 'template', 'spec', 'containers', 0), createObject()))]
       # entries returns the entries with a name in a list of the container.
       entries:

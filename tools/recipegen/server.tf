@@ -86,7 +86,7 @@ locals {
   # url holds the settings and the password, percent-encoded.
   url = { for name, value in merge(local.server.settings, { PASSWORD = local.password }) : name => replace(urlencode(value), "+", "%20") }
 
-  problems = compact(concat(try(local.server.problems, []), [
+  problems = compact(concat(try(local.server.problems, []), local.setting_problems, [
     var.storage == "" && (var.replicas > 1 || var.storageClass != "") ?
     "Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi." : ""
   ]))
@@ -148,7 +148,12 @@ resource "kubernetes_config_map_v1" "peers" {
     namespace = local.namespace
     labels    = local.labels
   }
-  data = { replicas = var.replicas, image = local.image, unprivileged = try(local.server.unprivileged, false) }
+  data = {
+    replicas     = var.replicas
+    image        = local.image
+    unprivileged = try(local.server.unprivileged, false)
+    settings     = local.setting_words
+  }
 }
 
 resource "kubernetes_service_v1" "service" {
@@ -284,7 +289,7 @@ resource "kubernetes_stateful_set_v1" "server" {
                 config_map_key_ref {
                   name     = kubernetes_config_map_v1.peers[0].metadata[0].name
                   key      = lower(env.value)
-                  optional = env.value == "UNPRIVILEGED"
+                  optional = env.value != "REPLICAS"
                 }
               }
             }
@@ -300,6 +305,15 @@ resource "kubernetes_stateful_set_v1" "server" {
                   divisor  = "1Mi"
                 }
               }
+            }
+          }
+          # This only makes Kubernetes replace the pods. The script reads the ConfigMap, so that a corrected value also reaches a primary
+          # that keeps crashing, which Kubernetes would replace only after its replicas are ready.
+          dynamic "env" {
+            for_each = compact([local.setting_words])
+            content {
+              name  = "ROLLOUT_SETTINGS"
+              value = env.value
             }
           }
           security_context {

@@ -66,7 +66,7 @@ variables:
     - >-
       [if(and(empty(parameters('storage')), or(variables('replicated'), not(empty(parameters('storageClass'))))),
       'Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi.', '')]
-  problem: "[trim(join(concat(variables('serverProblems'), variables('storageProblems')), ' '))]"
+  problem: "[trim(join(concat(variables('serverProblems'), variables('storageProblems'), variables('settingProblems')), ' '))]"
   name: >-
     [if(empty(variables('problem')),
     format('{0}-{1}', variables('product'), uniqueString(toLower(parameters('context').resource.id))),
@@ -102,7 +102,7 @@ variables:
   # Kubernetes supplies the pod's own request in mebibytes, which is 0 if it has none.
   memoryEnv: [{name: MEMORY_REQUEST, valueFrom: {resourceFieldRef: {resource: requests.memory, divisor: 1Mi}}}]
   startEnv: >-
-    [concat(variables('peersEnv'),
+    [concat(variables('peersEnv'), if(empty(variables('settingRules')), createArray(), variables('settingsEnv')),
     if(variables('sizesCache'), variables('memoryEnv'), createArray()))]
   size: "[string(coalesce(tryGet(variables('properties'), 'size'), 'S'))]"
   defaultResources:
@@ -227,7 +227,7 @@ resources:
                 workingDir: /data
                 env: >-
                   [if(variables('hasPeers'), concat(kept.env(reference('earlierServer'), reference('earlierRecord')),
-                  kept.only(reference('earlierServer'), 'env', variables('startEnv'))), variables('env'))]
+                  kept.only(reference('earlierServer'), 'env', variables('startEnv')), variables('rolloutEnv')), variables('env'))]
                 ports: [{name: "[variables('product')]", containerPort: "[variables('port')]"}]
                 resources: "[if(empty(parameters('resources')), variables('defaultResources'), parameters('resources'))]"
                 startupProbe: # Copying the data to a new replica may take up to a day.

@@ -4,6 +4,10 @@ parameters:
     type: bool
     defaultValue: false
     metadata: {description: "Whether the user of a new database owns only that database, and is no superuser."}
+  settings:
+    type: object
+    defaultValue: {}
+    metadata: {description: "Values for max_connections, innodb_buffer_pool_size, sort_buffer_size and tmp_table_size."}
 variables:
   product: mysql
   release: "[coalesce(tryGet(variables('properties'), 'version'), '8.4')]"
@@ -19,6 +23,12 @@ variables:
   settings:
     DATABASE: "[coalesce(tryGet(variables('properties'), 'database'), 'mysql_db')]"
     USERNAME: "[coalesce(tryGet(variables('properties'), 'username'), 'admin')]"
+  wantedSettings: "[parameters('settings')]"
+  settingRules:
+    max_connections: {kind: count, min: 20, max: 10000}
+    innodb_buffer_pool_size: {kind: size, min: 32, max: 1048576}
+    sort_buffer_size: {kind: size, min: 1, max: 1024}
+    tmp_table_size: {kind: size, min: 1, max: 16384}
   firstMajor: 5
   lastMinor: {"5": 7, "8": 4}
   oldestOpened: >-

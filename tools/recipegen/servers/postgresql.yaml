@@ -4,6 +4,10 @@ parameters:
     type: bool
     defaultValue: false
     metadata: {description: "Whether the user of a new database owns only that database, and is no superuser."}
+  settings:
+    type: object
+    defaultValue: {}
+    metadata: {description: "Values for max_connections, shared_buffers, effective_cache_size, work_mem and maintenance_work_mem."}
 variables:
   product: postgresql
   officialImage: "docker.io/library/postgres:17"
@@ -27,6 +31,14 @@ variables:
     INIT_SQL: "[coalesce(tryGet(variables('properties'), 'initSql'), '')]"
     PGDATA: /data/postgresql
     PGHOST: /tmp
+  wantedSettings: "[parameters('settings')]"
+  settingRules:
+    max_connections: {kind: count, min: 20, max: 10000}
+    shared_buffers: {kind: size, min: 16, max: 1048576}
+    effective_cache_size: {kind: size, min: 16, max: 1048576}
+    work_mem: {kind: size, min: 1, max: 16384}
+    maintenance_work_mem: {kind: size, min: 1, max: 65536}
+  byteUnit: B
   firstMajor: 10
   oldestOpened: "[mul(variables('major'), 10000)]"
   newestOpened: "[add(variables('oldestOpened'), 9999)]"

@@ -1,4 +1,9 @@
 metadata: {description: "A Redis server with optional read replicas."}
+parameters:
+  settings:
+    type: object
+    defaultValue: {}
+    metadata: {description: "Values for maxclients, maxmemory and maxmemory-policy."}
 variables:
   product: redis
   officialImage: "docker.io/library/redis:7.4"
@@ -11,10 +16,22 @@ variables:
   # The readiness probe of a replica logs in with the password with which its pod has started.
   rotationRestarts: "[format('app.kubernetes.io/instance={0},apps.kubernetes.io/pod-index!=0', variables('name'))]"
   settings: {}
+  wantedSettings: "[parameters('settings')]"
+  settingRules:
+    maxclients: {kind: count, min: 20, max: 100000}
+    maxmemory: {kind: size, min: 4, max: 1048576}
+    maxmemory-policy:
+      kind: choice
+      of: [noeviction, allkeys-lru, allkeys-lfu, allkeys-random, volatile-lru, volatile-lfu, volatile-random, volatile-ttl]
   firstMajor: 5
   lastMinor: {"5": 0, "6": 2, "7": 4}
   oldestOpened: 0
   versionRule: Redis cannot read the files of a newer version
+  serverProblems:
+    - >-
+      [if(or(contains(parameters('settings'), 'maxmemory'),
+      equals(coalesce(tryGet(parameters('settings'), 'maxmemory-policy'), 'noeviction'), 'noeviction')),
+      '', 'The setting maxmemory-policy evicts nothing without maxmemory: set that too.')]
   values: {username: default, tls: false}
 outputs:
   result:

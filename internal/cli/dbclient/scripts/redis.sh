@@ -59,11 +59,15 @@ dump() {
   echo PING
 }
 
+evictions() { info stats | sed -n 's/^evicted_keys://p'; }
+
 # redis-cli goes on after an error, so its answers decide.
 load() {
-  local answer
+  local answer before
+  before=$(evictions)
   answer=$(cli --csv 2>&1 | sed '/^"OK"$/ d; q') || true
   [[ $answer == '"PONG"' ]] || fail "${answer:-The dump is incomplete.}"
+  [[ $(evictions) == "$before" ]] || fail "The target has evicted keys: raise its maxmemory."
 }
 
 # A server refuses all values of a newer format. It checks a value that has expired long ago, but does not store it.

@@ -1,0 +1,42 @@
+# The part of the module that checks the variable settings, and passes it to the start script as words of the form NAME=VALUE.
+# A rule has the kind choice, count or size, and the bounds of a size are mebibytes.
+
+locals {
+  wanted_settings = { for name, value in try(local.server.wanted_settings, {}) : name => try(lower(trimspace(value)), "") }
+  setting_rules   = try(local.server.setting_rules, {})
+  byte_unit       = try(local.server.byte_unit, "") # It follows a number of bytes, if the server has another default unit.
+
+  size_units = { "" = local.byte_unit == "" ? 1 : 0, k = 1024, m = 1048576, g = 1073741824 }
+  setting_numbers = {
+    for name, text in local.wanted_settings : name => try(
+      local.setting_rules[name].kind == "count" ? tonumber(regex("^\\d+$", text)) :
+      regex("^(\\d+)(?:[kmg][bi]?)?$", text)[0] * local.size_units[regex("^\\d+(.?)", text)[0]] / local.size_units.m,
+      0
+    )
+  }
+
+  setting_problems = concat(
+    [
+      for name in keys(local.wanted_settings) : "This recipe has no setting ${name}: use one of ${join(", ", keys(local.setting_rules))}."
+      if !can(local.setting_rules[name])
+    ],
+    [
+      for name, rule in local.setting_rules : "The setting ${name} must be one of ${join(", ", rule.of)}."
+      if try(!contains(rule.of, local.wanted_settings[name]), false)
+    ],
+    [
+      for name, rule in local.setting_rules : format(
+        "The setting %s must be a whole ${rule.kind == "count" ? "number from %d to %d" : "size from %dMB to %dMB"}.",
+        name, rule.min, rule.max,
+      )
+      if try(local.setting_numbers[name] < rule.min || local.setting_numbers[name] > rule.max, false)
+    ],
+  )
+  setting_words = join(" ", [
+    for name, text in local.wanted_settings : try({
+      choice = "${name}=${text}"
+      count  = "${name}=${local.setting_numbers[name]}"
+      size   = "${name}=${local.setting_numbers[name] * local.size_units.m}${local.byte_unit}"
+    }[local.setting_rules[name].kind], "")
+  ])
+}
