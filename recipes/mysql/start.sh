@@ -90,7 +90,17 @@ size_cache() {
   options+=("--innodb-buffer-pool-instances=$instances" "--innodb-buffer-pool-size=$((pool - pool % (128 * instances)))M")
 }
 
+# With its default log buffer and tables of statistics, a server that has filled its pool would not fit into 512 MiB.
+shrink_buffers() {
+  ((${MEMORY_REQUEST:-0} > 0 && MEMORY_REQUEST < 1024)) || return 0
+  [[ ! $(mysqld --print-defaults) =~ performance.schema|innodb.log.buffer ]] || return 0
+
+  options+=(--innodb-log-buffer-size=16M --loose-performance-schema-error-size=0 --loose-performance-schema-digests-size=1000
+    --loose-performance-schema-events-statements-history-long-size=100)
+}
+
 size_cache
+shrink_buffers
 for setting in ${SETTINGS-}; do options+=("--$setting"); done
 
 if [[ ! -d $data ]]; then
