@@ -182,9 +182,10 @@ opentofu: ## Install OpenTofu, Terraform and providers from conda-forge into bin
 
 # Only the comparison with public modules needs these; see docs/development/comparisons.md.
 .PHONY: aws
-aws: ## Install the AWS provider and moto from conda-forge into bin/ (2 GB), if micromamba is available
+aws: opentofu ## Install the AWS provider and moto from conda-forge into bin/ (2 GB), if micromamba is available
 	@tools/conda-package.sh $(BIN)/aws terraform-provider-aws 6.46.0 moto 5.1.22
 	@cd $(BIN)/aws/plugins 2>/dev/null || exit 0; [ -d registry.opentofu.org ] || cp -al registry.terraform.io registry.opentofu.org
+	@[ ! -d $(BIN)/aws ] || cp -alf $(BIN)/opentofu/plugins/registry.opentofu.org $(BIN)/aws/plugins/
 
 # Only the tests of the real provider against the loopback ARM need this. Its mirror has the other providers too.
 .PHONY: azurerm

@@ -82,7 +82,7 @@ test-ci: ci-programs ## Run all slow tests except those of test/long.txt
 
 # The real node runs alone, because it changes the machine's network.
 .PHONY: test-long
-test-long: slow-programs ## Run the slow tests that CI leaves out; as root this changes the network while it runs
+test-long: slow-programs aws ## Run the slow tests that CI leaves out; as root this changes the network while it runs
 	@$(start); $(call run-parts,1,long-main); \
 	$(call run-parts,2,long-older-kubernetes long-dashboard long-devcluster); \
 	$(call run-parts,1,long-real-node); \

@@ -35,7 +35,7 @@ func Module(tb testing.TB, source string) string {
 	return "file://" + dir
 }
 
-// AWS returns a filesystem mirror with the provider aws, and the path of moto's server. `make aws` installs both.
+// AWS returns a filesystem mirror with the provider aws and those of [Mirror], and the path of moto's server. `make aws` installs both.
 func AWS(tb testing.TB) (mirror, moto string) {
 	tb.Helper()
 	tier.RequireSlow(tb, "the AWS provider")
