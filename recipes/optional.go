@@ -9,12 +9,18 @@ import (
 // optionalRecipe describes a recipe of [Optional].
 type optionalRecipe struct {
 	resourceType string
+	// module means that the recipe is a Terraform module in [ModuleFile], and has no ARM template.
+	module bool
 	// locked lists the parameters that only the registration may set. The name * stands for all.
 	locked []string
 }
 
 // optional holds the recipes of [Optional] by their folders.
 var optional = map[string]optionalRecipe{
+	"aws-postgresql": {resourceType: "Radius.Data/postgreSqlDatabases", module: true, locked: []string{
+		"prefix", "subnetGroup", "securityGroups", "maxSize", "maxStorage", "instanceClasses", "engineVersion", "kmsKey", "backupDays",
+	}},
+	"aws-s3":        {resourceType: "Radius.Storage/objectStorage", module: true, locked: []string{"prefix", "backupDays"}},
 	"cloudnativepg": {resourceType: "Radius.Data/postgreSqlDatabases", locked: []string{"image"}},
 	"cloudbucket":   {resourceType: "Radius.Storage/objectStorage"},
 	"postgresql-shared": {resourceType: "Radius.Data/postgreSqlDatabases", locked: []string{
@@ -24,13 +30,19 @@ var optional = map[string]optionalRecipe{
 }
 
 // Optional returns the recipes that the server has, but that no environment gets until its Owner registers one as builtin:DIR. Each
-// needs something that Radial does not install, and has no module. The order is stable.
+// needs something that Radial does not install. The order is stable.
 func Optional() []Recipe {
 	var all []Recipe
 	for _, dir := range slices.Sorted(maps.Keys(optional)) {
 		all = append(all, Recipe{Type: optional[dir].resourceType, Name: "default", Dir: dir})
 	}
 	return all
+}
+
+// IsModule reports whether a template path names an optional recipe that is a Terraform module.
+func IsModule(path string) bool {
+	r, _ := FindOptional(path)
+	return optional[r.Dir].module
 }
 
 // FindOptional returns the optional recipe that a template path names, with or without a digest.

@@ -1,5 +1,5 @@
 // Package recipes embeds the recipes that come with Radial. Each has a folder with an ARM template, template.json,
-// and most have a Terraform module. docs/guides/bundled-recipes.md describes their parameters and outputs.
+// or a Terraform module, and most have both. docs/guides/bundled-recipes.md describes their parameters and outputs.
 package recipes
 
 import (
@@ -13,12 +13,14 @@ import (
 const (
 	// TemplateFile is the name of the ARM template in a recipe's folder.
 	TemplateFile = "template.json"
+	// ModuleFile is the name of the only file of a recipe that the server runs as a Terraform module.
+	ModuleFile = "main.tf"
 	// LegacyDir holds the templates that earlier releases registered. They must not change, because a changed
 	// pod template would restart servers that have no volume.
 	LegacyDir = "legacy"
 )
 
-// BuiltinPrefix begins the path of a template that the server has itself. Such a recipe needs no registry, and has no module.
+// BuiltinPrefix begins the path of a template that the server has itself. Such a recipe needs no registry.
 // For one of [Local] or [Optional], the path goes on with DIR@DIGEST.
 const BuiltinPrefix = "builtin:"
 
@@ -63,9 +65,14 @@ var JobScript string
 // Files returns the folders of all recipes.
 func Files() fs.FS { return files }
 
-// Template returns the recipe's ARM template.
+// Template returns the recipe's ARM template, or its [ModuleFile] if it has only that.
 func (r Recipe) Template() []byte {
-	content, err := files.ReadFile(r.Dir + "/" + TemplateFile)
+	name := TemplateFile
+	if optional[r.Dir].module {
+		name = ModuleFile
+	}
+
+	content, err := files.ReadFile(r.Dir + "/" + name)
 	if err != nil {
 		panic(fmt.Sprintf("recipes: %v", err)) // The files are embedded, so this is a programming error.
 	}

@@ -1,8 +1,10 @@
 package recipe
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/recipes"
 )
 
@@ -14,6 +16,18 @@ func ForManual(resourceType string, properties map[string]any) (Definition, bool
 		return Definition{}, false
 	}
 	return Definition{Name: "manual", Kind: "template", Path: recipes.DaprComponent, ConnectionSecrets: true}, true
+}
+
+// SuppliedLockedParameter returns a parameter that the resource sets although its optional bundled recipe leaves that to the
+// registration, or "". It does not rely on the registration's locks, which one from a file may lack.
+func (r Run) SuppliedLockedParameter() string {
+	bundled, _ := recipes.FindOptional(r.Definition.Path)
+	for _, name := range slices.Sorted(slices.Values(r.Supplied)) {
+		if slices.ContainsFunc(bundled.LockedParameters(), func(lock string) bool { return rule.Locks(lock, name) }) {
+			return name
+		}
+	}
+	return ""
 }
 
 // IsGateway reports whether a type is the one for which [recipes.Gateway] can be registered.

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/helm"
 	"github.com/radial-project/radial/internal/engine/recipe/helm/source"
 	"github.com/radial-project/radial/internal/engine/recipe/terraform"
+	"github.com/radial-project/radial/recipes"
 )
 
 // locateRecipe checks the template that a command line names, and sets its kind and the path from which a server reads it.
@@ -22,6 +23,7 @@ func locateRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template, to
 			t.Path = "./" + t.Path
 		}
 	}
+	t.Kind = cmp.Or(t.Kind, bundledKind(t.Path))
 	resolve := recipesource.ResolveBicep
 	if t.Kind = cmp.Or(t.Kind, "template"); toPublish {
 		resolve = recipesource.CompileBicep
@@ -30,6 +32,14 @@ func locateRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template, to
 		t.Path, err = recipesource.RegisteredPath(t.Kind, t.Path)
 	}
 	return err
+}
+
+// bundledKind returns the kind of a bundled module, or "" for any other path.
+func bundledKind(path string) string {
+	if recipes.IsModule(path) {
+		return terraform.Kind
+	}
+	return ""
 }
 
 // namesFolder reports whether the path of a template means a local chart or module. With the kind terraform, a path such as

@@ -239,6 +239,7 @@ func (o *changeOptions) read(
 	if t.Path, err = recipesource.PinBundled(ctx, cp, t.Path); err != nil {
 		return f, err
 	}
+	t.Kind = cmp.Or(t.Kind, bundledKind(t.Path))
 	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path}
 	f.change.ConnectionSecrets = t.ConnectionSecrets
 	if o.changed("template-version") {

@@ -46,6 +46,17 @@ var deadEnds = []deadEnd{
 			"that itself, set the environment's variable " + registrationsVariable + "=legacy (" + skipVariable + "=false for azurerm 3)",
 	},
 	{
+		// The rest has the id of the request, with which every retry would be reported as a new failure.
+		problem: lazyregexp.New(`(deleting S3 Bucket \(\S+\)).*\bBucketNotEmpty\b.*`),
+		advice: "The bucket is not empty, and Radial never empties one. Delete its objects and their versions, or keep the bucket: " +
+			"set the deletion policy to Forget, or run `radial recovery forget` if it is in the recovery window",
+	},
+	{
+		problem: lazyregexp.New(`(creating (?:S3 Bucket|RDS DB Instance) \(\S+\)).*\b(?:Bucket|DBInstance)Already(?:Exists|OwnedByYou)\b.*`),
+		advice: "It already exists, and is not taken over because this recipe's state lacks it. If the resource had another recipe, " +
+			"select that again. Otherwise use what exists with valuesFrom, or give the resource another name",
+	},
+	{
 		problem: lazyregexp.New(`(Unsupported state file format)`),
 		advice: "A newer program wrote the state, which is unchanged. Install that version where recipes run, " +
 			"or set --terraform-program",

@@ -30,6 +30,7 @@ import (
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/runtime/share"
+	"github.com/radial-project/radial/recipes"
 )
 
 const (
@@ -190,7 +191,9 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (result recipe.Res
 	var warnings []string
 	err = d.inWorkspace(ctx, j, func(w *workspace) error {
 		err := w.applyWithLiveValues(ctx, run, guard)
-		warnings = w.warnings
+		if !recipes.IsModule(run.Definition.Path) { // A user cannot act on what a provider deprecates in a bundled module.
+			warnings = w.warnings
+		}
 		return err
 	})
 	inventory, err := j.state.Finish(ctx, err)
@@ -298,7 +301,7 @@ func (d *Driver) Classify(ctx context.Context, def recipe.Definition) (secrecy.T
 	return recipe.ClassifyByDeclarations(ctx, d, def)
 }
 
-// Parameters implements [recipe.Driver]. It omits the variable for the recipe's context.
+// Parameters implements [recipe.Driver]. It omits the variables that Radial sets.
 func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[string]json.RawMessage, error) {
 	m, err := d.load(ctx, def)
 	if err != nil {
@@ -313,6 +316,7 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 	if m.TakesContext {
 		delete(declared, contextVariable)
 	}
+	delete(declared, lineageVariable)
 	return declared, nil
 }
 

@@ -130,6 +130,10 @@ func (w *workspace) completeRoot(ctx context.Context) error {
 				return dirError(err)
 			}
 		}
+		if call, ok := root.Module[moduleName].(object); ok && call[lineageVariable] == "" {
+			call[lineageVariable] = w.state.Lineage()
+			delete(w.unmarked, lineageVariable)
+		}
 		return w.configureProviders(ctx, root)
 	})
 }

@@ -18,6 +18,8 @@ import (
 
 const (
 	contextVariable = module.ContextVariable
+	// lineageVariable receives [tfstate.Session.Lineage], if the module declares it.
+	lineageVariable = "radial_lineage"
 	// moduleName does not depend on the recipe's name, because renaming a module replaces all its resources.
 	moduleName   = "recipe"
 	modulePrefix = "module." + moduleName + "."
@@ -31,15 +33,22 @@ func inputs(m *module.Module, run recipe.Run) (values object, err error) {
 	invalid := func(name, problem string) error {
 		return core.Errorf(core.CodeRecipeInvalid, "the parameter %q %s", name, problem).WithTarget("parameters." + name)
 	}
+	if name := run.SuppliedLockedParameter(); name != "" {
+		return nil, invalid(name, "may be set only by the recipe's registration: remove it")
+	}
+
 	expand, arguments := recipe.ExpandParameters, object{}
 	if m.TakesContext {
 		expand, arguments[contextVariable] = recipe.ExpandValid, run.Context
+	}
+	if _, declared := m.Variables[lineageVariable]; declared {
+		arguments[lineageVariable] = "" // completeRoot sets it, because the state is not open yet.
 	}
 	parameters, err := expand(run.Parameters, run.Context, run.Supplied...)
 	if err != nil {
 		return nil, err
 	}
-	variables := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Variables)), func(name string) bool { return isContext(m, name) })
+	variables := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Variables)), func(name string) bool { return arguments[name] != nil })
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		i := slices.Index(variables, name)
 		if i < 0 { // The layers of parameters override each other in any case.

@@ -67,7 +67,7 @@ func forwarded(from *url.URL, location, dir string) (source, error) {
 		location = absolute.String()
 	}
 	s, err := parseSource(location, "")
-	if err != nil || s.kind == local || s.kind == registry {
+	if err != nil || s.kind == local || s.kind == registry || s.kind == bundled {
 		return s, fmt.Errorf("%s stores it at an address that is not git over HTTP, an archive or an OCI artifact", from.Host)
 	}
 	s.dir = path.Join(s.dir, dir)

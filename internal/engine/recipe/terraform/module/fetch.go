@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/platform/sandbox"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
+	"github.com/radial-project/radial/recipes"
 )
 
 const (
@@ -199,6 +200,12 @@ func (f *Fetcher) download(ctx context.Context, s source, r Request) (p download
 		if p.artifact = true; err == nil {
 			p.dir, p.digest = path.Join(c.Subdir, s.dir), c.Digest
 			p.tree, err = readArchive(c.Data)
+		}
+	case s.kind == bundled:
+		var c oci.Content
+		if c, err = f.o.OCI.Fetch(ctx, oci.Reference{Path: s.reference}); err == nil {
+			p.tree, p.digest = newTree(), c.Digest
+			err = p.tree.put(recipes.ModuleFile, file{data: c.Data, mode: 0o644})
 		}
 	case f.o.AllowFiles:
 		p.tree, err = readDir(s.url.Path)

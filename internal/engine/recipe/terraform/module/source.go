@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/text/lazyregexp"
+	"github.com/radial-project/radial/recipes"
 )
 
 type sourceKind int
@@ -20,6 +21,7 @@ const (
 	git
 	archive
 	artifact
+	bundled
 )
 
 // source is a parsed module address.
@@ -27,7 +29,7 @@ type source struct {
 	kind sourceKind
 	// url locates the package. For a registry, its path is /NAMESPACE/NAME/SYSTEM and its host may be empty.
 	url url.URL
-	// reference replaces url for an OCI artifact.
+	// reference replaces url for an OCI artifact and a bundled module.
 	reference string
 	// dir is the module's directory in the package.
 	dir string
@@ -56,6 +58,9 @@ var (
 func parseSource(address, version string) (source, error) {
 	if strings.HasPrefix(address, "oci://") {
 		return source{kind: artifact, reference: address, version: version, dir: "."}, nil
+	}
+	if recipes.IsModule(address) {
+		return source{kind: bundled, reference: address, dir: "."}, nil
 	}
 	s := source{version: version}
 	if m := pinnedAddress().FindStringSubmatch(address); m != nil {

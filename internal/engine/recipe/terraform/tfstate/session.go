@@ -3,6 +3,7 @@ package tfstate
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -92,6 +93,12 @@ func (m *Manager) newSession(name string, run recipe.Run) *Session {
 
 // Scope returns the cluster and namespace of the run. In a deletion, they are those of the last apply.
 func (s *Session) Scope() extension.Scope { return s.run.Scope }
+
+// Lineage returns an id that no other workspace has, nor this one after its deletion or reset. Unlike the lineage inside the state, it
+// is stored before the first apply begins, so a module can tag resources with it and find them again after a kill.
+func (s *Session) Lineage() string {
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(s.name+s.token)))
+}
 
 // State returns the latest state, which may not be stored yet, or nil if there is none.
 func (s *Session) State() []byte {
