@@ -1,6 +1,7 @@
 # A private, encrypted PostgreSQL instance with backups in Amazon RDS. docs/reference/aws-recipes.md describes it.
 
 terraform {
+  required_version = ">= 1.11"
   required_providers {
     aws        = { source = "hashicorp/aws", version = "~> 6.46" }
     kubernetes = { source = "hashicorp/kubernetes", version = ">= 2.30, < 4" }
@@ -300,11 +301,32 @@ resource "random_password" "this" {
 
 locals {
   password = coalesce(local.supplied_password, random_password.this.result)
-  url      = "postgresql://${local.username}:${urlencode(local.password)}@${aws_db_instance.this.endpoint}/${local.database}?sslmode=require"
+  login    = "${local.username}:${urlencode(local.password)}"
+  url      = "postgresql://${local.login}@${aws_db_instance.this.endpoint}/${local.database}?sslmode=require"
   secrets  = { password = local.password, url = local.url, connectionString = local.url }
 
-  # Instances of one name follow each other, also within one state after a failed creation. Each needs its own final snapshot.
-  snapshot_suffix = substr(sha256(try(data.aws_db_instance.existing[0].resource_id, plantimestamp())), 0, 8)
+  secret_name = "rds-${substr(local.hash, 0, 20)}-connection"
+}
+
+data "kubernetes_secret_v1" "confirmed" {
+  metadata {
+    name      = local.secret_name
+    namespace = var.context.runtime.kubernetes.namespace
+  }
+}
+
+# The provider records a password even if RDS has refused the change, so a retry would not send it. The Secret is written only after
+# a success. Until it has this instance and this password, each run is a new revision, which sends the password again. The revision
+# also gives each instance of one name its own final snapshot.
+locals {
+  confirmed_revision = try(parseint(data.kubernetes_secret_v1.confirmed.metadata[0].annotations.revision, 10), 0)
+  confirmed_instance = try(data.kubernetes_secret_v1.confirmed.metadata[0].annotations.instance, "")
+  confirmed_password = try(data.kubernetes_secret_v1.confirmed.data.password, "")
+  is_confirmed = nonsensitive(sensitive(
+    local.confirmed_revision > 0 && local.confirmed_password == local.password &&
+    local.confirmed_instance == one(data.aws_db_instance.existing[*].resource_id)
+  ))
+  revision = local.is_confirmed ? local.confirmed_revision : tonumber(formatdate("YYYYMMDDhhmmss", plantimestamp()))
 }
 
 resource "aws_db_instance" "this" {
@@ -317,9 +339,10 @@ resource "aws_db_instance" "this" {
   apply_immediately = true
   tags              = local.tags
 
-  db_name  = local.database
-  username = local.username
-  password = local.password
+  db_name             = local.database
+  username            = local.username
+  password_wo         = local.password
+  password_wo_version = local.revision
 
   publicly_accessible    = false
   db_subnet_group_name   = var.subnetGroup
@@ -331,11 +354,15 @@ resource "aws_db_instance" "this" {
   storage_encrypted     = true
   kms_key_id            = var.kmsKey == "" ? null : var.kmsKey
 
+  # These are the baseline from 400 GiB on. The provider would repeat that of the smaller disk, which RDS then refuses.
+  iops               = local.allocated_gib >= 400 ? 12000 : null
+  storage_throughput = local.allocated_gib >= 400 ? 500 : null
+
   backup_retention_period   = local.backup_days
   delete_automated_backups  = false
   copy_tags_to_snapshot     = true
   skip_final_snapshot       = false
-  final_snapshot_identifier = "${local.name}-final-${local.snapshot_suffix}"
+  final_snapshot_identifier = "${local.name}-final-${local.revision}"
 
   lifecycle {
     # A change of one of these would replace, rename or upgrade the instance.
@@ -358,8 +385,9 @@ resource "aws_db_instance" "this" {
 # Containers read the secrets from the Secret that properties.secrets.name names.
 resource "kubernetes_secret_v1" "connection" {
   metadata {
-    name      = "rds-${substr(local.hash, 0, 20)}-connection"
-    namespace = var.context.runtime.kubernetes.namespace
+    name        = local.secret_name
+    namespace   = var.context.runtime.kubernetes.namespace
+    annotations = { instance = aws_db_instance.this.resource_id, revision = local.revision }
   }
   data = local.secrets
 }
