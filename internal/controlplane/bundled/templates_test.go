@@ -48,7 +48,7 @@ func TestRegisteredTemplatesOutliveTheirRelease(t *testing.T) {
 	for path, want := range map[string]string{
 		"builtin:redis":           "use " + paths["redis"],
 		"builtin:redis@sha256:00": "use " + paths["redis"],
-		"builtin:../redis":        "use one of cloudbucket, cloudnativepg, containers, ",
+		"builtin:../redis":        "aws-s3, cloudbucket, cloudnativepg, containers, ",
 	} {
 		if _, err := templates.Read(t.Context(), path); !core.IsCode(err, core.CodeRecipeDownload) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error with %q", path, err, want)
