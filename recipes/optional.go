@@ -55,3 +55,9 @@ func FindOptional(path string) (Recipe, bool) {
 	}
 	return Recipe{}, false
 }
+
+// The next label has no constant, because only the modules write it.
+
+// radapp.io/lineage identifies the Terraform state that has created the resource, so that a run finds it again after a kill.
+//
+//radial:label on RDS instances and S3 buckets, as a tag; by the recipe
