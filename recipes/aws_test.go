@@ -162,8 +162,11 @@ func TestAWSModulesTakeTheParametersOfTheClusterAndLockAllOthers(t *testing.T) {
 		delete(template.Parameters, "generatedKey")
 
 		want := slices.AppendSeq(append(Recipe{Dir: dir}.LockedParameters(), "radial_lineage"), maps.Keys(template.Parameters))
+		m := parseModule(t, dir)
+		want = slices.AppendSeq(want, maps.Keys(m.evaluate(m.locals["without_equivalent"].Expr).AsValueMap()))
 		slices.Sort(want)
-		if got := slices.Sorted(maps.Keys(parseModule(t, dir).variables)); !slices.Equal(got, want) {
+		want = slices.Compact(want)
+		if got := slices.Sorted(maps.Keys(m.variables)); !slices.Equal(got, want) {
 			t.Errorf("%s has the variables %v, want %v", dir, got, want)
 		}
 	}

@@ -175,6 +175,11 @@ variable "resources" {
   default     = null
 }
 
+variable "settings" {
+  description = "It has no effect on AWS."
+  default     = null
+}
+
 variable "storageClass" {
   description = "It has no effect on AWS."
   default     = null
@@ -205,6 +210,7 @@ locals {
     image                = var.image
     openShift            = var.openShift
     resources            = var.resources
+    settings             = var.settings
     storageClass         = var.storageClass
     unprivilegedOwner    = var.unprivilegedOwner
     updateScripts        = var.updateScripts
