@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -22,7 +23,8 @@ import (
 )
 
 // A ServiceAccount belongs to the user's chart or GitOps tool. The controller applies only the annotations that bind it to an
-// identity, under its own field manager, and never creates or deletes one.
+// identity, under its own field manager, and never creates or deletes one. The workloads of a ServiceAccount share an identity from a
+// recipe, so its annotations stay until the last of them leaves.
 
 // serviceAccount returns the name of the ServiceAccount of the workload's pods.
 func (w *Snapshot) serviceAccount() string {
@@ -51,10 +53,16 @@ func (p *pass) findAccount(ctx context.Context) (err error) {
 	case err != nil:
 		return err
 	}
-	if p.access.holder, err = p.otherHolder(ctx, account); err != nil {
-		return err
+
+	kind := p.access.needs[0].grants[0].Kind
+	if shared := kind == identity.GrantRecipe && account.Annotations[identity.AnnotationBoundAt] != ""; !shared {
+		holders, err := p.otherHolders(ctx, account)
+		if err != nil {
+			return err
+		}
+		p.access.holder = strings.ReplaceAll(strings.Join(holders, " and "), "/", " ")
 	}
-	if problem := accountProblem(p.current, account, p.access.holder, p.access.needs[0].grants[0].Kind); problem != "" {
+	if problem := accountProblem(p.current, account, p.access.holder, kind); problem != "" {
 		p.noteAccountProblem(problem)
 		return nil
 	}
@@ -66,12 +74,13 @@ func (p *pass) findAccount(ctx context.Context) (err error) {
 // holder is as in [access]. It is pure.
 func accountProblem(w *Snapshot, account *corev1.ServiceAccount, holder, kind string) string {
 	label, labeled := w.template.Labels[identity.AzureLabel]
+	binding := identity.BindingIn(account.Annotations, kind)
 	switch azure := kind == arm.GrantAzure; {
 	case holder != "" && (!azure || w.kind == jobKind): // Only a variable in env can select another identity, and a Job's env is immutable.
 		return fmt.Sprintf("ServiceAccount %s is bound to the identity of %s; give this %s a ServiceAccount of its own",
 			account.Name, holder, w.kind.Kind)
-	case azure && account.Annotations[identity.AzureClientID] != "" && account.Annotations[radapp.AnnotationIdentityOf] == "":
-		return otherIdentity(account, identity.AzureClientID)
+	case binding != "" && account.Annotations[radapp.AnnotationIdentityOf] == "":
+		return otherIdentity(account, binding)
 	case azure && labeled && label != "true":
 		return "the pod template turns Azure Workload Identity off; remove its label " + identity.AzureLabel
 	}
@@ -93,22 +102,34 @@ func (p *pass) noteAccountProblem(message string) {
 	p.report.requeueWithin(delay)
 }
 
-// otherHolder returns the other workload that has bound a ServiceAccount and still runs as it, or "".
-func (p *pass) otherHolder(ctx context.Context, account *corev1.ServiceAccount) (string, error) {
-	mark := account.Annotations[radapp.AnnotationIdentityOf]
-	kindName, name, _ := strings.Cut(mark, "/")
-	kind := kindNamed(kindName)
-	if mark == p.current.mark() || kind == nil || name == "" || !plainName(name) {
-		return "", nil
+// holdersOf returns the workloads other than w that have bound a ServiceAccount.
+func (w *Snapshot) holdersOf(account *corev1.ServiceAccount) []string {
+	return slices.DeleteFunc(marksOf(account), func(mark string) bool { return mark == w.mark() })
+}
+
+func marksOf(account *corev1.ServiceAccount) []string {
+	return strings.Fields(account.Annotations[radapp.AnnotationIdentityOf])
+}
+
+// otherHolders returns the other workloads that have bound a ServiceAccount and still run as it.
+func (p *pass) otherHolders(ctx context.Context, account *corev1.ServiceAccount) (holders []string, _ error) {
+	for _, mark := range p.current.holdersOf(account) {
+		kindName, name, _ := strings.Cut(mark, "/")
+		kind := kindNamed(kindName)
+		if kind == nil || name == "" || !plainName(name) {
+			continue
+		}
+		o := kind.newObject()
+		if err := p.r.Reader.Get(ctx, client.ObjectKey{Namespace: account.Namespace, Name: name}, o); apierrors.IsNotFound(err) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		if w := observe(o); !w.finished && w.serviceAccount() == account.Name && workload.ParseIntent(w.Annotations).Adopted {
+			holders = append(holders, mark)
+		}
 	}
-	o := kind.newObject()
-	if err := p.r.Reader.Get(ctx, client.ObjectKey{Namespace: account.Namespace, Name: name}, o); err != nil {
-		return "", client.IgnoreNotFound(err)
-	}
-	if w := observe(o); w.finished || w.serviceAccount() != account.Name || !workload.ParseIntent(w.Annotations).Adopted {
-		return "", nil
-	}
-	return kindName + " " + name, nil
+	return holders, nil
 }
 
 // checkBinding notes a problem if binding the account would overwrite what somebody else has set.
@@ -125,11 +146,41 @@ func (p *pass) checkBinding() {
 			return
 		}
 	}
+
+	if p.access.identity.Kind == identity.GrantRecipe {
+		p.facts.boundAt = p.facts.now
+		if at, err := time.Parse(time.RFC3339Nano, account.Annotations[identity.AnnotationBoundAt]); err == nil && annotated(account, wanted) {
+			p.facts.boundAt = at
+		}
+	}
+}
+
+// annotated reports whether a ServiceAccount has all the given annotations.
+func annotated(account *corev1.ServiceAccount, annotations map[string]string) bool {
+	for key, value := range annotations {
+		if account.Annotations[key] != value {
+			return false
+		}
+	}
+	return true
+}
+
+// binding returns the annotations that bind the ServiceAccount to the workload's identity.
+func (p *pass) binding() map[string]string {
+	annotations, marks := map[string]string{}, []string{p.current.mark()}
+	maps.Copy(annotations, p.access.identity.Annotations)
+	if p.access.identity.Kind == identity.GrantRecipe {
+		marks = append(marks, p.current.holdersOf(p.access.account)...)
+		annotations[identity.AnnotationBoundAt] = p.facts.boundAt.UTC().Format(time.RFC3339Nano)
+	}
+	slices.Sort(marks)
+	annotations[radapp.AnnotationIdentityOf] = strings.Join(marks, " ")
+	return annotations
 }
 
 // bindAccount gives the ServiceAccount the annotations of the identity, and takes them from one that is no longer used.
 func (p *pass) bindAccount(ctx context.Context) error {
-	if !p.plan.inject && !p.current.finished {
+	if !p.plan.inject && !p.decision.binds && !p.current.finished {
 		return nil
 	}
 	if p.outage != nil { // A recalled identity may be forged, so only the server's word changes a ServiceAccount.
@@ -140,14 +191,11 @@ func (p *pass) bindAccount(ctx context.Context) error {
 		name = a.account.Name
 	}
 	var err error
-	if before := parseStatus(p.current).ServiceAccount; before != "" && before != name {
+	if before := p.boundAccount(); before != "" && before != name {
 		err = p.unbind(ctx, before)
 	}
 	if err == nil && a.identity != nil && a.holder == "" {
-		annotations := map[string]string{radapp.AnnotationIdentityOf: p.current.mark()}
-		maps.Copy(annotations, a.identity.Annotations)
-		differs := func(key string) bool { return a.account.Annotations[key] != annotations[key] }
-		if slices.ContainsFunc(slices.Collect(maps.Keys(annotations)), differs) {
+		if annotations := p.binding(); !annotated(a.account, annotations) {
 			err = p.annotate(ctx, a.account, annotations)
 		}
 	}
@@ -157,13 +205,19 @@ func (p *pass) bindAccount(ctx context.Context) error {
 	return p.reportFailure(ctx, "cannot bind the ServiceAccount to its cloud identity", err)
 }
 
+// boundAccount returns the ServiceAccount that the workload may have bound, or "". The status is written only after the binding.
+func (p *pass) boundAccount() string {
+	name := parseStatus(p.current).ServiceAccount
+	if name == "" && p.r.hasGrants(p.current.object) {
+		return p.current.serviceAccount()
+	}
+	return name
+}
+
 // releaseAccount unbinds the ServiceAccount of a workload that is no longer managed. A failure never blocks a deletion,
 // because the identity is deleted anyway.
 func (p *pass) releaseAccount(ctx context.Context) error {
-	name := parseStatus(p.current).ServiceAccount
-	if name == "" && p.r.hasGrants(p.current.object) {
-		name = p.current.serviceAccount()
-	}
+	name := p.boundAccount()
 	if name == "" {
 		return nil
 	}
@@ -175,17 +229,28 @@ func (p *pass) releaseAccount(ctx context.Context) error {
 	return err
 }
 
-// unbind removes the controller's annotations from a ServiceAccount, if they are this workload's.
+// unbind removes the controller's annotations from a ServiceAccount, if they are this workload's and no other shares them.
 func (p *pass) unbind(ctx context.Context, name string) error {
 	account := new(corev1.ServiceAccount)
 	if !plainName(name) { // The status can be forged.
 		return nil
 	}
 	err := p.r.Reader.Get(ctx, client.ObjectKey{Namespace: p.key.Namespace, Name: name}, account)
-	if err == nil && account.Annotations[radapp.AnnotationIdentityOf] == p.current.mark() {
-		err = p.annotate(ctx, account, nil)
+	if err != nil || !slices.Contains(marksOf(account), p.current.mark()) {
+		return client.IgnoreNotFound(err)
 	}
-	return client.IgnoreNotFound(err)
+	holders, err := p.otherHolders(ctx, account)
+	if err != nil {
+		return err
+	}
+
+	var kept map[string]string
+	if len(holders) > 0 {
+		kept = maps.Clone(account.Annotations)
+		maps.DeleteFunc(kept, func(key, _ string) bool { return !ownsAlone(account, metadataPath.managed("annotations", key)) })
+		kept[radapp.AnnotationIdentityOf] = strings.Join(holders, " ")
+	}
+	return client.IgnoreNotFound(p.annotate(ctx, account, kept))
 }
 
 // annotate makes the given annotations all that the controller has applied to a ServiceAccount. It fails if that has changed.

@@ -25,6 +25,9 @@ const (
 	maxHelmDelay = 10 * time.Minute
 	// unknownHelmDelay is how long a Helm whose revisions are unknown gets to write its Recipes after a workload.
 	unknownHelmDelay = 5 * time.Second
+	// bindingDelay gives the webhook of a cloud time to see a ServiceAccount's new annotations. A pod that it admits earlier never
+	// gets the identity, and nothing tells when it has seen them.
+	bindingDelay = 2 * time.Second
 )
 
 // action is what happens to a rollout.
@@ -47,6 +50,8 @@ type decision struct {
 	// retry means that a request must be repeated with backoff. recheck, if not zero, is when the facts may differ without an event.
 	retry   bool
 	recheck time.Duration
+	// binds means that the rollout waits for nothing but the binding of its ServiceAccount.
+	binds bool
 }
 
 func (d decision) proceeds() bool { return d.action != actionWait && d.action != actionFail }
@@ -94,6 +99,9 @@ func decide(f facts) decision {
 	case f.hook.byArgo && f.stalled: // Argo CD gives up its sync, and leaves the Job behind.
 		return failWith(radapp.ReasonHookCannotConnect, d.message)
 	case !d.proceeds():
+	case !f.boundAt.IsZero() && f.now.Sub(f.boundAt).Abs() < bindingDelay:
+		d = waitFor(radapp.ReasonGrantPending, "waiting for the cluster to see the identity of the ServiceAccount")
+		d.binds, d.recheck = true, bindingDelay-f.now.Sub(f.boundAt)
 	case slices.ContainsFunc(f.connections, func(v recipeView) bool { return v.source != fromServer }):
 		d.action = actionUseEarlierData
 	default:

@@ -62,6 +62,9 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 	answer := func(code core.Code) circumstance {
 		return func(f *facts, _ *recipeView) { f.server.failure = &core.Error{Code: code} }
 	}
+	bound := func(since time.Duration) circumstance {
+		return func(f *facts, _ *recipeView) { f.boundAt = f.now.Add(-since) }
+	}
 	unknownHelm := func(since time.Duration) circumstance {
 		return func(f *facts, _ *recipeView) { f.helm = helmFacts{release: "app", writtenAt: f.now.Add(-since)} }
 	}
@@ -159,6 +162,10 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		{"the image was rejected", given{answer(core.CodePlanRejected)}, "fail PlanRejected", ""},
 		{"an outage during an approval", given{serverDown, wasWaiting}, "wait WaitingForApproval", ""},
 		{"the container resource has failed", given{answer(core.CodeInternal)}, "release ContainerFailed", ""},
+
+		{"its ServiceAccount has just been bound", given{bound(0)}, "wait GrantPending", ""},
+		{"the cluster has seen the binding", given{bound(bindingDelay)}, "release", ""},
+		{"a binding claims to be in the future", given{bound(-time.Hour)}, "release", ""},
 
 		{"an upgrade has mended its change", given{upgraded}, "fail HeldBeforeUpgrade", ""},
 		{"a first install still fails after an upgrade", given{upgraded, refused, undelivered}, notReady, ""},

@@ -30,6 +30,8 @@ type facts struct {
 
 	// accountProblem says why the ServiceAccount cannot have a cloud identity, and missingGrant what that identity lacks.
 	accountProblem, missingGrant string
+	// boundAt is when the ServiceAccount got a shared identity, or now if it has yet to get that. It is zero for any other identity.
+	boundAt time.Time
 	// unconnected names the selected containers of a Job if none of them can receive data.
 	unconnected []string
 	// noContainer means that none of the containers exists that the workload selects.

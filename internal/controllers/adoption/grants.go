@@ -30,7 +30,7 @@ type access struct {
 	needs []need
 	// account is the workload's ServiceAccount. It is nil unless the workload needs roles and the account can have them.
 	account *corev1.ServiceAccount
-	// holder is the other workload to whose identity the account is bound, if there is one.
+	// holder is the other workload to whose identity the account is bound, unless both share that identity.
 	holder string
 	// identity is nil unless it has every role that the workload needs.
 	identity *arm.WorkloadIdentity
@@ -50,17 +50,19 @@ type need struct {
 
 // needsOf returns the connections that need roles. It is pure.
 func needsOf(in workload.Intent, recipes []recipeView, stated map[string][]arm.Grant) (needs []need) {
-	add := func(name, source string) {
+	add := func(name, source string, stated []arm.Grant) {
 		roles := in.Roles[name]
-		if grants := identity.Needed(roles, stated[name]); len(grants) > 0 && !(len(roles) == 1 && strings.EqualFold(roles[0], identity.None)) {
+		if grants := identity.Needed(roles, stated); len(grants) > 0 && !(len(roles) == 1 && strings.EqualFold(roles[0], identity.None)) {
 			needs = append(needs, need{name, source, roles, grants})
 		}
 	}
 	for _, v := range recipes {
-		add(v.Name, v.id.String())
+		add(v.Name, v.id.String(), stated[v.Name])
 	}
-	for _, c := range in.Azure {
-		add(c.Name, c.Recipe)
+	for _, c := range in.Cloud {
+		if len(in.Roles[c.Name]) > 0 {
+			add(c.Name, c.Recipe, []arm.Grant{{Scope: c.Recipe}})
+		}
 	}
 	return needs
 }

@@ -65,6 +65,10 @@ func TestServiceAccountIsNotTakenFromAnotherIdentity(t *testing.T) {
 		"shared":                 {&appsv1.Deployment{}, bound, "Deployment other", arm.GrantAzure, ""},
 		"shared with a Job":      {&batchv1.Job{}, bound, "Deployment other", arm.GrantAzure, "of its own"},
 		"shared with a provider": {&appsv1.Deployment{}, bound, "Deployment other", arm.GrantProvider, "of its own"},
+		"a role of its user": {
+			&appsv1.Deployment{}, map[string]string{"eks.amazonaws.com/role-arn": "x"}, "", identity.GrantRecipe, "another identity",
+		},
+		"bound in another cloud": {&appsv1.Deployment{}, bound, "Deployment other", identity.GrantRecipe, "of its own"},
 		"its holder is gone":     {&batchv1.Job{}, bound, "", arm.GrantAzure, ""},
 		"the label is false":     {optedOut, nil, "", arm.GrantAzure, "remove its label"},
 	} {

@@ -11,7 +11,7 @@ import (
 // findUses resolves the connections that provide no data. A problem with one of them is only a warning.
 func (p *pass) findUses(ctx context.Context) error {
 	p.uses = map[string]any{}
-	for _, c := range p.intent.Azure {
+	for _, c := range p.intent.Cloud {
 		p.uses[c.Name] = map[string]any{"source": c.Recipe}
 	}
 	for _, c := range p.intent.Uses {

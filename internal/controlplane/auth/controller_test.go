@@ -214,7 +214,7 @@ func TestRecipesWriteOnlyIntoTheirNamespacesGroups(t *testing.T) {
 func TestRecipesCannotRequestPrivilegedTypes(t *testing.T) {
 	refused := []string{
 		"Applications.Core/applications", "Applications.Core/containers", "Applications.Core/environments",
-		"Microsoft.Resources/deploymentStacks", "Microsoft.Resources/deployments",
+		"Microsoft.Resources/deploymentStacks", "Microsoft.Resources/deployments", "Radial.Core/identities",
 		"Radial.Services/buckets", "Radial.Services/credentials", "Radial.Services/organizations", "Radial.Services/projects",
 		"Radial.Services/retiredNames", "Radial.Services/services",
 		"Radius.Compute/containers", "Radius.Core/applications", "Radius.Core/bicepSettings", "Radius.Core/environments",

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -217,6 +218,8 @@ func (s *Service) stageOf(set *cascadeSet, r core.Resource) int {
 	case deployment.IsStack(r.ID):
 		return stageStacks
 	case !creator.IsZero() && set.has[creator.Key()] && !creator.Equal(r.ID): // Its creator deletes it, or else a later round.
+		return stageApplications
+	case identity.IsType(r.ID.Type()): // It goes with the last container that holds its roles.
 		return stageApplications
 	case !s.isSynchronous(r):
 		return stageResources

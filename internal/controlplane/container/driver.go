@@ -100,7 +100,7 @@ func (d *Renderer) Preview(ctx context.Context, run recipe.Run) (recipe.Preview,
 
 // PreviewDelete implements [recipe.Driver].
 func (d *Renderer) PreviewDelete(ctx context.Context, req recipe.Deletion) ([]change.Change, error) {
-	return req.Preview(ctx, d.opts.Resolver)
+	return d.granter().PreviewDelete(ctx, req)
 }
 
 // deploymentOf renders a container, and returns the deployment of its objects. id and paused are as in [renderInput].

@@ -262,9 +262,9 @@ func (b *builder) addServiceAccount() error {
 	}
 	b.meta.apply(&sa.ObjectMeta, b.name)
 	if id := b.in.Identity; id != nil {
-		if id.Kind == arm.GrantAzure && sa.Annotations[identity.AzureClientID] != "" {
+		if key := identity.BindingIn(sa.Annotations, id.Kind); key != "" {
 			return invalidProperty(pathBase, "the ServiceAccount already has the annotation %s, and the connections need another identity: "+
-				"remove the annotation, or decline their roles with iam.kind %q", identity.AzureClientID, identity.None)
+				"remove the annotation, or decline their roles with iam.kind %q", key, identity.None)
 		}
 		sa.Annotations = merge(sa.Annotations, id.Annotations)
 	}

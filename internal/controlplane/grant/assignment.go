@@ -6,11 +6,12 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"
 )
 
 // The inventory is the only record that survives a kill, so a role assignment's entry must say what the policy needs to judge
-// it again. Its ID has the scope, and its local ID the rest: "Role:<basis>:<first part of its name>:<role>".
+// it again. Its ID or its handle has the scope, and its local ID the rest: "Role:<basis>:<first part of its name>:<role>".
 const (
 	symbolRole  = "Role"
 	basisOwn    = "own"
@@ -32,6 +33,9 @@ func roleOf(o core.Output) (r role, ok bool) {
 	parts := strings.SplitN(o.LocalID, ":", 4)
 	if !o.Managed || len(parts) != 4 || parts[0] != symbolRole {
 		return r, false
+	}
+	if held, ok := heldRoleOf(o); ok {
+		return role{Grant: arm.Grant{Kind: identity.GrantRecipe, Role: held.Role, Scope: held.Scope}, own: parts[1] == basisOwn}, true
 	}
 	id, _ := azureid.ARMID(o.ID)
 	at := strings.LastIndex(id, assignments)

@@ -106,13 +106,17 @@ func (j *job) subject() string {
 func (j *job) identityName() string {
 	parts := []string{j.run.Owner.Key(), j.run.Request.Environment.ID.Key(), j.desired.issuer, j.subject()}
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\n")))
-	readable := strings.Map(func(c rune) rune {
+	return fmt.Sprintf("radial-%.40s-%x", readable(j.run.Owner.Name()), sum[:10])
+}
+
+// readable reduces a name to lower-case letters, digits and hyphens.
+func readable(name string) string {
+	return strings.Map(func(c rune) rune {
 		if 'a' <= c && c <= 'z' || '0' <= c && c <= '9' {
 			return c
 		}
 		return '-'
-	}, strings.ToLower(j.run.Owner.Name()))
-	return fmt.Sprintf("radial-%.40s-%x", readable, sum[:10])
+	}, strings.ToLower(name))
 }
 
 // findRoles returns the ID of the definition of each role of the desired state.

@@ -97,19 +97,25 @@ func (p planner) rolesOf(name string) (roles []role, _ error) {
 		if g.Kind == arm.GrantAzure && g.Scope == "" {
 			if g.Scope = scopeOf(c.Source, source); g.Scope == "" {
 				return nil, refused("%s does not stand for exactly one Azure resource, so the %s has no scope: "+
-					"have its recipe state one in result.grants, or connect to the Azure resource by its ID", c.Source, identity.Describe(g))
+					"have its recipe state one in result.grants, or connect to the cloud resource by its ID", c.Source, identity.Describe(g))
 			}
 		}
+		if g.Kind = identity.KindOf(g.Role, g.Scope); g.Kind == identity.GrantRecipe {
+			g.Role = p.policy.spelling(g.Role) // The recipe gets no text of the workload's author.
+		}
 		created := g.Kind == arm.GrantProvider ||
-			slices.ContainsFunc(source.Created, func(id string) bool { return identity.Contains(id, g.Scope) })
+			slices.ContainsFunc(source.Created, func(id string) bool { return covers(id, g.Scope) })
 		roles = append(roles, role{Grant: g, connection: name, source: c.Source, own: created && source.SameEnvironment})
 	}
 	return roles, nil
 }
 
-// scopeOf returns the one Azure resource that a connection leads to, or "".
+// isCloudID reports whether the source of a connection names a resource in a cloud directly.
+func isCloudID(source string) bool { return azureid.IsARMID(source) || identity.IsRecipeScope(source) }
+
+// scopeOf returns the one cloud resource that a connection leads to, or "".
 func scopeOf(id string, source recipe.GrantSource) string {
-	if azureid.IsARMID(id) {
+	if isCloudID(id) {
 		return id
 	}
 	if all := recipe.Outermost(slices.Concat(source.Created, source.Listed)); len(all) == 1 {
@@ -121,7 +127,7 @@ func scopeOf(id string, source recipe.GrantSource) string {
 // check returns the refusal of a role, or nil if it may be granted.
 func (p planner) check(r role) error {
 	source := p.run.Request.GrantSources[r.connection]
-	if !source.Shared && !azureid.IsARMID(r.source) {
+	if !source.Shared && !isCloudID(r.source) {
 		return refused("%s is in another application and environment, or does not allow this namespace, so it grants no role: "+
 			"have its owner allow the connection, or remove iam", r.source)
 	}
@@ -151,7 +157,7 @@ func (p planner) check(r role) error {
 
 // overlap reports whether a role's scope lies inside or around something that another resource than its source has created.
 func (p planner) overlap(r role) (inside, around bool, _ error) {
-	all, err := p.run.Request.AzureResources()
+	all, err := p.run.Request.CloudResources()
 	for creator, ids := range all {
 		for _, id := range ids {
 			if !strings.EqualFold(creator, r.source) {
@@ -169,8 +175,8 @@ func (p planner) addIdentity(ctx context.Context, desired Desired) (_ Desired, e
 	}
 	for _, r := range desired.roles {
 		if desired.Kind != "" && desired.Kind != r.Kind {
-			return Desired{}, refused("connection %s: a workload has one cloud identity, in Azure or from the cloud provider, and this one "+
-				"would need both: split the workload, or decline one of the roles", r.connection)
+			return Desired{}, refused("connection %s: a workload has one cloud identity, in Azure, from a recipe or from the cloud provider, "+
+				"and this one would need two: split the workload, or decline one of the roles", r.connection)
 		}
 		desired.Kind = r.Kind
 	}

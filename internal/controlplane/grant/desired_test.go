@@ -32,7 +32,7 @@ func runOf(t *testing.T, environment, identity, connection string, s recipe.Gran
 		Environment: core.Resource{
 			ID: core.GroupID("platform").Resource("Applications.Core/environments", "prod"), Properties: []byte("{" + environment + "}"),
 		},
-		AzureResources: func() (map[string][]string, error) {
+		CloudResources: func() (map[string][]string, error) {
 			return map[string][]string{strings.ToLower(source): s.Created, "/other": {theirs, bus + "/queues/theirs"}}, nil
 		},
 	}

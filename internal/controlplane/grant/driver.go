@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
-// Driver is the value of [recipe.Options].Grants. It gives the containers that recipes render their identities and roles in Azure.
+// Driver is the value of [recipe.Options].Grants. It gives the containers that recipes render their identities and roles.
 type Driver struct {
 	recipe.Unsupported
 	granter Granter
@@ -50,7 +50,7 @@ func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 
 // PreviewDelete implements [recipe.Driver].
 func (d *Driver) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
-	return q.Preview(ctx, d.granter.Resolver)
+	return d.granter.PreviewDelete(ctx, q)
 }
 
 // withoutProvider returns a run without the connections that need the role of a cloud provider, and a warning if there are any.

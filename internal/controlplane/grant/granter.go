@@ -7,6 +7,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -47,12 +48,13 @@ func (g Granter) Preview(ctx context.Context, run recipe.Run, desired Desired) (
 
 // Refuse deletes at once the roles that a container has and that its planning has refused, and returns the refusal.
 func (g Granter) Refuse(ctx context.Context, run recipe.Run, desired Desired, refusal error) error {
-	roles := desired.Refused(run.Previous)
-	if len(roles) == 0 {
-		return refusal
+	held, roles := splitHeld(desired.Refused(run.Previous))
+	err := release(ctx, run.Request, held)
+	if err == nil && len(roles) > 0 {
+		q := applier.RemoveRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
+		_, err = (&job{Granter: g, run: run}).engine().Remove(ctx, q)
 	}
-	q := applier.RemoveRequest{Outputs: roles, Record: run.Record, Cause: deletion.Withdrawn, Log: run.Progress}
-	if _, err := (&job{Granter: g, run: run}).engine().Remove(ctx, q); err != nil {
+	if err != nil {
 		return core.Errorf(core.CodeOf(refusal), "%w. The role that it had remains: %v", refusal, err)
 	}
 	return refusal
@@ -60,12 +62,24 @@ func (g Granter) Refuse(ctx context.Context, run recipe.Run, desired Desired, re
 
 // Delete deletes a container's outputs, each after those that need it.
 func (g Granter) Delete(ctx context.Context, q recipe.Deletion) error {
-	for _, q.Outputs = range DeletionOrder(q.Outputs) {
+	held, others := splitHeld(q.Outputs)
+	for _, q.Outputs = range DeletionOrder(others) {
 		if err := q.Apply(ctx, g.Resolver); err != nil {
 			return err
 		}
 	}
-	return nil
+	return release(ctx, q.Request, held)
+}
+
+// PreviewDelete predicts what [Granter.Delete] would do.
+func (g Granter) PreviewDelete(ctx context.Context, q recipe.Deletion) ([]change.Change, error) {
+	var held []core.Output
+	held, q.Outputs = splitHeld(q.Outputs)
+	changes, err := q.Preview(ctx, g.Resolver)
+	for _, o := range held {
+		changes = append(changes, changeOf(o, change.Delete))
+	}
+	return changes, err
 }
 
 // job is the state of one call of a [Granter].
@@ -84,9 +98,13 @@ func (j *job) do(ctx context.Context) (_ Outcome, err error) {
 	if j.desired.Kind == "" {
 		return Outcome{}, nil
 	}
-	if j.out.Identity = j.desired.newIdentity(j.run); j.desired.Kind == arm.GrantAzure {
+	j.out.Identity = j.desired.newIdentity(j.run)
+	switch j.desired.Kind {
+	case arm.GrantAzure:
 		err = j.fromAzure(ctx)
-	} else {
+	case identity.GrantRecipe:
+		err = j.fromRecipe(ctx)
+	default:
 		err = j.fromProvider(ctx)
 	}
 	if err == nil || ctx.Err() != nil || slices.Contains(passedOn, core.CodeOf(err)) {

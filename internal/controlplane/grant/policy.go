@@ -30,14 +30,32 @@ func PolicyOf(environment core.Resource) Policy {
 // allows reports whether a role may be granted on a scope. own means that the scope is the connected resource's own.
 func (p Policy) allows(role, scope string, own bool) bool {
 	return slices.ContainsFunc(p.Roles, func(a arm.AllowedRole) bool {
-		return strings.EqualFold(a.Role, role) && (a.Scope == "" && own || identity.Contains(strings.TrimSuffix(a.Scope, "/"), scope))
+		return strings.EqualFold(a.Role, role) && ((a.Scope == "" && own) || covers(strings.TrimSuffix(a.Scope, "/"), scope))
 	})
+}
+
+// covers reports whether a scope includes another. Only those of Azure form a hierarchy and ignore letter case.
+func covers(outer, inner string) bool {
+	if identity.IsRecipeScope(inner) {
+		return outer == inner
+	}
+	return identity.Contains(outer, inner)
+}
+
+// spelling returns a role as the environment's owner has written it.
+func (p Policy) spelling(role string) string {
+	for _, a := range p.Roles {
+		if strings.EqualFold(a.Role, role) {
+			return a.Role
+		}
+	}
+	return role
 }
 
 // names reports whether an entry allows a role on exactly this scope.
 func (p Policy) names(role, scope string) bool {
 	return slices.ContainsFunc(p.Roles, func(a arm.AllowedRole) bool {
-		return strings.EqualFold(a.Role, role) && strings.EqualFold(a.Scope, scope)
+		return strings.EqualFold(a.Role, role) && strings.EqualFold(a.Scope, scope) && covers(a.Scope, scope)
 	})
 }
 

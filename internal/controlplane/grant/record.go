@@ -13,8 +13,11 @@ import (
 type Record struct {
 	// Grants lists the roles that the recipe has stated for the workloads that connect to the resource.
 	Grants []arm.Grant `json:"grants,omitempty"`
-	// AzureResources is that of the last successful [recipe.Result]. The API does not return it.
+	// AzureResources and Scopes are those of the last successful [recipe.Result]. The API does not return them.
 	AzureResources []string `json:"azureResources,omitempty"`
+	Scopes         []string `json:"scopes,omitempty"`
+	// Ledger is zero except in an identity resource.
+	Ledger Ledger `json:"ledger,omitzero"`
 	// Identity is the cloud identity of a container, with the roles that it has now. It is nil if there is none.
 	Identity *arm.WorkloadIdentity `json:"identity,omitempty"`
 }

@@ -68,9 +68,10 @@ func Check(properties map[string]any) error {
 // checkIAM returns what is wrong with one connection, and the property that has to change.
 func checkIAM(source, kind string, roles []string) (path, problem string) {
 	id, _ := reference.ParseSource(source)
+	ofProvider := kind == arm.GrantProvider
 	switch {
-	case kind != arm.GrantAzure && kind != arm.GrantProvider && kind != identity.None:
-		return "iam.kind", `must be "azure", "provider" for the installation's cloud provider, or "none"`
+	case !slices.Contains([]string{arm.GrantAzure, identity.GrantRecipe, arm.GrantProvider, identity.None}, kind):
+		return "iam.kind", `must be "azure", "recipe" for AWS and Google Cloud, "provider" for the installation's cloud provider, or "none"`
 	case len(roles) == 0:
 		return "", ""
 	case kind == identity.None:
@@ -79,11 +80,11 @@ func checkIAM(source, kind string, roles []string) (path, problem string) {
 		return "iam.roles", "has too many roles: ask for a role that includes the others"
 	case slices.ContainsFunc(roles, func(role string) bool { return !identity.ValidRole(role) }):
 		return "iam.roles", "each must be the name or the ID of a role, such as Storage Blob Data Reader"
-	case slices.ContainsFunc(roles, func(role string) bool { return identity.KindOfRole(role) != kind }):
-		return "iam.roles", `the kind "provider" has the one role "secret-access", and the kind "azure" all others`
-	case id.IsZero() && (kind == arm.GrantProvider || !azureid.IsARMID(source)):
-		return "source", "a role needs a connection to a resource: use its ID, or remove iam"
-	case id.IsZero() && !identity.IsResource(source):
+	case slices.ContainsFunc(roles, func(role string) bool { return (identity.KindOfRole(role) == arm.GrantProvider) != ofProvider }):
+		return "iam.roles", `the kind "provider" has the one role "secret-access", which no other kind has`
+	case id.IsZero() && (ofProvider || !isCloudID(source)):
+		return "source", "a role needs a connection to a resource: use its ID or its ARN without wildcards, or remove iam"
+	case azureid.IsARMID(source) && !identity.IsResource(source):
 		return "source", "a role is granted on one resource, not on a resource group or a subscription: use the ID of the resource"
 	}
 	return "", ""

@@ -37,14 +37,14 @@ func AddSource(
 			Stated: status.Grants, Shared: shared, SameEnvironment: r.Environment.Equal(req.Resource.Environment),
 			Since: r.SystemData.CreatedAt.UTC(), Listed: listedInAzure(r),
 		}
-		if source.Created, err = createdInAzure(ctx, from, r.ID, status); err != nil {
+		if source.Created, err = createdInClouds(ctx, from, r.ID, status); err != nil {
 			return err
 		}
 	}
 	if req.GrantSources == nil {
 		req.GrantSources = map[string]recipe.GrantSource{}
 		environment := req.Resource.Environment
-		req.AzureResources = sync.OnceValues(func() (map[string][]string, error) { return azureResourcesOf(ctx, from, environment) })
+		req.CloudResources = sync.OnceValues(func() (map[string][]string, error) { return cloudResourcesOf(ctx, from, environment) })
 	}
 	req.GrantSources[name] = source
 	return nil
@@ -60,8 +60,8 @@ func listedInAzure(r core.Resource) (ids []string) {
 	return recipe.Outermost(ids)
 }
 
-// createdInAzure returns the Azure resources that the runs of a resource have created, not those that they found.
-func createdInAzure(ctx context.Context, from store.Reader, id core.ID, status Record) ([]string, error) {
+// createdInClouds returns the cloud resources that the runs of a resource have created, not those that they found.
+func createdInClouds(ctx context.Context, from store.Reader, id core.ID, status Record) ([]string, error) {
 	outputs, err := from.Outputs(ctx, id)
 	ids := slices.Clone(status.AzureResources)
 	for _, o := range outputs {
@@ -69,11 +69,11 @@ func createdInAzure(ctx context.Context, from store.Reader, id core.ID, status R
 			ids = append(ids, armID)
 		}
 	}
-	return recipe.Outermost(ids), err
+	return append(recipe.Outermost(ids), status.Scopes...), err
 }
 
-// azureResourcesOf implements [recipe.Request].AzureResources.
-func azureResourcesOf(ctx context.Context, from store.Reader, environment core.ID) (map[string][]string, error) {
+// cloudResourcesOf implements [recipe.Request].CloudResources.
+func cloudResourcesOf(ctx context.Context, from store.Reader, environment core.ID) (map[string][]string, error) {
 	graph, err := from.Graph(ctx, environment)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func azureResourcesOf(ctx context.Context, from store.Reader, environment core.I
 			return nil, err
 		}
 		status, _ := recordOf(r) // The inventory counts even if the status cannot be read.
-		if all[id.Key()], err = createdInAzure(ctx, from, id, status); err != nil {
+		if all[id.Key()], err = createdInClouds(ctx, from, id, status); err != nil {
 			return nil, err
 		}
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/radial-project/radial/internal/controlplane/grant"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -24,6 +26,8 @@ var (
 	keysetVersionsDesc = prometheus.NewDesc("radial_keyset_versions", "Versions of the data keyset, by state.", []string{"state"}, nil)
 	primaryCreatedDesc = prometheus.NewDesc("radial_keyset_primary_created_seconds",
 		"Creation time of the primary data keyset version, in seconds since the Unix epoch.", nil, nil)
+	excessRolesDesc = prometheus.NewDesc("radial_roles_awaiting_withdrawal",
+		"Roles that no workload holds any more, and that the recipe for identities has not yet removed.", nil, nil)
 	storeUpDesc = prometheus.NewDesc("radial_store_up", "1 when the store can be read and written, else 0.", nil, nil)
 )
 
@@ -37,18 +41,21 @@ type collector struct {
 	s   store.Store
 	now func() time.Time
 
-	mu        sync.Mutex
-	lastQuery time.Time
-	counts    store.Counts
-	keys      []store.Keyset
-	err       error
+	mu          sync.Mutex
+	lastQuery   time.Time
+	counts      store.Counts
+	keys        []store.Keyset
+	excessRoles int
+	err         error
 	// readOnly is true if the store serves reads but rejects writes.
 	readOnly bool
 }
 
 // Describe implements [prometheus.Collector].
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{liveOperationsDesc, oldestWaitingDesc, keysetVersionsDesc, primaryCreatedDesc, storeUpDesc} {
+	for _, d := range []*prometheus.Desc{
+		liveOperationsDesc, oldestWaitingDesc, keysetVersionsDesc, primaryCreatedDesc, excessRolesDesc, storeUpDesc,
+	} {
 		ch <- d
 	}
 }
@@ -63,6 +70,9 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		defer cancel()
 		if c.counts, c.err = c.s.Counts(ctx, now); c.err == nil {
 			c.keys, c.err = c.s.Versions(ctx)
+		}
+		if c.err == nil {
+			c.excessRoles, c.err = countExcessRoles(ctx, c.s)
 		}
 		if measured, ok := c.s.(*Store); ok && c.err == nil {
 			c.readOnly = measured.Writable(ctx) != nil
@@ -84,6 +94,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	gauge(liveOperationsDesc, float64(c.counts.Waiting), "worker")
 	gauge(liveOperationsDesc, float64(c.counts.Leased), "end")
 	gauge(liveOperationsDesc, float64(c.counts.Parked), "others")
+	gauge(excessRolesDesc, float64(c.excessRoles))
 	oldest := 0.0
 	if !c.counts.Oldest.IsZero() {
 		oldest = max(now.Sub(c.counts.Oldest), 0).Seconds()
@@ -99,4 +110,13 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	for s, n := range states {
 		gauge(keysetVersionsDesc, float64(n), string(s))
 	}
+}
+
+func countExcessRoles(ctx context.Context, s store.Reader) (n int, _ error) {
+	page, err := s.List(ctx, store.Query{Type: identity.Type})
+	for _, r := range page.Resources {
+		ledger, _ := grant.LedgerOf(r) // The resource's operations report an unreadable status.
+		n += len(ledger.Excess())
+	}
+	return n, err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/manifest"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/store"
@@ -58,6 +59,11 @@ func successorOf(resourceType string) string {
 		return "Radius.Compute/routes"
 	}
 	return ""
+}
+
+// isOffered reports whether users can request the recipes of a type.
+func (s Source) isOffered(resourceType string) bool {
+	return s.Types.Provisioned(resourceType) && !identity.IsType(resourceType)
 }
 
 // offerBytes estimates the memory of one offer, in the catalog and in its JSON.
@@ -164,7 +170,7 @@ func (s Source) recipesOf(ctx context.Context, environment core.Resource) (_ map
 		return recipes, fmt.Sprintf("No recipe can run in environment %q: %v.", name, err), failure
 	}
 	for registered, byName := range env.Recipes {
-		if t, known := s.Types.Canonical(registered); known && len(byName) > 0 && s.Types.Provisioned(t) {
+		if t, known := s.Types.Canonical(registered); known && len(byName) > 0 && s.isOffered(t) {
 			recipes[t] = slices.AppendSeq(recipes[t], maps.Keys(byName)) // An alias adds to the recipes of its type.
 			slices.Sort(recipes[t])
 			recipes[t] = slices.Compact(recipes[t])

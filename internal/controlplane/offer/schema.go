@@ -22,7 +22,7 @@ type schema = recipeschema.Schema
 func (s Source) Schema(ctx context.Context, q Query) (schema, error) {
 	b := schemaBuilder{Source: s, cases: map[string]schema{}, offered: map[string][]string{}}
 	types := slices.DeleteFunc(s.Types.Types(), func(name string) bool {
-		return (q.Type != "" && !strings.EqualFold(name, q.Type)) || (!s.Types.Provisioned(name) && !auth.RecipeMayRequest(name))
+		return (q.Type != "" && !strings.EqualFold(name, q.Type)) || (!s.isOffered(name) && !auth.RecipeMayRequest(name))
 	})
 	var environments []core.Resource
 	if err := s.visitEnvironments(ctx, q.Environment, func(r core.Resource) error {

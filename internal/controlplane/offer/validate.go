@@ -27,7 +27,7 @@ func (s Source) Validate(ctx context.Context, p *resource.Provider, environmentI
 	if err != nil {
 		return nil, err
 	}
-	if !s.Types.Provisioned(tv.Type) && !auth.RecipeMayRequest(tv.Type) {
+	if !s.isOffered(tv.Type) && !auth.RecipeMayRequest(tv.Type) {
 		return []core.Error{{Code: core.CodeInvalidResourceType, Message: "the catalog has no " + tv.Type + ": declare it in a template"}}, nil
 	}
 

@@ -35,7 +35,7 @@ func (r row) isConnectionSecret(object string) bool {
 func (r row) destructionOf(f arm.ResourceForecast) string {
 	for _, o := range f.Objects {
 		switch {
-		case r.isConnectionSecret(o.ID):
+		case r.isConnectionSecret(o.ID), releasesRole(o):
 		case deletes(o) && !f.DataLoss && taskKind(o) != "": // It has finished.
 		case deletes(o):
 			return fmt.Sprintf("%ss %s of %s", strings.ToLower(o.Action), objectName(o), nameOf(r.ID))
@@ -88,9 +88,10 @@ func (r row) describeWithdrawal(names []string) string {
 	return fmt.Sprintf("withdraws %s of %s from workloads", core.Truncate(strings.Join(names, ", "), 200), nameOf(r.ID))
 }
 
-// changesObjects reports whether a forecast has any change.
+// changesObjects reports whether a forecast has any change that an approval must cover.
 func changesObjects(f arm.ResourceForecast) bool {
-	return len(f.Objects) > 0 || len(f.Outputs) > 0 || len(f.Withdrawn) > 0 || isIncomplete(f)
+	objects := slices.ContainsFunc(f.Objects, func(o arm.ObjectForecast) bool { return !releasesRole(o) })
+	return objects || len(f.Outputs) > 0 || len(f.Withdrawn) > 0 || isIncomplete(f)
 }
 
 // changes reports whether the row itself is known to change.

@@ -56,6 +56,8 @@ func (s *Service) clear(ctx context.Context, c admission.Pending) (free Admissio
 		return Admission{binds: bound.name()}, s.checkNested(ctx, bound, c, concerned)
 	case unguarded, s.isAdoptionEnd(c.Kind, next):
 		return free, nil
+	case c.Kind == core.KindWrite && onlyReleasesRoles(c.Stored, next):
+		return free, nil
 	case c.Nested:
 		return Admission{binds: noPlan}, s.checkNested(ctx, &run{}, c, concerned)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/controlplane/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/core/plancheck"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/runtime/redact"
@@ -231,7 +232,8 @@ func (s *Service) bind(ctx context.Context, job *worker.Job) (context.Context, [
 
 	name, kind := job.Operation.Plan, job.Operation.Kind
 	unguarded := name == "" && len(concerned) == 0
-	neverWaits := !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored)
+	forContainer := identity.IsType(stored.ID.Type()) && job.Operation.Parent != "" && name == "" // Its request has passed the gate.
+	neverWaits := !kind.NeedsApproval() || s.isAdoptionEnd(kind, stored) || forContainer
 	if unguarded || neverWaits {
 		job.PlanCheck = plancheck.None
 		return ctx, nil, nil

@@ -247,7 +247,7 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resou
 	if status.Recipe != nil {
 		result.Definition = *status.Recipe
 	}
-	result.AzureResources = status.AzureResources // A plan does not list them.
+	result.AzureResources, result.Scopes = status.AzureResources, status.Scopes // A plan does not list them.
 	return c.StoreResult(&row.Resource, r.Type, &status, result)
 }
 

@@ -311,6 +311,7 @@ func (c *Controller) StoreResult(r *core.Resource, tv *manifest.TypeVersion, sta
 	status.RecipeError = ""
 	status.ManagedSecret = result.ManagedSecret
 	status.Grants, status.AzureResources, status.Identity = result.Grants, result.AzureResources, result.Identity
+	status.Scopes, status.Ledger = result.Scopes, status.Ledger.Succeeded()
 	if !c.provider.DriverOf(r.ID).BuiltIn {
 		definition := result.Definition
 		status.RecipeStatus, status.Recipe = recipeSuccess, &definition

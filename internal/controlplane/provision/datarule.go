@@ -19,6 +19,10 @@ type Deferrer func(context.Context, *worker.Job) (func(context.Context, recipe.O
 
 // addDataRule gives a request that has its environment the rule for data, without deferral.
 func (c *Controller) addDataRule(ctx context.Context, req *recipe.Request) error {
+	if c.provider.HoldsNoData(req.Resource.ID) {
+		return nil
+	}
+
 	settings, err := recoverywindow.Read(req.Environment.Properties, 0)
 	if err != nil {
 		return err

@@ -30,7 +30,26 @@ func (c *Controller) Withdrawn(
 	if core.IsCode(refusal, core.CodeForbidden) {
 		return roles, refusal, nil
 	}
-	return grant.PolicyOf(*environment).Withdrawn(roles), nil, nil
+
+	var current, withdrawn []core.Output
+	for _, o := range roles {
+		former, err := c.load(ctx, grant.FormerEnvironment(o, r.Environment), true)
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case former == nil:
+			current = append(current, o)
+		case !c.stillAllows(*former, r.Owner, o):
+			withdrawn = append(withdrawn, o)
+		}
+	}
+	return append(withdrawn, grant.PolicyOf(*environment).Withdrawn(current)...), nil, nil
+}
+
+// stillAllows reports whether an environment that a workload has left allows the role which its old pods have from there.
+func (c *Controller) stillAllows(environment core.Resource, owner core.Owner, role core.Output) bool {
+	admitted := owner.IsZero() || c.provider.Admits == nil || c.provider.Admits(environment, owner.ClusterNamespace()) == nil
+	return admitted && len(grant.PolicyOf(environment).Withdrawn([]core.Output{role})) == 0
 }
 
 // revoke deletes the withdrawn role assignments of a job's resource, and drops them from job.Outputs. It precedes everything

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/auth"
 	"github.com/radial-project/radial/internal/controlplane/deployment"
+	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
@@ -246,7 +247,7 @@ func (o *outlook) add(ctx context.Context, id core.ID) error {
 			undo = &arm.Undo{Reason: otherCluster}
 		}
 		switch {
-		case !output.Managed:
+		case !output.Managed, grant.IsHeldRole(output.ID.String()):
 		case undo != nil:
 			o.Objects = append(o.Objects, arm.ObjectOutlook{ID: azureid.PublicID(output.ID), Undo: undo})
 		case strings.EqualFold(output.ID.Plane.Type, "radius"):

@@ -14,10 +14,12 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/baseline"
+	"github.com/radial-project/radial/internal/controlplane/grant"
 	"github.com/radial-project/radial/internal/controlplane/provision"
 	"github.com/radial-project/radial/internal/controlplane/registration"
 	"github.com/radial-project/radial/internal/controlplane/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/store"
@@ -89,6 +91,8 @@ func requestFailed(r core.Resource) bool {
 type Recheck struct {
 	// Dependencies are the resources whose changes may require a refresh.
 	Dependencies []core.ID
+	// Holders are the containers that use the resource as their identity, and must be checked now.
+	Holders []core.ID
 	// After is the delay before a failed refresh may be retried, or zero.
 	After time.Duration
 }
@@ -105,6 +109,10 @@ func (s *Service) Refresh(ctx context.Context, id core.ID) (recheck Recheck, err
 		if stored == nil || err != nil {
 			return err
 		}
+		if identity.IsType(id.Type()) {
+			ledger, _ := grant.LedgerOf(*stored) // The resource's operations report an unreadable status.
+			recheck.Holders, recheck.Dependencies = ledger.Containers(), []core.ID{stored.Environment}
+		}
 		if revoking, err := s.refreshRoles(ctx, *stored, &recheck); revoking || err != nil {
 			return err
 		}
@@ -116,7 +124,12 @@ func (s *Service) Refresh(ctx context.Context, id core.ID) (recheck Recheck, err
 		for _, e := range r.Edges {
 			recheck.Dependencies = append(recheck.Dependencies, e.To)
 		}
-		recheck.After, err = s.refresh(ctx, r, false)
+
+		outdated, err := s.hasOutdatedBinding(ctx, r)
+		if err != nil {
+			return err
+		}
+		recheck.After, err = s.refresh(ctx, r, outdated)
 		return err
 	})
 	return recheck, secrets.Error(err)

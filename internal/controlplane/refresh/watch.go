@@ -182,6 +182,9 @@ func (w *watcher) check(ctx context.Context, id core.ID) error {
 	for _, dependency := range recheck.Dependencies {
 		w.used[dependency.Key()] = true
 	}
+	for _, holder := range recheck.Holders {
+		w.queue.Add(request{resource: holder.String()})
+	}
 	if recheck.After > 0 {
 		w.queue.AddAfter(request{resource: id.String()}, recheck.After)
 	}

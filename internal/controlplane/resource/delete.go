@@ -70,6 +70,11 @@ func (m *removal) decide(ctx context.Context) (err error) {
 	if m.req.Forget {
 		return m.forget(ctx)
 	}
+	if check := m.p.KindOf(m.tv).CheckDeletion; check != nil {
+		if err := check(ctx, m.Stored); err != nil {
+			return err
+		}
+	}
 
 	m.verdict, err = m.p.admitDeletion(ctx, m.Stored, m.req, m.Delete.OwnerUID)
 	if err != nil {

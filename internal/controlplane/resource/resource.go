@@ -85,9 +85,13 @@ type Kind struct {
 	Check func(ctx context.Context, s Subject) error
 	// Review follows Check in a write and in its preview. It may complete the properties from the stored resource, and warn the writer.
 	Review func(ctx context.Context, r Revision) (warnings []string, _ error)
+	// CheckDeletion rejects the deletion of a stored resource by returning an error. The resource can still be forgotten.
+	CheckDeletion func(ctx context.Context, stored core.Resource) error
 	// RefusesDeleteInUse prevents deletion while other resources use this one. The check is part of the
 	// transaction.
 	RefusesDeleteInUse bool
+	// HoldsNoData exempts what the type's recipes create from deletion policies and from the rule for data.
+	HoldsNoData bool
 	// Edges returns the dependencies of a resource other than its connections.
 	Edges func(id core.ID, props map[string]any) []core.Edge
 	// Driver is what the type's own driver has declared, if it has one.

@@ -32,8 +32,15 @@ func isProtected(r core.Resource) bool {
 // IsRetained reports whether a resource has outlived its owner.
 func IsRetained(r core.Resource) bool { return r.Tags[radapp.TagRetained] != "" }
 
+// HoldsNoData reports whether the type of a resource has [Kind].HoldsNoData.
+func (p *Provider) HoldsNoData(id core.ID) bool { return p.Kinds[lower(id.Type())].HoldsNoData }
+
 // RetentionOf combines the deletion policies of a resource, its registered recipe and its environment.
 func (p *Provider) RetentionOf(ctx context.Context, r core.Resource) (Retention, error) {
+	if p.HoldsNoData(r.ID) {
+		return Retention{}, nil
+	}
+
 	keep, err := p.inheritedRetention(ctx, r)
 	switch {
 	case isProtected(r):

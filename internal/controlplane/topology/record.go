@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/graph"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/backupstate"
 )
@@ -184,7 +185,7 @@ func (r *record) addLinks(outputs []core.Output, edges []core.Edge) {
 			}
 		}
 		// The references of a resource without a recipe are also in its inventory, but their edges follow below.
-		if !linked[l.key] && (o.Managed || r.recipe != nil) {
+		if !linked[l.key] && (o.Managed || r.recipe != nil || identity.IsType(o.ID.Type())) {
 			linked[l.key], r.links = true, append(r.links, l)
 		}
 	}

@@ -36,7 +36,7 @@ const (
 	AnnotationBound = radapp.AnnotationPrefix + "cloud-identity"
 )
 
-// KindOfRole returns the kind of the grant that gives a role.
+// KindOfRole returns the kind of the grant that gives a role whose scope is not known.
 func KindOfRole(role string) string {
 	if strings.EqualFold(role, SecretAccess) {
 		return arm.GrantProvider
@@ -109,14 +109,14 @@ func Needed(roles []string, stated []arm.Grant) (needed []arm.Grant) {
 		return stated
 	}
 	add := func(role, scope string) {
-		if g := (arm.Grant{Kind: KindOfRole(role), Role: role, Scope: scope}); !slices.Contains(needed, g) {
+		if g := (arm.Grant{Kind: KindOf(role, scope), Role: role, Scope: scope}); !slices.Contains(needed, g) {
 			needed = append(needed, g)
 		}
 	}
 	for _, role := range roles {
 		scoped := false
 		for _, s := range stated {
-			if s.Kind == arm.GrantAzure && KindOfRole(role) == arm.GrantAzure {
+			if s.Kind != arm.GrantProvider && KindOfRole(role) != arm.GrantProvider {
 				scoped = true
 				add(role, s.Scope)
 			}

@@ -62,8 +62,8 @@ type Intent struct {
 	Environment string
 	// Connections are sorted by name.
 	Connections []Connection
-	// Azure lists the connections to Azure resources, whose Recipe is the resource's id. They provide no data.
-	Azure []Connection
+	// Cloud lists the connections to resources in Azure or AWS, whose Recipe is the resource's id or ARN. They provide no data.
+	Cloud []Connection
 	// Roles holds the entries of each radapp.io/iam- annotation, by the name of its connection.
 	Roles map[string][]string
 	// Uses are the connections that appear only in the graph. They inject nothing, so they never hold or start a
@@ -127,19 +127,20 @@ func ParseIntent(annotations map[string]string) Intent {
 	}
 	in.Adopted = (enabled || in.Connected()) && !OptedOut(annotations) && !radapp.Rendered(annotations)
 	if !in.Adopted {
-		in.Connections, in.Azure, in.Roles = nil, nil, nil
+		in.Connections, in.Cloud = nil, nil
+		in.Roles = nil
 	}
 	return in
 }
 
 // Connected reports whether the workload has a connection for which its rollouts are held.
-func (in *Intent) Connected() bool { return len(in.Connections)+len(in.Azure) > 0 }
+func (in *Intent) Connected() bool { return len(in.Connections)+len(in.Cloud) > 0 }
 
 // addConnection parses an annotation that starts with radapp.AnnotationConnection.
 func (in *Intent) addConnection(annotation, value string) {
 	c := Connection{Name: strings.TrimPrefix(annotation, radapp.AnnotationConnection), Recipe: strings.TrimSpace(value)}
-	if strings.HasPrefix(strings.ToLower(c.Recipe), "/subscriptions/") {
-		in.Azure = append(in.Azure, c)
+	if strings.HasPrefix(strings.ToLower(c.Recipe), "/subscriptions/") || strings.HasPrefix(c.Recipe, "arn:") {
+		in.Cloud = append(in.Cloud, c)
 		return
 	}
 	if c.Recipe == "" || strings.Count(c.Recipe, "/") > 1 || strings.HasPrefix(c.Recipe, "/") || strings.HasSuffix(c.Recipe, "/") {

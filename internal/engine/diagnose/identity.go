@@ -32,8 +32,10 @@ func cloudFacts(r *arm.Resource) (facts []arm.Cause) {
 		facts, described[identity.Output] = append(facts, fact), true
 		for _, g := range identity.Grants {
 			message := "for connection " + g.Connection
-			if g.Scope != "" {
+			if azureid.IsARMID(g.Scope) {
 				message = "on " + azureid.Describe(g.Scope) + ", " + message
+			} else if g.Scope != "" {
+				message = "on " + g.Scope + ", " + message
 			}
 			facts, described[g.Output] = append(facts, arm.Cause{ID: nodeID(g.Output), Kind: "Grant", Name: g.Role, Message: message}), true
 		}

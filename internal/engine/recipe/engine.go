@@ -96,9 +96,11 @@ type Request struct {
 	Uses             map[string]core.Resource
 	HashKey          []byte
 	// GrantSources describes the connections of a workload that may need roles, by name. If there are any,
-	// AzureResources returns what the resources of the environment have created in Azure, by the keys of their IDs.
+	// CloudResources returns what the resources of the environment have created in clouds, by the keys of their IDs.
 	GrantSources   map[string]GrantSource
-	AzureResources func() (map[string][]string, error)
+	CloudResources func() (map[string][]string, error)
+	// Identities is required for the run and the deletion of a workload with roles outside Azure.
+	Identities Identities
 	// Previous is the inventory before the run.
 	Previous []core.Output
 	// Preserve, if set, selects previous outputs that are not deleted when the recipe no longer returns them.

@@ -12,11 +12,11 @@ import (
 	"github.com/radial-project/radial/internal/core/identity"
 )
 
-// GrantSource is what the grants of one connection depend on. It is empty for a connection to an Azure resource by its ID.
+// GrantSource is what the grants of one connection depend on. It is empty for a connection to a cloud resource by its ID.
 type GrantSource struct {
 	// Stated lists the grants in the result of the connected resource's recipe.
 	Stated []arm.Grant
-	// Created lists the Azure resources that this recipe has created, and Listed those that the resource only refers to.
+	// Created lists the cloud resources that this recipe has created, and Listed those that the resource only refers to.
 	Created, Listed []string
 	// Shared means that the workload may use the resource's connection data. SameEnvironment means that both are in one environment.
 	Shared, SameEnvironment bool
@@ -65,13 +65,14 @@ func readGrants(v any) (grants []arm.Grant, _ error) {
 func newGrant(role, scope any) (g arm.Grant, _ error) {
 	g.Role, _ = role.(string)
 	g.Scope, _ = scope.(string)
-	switch g.Kind = identity.KindOfRole(g.Role); {
+	switch g.Kind = identity.KindOf(g.Role, g.Scope); {
 	case !identity.ValidRole(g.Role):
 		return g, errors.New("whose role is not the name or the ID of a role")
 	case g.Kind == arm.GrantProvider && scope != nil && scope != "":
 		return g, fmt.Errorf("with a scope, which the role %s does not take", identity.SecretAccess)
 	case g.Kind == arm.GrantAzure && !identity.IsResource(g.Scope):
-		return g, errors.New("whose scope is not the ID of a resource in an Azure resource group")
+		return g, errors.New("whose scope is not the ID of a resource in an Azure resource group, " +
+			"or the ARN or the full Google Cloud name of one resource without wildcards")
 	}
 	return g, nil
 }

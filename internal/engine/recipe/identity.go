@@ -93,8 +93,12 @@ func binding(id *arm.WorkloadIdentity) map[string]any {
 	for key, value := range id.Annotations {
 		annotations[key] = value
 	}
+	labels := map[string]any{}
+	if id.Kind != identity.GrantRecipe {
+		labels[identity.AzureLabel] = "true"
+	}
 	return map[string]any{
 		"serviceAccountName": id.ServiceAccount, "serviceAccountAnnotations": annotations,
-		"podLabels": map[string]any{identity.AzureLabel: "true"}, "podAnnotations": map[string]any{identity.AnnotationBound: id.ID},
+		"podLabels": labels, "podAnnotations": map[string]any{identity.AnnotationBound: id.ID},
 	}
 }

@@ -217,6 +217,8 @@ type Result struct {
 	// not among the outputs.
 	Grants         []arm.Grant
 	AzureResources []string
+	// Scopes lists what the run has created in other clouds, as grants name it.
+	Scopes []string
 	// Identity is the cloud identity of a workload. It is also set if the run fails after the identity has its roles.
 	Identity *arm.WorkloadIdentity
 	// Ungranted, if not empty, warns that the workload lacks a role which a connection needs.

@@ -12,7 +12,7 @@ import (
 var builtinNamespaces = []string{
 	"Applications.Core", "Applications.Dapr", "Applications.Datastores", "Applications.Messaging",
 	"Radius.AI", "Radius.Compute", "Radius.Core", "Radius.Data", "Radius.Messaging", "Radius.Security", "Radius.Storage",
-	"Microsoft.Resources", "Radial.Services", "System.Authorization", "System.Resources",
+	"Microsoft.Resources", "Radial.Core", "Radial.Services", "System.Authorization", "System.Resources",
 }
 
 // classLabel returns the namespace of a built-in resource type, "Scope" for a scope, and "Custom" for all other

@@ -18,7 +18,7 @@ type roleFlags struct{ allow, disallow, issuers []string }
 
 func (o *roleFlags) addTo(c *cobra.Command) {
 	c.Flags().StringArrayVar(&o.allow, "allow-role", nil,
-		"cloud role that connections may get, as ROLE for what their recipe has created or as ROLE=AZURE-SCOPE (may be repeated)")
+		"cloud role that connections may get, as ROLE for what their recipe has created or as ROLE=SCOPE (may be repeated)")
 	c.Flags().StringArrayVar(&o.disallow, "disallow-role", nil,
 		"entry to remove from the allowed roles, as it was allowed; workloads lose the role at once (may be repeated)")
 	c.Flags().StringArrayVar(&o.issuers, "oidc-issuer", nil,
@@ -46,9 +46,10 @@ func (o *roleFlags) apply(properties map[string]any) error {
 	for _, flag := range o.allow {
 		role, scope, scoped := strings.Cut(strings.TrimSuffix(flag, "/"), "=")
 		entry := map[string]any{"role": role}
-		if !identity.ValidRole(role) || scoped && (!identity.ValidScope(scope) || role == identity.SecretAccess) {
+		validScope := (identity.ValidScope(scope) || identity.IsRecipeScope(scope)) && role != identity.SecretAccess
+		if !identity.ValidRole(role) || (scoped && !validScope) {
 			return exit.Usagef("invalid value for --allow-role: use ROLE or ROLE=SCOPE, such as " +
-				"'Key Vault Secrets User=/subscriptions/ID/resourceGroups/NAME'")
+				"'Key Vault Secrets User=/subscriptions/ID/resourceGroups/NAME' or s3-read=arn:aws:s3:::NAME, without wildcards")
 		} else if scoped {
 			entry["scope"] = scope
 		}

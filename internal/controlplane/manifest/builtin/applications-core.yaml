@@ -38,7 +38,7 @@ types:
                 type: object
                 properties:
                   role: {type: string, minLength: 1, maxLength: 300}
-                  scope: {type: string, pattern: '^/subscriptions/[^/]+(/[^/]+/[^/]+)*$'}
+                  scope: {type: string, pattern: '^(/subscriptions/[^/]+(/[^/]+/[^/]+)*|(arn:|//)[A-Za-z0-9_+=,.@/:!-]+)$'}
                 required: [role]
                 additionalProperties: false
             rules:

@@ -178,7 +178,7 @@ types:
                     type: object
                     description: The cloud roles that the container gets on the source, in place of those that its recipe states.
                     properties:
-                      kind: {type: string, enum: [azure, none]}
+                      kind: {type: string, enum: [azure, recipe, none]}
                       roles: {type: array, items: {type: string}}
                     required: [kind]
                 required: [source]

@@ -216,6 +216,7 @@ func (d *Driver) Execute(ctx context.Context, run recipe.Run) (result recipe.Res
 	isSecret := func(text string) bool { return redact.Text(ctx, text) != text }
 	result.Resources = append(result.Resources, state.CloudResources(isSecret)...)
 	result.AzureResources = recipe.Outermost(state.AzureResources())
+	result.Scopes = slices.DeleteFunc(state.Scopes(), isSecret)
 	result.Outputs, result.Warnings = inventory, slices.Concat(result.Warnings, j.module.Warnings, warnings)
 	result.StateLoss, result.Version = j.state.Loss(), j.module.Version
 	return result, nil
