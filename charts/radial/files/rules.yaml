@@ -117,6 +117,13 @@ groups:
         annotations:
           summary: A resource stays as it is, because its registered recipe would lose its data
           description: Run radial doctor for the resources. Take the registration back, or let their teams consent.
+      - alert: RadialRoleNotWithdrawn
+        expr: max(radial_roles_awaiting_withdrawal) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: A ServiceAccount still has a cloud role that it should have lost
+          description: The recipe for identities fails. Run radial resource list Radial.Core/identities, and radial why for the failed one.
       - alert: RadialDataExpiring
         expr: max(radial_recovery_expiring_entries) > 0
         labels: {severity: warning}

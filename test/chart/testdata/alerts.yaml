@@ -20,6 +20,16 @@ tests:
           - {labels: '{alertname="RadialBackupFailing", resource="changing"}', value: 1}
           - {labels: '{alertname="RadialBackupNotProved", resource="unproved"}', value: 1}
 
+  - name: a role that is not withdrawn
+    interval: 5m
+    input_series:
+      - {series: radial_roles_awaiting_withdrawal, values: 1 0 1 1 1}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing", alertname="RadialRoleNotWithdrawn"}[1h])
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="RadialRoleNotWithdrawn", alertstate="firing", severity="critical"}', value: 1}
+
   - name: the backups of the store
     interval: 5m
     input_series:
