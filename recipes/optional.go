@@ -17,6 +17,7 @@ type optionalRecipe struct {
 
 // optional holds the recipes of [Optional] by their folders.
 var optional = map[string]optionalRecipe{
+	"aws-identity": {resourceType: "Radial.Core/identities", module: true, locked: []string{"*"}},
 	"aws-postgresql": {resourceType: "Radius.Data/postgreSqlDatabases", module: true, locked: []string{
 		"prefix", "subnetGroup", "securityGroups", "maxSize", "maxStorage", "instanceClasses", "engineVersion", "kmsKey", "backupDays",
 	}},

@@ -259,6 +259,7 @@ output "result" {
       accountKey       = ""
       connectionString = "https://${local.host}/${aws_s3_bucket.this.bucket}"
     }
+    grants = [{ role = "s3-read-write", scope = aws_s3_bucket.this.arn }]
   }
 }
 
