@@ -14,7 +14,7 @@ type Grant struct {
 	Kind string `json:"kind"`
 	// Role is the name or the ID of a role.
 	Role string `json:"role"`
-	// Scope is the ID of the Azure resource on which the role applies. It is empty for [GrantProvider].
+	// Scope is the ID or the ARN of the cloud resource on which the role applies. It is empty for [GrantProvider].
 	Scope string `json:"scope,omitempty"`
 }
 
@@ -55,8 +55,8 @@ type ConnectionGrant struct {
 type AllowedRole struct {
 	// Role is the name or the ID of a role, as connections and recipes must spell it, in any case.
 	Role string `json:"role"`
-	// Scope is a subscription, a resource group or a resource in Azure, and allows the role on every resource in it. Without
-	// it, the role is allowed only on what the recipe of the connected resource has created.
+	// Scope is a subscription, a resource group or a resource in Azure, and allows the role on every resource in it. In another
+	// cloud, it is one resource. Without it, the role is allowed only on what the recipe of the connected resource has created.
 	Scope string `json:"scope,omitempty"`
 }
 

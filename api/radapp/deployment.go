@@ -27,7 +27,7 @@ const (
 	//
 	//radial:annotation on workloads; by users
 	AnnotationIAM = "radapp.io/iam-"
-	// AnnotationIdentityOf holds the kind and the name of the workload to whose cloud identity the ServiceAccount is bound.
+	// AnnotationIdentityOf holds the kind and the name of each workload to whose cloud identity the ServiceAccount is bound.
 	//
 	//radial:annotation on ServiceAccounts; by the controller
 	AnnotationIdentityOf = "radapp.io/identity-of"

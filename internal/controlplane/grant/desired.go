@@ -96,8 +96,9 @@ func (p planner) rolesOf(name string) (roles []role, _ error) {
 	for _, g := range identity.Needed(p.askedRoles(name), source.Stated) {
 		if g.Kind == arm.GrantAzure && g.Scope == "" {
 			if g.Scope = scopeOf(c.Source, source); g.Scope == "" {
-				return nil, refused("%s does not stand for exactly one Azure resource, so the %s has no scope: "+
-					"have its recipe state one in result.grants, or connect to the cloud resource by its ID", c.Source, identity.Describe(g))
+				return nil, refused("%s has no cloud resource, or several, so the %s has no scope. If it runs in the cluster, ask for no role "+
+					"in this environment. Otherwise have its recipe state a scope in result.grants, or connect to the cloud resource by its ID",
+					c.Source, identity.Describe(g))
 			}
 		}
 		if g.Kind = identity.KindOf(g.Role, g.Scope); g.Kind == identity.GrantRecipe {

@@ -109,7 +109,7 @@ func TestPlanAllowsOnlyWhatTheOwnerHasAllowed(t *testing.T) {
 			allowing("Owner"), asks(source, "Owner"), recipe.GrantSource{Created: []string{mine}, Shared: true, SameEnvironment: true},
 			"; Owner=" + mine + ".",
 		},
-		"several resources":               {allowing("Reader"), asks(source, "Reader"), manual(vault, bus), "exactly one Azure resource"},
+		"several resources":               {allowing("Reader"), asks(source, "Reader"), manual(vault, bus), "no cloud resource, or several"},
 		"an id without a scope":           {allowing("Reader"), asks(vault, "Reader"), none, "--allow-role 'Reader=" + vault + "'"},
 		"an id in the scope":              {allowing("Reader=" + group), asks(vault, "Reader"), none, "; Reader=" + vault + "."},
 		"an id in a group of a like name": {allowing("Reader=" + group + "2"), asks(vault, "Reader"), none, "does not allow"},
