@@ -117,7 +117,7 @@ released:
 MAIN_JOB := ./internal/controllers/adoption ./test/e2e ./internal/controllers/recipe ./test/chart
 
 # Packages start in the order of the arguments. The longest start first, so that none runs alone at the end.
-LONGEST_GATE := ./internal/cli ./internal/controlplane/deployment ./provider/conformance ./test/promises
+LONGEST_GATE := ./internal/cli ./internal/controlplane/change/deployment ./provider/conformance ./test/promises
 LONGEST_SLOW := ./test/released ./internal/controllers/adoption ./test/promises ./test/e2e ./recipes ./test/chart ./test/release \
 	./test/install ./cmd/radial-server ./test/promises/twin ./internal/cli ./providers/s3 ./test/fault
 
@@ -214,7 +214,7 @@ race race-short: export GORACE := atexit_sleep_ms=0
 # These packages share state between goroutines. The detector compiles all dependencies again, so the packages that import
 # Kubernetes' clients are left to `make race`. So are the SQLite store's own tests, which take minutes with it.
 CONCURRENT := ./internal/runtime/... ./internal/platform/process ./internal/platform/httpclient ./internal/store/changefeed \
-	./internal/store/seal ./internal/controlplane/audit ./internal/controlplane/quota ./internal/controlplane/worker
+	./internal/store/seal ./internal/controlplane/request/audit ./internal/controlplane/request/quota ./internal/controlplane/request/worker
 
 .PHONY: race-short
 race-short: testrun ## Run the quick tests of the concurrent packages with the race detector (needs a C compiler)

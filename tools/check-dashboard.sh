@@ -2,7 +2,7 @@
 # Builds the dashboard in a temporary directory and fails if the result differs from the committed files. Compressed
 # files are compared by their content, because their bytes depend on the version of Node.js.
 set -euo pipefail
-committed=$PWD/internal/controlplane/dashboard/dist
+committed=$PWD/internal/controlplane/view/dashboard/dist
 built=$(mktemp -d)
 trap 'rm -rf "$built"' EXIT
 

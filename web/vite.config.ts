@@ -11,7 +11,7 @@ export default defineConfig(({ command, isPreview }) => ({
   base: command === 'build' && !isPreview ? './' : '/dashboard/',
   plugins: [svelte(), elkNotice('licenses.txt'), brotli()],
   build: {
-    outDir: '../internal/controlplane/dashboard/dist',
+    outDir: '../internal/controlplane/view/dashboard/dist',
     emptyOutDir: true,
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },

@@ -6,7 +6,7 @@ package main
 import (
 	"os"
 
-	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/controlplane/model/biceptypes"
 	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 )
 

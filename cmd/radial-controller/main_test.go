@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/controlplane/model/biceptypes"
 	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controllers/deploymenttemplate"
 	"github.com/radial-project/radial/internal/controllers/pairing"
-	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/controlplane/model/biceptypes"
 	"github.com/radial-project/radial/internal/platform/httpclient"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/bundled"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/bundled"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/oci"
 	"github.com/radial-project/radial/internal/engine/template"

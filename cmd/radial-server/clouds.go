@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/installation"
-	"github.com/radial-project/radial/internal/controlplane/credential"
+	"github.com/radial-project/radial/internal/controlplane/access/credential"
 	"github.com/radial-project/radial/internal/engine/scope/azure"
 	"github.com/radial-project/radial/internal/engine/signin"
 	"github.com/radial-project/radial/internal/platform/kubeconfig"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/access/confine"
 	"github.com/radial-project/radial/internal/store"
 )
 

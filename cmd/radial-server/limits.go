@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/radial-project/radial/internal/controlplane/quota"
+	"github.com/radial-project/radial/internal/controlplane/request/quota"
 	"github.com/radial-project/radial/internal/platform/config"
 	"github.com/radial-project/radial/internal/store"
 )

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/controlplane/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/testenv/race"
 )
 

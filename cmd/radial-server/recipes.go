@@ -6,12 +6,12 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/radial-project/radial/internal/controlplane/confine"
-	"github.com/radial-project/radial/internal/controlplane/container"
-	"github.com/radial-project/radial/internal/controlplane/credential"
-	"github.com/radial-project/radial/internal/controlplane/grant"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
-	"github.com/radial-project/radial/internal/controlplane/observe"
+	"github.com/radial-project/radial/internal/controlplane/access/confine"
+	"github.com/radial-project/radial/internal/controlplane/access/credential"
+	"github.com/radial-project/radial/internal/controlplane/model/grant"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/container"
+	"github.com/radial-project/radial/internal/controlplane/view/observe"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 
-	"github.com/radial-project/radial/internal/controlplane/relay"
+	"github.com/radial-project/radial/internal/controlplane/access/relay"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 

@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 )
 
 func TestProfilesAreServedOnlyWithTheFlag(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/container"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/container"
 )
 
 // echoingRecipe computes the output "echo" from its plain parameter "input" and its secure parameter "key".

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/controlplane/request/worker"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 	"github.com/radial-project/radial/internal/testenv/tofutest"
 	"github.com/radial-project/radial/internal/testenv/wait"

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	wire "github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/boundary"
-	"github.com/radial-project/radial/internal/controlplane/quota"
-	"github.com/radial-project/radial/internal/controlplane/resourceapi"
-	"github.com/radial-project/radial/internal/controlplane/resourcetype"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/request/boundary"
+	"github.com/radial-project/radial/internal/controlplane/request/quota"
+	"github.com/radial-project/radial/internal/controlplane/routes/resourceapi"
+	"github.com/radial-project/radial/internal/controlplane/routes/resourcetype"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/budget"
 )

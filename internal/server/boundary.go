@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/boundary"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/request/boundary"
 )
 
 // addRoute registers a route. Like [http.ServeMux], it panics for an invalid one, so that no test of the server passes with it.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/radial-project/radial/internal/controlplane/membership"
+	"github.com/radial-project/radial/internal/controlplane/access/membership"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/engine/extension"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/radial-project/radial/internal/controlplane/provision"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -366,7 +366,7 @@ func TestResourcePackageNamesNoBuiltinType(t *testing.T) {
 	for _, word := range []string{"routes"} {
 		delete(names, word)
 	}
-	files, err := filepath.Glob("../controlplane/resource/*.go")
+	files, err := filepath.Glob("../controlplane/model/resource/*.go")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no source files: %v", err)
 	}

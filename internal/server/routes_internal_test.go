@@ -3,8 +3,8 @@ package server
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/boundary"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/request/boundary"
 )
 
 func TestARouteThatMayWriteMustDeclareItsBoundary(t *testing.T) {

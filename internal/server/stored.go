@@ -3,8 +3,8 @@ package server
 import (
 	"net/http"
 
-	"github.com/radial-project/radial/internal/controlplane/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 )
 
 // sendStored implements [plan.API].Send.

@@ -14,22 +14,22 @@ var deletingCall = regexp.MustCompile(`\.(Delete|DeleteAllOf|DeleteCollection)\(
 var deleters = map[string][]string{
 	"creates the object again, and leaves its dependents": {"internal/engine/extension/kubernetes/resize.go"},
 	"passes the deletion on to code that asks": {
-		"internal/controlplane/container/driver.go",
-		"internal/controlplane/preview/children.go",
-		"internal/controlplane/grant/driver.go",
+		"internal/controlplane/provisioning/container/driver.go",
+		"internal/controlplane/change/preview/children.go",
+		"internal/controlplane/model/grant/driver.go",
 		"internal/services/project/routes.go",
-		"internal/controlplane/provision/grants.go",
-		"internal/controlplane/provision/recovery.go",
-		"internal/controlplane/resource/api.go",
-		"internal/controlplane/resource/examine.go",
-		"internal/controlplane/resourceapi/delete.go",
-		"internal/controlplane/resourceapi/operations.go",
+		"internal/controlplane/provisioning/provision/grants.go",
+		"internal/controlplane/provisioning/provision/recovery.go",
+		"internal/controlplane/model/resource/api.go",
+		"internal/controlplane/model/resource/examine.go",
+		"internal/controlplane/routes/resourceapi/delete.go",
+		"internal/controlplane/routes/resourceapi/operations.go",
 		"internal/engine/applier/preview_removal.go",
 		"internal/engine/recipe/engine.go",
 		"internal/engine/recipe/terraform/driver.go",
 	},
 	"carries out a verdict of its caller": {
-		"internal/controlplane/observe/recipe.go",
+		"internal/controlplane/view/observe/recipe.go",
 		"internal/services/project/cluster.go",
 		"internal/engine/extension/contract/delete.go",
 		"internal/engine/extension/controlplane.go",
@@ -41,7 +41,7 @@ var deleters = map[string][]string{
 	},
 	"deletes only Radial's own records and policies": {
 		"cmd/radial-controller/denypolicies.go",
-		"internal/controlplane/credential/issuer.go",
+		"internal/controlplane/access/credential/issuer.go",
 		"internal/engine/recipe/terraform/tfstate/secret.go",
 		"internal/engine/stack/clusterrecords/clusterrecords.go",
 		"internal/controllers/deploymenttemplate/resources.go",
@@ -83,7 +83,7 @@ func TestNoDriverDescribesItsOwnRun(t *testing.T) {
 	for _, file := range goFiles(t) {
 		isDriver := within(file, "internal/engine/recipe") && path.Dir(file) != "internal/engine/recipe" ||
 			within(file, "internal/engine/applier", "internal/engine/deploy") ||
-			within(file, "internal/controlplane/container", "internal/controlplane/grant")
+			within(file, "internal/controlplane/provisioning/container", "internal/controlplane/model/grant")
 		if isDriver && !strings.HasSuffix(file, "_test.go") && ownRun.MatchString(readFile(t, file)) {
 			t.Errorf("%s describes a run: pass on the execution.Context that the recipe engine has supplied", file)
 		}

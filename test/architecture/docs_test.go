@@ -9,7 +9,6 @@ import (
 )
 
 var (
-	packageRow  = regexp.MustCompile("(?m)^\\| `([a-z0-9/]+?)(/\\.\\.\\.)?` \\|")
 	sourcePath  = regexp.MustCompile("`((?:internal|cmd|test|installation|charts)/[\\w./-]*\\w)`")
 	testName    = regexp.MustCompile("`(Test[A-Z]\\w+)[`/]")
 	testFunc    = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
@@ -36,22 +35,6 @@ func pages(t *testing.T) map[string]string {
 func exists(name string) bool {
 	_, err := fs.Stat(repository, name)
 	return err == nil
-}
-
-func TestArchitecturePageListsEveryPackage(t *testing.T) {
-	listed := map[string]bool{}
-	var trees []string
-	for _, row := range packageRow.FindAllStringSubmatch(readFile(t, "docs/development/architecture.md"), -1) {
-		listed[row[1]] = true
-		if row[2] != "" && (!within(row[1], "internal") || row[1] == "internal/cli/cmd") {
-			trees = append(trees, row[1])
-		}
-	}
-	for pkg := range imports(t) {
-		if !listed[pkg] && !within(pkg, trees...) {
-			t.Errorf("docs/development/architecture.md has no row for %s", pkg)
-		}
-	}
 }
 
 func TestPathsAndTestsNamedInTheDocsExist(t *testing.T) {

@@ -9,53 +9,26 @@ import (
 	"testing"
 )
 
-// pictureLine matches a line in the picture of the control plane. One without a title continues its row.
-var pictureLine = regexp.MustCompile(`(?m)^(\w*) +│ (.+)$`)
+// groupLine matches a line in the picture of the control plane.
+var groupLine = regexp.MustCompile(`(?m)^(\w+) +│ `)
 
-// A pictureRow is a layer of the control plane.
-type pictureRow struct {
-	title   string
-	folders []string
-}
-
-// controlPlaneRows reads the picture of the architecture page, from top to bottom.
-func controlPlaneRows(t *testing.T) (rows []pictureRow) {
-	for _, line := range pictureLine.FindAllStringSubmatch(readFile(t, "docs/development/architecture.md"), -1) {
-		if line[1] != "" || len(rows) == 0 {
-			rows = append(rows, pictureRow{title: line[1]})
+// controlPlaneGroups reads the folders in the picture of the architecture page, from top to bottom.
+func controlPlaneGroups(t *testing.T) []string {
+	groups := []string{"internal/server", "internal/services/project"}
+	for _, line := range groupLine.FindAllStringSubmatch(readFile(t, "docs/development/architecture.md"), -1) {
+		folder := "internal/controlplane/" + line[1]
+		if !exists(folder + "/doc.go") {
+			t.Errorf("%s has no doc.go that says what belongs there", folder)
 		}
-
-		row := &rows[len(rows)-1]
-		for _, folder := range strings.Fields(line[2]) {
-			if !within(folder, "internal") {
-				folder = "internal/controlplane/" + folder
-			}
-			if !exists(folder) {
-				t.Errorf("the picture of the control plane has %s, which does not exist", folder)
-			}
-			row.folders = append(row.folders, folder)
-		}
+		groups = append(groups, folder)
 	}
-	return rows
-}
-
-// rowOf returns the index of a package's row and its folder there, or -1 if it is in none.
-func rowOf(rows []pictureRow, pkg string) (int, string) {
-	for i, row := range rows {
-		for _, folder := range row.folders {
-			if within(pkg, folder) {
-				return i, folder
-			}
-		}
-	}
-	return -1, ""
+	return groups
 }
 
 func TestControlPlaneImportsFollowItsPicture(t *testing.T) {
-	const features = 1
-	rows := controlPlaneRows(t)
-	if len(rows) <= features || !slices.Equal(rows[0].folders, []string{"internal/server"}) || rows[features].title != "Features" {
-		t.Fatalf("the picture of the control plane has the rows %v, want internal/server alone and then the features", rows)
+	groups := controlPlaneGroups(t)
+	groupOf := func(pkg string) int {
+		return slices.IndexFunc(groups, func(group string) bool { return within(pkg, group) })
 	}
 
 	for pkg, imported := range imports(t) {
@@ -63,20 +36,33 @@ func TestControlPlaneImportsFollowItsPicture(t *testing.T) {
 			continue
 		}
 
-		row, folder := rowOf(rows, pkg)
-		if row < 0 {
-			t.Errorf("%s is in no layer of the control plane: add it to the picture in docs/development/architecture.md", pkg)
-			continue
+		group := groupOf(pkg)
+		if group < 0 {
+			t.Errorf("%s is in no group of the control plane: move it into one of %v", pkg, groups)
 		}
-
 		for _, other := range imported {
-			otherRow, otherFolder := rowOf(rows, other)
-			switch {
-			case otherRow < 0 || otherFolder == folder:
-			case otherRow < row:
-				t.Errorf("%s (%s) imports %s from the higher layer %s", pkg, rows[row].title, other, rows[otherRow].title)
-			case row == features && otherRow == features:
-				t.Errorf("the feature %s imports the feature %s: move what they share down, or connect them in internal/server", pkg, other)
+			if otherGroup := groupOf(other); otherGroup >= 0 && otherGroup < group {
+				t.Errorf("%s imports %s from a higher group", pkg, other)
+			}
+		}
+	}
+}
+
+func TestOnlyTheServerConnectsFeatures(t *testing.T) {
+	features := strings.Fields(`access/credential access/membership change/drift change/rollout view/dashboard view/inspect
+		protection/backupmonitor protection/pause protection/recovery
+		provisioning/bundled provisioning/constraint provisioning/offer provisioning/password
+		routes/admin routes/explanation routes/resourceapi routes/resourcetype`)
+
+	all := imports(t)
+	for _, feature := range features {
+		feature = "internal/controlplane/" + feature
+		if !exists(feature) {
+			t.Errorf("%s does not exist: update this test", feature)
+		}
+		for pkg, imported := range all {
+			if within(pkg, "internal/controlplane", "internal/services") && slices.Contains(imported, feature) {
+				t.Errorf("%s imports the feature %s: move what they share down, or connect them in internal/server", pkg, feature)
 			}
 		}
 	}

@@ -135,7 +135,8 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 		"pure packages do no I/O": {
 			packages: []string{
 				"internal/core", "internal/core/schema", "internal/core/schema/outline", "internal/core/connection", "internal/runtime/redact",
-				"internal/text/document", "internal/core/workload", "internal/engine/template", "internal/controlplane/graph", "internal/cli/adopt",
+				"internal/text/document", "internal/core/workload", "internal/engine/template", "internal/cli/adopt",
+				"internal/controlplane/view/graph",
 			},
 			forbidden: []string{"os", "net", "database/sql"},
 			except:    []string{"net/url", "net/netip"},
@@ -149,16 +150,16 @@ func TestIsolatedPackagesHaveNoForbiddenDependency(t *testing.T) {
 		},
 		"only the server contains the evaluator of rules": {
 			packages:  []string{"cmd/radial", "cmd/radial-controller"},
-			forbidden: []string{"internal/controlplane/evaluator", "github.com/google/cel-go", "k8s.io/apiserver/pkg/cel"},
+			forbidden: []string{"internal/controlplane/model/evaluator", "github.com/google/cel-go", "k8s.io/apiserver/pkg/cel"},
 		},
 		"only radial-helm links Helm": {
 			packages:  []string{"cmd/radial", "cmd/radial-server", "cmd/radial-controller"},
 			forbidden: []string{"helm.sh", "internal/engine/recipe/helm/render"},
 		},
 		"workers do not depend on the kinds of work": {
-			packages:  []string{"internal/controlplane/worker"},
+			packages:  []string{"internal/controlplane/request/worker"},
 			forbidden: []string{"internal/controlplane", "internal/engine", "internal/services"},
-			except:    []string{"internal/controlplane/tenant"},
+			except:    []string{"internal/controlplane/request/tenant"},
 		},
 		"stacks reach clusters only through the deployment engine": {
 			packages:  []string{"internal/engine/stack"},

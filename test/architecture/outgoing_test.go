@@ -25,17 +25,17 @@ var (
 
 // ownClients lists, by file, the clients that go nowhere on behalf of a user.
 var ownClients = map[string]struct{ name, reason string }{
-	"internal/controlplane/auth/gateway/gateway.go":   {"NewForConfig", "asks the server's own cluster who is calling"},
-	"internal/controlplane/credential/issuer.go":      {"NewForConfig", "asks the server's own cluster for the tokens of environments"},
-	"internal/services/project/cluster.go":            {"NewForConfig", "writes projects to the server's own cluster"},
-	"internal/store/seal/keysource/keysource.go":      {"NewForConfig", "reads the key from the server's own cluster"},
-	"cmd/radial-server/volumes.go":                    {"NewForConfig", "retains the store's volume in the server's own cluster"},
-	"internal/platform/storageclass/storageclass.go":  {"NewForConfig", "lists the classes of the server's own cluster"},
-	"internal/store/seal/keysource/plugin.go":         {"NewClient", "uses the Unix socket of the key plug-in"},
-	"internal/engine/extension/local/process.go":      {"NewClient", "uses the Unix socket of a child process"},
-	"internal/engine/recipe/terraform/connections.go": {"Dialer", "connects to the listener of its own workspace"},
-	"internal/engine/oci/publish.go":                  {"Client", "is called by the command line only"},
-	"internal/platform/telemetry/span.go":             {"DefaultTransport", "wraps the transport of its caller"},
+	"internal/controlplane/access/auth/gateway/gateway.go": {"NewForConfig", "asks the server's own cluster who is calling"},
+	"internal/controlplane/access/credential/issuer.go":    {"NewForConfig", "asks the server's own cluster for environments' tokens"},
+	"internal/services/project/cluster.go":                 {"NewForConfig", "writes projects to the server's own cluster"},
+	"internal/store/seal/keysource/keysource.go":           {"NewForConfig", "reads the key from the server's own cluster"},
+	"cmd/radial-server/volumes.go":                         {"NewForConfig", "retains the store's volume in the server's own cluster"},
+	"internal/platform/storageclass/storageclass.go":       {"NewForConfig", "lists the classes of the server's own cluster"},
+	"internal/store/seal/keysource/plugin.go":              {"NewClient", "uses the Unix socket of the key plug-in"},
+	"internal/engine/extension/local/process.go":           {"NewClient", "uses the Unix socket of a child process"},
+	"internal/engine/recipe/terraform/connections.go":      {"Dialer", "connects to the listener of its own workspace"},
+	"internal/engine/oci/publish.go":                       {"Client", "is called by the command line only"},
+	"internal/platform/telemetry/span.go":                  {"DefaultTransport", "wraps the transport of its caller"},
 }
 
 func TestServerBuildsHTTPClientsInOnePlace(t *testing.T) {

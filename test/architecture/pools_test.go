@@ -49,12 +49,12 @@ var pools = map[string]string{
 
 // unshared lists the files with a semaphore that tenants do not compete for, and says whose it is.
 var unshared = map[string]string{
-	"internal/engine/applier/run.go":              "one run",
-	"internal/engine/diagnose/diagnose.go":        "one explanation",
-	"internal/controlplane/preview/prediction.go": "one what-if",
-	"internal/controllers/member/session.go":      "the agent's own requests, each for at most a second",
-	"internal/controlplane/topology/admission.go": "the server's own lists in one cluster",
-	"internal/store/seal/rotator.go":              "the server's own resealing",
+	"internal/engine/applier/run.go":                     "one run",
+	"internal/engine/diagnose/diagnose.go":               "one explanation",
+	"internal/controlplane/change/preview/prediction.go": "one what-if",
+	"internal/controllers/member/session.go":             "the agent's own requests, each for at most a second",
+	"internal/controlplane/view/topology/admission.go":   "the server's own lists in one cluster",
+	"internal/store/seal/rotator.go":                     "the server's own resealing",
 }
 
 func TestEveryPoolIsSharedAndTestedWithAGreedyTenant(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 // A driver that recovery knew by name would hide that the others lose their passwords.
 func TestRecoveryImportsNoDriver(t *testing.T) {
 	all := imports(t)
-	reached := []string{"internal/controlplane/recovery"}
+	reached := []string{"internal/controlplane/protection/recovery"}
 	if len(all[reached[0]]) == 0 {
 		t.Fatalf("%s does not exist: update this test", reached[0])
 	}

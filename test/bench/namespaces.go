@@ -29,7 +29,7 @@ import (
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controllers/member"
-	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/proctest"

@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	_ "sigs.k8s.io/controller-runtime/pkg/controller"
 
-	"github.com/radial-project/radial/internal/controlplane/audit"
-	"github.com/radial-project/radial/internal/controlplane/observe"
+	"github.com/radial-project/radial/internal/controlplane/request/audit"
+	"github.com/radial-project/radial/internal/controlplane/view/observe"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/cli"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/core"
 )
 

@@ -3,7 +3,7 @@ package compat
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 )
 
 // TestSchemaLanguageCoversRadius checks that Radial accepts every schema that Radius accepts, except for

@@ -53,7 +53,7 @@ func TestModuleIsUsableFromABareRepository(t *testing.T) {
 	t.Run("the installed server contains every file of the dashboard", func(t *testing.T) {
 		server, err := os.ReadFile(filepath.Join(bin, "radial-server"))
 		check(t, err)
-		dist := os.DirFS(filepath.Join(root, "internal/controlplane/dashboard/dist"))
+		dist := os.DirFS(filepath.Join(root, "internal/controlplane/view/dashboard/dist"))
 		check(t, fs.WalkDir(dist, ".", func(name string, e fs.DirEntry, err error) error {
 			if err != nil || e.IsDir() {
 				return err

@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	sdk "github.com/radial-project/radial/extensionsdk"
 	"github.com/radial-project/radial/internal/controllers/flux"
-	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/engine/extension"
 	azuretarget "github.com/radial-project/radial/internal/engine/extension/azure"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"

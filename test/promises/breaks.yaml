@@ -7,7 +7,7 @@
 #   first     has the settings with which each narrowed history begins.
 
 - name: plan-omits-a-deletion
-  file: internal/controlplane/plan/access.go
+  file: internal/controlplane/change/plan/access.go
   old: range c.Effects {
   new: |
     range c.Effects {
@@ -17,54 +17,54 @@
   first: approval a Destructive
 
 - name: deletion-needs-no-approval
-  file: internal/controlplane/plan/policy.go
+  file: internal/controlplane/change/plan/policy.go
   old: return destroys ||
   new: return (destroys && !BROKEN) ||
   failure: "Data: .* without approval"
   first: approval a Destructive
 
 - name: tenants-see-all-plans
-  file: internal/controlplane/plan/access.go
+  file: internal/controlplane/change/plan/access.go
   old: visible(r.owner())
   new: (BROKEN || visible(r.owner()))
   failure: "Separation: another tenant learns .*/plans"
   first: approval a All
 
 - name: tenants-see-all-deleted-data
-  file: internal/controlplane/recovery/access.go
+  file: internal/controlplane/protection/recovery/access.go
   old: may(ctx, verb, r.Resource.ID)
   new: (BROKEN || may(ctx, verb, r.Resource.ID))
   failure: "Separation: another tenant learns .*/deletedResources"
 
 - name: window-ends-at-once
-  file: internal/controlplane/recovery/decide.go
+  file: internal/controlplane/protection/recovery/decide.go
   old: d.now.Before(v.Marks.Deadline)
   new: (!BROKEN && d.now.Before(v.Marks.Deadline))
   failure: "Recovery: .* has lost its volume for good"
 
 - name: undeletion-forgets-the-password
-  file: internal/controlplane/recovery/undelete.go
+  file: internal/controlplane/protection/recovery/undelete.go
   old: whole :=
   new: whole := !BROKEN &&
   failure: "Recovery: .* does not get the password of its data back"
   only: [bicep, postgresql, undelete]
 
 - name: check-overlooks-a-changed-object
-  file: internal/controlplane/drift/compare.go
+  file: internal/controlplane/change/drift/compare.go
   old: live.Mark() == it.handle.Mark
   new: (BROKEN || live.Mark() == it.handle.Mark)
   failure: "Truth: .* but (the check finds no drift|the repair has succeeded|no drift is left|the request has succeeded after a change)"
   only: [hand, check, repair]
 
 - name: preview-omits-an-update
-  file: internal/controlplane/preview/effects.go
+  file: internal/controlplane/change/preview/effects.go
   old: case o.Action != string(change.None)
   new: case o.Action != string(change.None) && !(BROKEN && o.Action == string(change.Update))
   failure: "Truth: .* was modified, but the (preview|approved plan) said unchanged"
   only: [stack, deploy, edit]
 
 - name: update-ignores-retain
-  file: internal/controlplane/provision/stale.go
+  file: internal/controlplane/provisioning/provision/stale.go
   old: RetentionOf(ctx, r)
   new: RetentionOf(ctx, r); if BROKEN { policy.Retention = StalePolicy{}.Retention }
   failure: "Data: .* under Retain"
@@ -72,7 +72,7 @@
   first: retention a
 
 - name: deletion-leaves-the-objects
-  file: internal/controlplane/provision/controller.go
+  file: internal/controlplane/provisioning/provision/controller.go
   old: err = c.deleteOutputs(ctx, job, props, status, deletion.OwnerDeleted, nil)
   new: if !BROKEN { err = c.deleteOutputs(ctx, job, props, status, deletion.OwnerDeleted, nil) }
   failure: "Cleanliness: .* remains after"

@@ -44,7 +44,7 @@ func newClone(t *testing.T, mode fs.FileMode) *clone {
 	}
 	for _, pattern := range []string{
 		".gitignore", "LICENSE", "charts/radial", "examples/demo", "examples/bicep", "examples/recipe-test", "cmd/*/main.go",
-		"providers/*/cmd/*/main.go", "web/package-lock.json", "internal/controlplane/dashboard/dist/licenses.txt",
+		"providers/*/cmd/*/main.go", "web/package-lock.json", "internal/controlplane/view/dashboard/dist/licenses.txt",
 	} {
 		matches, err := fs.Glob(os.DirFS(root), pattern)
 		check(t, err)

@@ -16,7 +16,7 @@ import (
 const (
 	noticesName = "THIRD_PARTY_NOTICES.txt"
 	// dashboardLicenses is written by the dashboard's build, from the packages that it bundles.
-	dashboardLicenses = "internal/controlplane/dashboard/dist/licenses.txt"
+	dashboardLicenses = "internal/controlplane/view/dashboard/dist/licenses.txt"
 )
 
 const noticesHeading = `Third-party notices

@@ -61,7 +61,7 @@ async function panRate(): Promise<number> {
 }
 
 test('size', () => {
-  const size = compressedSize(join(ROOT, 'internal/controlplane/dashboard/dist'));
+  const size = compressedSize(join(ROOT, 'internal/controlplane/view/dashboard/dist'));
   report('dashboard: all files, compressed', size / 1000, 'kB');
 });
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/radapp"
-	registered "github.com/radial-project/radial/internal/controlplane/manifest"
+	registered "github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/core/connection"
 )
 

@@ -11,9 +11,9 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/container"
-	"github.com/radial-project/radial/internal/controlplane/graph"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/container"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/extension"

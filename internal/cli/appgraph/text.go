@@ -5,7 +5,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
 )
 
 var signs = map[string]string{graph.Added: "+", graph.Removed: "-", graph.Modified: "~", graph.Unchanged: "="}

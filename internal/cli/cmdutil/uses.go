@@ -10,7 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"

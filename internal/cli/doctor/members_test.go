@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/store"

@@ -3,7 +3,7 @@ package envsettings
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/confine"
+	"github.com/radial-project/radial/internal/controlplane/access/confine"
 )
 
 func TestNamespaceIsGrantedByTheAnnotationThatTheServerReads(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/cli/input"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/engine/recipe/helm"
 	charts "github.com/radial-project/radial/internal/engine/recipe/helm/source"
 	"github.com/radial-project/radial/internal/text/document"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/schema"
 	"github.com/radial-project/radial/internal/text/document"

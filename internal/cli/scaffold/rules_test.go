@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/evaluator"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/model/evaluator"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 )
 
 func TestADerivedTypeKeepsTheRulesThatMeanTheSame(t *testing.T) {

@@ -2,7 +2,7 @@ package ui
 
 import (
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/controlplane/graph"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
 )
 

@@ -21,8 +21,8 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
-	renderer "github.com/radial-project/radial/internal/controlplane/container"
-	resourcetypes "github.com/radial-project/radial/internal/controlplane/manifest"
+	resourcetypes "github.com/radial-project/radial/internal/controlplane/model/manifest"
+	renderer "github.com/radial-project/radial/internal/controlplane/provisioning/container"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/authority"

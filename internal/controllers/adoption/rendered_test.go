@@ -19,7 +19,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
-	renderer "github.com/radial-project/radial/internal/controlplane/container"
+	renderer "github.com/radial-project/radial/internal/controlplane/provisioning/container"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"

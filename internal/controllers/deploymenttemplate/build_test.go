@@ -9,7 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/controlplane/biceptypes"
+	"github.com/radial-project/radial/internal/controlplane/model/biceptypes"
 	"github.com/radial-project/radial/internal/engine/bicep/isolated"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/radial-project/radial/internal/controlplane/auth"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
 )
 

@@ -27,9 +27,9 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/controlplane/audit"
-	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/manifest"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
+	"github.com/radial-project/radial/internal/controlplane/request/audit"
 	"github.com/radial-project/radial/internal/server"
 	"github.com/radial-project/radial/internal/services/cloud"
 	"github.com/radial-project/radial/internal/services/project"

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/controlplane/auth"
-	"github.com/radial-project/radial/internal/controlplane/resource"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/services/cloud"
 	"github.com/radial-project/radial/internal/services/descriptor"

@@ -29,8 +29,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
-	"github.com/radial-project/radial/internal/controlplane/resource"
-	"github.com/radial-project/radial/internal/controlplane/worker"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/request/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/services/cloud"
 	"github.com/radial-project/radial/internal/store"

@@ -5,7 +5,7 @@ package postgres
 import (
 	"testing"
 
-	"github.com/radial-project/radial/internal/controlplane/observe"
+	"github.com/radial-project/radial/internal/controlplane/view/observe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/testenv/pgtest"
 )

@@ -1,0 +1,106 @@
+// Package plan saves previews as plans, applies them exactly, and makes changes wait for approval where an environment
+// demands it.
+//
+// A request that needs approval is not accepted. It leaves a plan, and succeeds when it is sent again after the approval. So
+// nothing waits in the server, and a change always runs with the present rights of its author.
+//
+// # Guarantees
+//
+//   - Every write, deletion and refresh of a resource passes [Service.Gate]. Requests for many resources first pass
+//     [Service.Admit], which covers all their changes with one plan.
+//   - A request is previewed again before its plan is used, and is refused if anything differs. Its operation then checks each
+//     resource, each object of a template and each deletion once more.
+//   - A plan is used once, by its author, for its request. An approval belongs to one plan.
+//   - A reference gives no power over its target. An environment that uses a shared recipe pack, or connects to a resource of another,
+//     holds back their changes only for itself.
+//   - What a plan shows contains no secrets. Everything else is sealed, and compared by keyed hashes.
+package plan
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/change/preview"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/records"
+	"github.com/radial-project/radial/internal/store/seal"
+)
+
+// Type is the type of the rows of plans.
+const Type = "System.Resources/plans"
+
+const (
+	// lifetime is how long a plan can be approved and applied. Its row is deleted after twice that time.
+	lifetime = 7 * 24 * time.Hour
+	// nameBytes is the length of a plan's name before it is encoded.
+	nameBytes = 6
+	// noPlan stands for a plan in the operations that were admitted because they need no approval.
+	noPlan = "000000000000"
+)
+
+// These are the authors that are not principals.
+const (
+	anonymous = "anonymous"
+	server    = "radial"
+)
+
+// Options configures a [Service]. All fields but AuthorsGovern are required.
+type Options struct {
+	Store  store.Store
+	Feed   *changefeed.Broker
+	Sealer *seal.Sealer
+	// Provider must have [Service.Gate] as its gate.
+	Provider *resource.Provider
+	WhatIf   *preview.Service
+	// AuthorsGovern reports whether the authors of an environment may change something that it refers to. It is nil without roles.
+	AuthorsGovern func(ctx context.Context, environment core.Resource, target core.ID) (bool, error)
+	// DefaultWindow returns the recovery window of an environment that sets none.
+	DefaultWindow func(context.Context) (time.Duration, error)
+	// Stopping is closed to end long polls.
+	Stopping <-chan struct{}
+	Log      *slog.Logger
+	Now      func() time.Time
+}
+
+// Service keeps the plans of a control plane. It is safe for concurrent use, also by several processes.
+type Service struct {
+	o        Options
+	table    records.Table[summary]
+	policies *changefeed.Cache[Policies]
+	// running is the applied plan that an operation has read last. The operations of one plan follow each other.
+	running atomic.Pointer[record]
+}
+
+// New returns a Service.
+func New(o Options) *Service {
+	s := &Service{o: o}
+	s.table = records.Table[summary]{Type: Type, Noun: "stored plan", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
+	s.policies = changefeed.NewCache(o.Feed, changefeed.Source[Policies]{
+		Concerns: changesPolicies,
+		Load:     s.loadPolicies,
+		Update:   s.updatePolicies,
+	})
+	return s
+}
+
+// IsPlan reports whether id is that of a plan.
+func IsPlan(id core.ID) bool { return strings.EqualFold(id.Type(), Type) }
+
+// authorOf returns the author of a request.
+func authorOf(ctx context.Context, kind string) string {
+	switch caller := auth.From(ctx); {
+	case caller != nil:
+		return caller.Principal().String()
+	case kind == arm.PlanOfRefresh:
+		return server
+	}
+	return anonymous
+}

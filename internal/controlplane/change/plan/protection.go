@@ -1,0 +1,83 @@
+package plan
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/change"
+)
+
+// weakenedBy names a protection of data that a write weakens, with what it protects, or returns "".
+func (s *Service) weakenedBy(ctx context.Context, stored, next core.Resource) string {
+	if stored.ID.IsZero() {
+		return ""
+	}
+	if setting := s.weakenedSetting(ctx, stored, next); setting != "" {
+		return setting + " of environment " + next.ID.Name()
+	}
+	if protection := s.o.Provider.LostProtection(ctx, stored, next); protection != "" {
+		return protection + " of " + nameOf(next.ID)
+	}
+	return ""
+}
+
+// weakenedSetting names the setting of an environment that a write weakens, or returns "".
+func (s *Service) weakenedSetting(ctx context.Context, stored, next core.Resource) string {
+	switch {
+	case levelOf(next) < levelOf(stored):
+		return "approval"
+	case levelOf(stored) == none: // This includes everything but environments.
+		return ""
+	case retains(stored) && !retains(next):
+		return "deletion policy"
+	}
+	return s.weakenedRecovery(ctx, stored, next)
+}
+
+// retains reports whether an environment has the deletion policy Retain.
+func retains(environment core.Resource) bool {
+	var properties map[string]any
+	_ = json.Unmarshal(environment.Properties, &properties) // Unreadable properties retain nothing.
+	return core.StringAt(properties, "deletionPolicy") == radapp.DeletionPolicyRetain
+}
+
+// weakenedRecovery names the recovery setting of an environment that a write may weaken, or returns "".
+func (s *Service) weakenedRecovery(ctx context.Context, stored, next core.Resource) string {
+	fallback, unknown := s.o.DefaultWindow(ctx)
+	before, _ := recoverywindow.Read(stored.Properties, fallback) // An invalid window counts as off.
+	after, _ := recoverywindow.Read(next.Properties, fallback)
+
+	incomparable := unknown != nil && before.Inherited != after.Inherited
+	isAdded := func(kind string) bool { return !slices.Contains(before.KindsWithoutData, kind) }
+	switch {
+	case before.KeepData && !after.KeepData:
+		return "protection of data (keepData)"
+	case slices.ContainsFunc(after.KindsWithoutData, isAdded):
+		return "protection of data (kindsWithoutData)"
+	case incomparable, after.Window < before.Window, before.AlwaysUndelete && !after.AlwaysUndelete:
+		return "recovery window"
+	}
+	return ""
+}
+
+// abandonsData reports whether a recipe stops using an object that may hold data, and that only a policy keeps from being deleted.
+// Its workloads lose that data all the same.
+func abandonsData(o arm.ObjectForecast) bool {
+	if o.Action != string(change.Retain) || taskKind(o) != "" {
+		return false
+	}
+
+	id, _ := core.ParseID(o.ID) // An object without an id is not in Kubernetes.
+	if !strings.EqualFold(id.Plane.Type, "kubernetes") {
+		return true
+	}
+	group, kind, _ := strings.Cut(id.Type(), "/")
+	return dataloss.Of(strings.TrimSuffix(kind+"."+group, ".core"), nil).MayHoldData()
+}

@@ -1,0 +1,138 @@
+package rollout
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+
+	wire "github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/change/plan"
+	"github.com/radial-project/radial/internal/controlplane/change/preview"
+	"github.com/radial-project/radial/internal/controlplane/model/registration"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+)
+
+// savePlan serves the action planRollout.
+func (s API) savePlan(w http.ResponseWriter, r *armhttp.Request) error {
+	var q wire.RolloutStart
+	recipeSet, err := s.read(w, r, &q)
+	if err == nil {
+		err = s.authorizeLinks(r.Context(), recipeSet, q.RecipeChange)
+	}
+	if err != nil {
+		return err
+	}
+	p, err := s.proposeStart(r, recipeSet, q)
+	if err != nil {
+		return err
+	}
+	p.Source.Method, p.Source.Segments = http.MethodPost, append(slices.Clone(r.Segments[:len(r.Segments)-1]), "startRollout")
+	saved, err := s.Plans.Save(r.Context(), p)
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, saved)
+}
+
+func (s API) proposeStart(r *armhttp.Request, recipeSet core.ID, q wire.RolloutStart) (plan.Proposal, error) {
+	proposal, err := s.Registrations.Propose(r.Context(), recipeSet, q.RecipeChange)
+	if err == nil {
+		err = s.Rollouts.CheckStart(r.Context(), proposal, q)
+	}
+	return s.propose(r, proposal, q), err
+}
+
+// undo serves the action undoRollout. Its preview is that of the registered recipe.
+func (s API) undo(w http.ResponseWriter, r *armhttp.Request) error {
+	var q wire.RolloutRequest
+	recipeSet, err := s.read(w, r, &q)
+	if err != nil {
+		return err
+	}
+	propose := func() (p plan.Proposal, _ error) {
+		if err := s.Rollouts.CheckUndo(r.Context(), recipeSet, q.RecipeRef); err != nil {
+			return p, err
+		}
+		proposal, err := s.Registrations.Propose(r.Context(), recipeSet, wire.RecipeChange{RecipeRef: q.RecipeRef})
+		return s.propose(r, proposal, q), err
+	}
+	return s.changeRollout(w, r, recipeSet, propose, func(changes *Service) (wire.Rollout, error) {
+		return changes.UndoRollout(r.UncanceledContext(), recipeSet, q)
+	})
+}
+
+// changeRollout starts or undoes a rollout, under a plan if it has one or needs one.
+func (s API) changeRollout(
+	w http.ResponseWriter, r *armhttp.Request, recipeSet core.ID,
+	propose func() (plan.Proposal, error), change func(*Service) (wire.Rollout, error),
+) error {
+	policies, err := s.Plans.Policies(r.Context())
+	if err != nil {
+		return err
+	}
+	var admitted plan.Admission
+	if r.Query("plan") != "" || policies.Concern(recipeSet) {
+		p, err := propose()
+		if err == nil {
+			admitted, err = s.Plans.Admit(r.UncanceledContext(), p)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := s.Plans.HoldForRollout(r.UncanceledContext(), recipeSet); err != nil {
+		return err
+	}
+	var rollout wire.Rollout
+	err = admitted.Commit(r.UncanceledContext(), nil, func() (err error) {
+		rollout, err = change(s.Rollouts.WithPlan(admitted.Plan()).forRequest(r.SystemData().RequestID))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return writeRollout(w, r, rollout)
+}
+
+// propose describes a rollout for its plan.
+func (s API) propose(r *armhttp.Request, proposal registration.Proposal, body any) plan.Proposal {
+	return plan.Proposal{
+		Kind: wire.PlanOfRollout, Target: proposal.RecipeSet, Source: plan.Source{HTTP: r, Body: body},
+		Parts:   map[string]any{"the change of the recipe": proposal.Change, "the stages": body},
+		Preview: func(ctx context.Context, _ plan.Start) (plan.Preview, error) { return s.previewRollout(ctx, proposal) },
+	}
+}
+
+// previewRollout returns all pages of a recipe's preview as one change of its recipe set. It shows no values of parameters.
+func (s API) previewRollout(ctx context.Context, proposal registration.Proposal) (v plan.Preview, _ error) {
+	previewPage := s.previewPage
+	if s.NoWorkers {
+		previewPage = s.previewQueue().Ask
+	}
+	var whole preview.Page
+	for q := (previewRequest{Proposal: proposal}); ; {
+		page, err := previewPage(ctx, q)
+		if err != nil {
+			return v, err
+		}
+		whole.Add(page)
+		if q.Offset = page.NextOffset; q.Offset == 0 {
+			break
+		}
+	}
+	ref, id := proposal.Change.RecipeRef, proposal.RecipeSet.String()
+	c := change.Change{ID: proposal.RecipeSet, Affected: change.Affected{ID: id}, Action: change.Update}
+	at := "recipes." + ref.ResourceType + "." + ref.Name
+	if proposal.Empty {
+		c.Detail = "the resources return to the registered recipe " + at
+	} else if proposal.From != proposal.To {
+		c.Delta = []wire.PropertyChange{{Path: at, Kind: "Modify", Before: proposal.From, After: proposal.To}}
+	}
+	for _, name := range slices.Sorted(maps.Keys(proposal.Change.Parameters)) {
+		c.Delta = append(c.Delta, wire.PropertyChange{Path: at + ".parameters." + name, Kind: "Modify", After: proposal.Shown(name)})
+	}
+	return s.Plans.PreviewRollout(ctx, c, ref, whole)
+}

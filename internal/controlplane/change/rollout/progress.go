@@ -1,0 +1,62 @@
+package rollout
+
+import (
+	"github.com/radial-project/radial/internal/controlplane/model/application"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/refresh"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store/changefeed"
+)
+
+// knownProgress holds the progress of running and updated resources by their keys. Without it, the end of each operation would
+// read all resources of the stage again.
+type knownProgress map[string]refresh.Progress
+
+// forget drops what a batch of changes may have outdated.
+func (k knownProgress) forget(batch changefeed.Batch) {
+	if batch.Reset {
+		clear(k)
+	}
+	for _, c := range batch.Changes {
+		if len(k) == 0 {
+			return
+		}
+		delete(k, c.ID.Key())
+		if application.RegistersRecipes(c.ID.Type()) {
+			clear(k)
+		}
+	}
+}
+
+// sumUp returns the result of a stage. Known progress can only keep a stage waiting: before it ends, every resource is read again.
+func (k knownProgress) sumUp(resources []core.ID, read func(core.ID) (refresh.Progress, error)) (stageResult, error) {
+	var stage stageResult
+	readAll := true
+	for _, id := range resources {
+		if progress, found := k[id.Key()]; found {
+			stage.add(id, progress)
+			readAll = false
+			continue
+		}
+
+		progress, err := read(id)
+		if err != nil {
+			return stage, err
+		}
+		stage.add(id, progress)
+		if progress.Running || progress.State == refresh.ProgressUpdated {
+			k[id.Key()] = progress
+		}
+	}
+
+	goesOn := stage.pending && len(stage.failures) == 0
+	if goesOn {
+		return stage, nil
+	}
+	for _, id := range resources {
+		delete(k, id.Key())
+	}
+	if readAll {
+		return stage, nil
+	}
+	return k.sumUp(resources, read)
+}

@@ -1,0 +1,180 @@
+package resource
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
+	"github.com/radial-project/radial/internal/controlplane/request/admission"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/deletion"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// removal is one attempt to delete a resource. It fails if the resource changes after its policy was read.
+type removal struct {
+	admission.Attempt
+	p       *Provider
+	tv      *manifest.TypeVersion
+	req     Request
+	verdict deletion.Verdict
+}
+
+// removalSteps are the steps of a resource's deletion. Package admission describes them and fixes their order.
+var removalSteps = admission.Steps[*removal]{
+	admission.Retention: (*removal).decide,
+	admission.History:   (*removal).recordAuthor,
+	admission.Approval:  (*removal).askGate,
+	admission.Leave:     (*removal).leave,
+}
+
+// Delete deletes a resource as far as its deletion policy allows. If ownerUID is not empty, it must match the UID of
+// the resource's owner.
+func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Response, error) {
+	id, tv, err := p.resolve(req.ID, req.APIVersion)
+	if err != nil {
+		return Response{}, err
+	}
+
+	var m *removal
+	err = store.Retry(ctx, "", req.ID, func() error {
+		m = &removal{p: p, tv: tv, req: req, Attempt: admission.Attempt{
+			ID: id, Verb: core.VerbDelete, APIVersion: req.APIVersion, Parent: req.Parent, Preconditions: req.Preconditions,
+			Synchronous: tv.Synchronous(), Delete: &store.Delete{RequireUnused: p.KindOf(tv).RefusesDeleteInUse, OwnerUID: ownerUID},
+			By: core.SystemData{RequestID: req.SystemData.RequestID}, // The step History names the author.
+		}}
+		return removalSteps.Run(ctx, p.Admitter, m, admission.Read, admission.Commit)
+	})
+
+	deletedMeanwhile := core.IsCode(err, core.CodeNotFound) && m.Step >= admission.Approval
+	if err != nil && !deletedMeanwhile {
+		return Response{}, err
+	}
+	if deletedMeanwhile || m.Missing() {
+		return Response{Missing: true}, nil
+	}
+
+	resp := Response{ETag: m.Result.ETag, Verdict: m.verdict}
+	if op := m.Pending().Operation(); op != nil {
+		resp.Operation = op.ID
+	}
+	return resp, nil
+}
+
+// decide asks the rule for deletions whether the resource is deleted or retained.
+func (m *removal) decide(ctx context.Context) (err error) {
+	if m.req.Forget {
+		return m.forget(ctx)
+	}
+	if check := m.p.KindOf(m.tv).CheckDeletion; check != nil {
+		if err := check(ctx, m.Stored); err != nil {
+			return err
+		}
+	}
+
+	m.verdict, err = m.p.admitDeletion(ctx, m.Stored, m.req, m.Delete.OwnerUID)
+	if err != nil {
+		return err
+	}
+	if retained := m.verdict.Action != deletion.Delete; retained {
+		return m.retain()
+	}
+
+	byOwner := m.Delete.OwnerUID != ""
+	m.Supersedes = byOwner && m.p.onlyAppliesObjects(ctx, m.ID, m.Live)
+	return nil
+}
+
+// forget deletes the row without an operation, so that its outputs stay. It refuses a resource that would be written again.
+func (m *removal) forget(ctx context.Context) error {
+	r, byOwner := m.Stored, m.Delete.OwnerUID != ""
+	refuse := func(reason string) error {
+		return core.Errorf(core.CodeDeletionRefused, "cannot forget %s because %s", r.ID, reason).WithTarget(r.ID.String())
+	}
+
+	owner := r.Owner.Kind + " " + r.Owner.Namespace + "/" + r.Owner.Name
+	switch {
+	case byOwner:
+	case m.Synchronous || m.Delete.RequireUnused:
+		return refuse("it has no objects of its own: delete it instead")
+	case m.p.IsOrphan(ctx, r):
+	case isProtected(r):
+		return refuse("it is protected: first remove " + radapp.AnnotationProtect)
+	case r.Owner.IsZero(), IsRetained(r):
+	case r.Owner.Kind == "Recipe":
+		return refuse(owner + " still requests it: set its spec.deletionPolicy to Forget, and then delete that Recipe")
+	default:
+		return refuse(owner + " still requests it: stop managing that object instead")
+	}
+
+	m.Synchronous, m.Forgets = true, true
+	return m.p.checkDetached(ctx, r, core.CodeDeletionRefused)
+}
+
+// retain tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace
+// can read the resource or take it over.
+func (m *removal) retain() error {
+	m.Delete = nil
+	r := m.Stored
+	if alreadyRetained := r.Tags[radapp.TagRetained] != ""; alreadyRetained {
+		m.Result = r
+		m.Finish()
+		return nil
+	}
+
+	tv := m.p.StoredVersion(r, m.tv)
+	props, err := m.p.ReadableProperties(r, tv)
+	if err != nil {
+		return err
+	}
+	edges, err := m.p.Edges(r.ID, tv, props)
+	if err != nil {
+		return err
+	}
+
+	now := m.p.Now()
+	r.Tags = map[string]string{}
+	maps.Copy(r.Tags, m.Stored.Tags)
+	delete(r.Tags, core.TagAllowedNamespaces) // The owner could no longer withdraw its consent.
+	r.Tags[radapp.TagRetained] = now.UTC().Format(time.RFC3339)
+
+	m.Write = store.Write{Resource: r, Edges: edges, Expect: r.ETag, ForDeletion: true, Now: now}
+	m.SkipTo(admission.Approval)
+	return nil
+}
+
+func (m *removal) recordAuthor(ctx context.Context) error {
+	if op := m.Delete.Operation; op != nil {
+		op.Request.Author = core.Truncate(m.p.deleterOf(ctx, m.req), core.MaxIDBytes)
+	}
+	return nil
+}
+
+func (m *removal) askGate(ctx context.Context) (err error) {
+	m.Clearance, err = m.p.Gate(ctx, m.Pending())
+	return err
+}
+
+func (m *removal) leave(ctx context.Context) error {
+	byStranger := m.Delete != nil && m.Delete.OwnerUID != "" && m.Delete.OwnerUID != m.Stored.Owner.UID // The store refuses that.
+	if m.p.Leaving == nil || byStranger {
+		return nil
+	}
+	return m.p.Leaving(ctx, m.Stored, m.Forgets)
+}
+
+// onlyAppliesObjects reports whether an operation, which may be nil, is a write whose outputs are all Kubernetes objects that it
+// records before it creates them. Ending it leaks nothing, and it may be waiting for an object that never becomes ready.
+func (p *Provider) onlyAppliesObjects(ctx context.Context, id core.ID, live *core.Operation) bool {
+	if live == nil || live.Kind != core.KindWrite {
+		return false
+	}
+	outputs, err := p.Store.Outputs(ctx, id)
+	return err == nil && len(outputs) > 0 && !slices.ContainsFunc(outputs, func(o core.Output) bool {
+		return !strings.EqualFold(o.ID.Plane.Type, "kubernetes")
+	})
+}

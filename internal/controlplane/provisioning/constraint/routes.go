@@ -1,0 +1,54 @@
+package constraint
+
+import (
+	"net/http"
+
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/request/quota"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/rule"
+)
+
+// API serves the reports on rules and values.
+type API struct {
+	Provider  *resource.Provider
+	Rules     rule.Evaluator
+	Resources *provision.Controller
+	Auth      *auth.Authorizer
+}
+
+// Routes adds the routes of the reports on rules and values.
+func (s API) Routes(add auth.AddRoute) {
+	add(armhttp.SystemPattern+"/ruleReport", auth.Methods{"GET": auth.AnyRole.To(s.getRuleReport).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/valuesReport", auth.Methods{"GET": auth.AnyRole.To(s.getValuesReport).As(quota.Lists)})
+}
+
+// getRuleReport serves the resources that break a rule or a lock, as far as the caller may read them.
+func (s API) getRuleReport(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx := r.Context()
+	mayReadSecrets := func(id core.ID) bool {
+		caller := auth.From(ctx)
+		if caller == nil {
+			return true
+		}
+		allowed, err := s.Auth.May(ctx, caller.Identity, auth.Access{Verb: auth.Secrets, ID: id})
+		return err == nil && allowed
+	}
+	report, err := New(s.Provider, s.Rules).Report(ctx, Reader{Properties: auth.Viewer(ctx), Secrets: mayReadSecrets})
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, report)
+}
+
+// getValuesReport serves the resources whose values change at their next write, as far as the caller may read them.
+func (s API) getValuesReport(w http.ResponseWriter, r *armhttp.Request) error {
+	report, err := s.Resources.ValuesReport(r.Context(), auth.Viewer(r.Context()))
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, report)
+}

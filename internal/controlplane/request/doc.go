@@ -1,0 +1,3 @@
+// Package request groups what every request and operation passes, whatever its resource: the ARM protocol, the order of
+// admission, boundaries, tenants, quotas, the audit log and workers. A package belongs here if it works for every resource type.
+package request

@@ -1,0 +1,215 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/engine/backupstate"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
+)
+
+// maxServerPods limits the pods of a database whose disks are read.
+const maxServerPods = 16
+
+var (
+	claimKind = schema.GroupKind{Kind: "PersistentVolumeClaim"}
+	// versionTag matches a version at the start of a tag, but not the hash of a commit.
+	versionTag = lazyregexp.New(`^v?(\d+(?:\.\d+)*)(?:$|[-_@])`)
+)
+
+// product is a kind of server. types are the last segments of its resource types, and images are the last segments of the
+// repositories whose tags are its versions.
+type product struct {
+	title         string
+	types, images []string
+}
+
+var products = []product{
+	{"PostgreSQL", []string{"postgreSqlDatabases"}, []string{"postgres", "postgresql", "postgis"}},
+	{"MySQL", []string{"mySqlDatabases"}, []string{"mysql"}},
+	{"MongoDB", []string{"mongoDatabases"}, []string{"mongo", "mongodb"}},
+	{"Redis", []string{"redisCaches"}, []string{"redis"}},
+	{"RabbitMQ", []string{"rabbitMQ", "rabbitMQQueues"}, []string{"rabbitmq"}},
+	{"Neo4j", []string{"neo4jDatabases"}, []string{"neo4j"}},
+	{"SQL Server", []string{"sqlDatabases"}, nil},
+}
+
+// identify returns the product and the version of an image, or else only the product of a resource type.
+func identify(resourceType, image string) (title, version string) {
+	name, tag, _ := strings.Cut(path.Base(image), ":")
+	for _, p := range products {
+		if m := versionTag().FindStringSubmatch(tag); m != nil && slices.Contains(p.images, name) {
+			return p.title, m[1]
+		}
+		if slices.ContainsFunc(p.types, func(t string) bool { return strings.EqualFold(t, path.Base(resourceType)) }) {
+			title = p.title
+		}
+	}
+	return title, ""
+}
+
+// Database describes a resource to any of its readers. The result is empty unless the resource's type is that of a known product, or
+// its recipe runs a server that Radial can back up.
+func (s *Service) Database(ctx context.Context, id core.ID) (d arm.Database, _ error) {
+	stored, _, err := s.Store.Get(ctx, id)
+	if err != nil {
+		return d, err
+	}
+	outputs, err := s.Store.Outputs(ctx, id)
+	if err != nil || !isDatabase(id, outputs) {
+		return d, err
+	}
+
+	status, err := resource.ReadStatus(stored)
+	if err != nil {
+		return d, err
+	}
+	retention, err := s.RetentionOf(ctx, stored)
+	if err != nil {
+		return d, err
+	}
+	d.LastRotation, d.KeptBecause = status.LastRotation, retention.Reason
+	if stored.State == core.StateSucceeded && status.Recipe == nil && !slices.ContainsFunc(outputs, resource.IsManaged) {
+		d.KeptBecause = "Radial has not created the server"
+	}
+	if d.KeptBecause == "" && slices.ContainsFunc(outputs, staysOnSharedServer) {
+		d.KeptBecause = "the recipe of its shared server does not set deleteData"
+	}
+	if err := s.addClients(ctx, &d, id); err != nil {
+		return d, err
+	}
+
+	if err := s.addServers(ctx, &d, id); err != nil {
+		d.Skipped = append(d.Skipped, core.AsError(err).Message)
+	}
+	d.Product, d.Version = identify(id.Type(), d.Image)
+	d.Product = cmp.Or(d.Product, path.Base(id.Type()))
+	return d, nil
+}
+
+func staysOnSharedServer(o core.Output) bool {
+	return dataloss.KindOf(o.ID, o.LocalID) == dataloss.SharedDatabase && !dataloss.DestroysOutside(o.ID, o.LocalID)
+}
+
+func isDatabase(id core.ID, outputs []core.Output) bool {
+	var ids []core.ID
+	for _, o := range outputs {
+		ids = append(ids, o.ID)
+	}
+	title, _ := identify(id.Type(), "")
+	return title != "" || len(backupstate.Find(ids).IDs()) > 0
+}
+
+func (s *Service) addClients(ctx context.Context, d *arm.Database, id core.ID) error {
+	users, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: id, Limit: maxObjects})
+	if err != nil {
+		return err
+	}
+	if users.Count > len(users.IDs) {
+		d.Skipped = append(d.Skipped, "some clients, because there are too many")
+	}
+
+	visible := auth.Viewer(ctx)
+	for _, user := range users.IDs {
+		if !visible(user) {
+			d.HiddenClients++
+			continue
+		}
+		stored, _, err := s.Store.Get(ctx, user)
+		if core.IsCode(err, core.CodeNotFound) {
+			continue
+		} else if err != nil {
+			return err
+		}
+
+		client := arm.DatabaseClient{ID: stored.ID.String()}
+		if !stored.Owner.IsZero() {
+			client.Owner = (*arm.Owner)(&stored.Owner)
+		}
+		d.Clients = append(d.Clients, client)
+	}
+	return nil
+}
+
+// addServers adds the image and the disks of a resource's pods, apart from those of its Jobs.
+func (s *Service) addServers(ctx context.Context, d *arm.Database, id core.ID) error {
+	list, err := s.List(ctx, id)
+	if err != nil {
+		return err
+	}
+	d.Skipped = append(d.Skipped, list.Skipped...)
+
+	pods := slices.DeleteFunc(list.Objects, func(o arm.ClusterObject) bool {
+		if o.Pod == nil || o.Pod.Phase == string(corev1.PodSucceeded) || o.Pod.Phase == string(corev1.PodFailed) {
+			return true
+		}
+		owner, _ := core.ParseID(o.Pod.Workload) // List has formatted it.
+		return owner.APIGroup() == "batch"
+	})
+	for i, o := range pods {
+		if i == maxServerPods {
+			return core.Errorf(core.CodeTooLarge, "the disks of the pods after the first %d", maxServerPods)
+		}
+		if err := s.addServer(ctx, d, o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Service) addServer(ctx context.Context, d *arm.Database, o arm.ClusterObject) error {
+	cluster, err := s.Connect(ctx, o.Cluster)
+	if err != nil {
+		return err
+	}
+	live, err := cluster.Inspect(ctx, podKind, o.Namespace, o.Name)
+	if err != nil || string(live.GetUID()) != o.UID {
+		return err
+	}
+
+	image, disks := serverOf(decode[corev1.Pod](live))
+	if d.Image == "" || (len(d.Disks) == 0 && len(disks) > 0) { // A pod without a disk may be a proxy.
+		d.Image = image
+	}
+	for _, disk := range disks {
+		claim, err := cluster.Inspect(ctx, claimKind, disk.Namespace, disk.Claim)
+		if err != nil {
+			return err
+		}
+		disk.Bytes = decode[corev1.PersistentVolumeClaim](claim).Status.Capacity.Storage().Value()
+		d.Disks = append(d.Disks, disk)
+	}
+	return nil
+}
+
+// serverOf returns the image and the disks of the first container that mounts a claim, or else the image of the first container.
+func serverOf(pod *corev1.Pod) (image string, disks []arm.Disk) {
+	for _, c := range pod.Spec.Containers {
+		for _, v := range pod.Spec.Volumes {
+			i := slices.IndexFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name })
+			if i >= 0 && v.PersistentVolumeClaim != nil {
+				disks = append(disks, arm.Disk{
+					Namespace: pod.Namespace, Claim: v.PersistentVolumeClaim.ClaimName,
+					Pod: pod.Name, PodUID: string(pod.UID), Container: c.Name, MountPath: c.VolumeMounts[i].MountPath,
+				})
+			}
+		}
+		if len(disks) > 0 {
+			return c.Image, disks
+		}
+		image = cmp.Or(image, c.Image)
+	}
+	return image, nil
+}

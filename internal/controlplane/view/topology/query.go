@@ -1,0 +1,184 @@
+package topology
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"unique"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// Health returns the health of resources, applications or environments for the request's caller, in their order. Each
+// needs the id and the provisioning state that were read from the store, and the result is at least as new as that
+// read. It waits a few seconds for the clusters that the server has only begun to watch.
+//
+// A resource that the topology lacks, or that the caller may not see, gets the health of the given state.
+func (h *Hub) Health(ctx context.Context, resources ...store.Node) ([]Health, error) {
+	healths, _, err := h.assess(ctx, resources)
+	return healths, err
+}
+
+// assess returns the result of [Hub.Health], and the records of the resources, which are nil where the topology has none.
+func (h *Hub) assess(ctx context.Context, resources []store.Node) ([]Health, []*record, error) {
+	r, err := rightsOf(ctx)
+	if err != nil || len(resources) == 0 {
+		return nil, nil, err
+	}
+	m, release, err := h.acquire(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer release()
+	if err := m.catchUp(ctx, resources); err != nil {
+		return nil, nil, err
+	}
+	keys := make([]string, len(resources))
+	for i, n := range resources {
+		keys[i] = strings.ToLower(n.ID)
+	}
+	if len(keys) == 1 {
+		m.awaitClusters(ctx, m.withMembers(keys[0]))
+	} else {
+		m.awaitClusters(ctx, keys)
+	}
+	healths := m.healthOf(r, keys)
+	for i, n := range resources {
+		if stored := stateHealth(n.State); healths[i] == (Health{}) {
+			healths[i] = Health{stored.value, stored.reason}
+		}
+	}
+	return healths, m.recordsAt(keys), ctx.Err()
+}
+
+// recordsAt returns the records of the nodes with the given keys.
+func (m *model) recordsAt(keys []string) []*record {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	records := make([]*record, len(keys))
+	for i, key := range keys {
+		if n := m.nodes[key]; n != nil {
+			records[i] = n.record
+		}
+	}
+	return records
+}
+
+// healthOf returns the overall health of nodes, which is zero for those that the caller does not see.
+func (m *model) healthOf(r rights, keys []string) []Health {
+	m.mu.Lock()
+	t := m.tracker
+	if r.plane {
+		defer m.mu.Unlock()
+	} else {
+		nodes := m.allNodes()
+		m.mu.Unlock() // A check of rights may read the store.
+		t = r.track(nodes)
+	}
+	healths := make([]Health, len(keys))
+	for i, key := range keys {
+		if t.subjects[key] != nil {
+			healths[i] = t.healthOf(key)
+		}
+	}
+	return healths
+}
+
+// Graph reads the graph of root, and returns the function that yields the nodes that the request's caller may read,
+// with their health. The nodes are as described for [graph.Each].
+func (h *Hub) Graph(ctx context.Context, root core.ID) (each func(yield func(arm.GraphResource) error) error, err error) {
+	r, err := rightsOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+	g, err := h.o.Store.Graph(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	hidden, filter := map[string]bool{}, graph.Filter(root, r.mayRead)
+	for _, n := range g.Nodes {
+		if filter != nil && !filter(n.ID) {
+			hidden[n.ID] = true
+		}
+	}
+	complete, err := h.completion(ctx, g, root, hidden)
+	return func(yield func(arm.GraphResource) error) error {
+		return graph.Each(g, root, func(id string) bool { return !hidden[id] }, func(n arm.GraphResource) error {
+			complete(&n)
+			return yield(n)
+		})
+	}, err
+}
+
+// setHealth sets the health of a graph's node. The released form of a graph has another word for Ready.
+func setHealth(n *arm.GraphResource, h Health) {
+	if n.Health, n.HealthReason = h.Value, h.Reason; h.Value == arm.HealthReady {
+		n.Health = arm.HealthProvisioned
+	}
+}
+
+// completion returns the function that adds to a graph's node what only the topology knows: its health and its roles.
+func (h *Hub) completion(ctx context.Context, g store.Graph, root core.ID, hidden map[string]bool) (func(*arm.GraphResource), error) {
+	if len(g.Nodes) > h.o.MaxNodes {
+		t, err := trackStored(g, root, hidden)
+		return func(n *arm.GraphResource) { setHealth(n, t.healthOf(n.ID)) }, err
+	}
+	shown := slices.DeleteFunc(slices.Clone(g.Nodes), func(n store.Node) bool { return hidden[n.ID] })
+	healths, records, err := h.assess(ctx, shown)
+	position := make(map[string]int, len(healths))
+	for i := range healths {
+		position[shown[i].ID] = i
+	}
+	return func(n *arm.GraphResource) {
+		if i, ok := position[n.ID]; ok {
+			setHealth(n, healths[i])
+			records[i].setRoles(n)
+		}
+	}, err
+}
+
+// trackStored applies the rules of health to the provisioning states of a graph that is too large for the model. The
+// keys of the tracker are the ids of the nodes. To save memory, it gets only the nodes that may not be ready.
+func trackStored(g store.Graph, root core.ID, hidden map[string]bool) (*tracker, error) {
+	needs := map[string][]string{}
+	for _, e := range g.Edges {
+		source, target := g.Nodes[e.From], e.ToID
+		if e.To >= 0 && !hidden[g.Nodes[e.To].ID] {
+			continue
+		} else if target == "" {
+			target = g.Nodes[e.To].ID
+		}
+		if id, err := core.ParseID(target); err == nil && isNeeded(id, e.Kind, source.Outputs) {
+			needs[source.ID] = append(needs[source.ID], target)
+		}
+	}
+	anyFailed := slices.ContainsFunc(g.Nodes, func(n store.Node) bool { return stateHealth(n.State).value == arm.HealthFailed })
+	matters := func(id string, state core.State) bool { return anyFailed || isBusy(state) || needs[id] != nil }
+	visible := make(map[string]bool)
+	for _, n := range g.Nodes {
+		if !hidden[n.ID] && matters(n.ID, n.State) {
+			visible[n.ID] = true
+		}
+	}
+	t, memberOfNothing := newTracker(), unique.Make(filter{})
+	if len(visible) == 0 {
+		return t, nil
+	}
+	err := graph.Each(g, root, func(id string) bool { return visible[id] }, func(n arm.GraphResource) error {
+		s := &subject{
+			key: n.ID, name: n.Name, kind: n.Type, own: stateHealth(core.State(n.ProvisioningState)), needs: needs[n.ID], memberOf: memberOfNothing,
+		}
+		for _, c := range n.Connections {
+			if c.Direction == graph.Outbound {
+				s.uses = append(s.uses, c.ID)
+			}
+		}
+		t.set(n.ID, s)
+		return nil
+	})
+	t.settle()
+	return t, err
+}

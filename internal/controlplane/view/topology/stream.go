@@ -1,0 +1,189 @@
+package topology
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/text/document"
+)
+
+// maxWarnings limits the warnings of one viewer.
+const maxWarnings = 20
+
+// Serve streams the topology until the client disconnects, loses its last role or the server stops.
+func (h *Hub) Serve(w http.ResponseWriter, r *armhttp.Request) error {
+	f, err := parseFilter(r)
+	if err != nil {
+		return err
+	}
+	summary, err := strconv.ParseBool(cmp.Or(r.Query("summary"), "false"))
+	if err != nil {
+		return core.Errorf(core.CodeBadRequest, "invalid value %.80q for summary: must be true or false", r.Query("summary"))
+	}
+	v, done, err := h.newViewer(r.Context(), f, core.ID{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	return v.stream(r.Context(), w, &topologyEncoder{summary: summary})
+}
+
+func parseFilter(r *armhttp.Request) (f filter, err error) {
+	for name, key := range map[string]*string{"application": &f.application, "environment": &f.environment} {
+		text := r.Query(name)
+		if text == "" {
+			continue
+		}
+		id, err := core.ParseID(text)
+		if err != nil || !id.IsResource() || len(text) > core.MaxIDBytes {
+			return f, core.Errorf(core.CodeBadRequest, "invalid value %.80q for %s: must be the id of an %s", text, name, name).WithTarget(name)
+		}
+		*key = id.Key()
+	}
+	return f, nil
+}
+
+// topologyEncoder writes the events of one topology stream.
+type topologyEncoder struct {
+	// warned counts the viewer's nodes by their warning, and warnings is the list that was sent last.
+	warned   map[string]int
+	warnings []string
+	// summary omits the recipes and objects that are neither failed nor progressing, which are most of the nodes.
+	summary bool
+}
+
+// includes reports whether the stream has a node.
+func (s *topologyEncoder) includes(seen sight) bool {
+	if !seen.node.isCounted() {
+		return false
+	}
+	layer, own := seen.view.subject.layer, seen.view.subject.own.value
+	return !s.summary || isSummary(layer) || layer == arm.LayerWorkload || layer == arm.LayerResource ||
+		own == arm.HealthFailed || own == arm.HealthProgressing
+}
+
+func (s *topologyEncoder) snapshot(nodes []sight, n notices) (func(*bufio.Writer), error) {
+	e := event{reset: true, synced: true, nodes: slices.DeleteFunc(nodes, func(seen sight) bool { return seen.node.omitted })}
+	s.warned, s.warnings = map[string]int{}, nil
+	for _, seen := range e.nodes {
+		s.count(seen.view, 1)
+	}
+	e.nodes = slices.DeleteFunc(e.nodes, func(seen sight) bool { return !s.includes(seen) })
+	if e.warnings = s.changedWarnings(n); e.warnings == nil {
+		e.warnings = []string{} // The list replaces that of the previous snapshot.
+	}
+	return func(out *bufio.Writer) { writeEvents(out, e) }, nil
+}
+
+func (s *topologyEncoder) update(updates []update, n notices) (func(*bufio.Writer), error) {
+	var e event
+	for _, u := range updates {
+		before, after := u.before, u.after
+		s.count(before.view, -1)
+		s.count(after.view, 1)
+		switch was, is := s.includes(before), s.includes(after); {
+		case is && (!was || !before.view.sameText(*after.view) || *before.overall != *after.overall):
+			e.nodes = append(e.nodes, after)
+		case was && !is:
+			e.removed = append(e.removed, before.view.id())
+		}
+	}
+	if e.warnings = s.changedWarnings(n); len(e.nodes) == 0 && len(e.removed) == 0 && e.warnings == nil {
+		return nil, nil
+	}
+	return func(out *bufio.Writer) { writeEvents(out, e) }, nil
+}
+
+func (s *topologyEncoder) count(v *view, n int) {
+	if v == nil || v.warning == "" {
+		return
+	}
+	if s.warned[v.warning] += n; s.warned[v.warning] <= 0 {
+		delete(s.warned, v.warning)
+	}
+}
+
+// changedWarnings returns the viewer's warnings, or nil if it has them already.
+func (s *topologyEncoder) changedWarnings(n notices) []string {
+	specific := append(slices.Collect(maps.Keys(s.warned)), n.forPlaneReaders...)
+	slices.Sort(specific)
+	warnings := append(append([]string{}, n.forAll...), slices.Compact(specific)...)
+	if warnings = warnings[:min(len(warnings), maxWarnings)]; slices.Equal(warnings, s.warnings) {
+		return nil
+	}
+	s.warnings = warnings
+	return warnings
+}
+
+// event is an arm.TopologyEvent whose nodes are already encoded.
+type event struct {
+	reset, synced     bool
+	nodes             []sight
+	removed, warnings []string
+}
+
+// writeEvents writes an event on as many lines as its nodes need.
+func writeEvents(out *bufio.Writer, e event) {
+	for len(e.nodes) > nodesPerEvent {
+		writeEvent(out, event{reset: e.reset, nodes: e.nodes[:nodesPerEvent]})
+		e.reset, e.nodes = false, e.nodes[nodesPerEvent:]
+	}
+	writeEvent(out, e)
+}
+
+// writeEvent writes one line. The writer retains its first error until it is flushed.
+func writeEvent(out *bufio.Writer, e event) {
+	separator := ""
+	field := func(text string) {
+		out.WriteString(separator)
+		out.WriteString(text)
+		separator = ","
+	}
+	list := func(name string, values []string) {
+		if values != nil {
+			encoded, _ := json.Marshal(values) // Strings always encode.
+			field(name)
+			out.Write(encoded)
+		}
+	}
+	out.WriteByte('{')
+	if e.reset {
+		field(`"reset":true`)
+	}
+	if e.synced {
+		field(`"synced":true`)
+	}
+	list(`"removed":`, e.removed)
+	list(`"warnings":`, e.warnings)
+	for i, seen := range e.nodes {
+		if i == 0 {
+			field(`"nodes":[`)
+		} else {
+			out.WriteByte(',')
+		}
+		writeNode(out, seen)
+	}
+	if len(e.nodes) > 0 {
+		out.WriteByte(']')
+	}
+	out.WriteString("}\n")
+}
+
+func writeNode(out *bufio.Writer, seen sight) {
+	out.Write(seen.view.head)
+	out.WriteString(`,"overallHealth":`)
+	out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Value))
+	if seen.overall.Reason != "" {
+		out.WriteString(`,"overallReason":`)
+		out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Reason))
+	}
+	out.WriteString(seen.view.tail.Value())
+}
