@@ -40,3 +40,32 @@ func TestFailureOfAnEarlierSpecIsNotReportedForTheNextOne(t *testing.T) {
 	close(retryEnds)
 	fx.awaitReady("db")
 }
+
+func TestFailedDeletionIsReportedUntilARetrySucceeds(t *testing.T) {
+	fx := setupCluster(t)
+	var runs atomic.Int32
+	emptied := make(chan struct{})
+	fx.plane.Recipes.OnDelete(func(ctx context.Context, _ recipe.Request) error {
+		if runs.Add(1) == 1 {
+			return core.Errorf(core.CodeRecipeDeployment, "the bucket is not empty")
+		}
+		select {
+		case <-emptied:
+		case <-ctx.Done():
+		}
+		return nil
+	})
+	fx.start()
+	fx.createRecipe("files", radapp.RecipeSpec{})
+	fx.awaitReady("files")
+	fx.delete("files")
+
+	r := fx.await("files", "retried", func(r *radapp.Recipe) bool {
+		return r.Status.Operation != nil && r.Status.Pairing != nil && r.Status.Pairing.Failure != nil
+	})
+	if ready := condition(r, radapp.ConditionReady); ready.Reason != radapp.ReasonDeletionFailed {
+		t.Errorf("got the condition %v during the retry, want DeletionFailed", ready)
+	}
+	close(emptied)
+	fx.awaitGone("files")
+}

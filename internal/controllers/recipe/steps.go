@@ -435,6 +435,10 @@ func (p *pass) removeResource(ctx context.Context) error {
 	case pairing.Done:
 		return nil
 	case pairing.InProgress:
+		last := condition(p.before, radapp.ConditionReady)
+		if p.record.Failure != nil && last != nil && last.Reason == radapp.ReasonDeletionFailed { // It is reported until a retry succeeds.
+			return &waitingError{reason: last.Reason, message: last.Message, after: out.RetryAfter, failed: true}
+		}
 		return &waitingError{reason: radapp.ReasonDeleting, message: "the control plane is deleting " + id.String(), after: out.RetryAfter}
 	}
 	if wait := waitForPlan(out); wait != nil {
