@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core/reference"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 // Desired is the identity and the roles that one container is to have. The zero value asks for nothing.
@@ -67,6 +68,9 @@ func (g Granter) NewDesired(ctx context.Context, run recipe.Run) (desired Desire
 		roles, err := p.rolesOf(name)
 		first = keepFirst(first, name, err)
 		for _, r := range roles {
+			if r.own { // A connection string may end with the name of its bucket.
+				redact.From(ctx).Name(r.Scope)
+			}
 			if err = p.check(r); core.IsCode(err, arm.CodeGrantRefused) {
 				desired.refused = append(desired.refused, r)
 			} else if err != nil {

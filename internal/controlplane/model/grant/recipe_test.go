@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/runtime/redact"
 )
 
 func TestScopeOutsideAzureIsCreatedOrAllowedExactly(t *testing.T) {
@@ -89,5 +90,18 @@ func TestLedgerBoundsWhatExists(t *testing.T) {
 		if want := fmt.Sprint(roles(c.requested), roles(c.granted), roles(c.excess)); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
+	}
+}
+
+func TestRefusalNamesABucketWithWhichASecretEnds(t *testing.T) {
+	const name = "acme-123456789012-0123456789abcdef0123"
+	ctx, _ := redact.With(t.Context())
+	redact.Add(ctx, "https://s3.eu-west-1.amazonaws.com/"+name)
+	bucket := stating("arn:aws:s3:::" + name)
+	bucket.Created = []string{"arn:aws:s3:::" + name}
+
+	_, err := Granter{}.NewDesired(ctx, runOf(t, allowing(), "", asks(source), bucket))
+	if got := redact.Text(ctx, fmt.Sprint(err)); !strings.Contains(got, name) {
+		t.Errorf("got %q, want a refusal with the name of the bucket", got)
 	}
 }
