@@ -421,7 +421,8 @@ output "result" {
       username = local.username
       secrets  = { name = kubernetes_secret_v1.connection.metadata[0].name }
     }
-    secrets = local.secrets
+    # The catalog reads these names without running the module.
+    secrets = { password = local.password, url = local.url, connectionString = local.url }
   }
 }
 
