@@ -6,8 +6,14 @@ export SOURCE=$DATABASE
 run() { printf '%s\n' "$1" >step.js && mongosh --quiet --nodb --eval 'void disableTelemetry()' --file step.js; }
 literal() { printf %s "${1//\*/\\*}"; }
 
+# Each job may use 200 MB to build an index. An archive is restored with at least as many jobs as have written it.
+memory=${MEMORY_REQUEST:-0}
+jobs=$((memory == 0 || memory >= 1536 ? 4 : memory < 1024 ? 1 : (memory - 512) / 256))
+
+echo "progress: loading a throwaway server"
 mkdir trial
-mongod --dbpath trial --bind_ip 127.0.0.1 --port 27018 --nounixsocket --wiredTigerCacheSizeGB 0.25 --logpath trial.log &
+mongod --dbpath trial --bind_ip 127.0.0.1 --port 27018 --nounixsocket --wiredTigerCacheSizeGB 0.25 --logpath trial.log \
+  --setParameter maxNumActiveUserIndexBuilds=$jobs --setParameter maxIndexBuildMemoryUsageMegabytes=$((jobs == 1 ? 50 : 200)) &
 trial=$!
 trap 'kill $trial' EXIT
 until (: </dev/tcp/127.0.0.1/27018) 2>/dev/null; do
@@ -28,7 +34,10 @@ if (!names.includes(SOURCE)) {
 const logins = [{ user: USERNAME }, { "roles.role": { $in: ["root", "radialOwner"] } }];
 trial.getCollection("system.users").deleteMany({ db: "admin", $or: logins });
 trial.getCollection("system.roles").deleteMany({ db: "admin", role: "radialOwner" });'
-mongodump --port 27018 --gzip --archive=checked.archive.gz
+echo "progress: exporting the verified data"
+mongodump --port 27018 --numParallelCollections=$jobs --archive | gzip -1 >checked.archive.gz
+kill $trial # The last load needs its memory.
+trap - EXIT
 
 # The server has the user radial_admin if the resource's own is no administrator.
 export LOGIN=radial_admin SECRET=$INTERNAL_KEY
@@ -44,7 +53,8 @@ for (const { name } of primary.runCommand({ listDatabases: 1 }).databases) {
     throw new Error(`Cannot drop the database ${name}.`);
   }
 }'
+echo "progress: loading the databases"
 rename=()
 [[ $SOURCE == "$DATABASE" ]] || rename=(--nsFrom="$(literal "$SOURCE").*" --nsTo="$(literal "$DATABASE").*")
 mongorestore --host="$NAME/$HOST" --username="$LOGIN" --authenticationDatabase=admin --stopOnError --bypassDocumentValidation \
-  --nsExclude='config.*' "${rename[@]}" --gzip --archive=checked.archive.gz <<<"$SECRET"
+  --numParallelCollections=$jobs --nsExclude='config.*' "${rename[@]}" --gzip --archive=checked.archive.gz <<<"$SECRET"
