@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -234,6 +235,25 @@ func TestBackupsRestoreIntoNewAndExistingServers(t *testing.T) {
 			}
 			other.mustRead("after a restore with another password", product.wantSeeded)
 		})
+	}
+}
+
+func TestAParallelRestoreKeepsTheOrderThatFunctionsNeed(t *testing.T) {
+	c := podtest.New(t)
+	db := startBackedUp(t, c, "postgresql", "db", nil, map[string]any{"backupClaim": "backups"})
+	db.client(`psql -v ON_ERROR_STOP=1 "$1" -c "CREATE TABLE a AS SELECT generate_series(1, 2000) i;
+		CREATE FUNCTION known(v int) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT EXISTS (SELECT FROM public.a WHERE i = v)';
+		CREATE TABLE b AS SELECT 1 i, md5(i::text) FROM a; ALTER TABLE b ADD CHECK (known(i)); CREATE INDEX ON b (known(i));
+		CREATE MATERIALIZED VIEW m AS TABLE b; CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM public.m';
+		CREATE MATERIALIZED VIEW n AS SELECT total(); REVOKE ALL ON FUNCTION total FROM PUBLIC"`)
+
+	log, err := c.RunPod("restore", db.RestorePod(db.Location(backups.Location{}), db.backUp("a")))
+	if err != nil || (runtime.NumCPU() > 1 && !strings.Contains(log, " jobs\n")) {
+		t.Fatalf("got %v, want a restore with several jobs:\n%s", err, log)
+	}
+	const query = `psql -At "$1" -c "SELECT total, has_function_privilege('public', 'total()', 'EXECUTE') FROM n"`
+	if got, want := db.client(query), "2000|f"; got != want {
+		t.Errorf("the restored database has %q, want %q", got, want)
 	}
 }
 

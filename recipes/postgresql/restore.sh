@@ -8,6 +8,8 @@ user=$USERNAME # The backup's user owns the new database while it loads, because
 [[ ! -e roles.sql ]] || user=$(<USERNAME)
 sql() { psql -X -q -A -t -v ON_ERROR_STOP=1 -v new=$new -v old=$old -v database="$DATABASE" -v owner="$USERNAME" -v user="$user" "$@"; }
 [[ $(sql <<<'SHOW is_superuser') != off ]] || PGUSER=radial_admin PGPASSWORD=$INTERNAL_KEY
+exec 4>&1 # The other output of a load is held back until it ends.
+progress() { echo "progress: $1" >&4; }
 # disconnect ends the sessions of the database whose oid the query $1 returns.
 disconnect() { sql <<<"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datid IN ($1)" >/dev/null; }
 clean_up() {
@@ -90,18 +92,71 @@ DROP SCHEMA radial_restore CASCADE;
 SQL
 }
 
+# plan_jobs prints the number of jobs, and the megabytes of each one's sorts. There is a job for each core, within a quarter of the free
+# connections, and within the memory that the cache, the server's processes and its clients leave. A job needs 16 MB and two sorts.
+# Only the default size of a sort is lowered to make room.
+plan_jobs() {
+  sql -F ' ' -v cores="$(nproc)" -v cpu_limit="${CPU_LIMIT:-NULL}" -v memory="${MEMORY_REQUEST:-0}" <<'SQL'
+SELECT count(*) clients FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() \gset
+SELECT (current_setting('max_connections')::int - :clients) / 4 connections,
+  :memory - (pg_size_bytes(current_setting('shared_buffers')) >> 20) - 24 - 4 * :clients free,
+  setting::int >> 10 largest, CASE source WHEN 'default' THEN 16 ELSE setting::int >> 10 END smallest
+  FROM pg_settings WHERE name = 'maintenance_work_mem' \gset
+SELECT jobs, greatest(1, least(:largest, (:free / jobs - 16) / 2))
+  FROM greatest(1, least(8, :cores, :cpu_limit, :connections, :free / (16 + 2 * :smallest))) jobs
+SQL
+}
+
+# row_jobs prints the number of jobs that load rows. The tables keep their order if loading one may read another: through the function
+# of a check, a generated column or a partition key, or because an extension has tables of its own.
+row_jobs() {
+  sql -d $new -v jobs="$jobs" <<'SQL'
+SELECT CASE WHEN EXISTS (SELECT FROM pg_extension WHERE extconfig IS NOT NULL) OR EXISTS (
+  SELECT FROM pg_depend WHERE refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass) AND (
+    classid IN ('pg_constraint'::regclass, 'pg_class'::regclass) OR (classid, objid) IN (
+      SELECT d.tableoid, d.oid FROM pg_attrdef d JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''))
+  ) THEN 1 ELSE :jobs END
+SQL
+}
+
+# load_in_parallel keeps the order of a serial load wherever the dump may not know a dependency, so a failure needs no serial attempt.
+# The function of an index may read any table, and that of a materialized view any other view. Privileges may forbid both.
+load_in_parallel() {
+  local -x PGOPTIONS="$PGOPTIONS -c maintenance_work_mem=${sort_size}MB"
+  local restore=(pg_restore --exit-on-error -d "$new" "$@")
+  local ordered='^[0-9; ]+(ACL|DEFAULT ACL|COMMENT|ROW SECURITY) |^[0-9]+; 0 [0-9]+ MATERIALIZED VIEW DATA '
+  # A foreign key also locks the partitions of its tables, which pg_restore does not expect.
+  ! grep -aEq '^[0-9; ]+(TABLE|INDEX) ATTACH ' rest || ordered+='|^[0-9; ]+FK CONSTRAINT '
+  LC_ALL=C sed -E "/$ordered/d" rest >middle && LC_ALL=C sed -En "/$ordered/p" rest >last || return
+
+  "${restore[@]}" --use-list=middle --section=pre-data database.dump || return
+  progress "loading the rows"
+  "${restore[@]}" --use-list=middle --section=data --jobs="$(row_jobs)" database.dump || return
+  progress "building the indexes with $jobs jobs"
+  "${restore[@]}" --use-list=middle --section=post-data --jobs="$jobs" database.dump || return
+  progress "applying the privileges and refreshing the views"
+  "${restore[@]}" --use-list=last database.dump
+}
+
 # Only a superuser can be given these objects, so they stay with the role that restores them until owners.sql runs.
 privileged='^[0-9; ]+(EVENT TRIGGER|FOREIGN DATA WRAPPER) '
 load() {
+  local -x PGOPTIONS="$PGOPTIONS -c synchronous_commit=off" # The commit of the swap also makes all earlier ones durable.
+  progress "creating the schema"
   clean_up && create_database && pg_restore --exit-on-error -d $new --use-list=first "$@" database.dump && extensions | administer || return
   [[ ! $needs_path ]] || lend_path || return
   if grep -Eq "$privileged" contents; then
+    progress "loading the rows and building the indexes"
     pg_restore --file=- --use-list=rest "$@" database.dump |
       LC_ALL=C sed -E '/^COPY .* FROM stdin;$/,/^\\\.$/b; /^ALTER (EVENT TRIGGER|FOREIGN DATA WRAPPER) .* OWNER TO .*;$/d' |
       sql -d $new >/dev/null || return
+  elif ((jobs > 1)); then
+    load_in_parallel "$@" || return
   else
+    progress "loading the rows and building the indexes"
     pg_restore --exit-on-error -d $new --use-list=rest "$@" database.dump || return
   fi
+  progress "collecting the statistics"
   sql -d $new -c ANALYZE && { [[ ! $needs_path ]] || take_path; }
 }
 
@@ -118,6 +173,8 @@ try_load() {
 }
 
 trap 'clean_up || true' EXIT
+plan=$(plan_jobs)
+read -r jobs sort_size <<<"$plan"
 # The schemas come first, because the extensions need them.
 pg_restore --list database.dump >contents
 LC_ALL=C sed -En '/^[0-9; ]+SCHEMA /p' contents >first
@@ -133,11 +190,13 @@ SELECT format('CALL pg_temp.run_as(%L, true, %L)', :'owner', format('REASSIGN OW
   FROM pg_roles WHERE rolname = :'user' AND NOT rolcanlogin \gexec
 SQL
 elif ! try_load; then # The backup predates the list of roles, and may name one that this server lacks.
+  ! grep -aq 'No space left on device' errors || exit 1 # The tools of PostgreSQL report no code for this.
   try_load --no-owner --no-acl --role="$USERNAME"
   echo "note: The owners and privileges in the backup could not be applied, so all objects belong to $USERNAME."
 fi
 [[ ! -e settings.sql ]] || sql -f settings.sql
 
+progress "replacing the database"
 # Renaming blocks new sessions and waits for the present ones, so those must end while it waits.
 present=$(sql <<<"SELECT coalesce(max(oid::bigint), 0) FROM pg_database WHERE datname = :'database'")
 sql -1 -f - <<'SQL' &

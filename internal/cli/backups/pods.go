@@ -3,6 +3,7 @@ package backups
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -170,11 +171,25 @@ func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 		restore.Args[0] = "fill"
 	}
 	// Some scripts load the backup into a server of their own.
-	restore.Env, restore.Resources = slices.Concat(s.originEnv(), server.Env), *server.Resources.DeepCopy()
+	restore.Env, restore.Resources = slices.Concat(s.originEnv(), s.capacityEnv(), server.Env), *server.Resources.DeepCopy()
 	restore.VolumeMounts = []corev1.VolumeMount{workMount}
 	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
 	volumes = append(volumes, s.mountLogin(&restore)...)
 	return s.pod(fetch, restore, volumes...)
+}
+
+// capacityEnv returns the variables that bound the jobs of a restore. Servers from earlier releases lack MEMORY_REQUEST.
+func (s Server) capacityEnv() (env []corev1.EnvVar) {
+	const memoryRequest = "MEMORY_REQUEST"
+	resources := s.container.Resources
+	memory := cmp.Or(resources.Requests.Memory().Value(), resources.Limits.Memory().Value())
+	if memory > 0 && !slices.ContainsFunc(s.container.Env, func(v corev1.EnvVar) bool { return v.Name == memoryRequest }) {
+		env = append(env, variable(memoryRequest, strconv.FormatInt(memory>>20, 10)))
+	}
+	if cores := resources.Limits.Cpu().Value(); cores > 0 {
+		env = append(env, variable("CPU_LIMIT", strconv.FormatInt(cores, 10)))
+	}
+	return env
 }
 
 // fetchedDir is where the containers with workMount find the copy of a backup.

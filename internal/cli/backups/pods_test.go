@@ -37,6 +37,31 @@ func TestRestoreTakesNoSecretImageOrHostFromAnotherNamespace(t *testing.T) {
 	}
 }
 
+func TestARestoreKnowsTheCapacityOfItsServer(t *testing.T) {
+	small := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("256Mi"), corev1.ResourceCPU: resource.MustParse("50m")}
+	large := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("1Gi"), corev1.ResourceCPU: resource.MustParse("1500m")}
+	for name, c := range map[string]struct {
+		requests, limits corev1.ResourceList
+		env              []corev1.EnvVar
+		want             string
+	}{
+		"a released server":          {requests: small, want: "MEMORY_REQUEST=256 "},
+		"requests and limits":        {requests: small, limits: large, want: "MEMORY_REQUEST=256 CPU_LIMIT=2 "},
+		"only limits":                {limits: large, want: "MEMORY_REQUEST=1024 CPU_LIMIT=2 "},
+		"a server with the variable": {requests: small, env: []corev1.EnvVar{{Name: "MEMORY_REQUEST"}}},
+		"no resources":               {},
+	} {
+		s := Server{container: corev1.Container{Env: c.env, Resources: corev1.ResourceRequirements{Requests: c.requests, Limits: c.limits}}}
+		got := ""
+		for _, v := range s.capacityEnv() {
+			got += v.Name + "=" + v.Value + " "
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestJobsRequestTheDiskThatTheyUse(t *testing.T) {
 	server := func(disk string) Server {
 		set := &appsv1.StatefulSet{}
