@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/bundled"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/clustertest"
@@ -34,9 +35,13 @@ type moduleFixture struct {
 	reached atomic.Bool
 	// busy makes RDS refuse every change of an instance.
 	busy atomic.Bool
+	// denied makes AWS refuse every request. A kill sets it if denyAfterKill is true, so that the next run fails.
+	denied        atomic.Bool
+	denyAfterKill bool
 }
 
-func newModuleFixture(t *testing.T, aws *mototest.Server, module, parameters string) *moduleFixture {
+// newModuleFixture takes the parameters of the registration, and further properties of the environment that each end in a comma.
+func newModuleFixture(t *testing.T, aws *mototest.Server, module, parameters string, properties ...string) *moduleFixture {
 	mirror, _ := tofutest.AWS(t)
 	cluster := clustertest.Start(t)
 	recipe, _ := recipes.FindOptional(recipes.BuiltinPrefix + module)
@@ -53,9 +58,10 @@ func newModuleFixture(t *testing.T, aws *mototest.Server, module, parameters str
 	registration := fmt.Sprintf(`{"templateKind":"terraform","templatePath":%q,"parameters":{%s}}`, bundled.Paths()[module], parameters)
 	f.must(200, "PUT", group+ucp, `{}`)
 	f.must(200, "PUT", group+environments+"aws"+ucp, fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":%q},
-		"providers":{"aws":{"scope":"/planes/aws/aws/accounts/%s/regions/%s"}},"recipeConfig":{"env":%s},
-		"recipes":{%q:{"default":%s,"other":%[6]s}}}}`,
-		cluster.Namespace(t, "aws"), mototest.Account, mototest.Region, jsonvalue.MustEncode(env), recipe.Type, registration))
+		"providers":{"aws":{"scope":"/planes/aws/aws/accounts/%s/regions/%s"}},"recipeConfig":{"env":%s},%s
+		"recipes":{%q:{"default":%s,"other":%[7]s}}}}`,
+		cluster.Namespace(t, "aws"), mototest.Account, mototest.Region, jsonvalue.MustEncode(env), strings.Join(properties, ""),
+		recipe.Type, registration))
 	return f
 }
 
@@ -65,6 +71,10 @@ func (f *moduleFixture) intercept(t *testing.T, moto string) string {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
+		if f.denied.Load() {
+			http.Error(w, "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>", http.StatusForbidden)
+			return
+		}
 		if f.busy.Load() && bytes.Contains(body, []byte("Action=ModifyDBInstance")) {
 			http.Error(w, "<ErrorResponse><Error><Code>InvalidDBInstanceState</Code></Error></ErrorResponse>", http.StatusBadRequest)
 			return
@@ -100,6 +110,7 @@ func (f *moduleFixture) operate(method, properties, wantError string) string {
 	for operation.body["endTime"] == nil {
 		if f.reached.Swap(false) {
 			f.kill()
+			f.denied.Store(f.denyAfterKill)
 			f.process = launch(f.t, f.dir, f.flags...)
 		}
 		operation = f.must(200, "GET", link, "", "Prefer", "wait=1")
@@ -187,4 +198,74 @@ func TestBundledRDSInstanceSurvivesAKillAndEditsAndLeavesASnapshot(t *testing.T)
 	f.operate("DELETE", "", "")
 	wantPrinted(t, aws, `rds = client("rds"); print(rds.describe_db_instances()["DBInstances"],
 		[s["DbiResourceId"] for s in rds.describe_db_snapshots(SnapshotType="manual")["DBSnapshots"]])`, "[] ['"+id+"']")
+}
+
+// interruptCreation kills the server at a request of the first run. The next run and a deletion then fail, because AWS denies access.
+func (f *moduleFixture) interruptCreation(request, properties string) {
+	f.t.Helper()
+	f.killAt.Store(&request)
+	f.denyAfterKill = true
+	f.operate("PUT", properties, "AccessDenied")
+	f.operate("DELETE", "", "cannot look for what an unfinished run may have created")
+	f.denied.Store(false)
+}
+
+func TestDeletionAfterAKillPutsTheBucketIntoTheRecoveryWindow(t *testing.T) {
+	const bucket = `import boto3; [b] = boto3.resource("s3").buckets.all(); `
+	aws := mototest.Start(t)
+	f := newModuleFixture(t, aws, "aws-s3", `"prefix":"acme"`, `"recovery":{"keepData":true},`)
+	f.interruptCreation("CreateBucketConfiguration", `"containerName":"uploads"`)
+	aws.Python(bucket + `b.put_object(Key="a")`)
+	f.operate("DELETE", "", "")
+
+	list := f.must(200, "GET", arm.DeletedPath+ucp, "")
+	entries, _ := list.body["value"].([]any)
+	if len(entries) != 1 {
+		t.Fatalf("got %s, want one entry in the recovery window", list.raw)
+	}
+	purge := func() string {
+		for {
+			r, _ := f.send("POST", arm.DeletedPath+"/"+core.StringAt(entries[0], "name")+"/expunge"+ucp, "{}")
+			if core.StringAt(r.body, "error", "code") != string(core.CodePurgeInProgress) {
+				return r.raw
+			}
+		}
+	}
+	if got := purge(); !strings.Contains(got, "never empties") {
+		t.Errorf("the purge of a filled bucket returned %s, want a refusal", got)
+	}
+
+	// An apply would have turned versioning on.
+	wantPrinted(t, aws, bucket+`print(b.Versioning().status, len(list(b.objects.all()))); b.objects.delete()`, "None 1")
+	purge()
+	wantPrinted(t, aws, `print(client("s3").list_buckets()["Buckets"])`, "[]")
+}
+
+func TestDeletionAfterAKillLeavesOnlyTheSnapshotOfTheRDSInstance(t *testing.T) {
+	aws := mototest.Start(t)
+	subnets, securityGroup := aws.Network()
+	f := newModuleFixture(t, aws, "aws-postgresql",
+		fmt.Sprintf(`"prefix":"acme","subnetGroup":%q,"securityGroups":[%q]`, subnets, securityGroup))
+	f.interruptCreation("Action=CreateDBInstance", `"size":"S"`)
+
+	f.busy.Store(true)
+	f.operate("DELETE", "", "")
+	wantPrinted(t, aws, `rds = client("rds"); print(rds.describe_db_instances()["DBInstances"],
+		["-final-" in s["DBSnapshotIdentifier"] for s in rds.describe_db_snapshots(SnapshotType="manual")["DBSnapshots"]])`, "[] [True]")
+}
+
+func TestDeletionAfterAKillRemovesTheRole(t *testing.T) {
+	const scope, roles = "arn:aws:s3:::files", `print(len(client("iam").list_roles()["Roles"]))`
+	aws := mototest.Start(t)
+	f := newModuleFixture(t, aws, "aws-identity", `"permissionsBoundary":"arn:aws:iam::123456789012:policy/boundary"`,
+		`"oidcIssuers":{"local":"https://issuer.example.com"},"allowedRoles":[{"role":"s3-read","scope":"`+scope+`"}],`)
+	application := group + "/providers/Applications.Core/applications/shop"
+	f.must(200, "PUT", application+ucp, fmt.Sprintf(`{"properties":{"environment":%q}}`, group+environments+"aws"))
+	f.resource = group + "/providers/Applications.Core/containers/web" + ucp
+
+	f.interruptCreation("Action=PutRolePolicy", fmt.Sprintf(`"application":%q,"container":{"image":"web:1"},
+		"connections":{"files":{"source":%q,"iam":{"kind":"recipe","roles":["s3-read"]}}}`, application, scope))
+	wantPrinted(t, aws, roles, "1")
+	f.operate("DELETE", "", "")
+	wantPrinted(t, aws, roles, "0")
 }

@@ -328,9 +328,11 @@ locals {
   confirmed_revision = try(parseint(data.kubernetes_secret_v1.confirmed.metadata[0].annotations.revision, 10), 0)
   confirmed_instance = try(data.kubernetes_secret_v1.confirmed.metadata[0].annotations.instance, "")
   confirmed_password = try(data.kubernetes_secret_v1.confirmed.data.password, "")
+
+  # Unlike &&, the conditional has a value while a new password is unknown. A deletion after a kill needs the snapshot's name then.
   is_confirmed = nonsensitive(sensitive(
-    local.confirmed_revision > 0 && local.confirmed_password == local.password &&
-    local.confirmed_instance == one(data.aws_db_instance.existing[*].resource_id)
+    local.confirmed_revision > 0 && local.confirmed_instance == one(data.aws_db_instance.existing[*].resource_id) ?
+    local.confirmed_password == local.password : false
   ))
   revision = local.is_confirmed ? local.confirmed_revision : tonumber(formatdate("YYYYMMDDhhmmss", plantimestamp()))
 }

@@ -392,6 +392,11 @@ func (e *Engine) delete(ctx context.Context, outputs []core.Output, r Request, c
 		}
 		d := e.deletion(groups[kind], r)
 		d.Cause, d.Keep = cause, keep
+		if workspaces := driver.Workspaces(); workspaces != nil {
+			if err := workspaces.ImportPending(ctx, d); err != nil {
+				return err
+			}
+		}
 		if d.Outputs, err = deferOutsideData(ctx, driver, d); err != nil {
 			return err
 		}

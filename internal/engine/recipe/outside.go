@@ -55,12 +55,15 @@ func (o DataObject) String() string {
 	return azureid.PublicID(o.Output)
 }
 
-// Workspaces reads the states in which a [Driver] has its objects. Each state is an output, and is destroyed as a whole.
+// Workspaces gives access to the states in which a [Driver] has its objects. Each state is an output, and is destroyed as a whole.
 type Workspaces interface {
 	// WorkspaceOf returns the output whose state a run would continue.
 	WorkspaceOf(run Run) core.ID
 	// ReadWorkspace returns one of the outputs with its Kubernetes objects, and with what a rule covers in it. It changes nothing.
 	ReadWorkspace(ctx context.Context, d Deletion, workspace core.Output, rule DataRule) (OutsideData, error)
+	// ImportPending adds to the states among the outputs what unfinished runs have created without recording it. It changes nothing else.
+	// It precedes a deletion, so that the rule for data covers those objects too.
+	ImportPending(ctx context.Context, d Deletion) error
 }
 
 func isWorkspace(id core.ID) bool { return strings.EqualFold(id.Plane.Type, dataloss.WorkspacePlane) }

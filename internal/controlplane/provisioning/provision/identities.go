@@ -57,7 +57,6 @@ func (s identities) Hold(ctx context.Context, q recipe.IdentityRequest) (binding
 
 // Release implements [recipe.Identities].
 func (s identities) Release(ctx context.Context, id core.ID, roles []recipe.ScopedRole) error {
-	searched := false
 	return s.converge(ctx, id, func(r *storedIdentity) (done bool, _ error) {
 		ledger := r.Decoded.Ledger.Releasing(s.job.Resource.ID, roles)
 		unused := len(ledger.Holders) == 0
@@ -65,14 +64,6 @@ func (s identities) Release(ctx context.Context, id core.ID, roles []recipe.Scop
 		switch {
 		case r.ETag == "":
 			return true, nil
-		case unused && !searched && r.live == nil && !r.Decoded.IsProvisioned():
-			// An interrupted first run may have created what no state lists, and only a run can find that. A recipe that has never
-			// worked must not block the deletion.
-			searched = true
-			if err := s.run(ctx, r, ledger.Started(nil), r.properties); !core.IsCode(err, arm.CodeGrantFailed) {
-				return false, err
-			}
-			return false, nil
 		case unused && !r.hasHoldersOf(ledger): // A deletion stores no status, and may fail halfway.
 			return false, s.save(ctx, r, ledger.Started(nil))
 		case unused:

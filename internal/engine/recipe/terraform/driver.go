@@ -168,7 +168,7 @@ func (d *Driver) prepare(ctx context.Context, run recipe.Run) (*job, error) {
 		return nil, core.Errorf(core.CodeRecipeInvalid, "%s: %w", j.Recipe, err).WithTarget(core.AsError(err).Target)
 	}
 	j.findSecrets(ctx, values)
-	j.inputs = values
+	j.inputs, j.Imports = values, rootImports(m)
 	return j, nil
 }
 
@@ -229,6 +229,7 @@ func (w *workspace) apply(ctx context.Context, run recipe.Run) (err error) {
 	guarded := (retention(run) != "" || check != plancheck.None) && len(w.state.State()) > 0
 	mayLoseData := rule.Unrecorded || len(w.state.DataObjects(rule)) > 0
 
+	var pending []string
 	args := []string{"apply", "-auto-approve"}
 	if guarded || mayLoseData || len(w.module.Imports) > 0 {
 		plan, err := w.plan(ctx)
@@ -246,6 +247,7 @@ func (w *workspace) apply(ctx context.Context, run recipe.Run) (err error) {
 			return err
 		}
 		args = append(args, planFile)
+		pending = importableCreations(read.Changes, w.module.Imports)
 	}
 	if w.Files, err = tfstate.Pack(w.dir, rootFile, packageDir, module.LockFile, ".terraform/modules"); err != nil {
 		return err
@@ -255,6 +257,9 @@ func (w *workspace) apply(ctx context.Context, run recipe.Run) (err error) {
 		return err
 	}
 	w.state.SetConfiguration(stored)
+	if err := w.state.AddPending(ctx, pending); err != nil {
+		return err
+	}
 	return w.change(ctx, core.CodeRecipeDeployment, args...)
 }
 
@@ -271,30 +276,38 @@ func checkDeletions(b plancheck.Checker, changes []change.Change) error {
 	return nil
 }
 
-// Delete implements [recipe.Driver]. It destroys with the module, inputs, providers, settings and authority of the last apply.
+// Delete implements [recipe.Driver].
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 	return d.o.State.Delete(ctx, q, func(ctx context.Context, s *tfstate.Session) error {
-		if d.o.Disabled != "" {
-			return core.Errorf(core.CodeRecipeDeletion, "%s", d.o.Disabled)
-		}
-		j := &job{owner: q.Owner, scope: s.Scope(), guard: s.Guard(), progress: q.Progress, state: s}
-		if json.Unmarshal(s.Configuration(), &j.configuration) != nil {
-			return core.Errorf(core.CodeRecipeDeletion, "the configuration of the last apply is unreadable: deploy the resource again")
-		}
-		redact.Add(ctx, j.Secrets)
-		settings, advice, err := s.Authority().RenewSettings(ctx, j.Settings, j.SettingsVersion)
-		if err != nil {
-			return err
-		}
-		if j.Settings = settings; advice != "" && q.Progress != nil {
-			q.Progress("warning: " + advice)
-		}
-		err = d.inWorkspace(ctx, j, func(w *workspace) error { return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve") })
-		if advice != "" && core.IsCode(err, core.CodeRecipeDeletion) {
-			return core.Errorf(core.CodeRecipeDeletion, "%w; %s", err, advice).WithDetails(core.AsError(err).Details...)
-		}
-		return err
+		return d.inStoredWorkspace(ctx, q, s, func(w *workspace) error {
+			return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve")
+		})
 	})
+}
+
+// inStoredWorkspace calls use with the module, inputs, providers, settings and authority of the last apply.
+func (d *Driver) inStoredWorkspace(ctx context.Context, q recipe.Deletion, s *tfstate.Session, use func(*workspace) error) error {
+	if d.o.Disabled != "" {
+		return core.Errorf(core.CodeRecipeDeletion, "%s", d.o.Disabled)
+	}
+	j := &job{owner: q.Owner, scope: s.Scope(), guard: s.Guard(), progress: q.Progress, state: s}
+	if json.Unmarshal(s.Configuration(), &j.configuration) != nil {
+		return core.Errorf(core.CodeRecipeDeletion, "the configuration of the last apply is unreadable: deploy the resource again")
+	}
+	redact.Add(ctx, j.Secrets)
+	settings, advice, err := s.Authority().RenewSettings(ctx, j.Settings, j.SettingsVersion)
+	if err != nil {
+		return err
+	}
+	j.Settings = settings
+	if advice != "" && q.Progress != nil {
+		q.Progress("warning: " + advice)
+	}
+	err = d.inWorkspace(ctx, j, use)
+	if advice != "" && core.IsCode(err, core.CodeRecipeDeletion) {
+		return core.Errorf(core.CodeRecipeDeletion, "%w; %s", err, advice).WithDetails(core.AsError(err).Details...)
+	}
+	return err
 }
 
 // Classify implements [recipe.Driver].

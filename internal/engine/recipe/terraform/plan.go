@@ -121,6 +121,9 @@ func retention(run recipe.Run) string {
 // resourceChange is an entry of a plan.
 type resourceChange struct {
 	Address, Mode, Type string
+	Name                string
+	Index               any
+	Module              string `json:"module_address"`
 	Reason              string `json:"action_reason"`
 	Moved               string `json:"previous_address"`
 	Change              struct {

@@ -126,7 +126,7 @@ func (c providerChoice) complete(root *rootModule, sources []string) error {
 func (w *workspace) completeRoot(ctx context.Context) error {
 	return w.editRoot(func(root *rootModule) error {
 		if w.module != nil && len(w.module.Imports) > 0 {
-			if err := w.dir.WriteFile(importsFile, rootImports(w.module), 0o600); err != nil {
+			if err := w.dir.WriteFile(importsFile, w.Imports, 0o600); err != nil {
 				return dirError(err)
 			}
 		}

@@ -52,6 +52,8 @@ type configuration struct {
 	Secrets []any `json:"secrets,omitempty"`
 	// Files is the working directory after init, without the providers.
 	Files []byte `json:"files"`
+	// Imports is the content of importsFile, which Files lacks.
+	Imports []byte `json:"imports,omitempty"`
 }
 
 // job holds the inputs of an apply, a plan or a destroy.

@@ -41,18 +41,18 @@ func generatedIn(state []byte) []byte {
 	return list
 }
 
-// withGenerated returns the successor of a state, in which a list of resources replaces those with the same addresses.
-func withGenerated(state, list []byte) ([]byte, error) {
+// withResources returns the successor of a state, in which a list of resources replaces those with the same addresses.
+func withResources(state, list []byte) ([]byte, error) {
 	var fields map[string]json.RawMessage
-	var generated, resources []json.RawMessage
-	if json.Unmarshal(state, &fields) != nil || json.Unmarshal(list, &generated) != nil {
+	var added, resources []json.RawMessage
+	if json.Unmarshal(state, &fields) != nil || json.Unmarshal(list, &added) != nil {
 		return nil, core.Errorf(core.CodeInternal, "the recorded values of the module cannot be read")
 	}
 	_ = json.Unmarshal(fields["resources"], &resources) // A state may have none.
 	resources = slices.DeleteFunc(resources, func(r json.RawMessage) bool {
-		return slices.ContainsFunc(generated, func(g json.RawMessage) bool { return addressOf(g) == addressOf(r) })
+		return slices.ContainsFunc(added, func(g json.RawMessage) bool { return addressOf(g) == addressOf(r) })
 	})
-	fields["resources"], _ = json.Marshal(append(resources, generated...))
+	fields["resources"], _ = json.Marshal(append(resources, added...))
 	fields["serial"] = fmt.Append(nil, summarize(state).Serial+1)
 	return json.Marshal(fields)
 }
@@ -64,11 +64,7 @@ func (s *Session) addRestored(ctx context.Context) error {
 	if err != nil || list == nil {
 		return err
 	}
-	if s.state == nil {
-		s.restored, err = withGenerated(s.emptyState(), list)
-	} else {
-		s.restored, err = withGenerated(s.state, list)
-	}
+	s.restored, err = withResources(s.stateOrEmpty(), list)
 	return err
 }
 

@@ -170,13 +170,16 @@ func (m *Manager) PreviewDelete(ctx context.Context, d recipe.Deletion) (changes
 	return changes, nil
 }
 
-// previewOthers lists the deletion of the resources in the state that are not objects of the inventory.
+// previewOthers lists the deletion of the resources in the state that are not objects of the inventory, and of the pending ones.
 func (s *Session) previewOthers() (changes []change.Change) {
 	objects := slices.Collect(maps.Values(s.objects))
 	for _, i := range s.instances() {
 		if !slices.ContainsFunc(objects, func(o *object) bool { return i.is(o.Ref) }) {
 			changes = append(changes, change.Change{Address: i.address, Action: change.Delete})
 		}
+	}
+	for _, address := range s.missingPending() {
+		changes = append(changes, change.Change{Address: address, Action: change.Delete, Detail: "an unfinished run may have created it"})
 	}
 	return changes
 }

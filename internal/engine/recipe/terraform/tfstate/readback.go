@@ -61,7 +61,7 @@ func (s *Session) ReplaceGenerated(ctx context.Context, with map[string]string) 
 
 	if replaced {
 		list, _ := json.Marshal(resources) // They were decoded from JSON.
-		next, err := withGenerated(state, list)
+		next, err := withResources(state, list)
 		if err == nil {
 			err = s.Write(ctx, next)
 		}

@@ -115,8 +115,8 @@ func (s *Session) State() []byte {
 
 func (s *Session) isEmpty() bool { return len(s.summary.Resources) == 0 }
 
-// SetConfiguration sets everything that a later destroy needs. It is stored when the run first changes the state or
-// succeeds, so that an invalid configuration never replaces the one that created the resources.
+// SetConfiguration sets everything that a later destroy needs. It is stored when the run first changes the state, has pending
+// resources or succeeds, so that an invalid configuration never replaces the one that created the resources.
 func (s *Session) SetConfiguration(data []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,7 +169,7 @@ func (s *Session) serveState(w http.ResponseWriter) {
 	case s.state == nil && s.begun:
 		// A program that has found no state reads it again before its first write. If this process is frozen by then, the
 		// write would never be sent.
-		_, _ = w.Write(s.emptyState())
+		_, _ = w.Write(s.stateOrEmpty())
 	case s.state == nil:
 		w.WriteHeader(http.StatusNoContent)
 	default:
@@ -177,7 +177,10 @@ func (s *Session) serveState(w http.ResponseWriter) {
 	}
 }
 
-func (s *Session) emptyState() []byte {
+func (s *Session) stateOrEmpty() []byte {
+	if s.state != nil {
+		return s.state
+	}
 	return fmt.Appendf(nil, `{"version":4,"terraform_version":"1.0.0","serial":0,"lineage":%q,"outputs":{},"resources":[]}`, s.firstLineage)
 }
 
@@ -211,6 +214,11 @@ func (s *Session) Finish(ctx context.Context, runErr error) ([]core.Output, erro
 	}
 	outputs, recordErr := s.recordObjects(ctx, err == nil)
 	if s.begun && writeErr == nil {
+		if err == nil {
+			s.record.Pending = nil
+		} else if !s.killed {
+			s.record.Pending = s.missingPending()
+		}
 		recordErr = cmp.Or(recordErr, s.setRunning(ctx, s.killed))
 	}
 	if core.IsCode(recordErr, core.CodeFenced) { // The worker must learn of a takeover, even if its program has failed.

@@ -37,6 +37,8 @@ type record struct {
 	Buffered bool `json:"buffered,omitempty"`
 	// Running means that a program has started, and that its last state is not known to be stored.
 	Running bool `json:"running,omitempty"`
+	// Pending has the addresses of the resources that an unfinished apply may have created, and that its module can import.
+	Pending []string `json:"pending,omitempty"`
 }
 
 func (r record) isRemote() bool { return r.Backend.Type != "" && !r.Buffered }
@@ -149,7 +151,7 @@ func (s *Session) checkUnlocked(ctx context.Context, location string) error {
 
 func (s *Session) loadConfiguration(ctx context.Context) (err error) {
 	s.configuration, err = s.read(ctx, s.configurationKey())
-	if err == nil && s.configuration == nil && !s.isEmpty() {
+	if err == nil && s.configuration == nil && (!s.isEmpty() || len(s.record.Pending) > 0) {
 		return s.missingError("has lost the configuration with which it was applied")
 	}
 	return err
