@@ -210,3 +210,14 @@ func TestFetchRefusesADamagedBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestARestoreReportsHowMuchItHasRead(t *testing.T) {
+	t.Parallel()
+	const script = `echo abc >database.gz; exec <database.gz; read -rn 1
+		until grep -q % log || ((SECONDS > 60)); do sleep 0.1; done`
+	cmd := exec.Command("sh", "-c", `HOSTNAME=pod sh -c "$0" job restore bash false "$1" >log; cat log`, JobScript, script)
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.Output(); err != nil || !strings.Contains(string(out), "progress: 25% read\n") {
+		t.Errorf("got %v, want the position in the file:\n%s", err, out)
+	}
+}

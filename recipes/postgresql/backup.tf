@@ -349,9 +349,42 @@ identify() {
   echo "origin $(short_hash "$INTERNAL_KEY")-$found"
 }
 
+# report names the step $1. In the background, it then prints the amount that the other arguments measure, for as long as this process runs.
+# The command line shows the lines "progress: STEP" and "progress: AMOUNT" of all scripts, so they must have no names and no data.
+report() {
+  echo "progress: $1"
+  shift
+  (
+    read -r _ _ _ parent _ </proc/self/stat
+    shown=
+    while sleep 2 >/dev/null && kill -0 "$parent"; do
+      amount=$("$@") || continue
+      [ -z "$amount" ] || [ "$amount" = "$shown" ] || echo "progress: $amount"
+      shown=$amount
+    done
+  ) 2>/dev/null &
+}
+
+fetched() { echo "$(($(size "$1") / 1024)) MiB copied"; }
+
+# loaded prints the position in a file that is being read from start to end, or else how much the pod has sent.
+loaded() {
+  for file in *.gz *.rdb; do
+    [ -s "$file" ] || continue
+    for descriptor in /proc/[0-9]*/fd/*; do
+      [ "$descriptor" -ef "$file" ] && read -r _ position <"$${descriptor%/*}info/$${descriptor##*/}" || continue
+      percent=$((position * 100 / $(stat -c %s "$file")))
+      [ "$percent" -ge 99 ] || echo "$percent% read" # A writer is at the end of its file.
+      return
+    done
+  done
+  awk 'NR > 2 && $1 != "lo:" { sent += $10 / 1048576 } END { if (sent >= 1) printf "%d MiB sent\n", sent }' /proc/net/dev
+}
+
 # restore runs the script $3, after it has said into which data, if that is known.
 restore() {
   (identify "$1" "$2") 2>/dev/null || true
+  report "loading the backup" loaded
   exec "$1" -c "$3"
 }
 
@@ -360,6 +393,7 @@ fill() {
   found=$(identify "$1" "$2")
   [ "$${found%z}" != "$found" ] || fail "The database is not empty. Nothing was changed."
   echo "$found"
+  report "loading the backup" loaded
   exec "$1" -c "$3"
 }
 
@@ -462,7 +496,10 @@ list() {
 
 # fetch copies the backup $1 to the folder $2, where pruning cannot delete it during the restore, and verifies the copy.
 fetch() {
+  report "fetching the backup" fetched "$2"
   if [ -n "$${bucket:-}" ]; then rclone copy "$bucket/$1/" "$2"; else cp -R "$1" "$2"; fi
+  kill $! 2>/dev/null || true
+  echo "progress: verifying the backup"
   case $1 in */$time) return ;; esac
   [ -f "$2/MANIFEST" ] && [ "$(cut -d ' ' -f 4 "$2/MANIFEST")" = "$(digest "$2")" ] ||
     fail "The backup $1 is incomplete or damaged. Nothing was changed."

@@ -5,7 +5,9 @@ export REDISCLI_AUTH=$PASSWORD
 primary() { redis-cli -e -h "$NAME-0.$DOMAIN" "$@"; }
 trial() { redis-cli -e -h 127.0.0.1 "$@"; }
 
+echo "progress: verifying the keys"
 redis-check-rdb dump.rdb
+echo "progress: loading a throwaway server"
 options=(--dir "$PWD" --requirepass "$PASSWORD" --save '' --repl-diskless-sync-delay 0)
 for module in /usr/local/lib/redis/modules/*.so; do # The entrypoint of Redis 8 loads these.
   [[ ! -x $module ]] || options+=(--loadmodule "$module")
@@ -32,6 +34,7 @@ if ((limit > 0 && needed > limit)); then
   echo "note: $shortage, so the server may refuse writes until you raise it."
 fi
 
+echo "progress: sending the keys"
 address=$(primary client info | sed -E 's/.* addr=\[?([^] ]*)\]?:[0-9]+ .*/\1/')
 trap 'primary replicaof no one; kill $server' EXIT
 trap 'exit 1' TERM
@@ -48,6 +51,7 @@ done
 primary replicaof no one
 trap 'kill $server' EXIT
 
+echo "progress: writing the keys to the volume"
 # The new data survives a restart only once the primary has rewritten its append-only file.
 while [[ $(primary info persistence) =~ aof_rewrite_(in_progress|scheduled):1 ]]; do sleep 0.2; done
 [[ $(primary info persistence) =~ aof_last_bgrewrite_status:ok ]] || {

@@ -69,8 +69,9 @@ func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string, secret
 func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (log string, err error) {
 	continues := fmt.Sprintf("the Job may still be %s; see %s", what, logsCommand(job))
 	c.term.Progress = continues
-	stop := c.term.StartSpinner(what)
-	result, err := c.await(ctx, job)
+	p := &progress{what: what}
+	stop := p.show(ctx, c.term)
+	result, err := c.await(ctx, job, p)
 	stop()
 	switch {
 	case ctx.Err() != nil:
@@ -122,13 +123,13 @@ func (c *Cluster) discard(ctx context.Context, job *batchv1.Job) error {
 }
 
 // await returns the outcome of a Job, or nil if it was deleted before it had one.
-func (c *Cluster) await(ctx context.Context, job *batchv1.Job) (result *batchv1.JobCondition, err error) {
+func (c *Cluster) await(ctx context.Context, job *batchv1.Job, p *progress) (result *batchv1.JobCondition, err error) {
 	if result = backupstate.Outcome(job); result != nil {
 		return result, nil
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer ui.Background(ctx, func(ctx context.Context) { cancel(c.watchStart(ctx, job, func(*corev1.Pod) {})) })()
+	defer ui.Background(ctx, func(ctx context.Context) { cancel(c.watchProgress(ctx, job, p)) })()
 	known := &unstructured.Unstructured{}
 	known.SetUID(job.UID)
 	known.SetResourceVersion(job.ResourceVersion)
@@ -205,16 +206,12 @@ func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, complete bool)
 		if ended == nil || !complete && ended.ExitCode == 0 {
 			continue
 		}
-		options := &corev1.PodLogOptions{Container: status.Name}
-		if !complete {
-			options.TailLines = new(int64(shownLines))
-		}
-		text, err := pods.GetLogs(pod.Name, options).DoRaw(ctx)
+		text, err := pods.GetLogs(pod.Name, &corev1.PodLogOptions{Container: status.Name}).DoRaw(ctx)
 		if err != nil {
 			return "", err
 		}
 		if log = string(text); !complete {
-			return fmt.Sprintf("%s\nThe step %s ended with code %d (%s).", strings.TrimSpace(log), status.Name, ended.ExitCode, ended.Reason), nil
+			return fmt.Sprintf("%s\nThe step %s ended with code %d (%s).", lastMessages(log), status.Name, ended.ExitCode, ended.Reason), nil
 		}
 		for line := range strings.Lines(log) {
 			if note, ok := strings.CutPrefix(line, "note: "); ok {

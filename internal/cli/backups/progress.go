@@ -1,0 +1,142 @@
+package backups
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
+)
+
+const (
+	// progressInterval separates the lines of progress where there is no terminal.
+	progressInterval = 10 * time.Second
+	// reconnectDelay is the pause before a log is followed again, after a proxy or the node has closed its stream.
+	reconnectDelay = 5 * time.Second
+)
+
+// progressLine matches the lines with which a script names its step, or the amount that this step has done. No other line is shown while a
+// Job runs, because the messages of a database may quote its data.
+var progressLine = lazyregexp.New(`^progress: (?:([a-z][a-z0-9 ,()]{0,79})|(\d{1,12}(?:%| MiB) [a-z]{1,10}))\n$`)
+
+// progress is what the log of a running Job has reported last.
+type progress struct {
+	// what describes the whole Job, as in "restoring db".
+	what string
+
+	mu           sync.Mutex
+	step, amount string
+}
+
+// String returns a text such as "restoring db: loading the rows, 340 MiB sent".
+func (p *progress) String() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	text := p.what
+	if p.step != "" {
+		text += ": " + p.step
+	}
+	if p.amount != "" {
+		text += ", " + p.amount
+	}
+	return text
+}
+
+// read takes the progress from a log, until that ends.
+func (p *progress) read(log io.Reader) {
+	lines := bufio.NewReader(log)
+	for {
+		line, err := lines.ReadString('\n')
+		if err != nil {
+			return
+		}
+		if m := progressLine().FindStringSubmatch(line); m != nil {
+			p.update(m[1], m[2])
+		}
+	}
+}
+
+func (p *progress) update(step, amount string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if step != "" {
+		p.step = step
+	}
+	p.amount = amount
+}
+
+// print writes a line to standard error at each interval in which the progress has changed, until ctx ends.
+func (p *progress) print(ctx context.Context, term *ui.Terminal) {
+	printed, began := p.what, time.Now()
+	for core.Sleep(ctx, progressInterval) == nil {
+		if text := p.String(); text != printed {
+			term.PrintLine(fmt.Sprintf("%s (%d s).", ui.Capitalize(text), int(time.Since(began).Seconds())))
+			printed = text
+		}
+	}
+}
+
+// show displays the progress until stop is called.
+func (p *progress) show(ctx context.Context, term *ui.Terminal) (stop func()) {
+	if term.Terminal {
+		return term.Spin(p.String)
+	}
+	return ui.Background(ctx, func(ctx context.Context) { p.print(ctx, term) })
+}
+
+// watchProgress is like watchStart, and also reads the progress from the log of the container that is running.
+func (c *Cluster) watchProgress(ctx context.Context, job *batchv1.Job, p *progress) error {
+	followed, stop := "", func() {}
+	defer func() { stop() }()
+
+	return c.watchStart(ctx, job, func(pod *corev1.Pod) {
+		name := runningStep(job, pod)
+		if name == "" || name == followed {
+			return
+		}
+		stop()
+		followed = name
+		stop = ui.Background(ctx, func(ctx context.Context) { c.followLog(ctx, pod, name, p) })
+	})
+}
+
+// runningStep returns the name of the Job's container that is running, or "". It ignores the sidecars that a webhook has added.
+func runningStep(job *batchv1.Job, pod *corev1.Pod) string {
+	steps := slices.Concat(job.Spec.Template.Spec.InitContainers, job.Spec.Template.Spec.Containers)
+	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if status.State.Running != nil && slices.ContainsFunc(steps, func(c corev1.Container) bool { return c.Name == status.Name }) {
+			return status.Name
+		}
+	}
+	return ""
+}
+
+// followLog reads the progress of a container until ctx ends. It reports no failure, because the Job does not depend on it.
+func (c *Cluster) followLog(ctx context.Context, pod *corev1.Pod, container string, p *progress) {
+	for {
+		request := c.typed.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, &corev1.PodLogOptions{Container: container, Follow: true})
+		if log, err := request.Stream(ctx); err == nil {
+			p.read(log)
+			log.Close()
+		}
+		if core.Sleep(ctx, reconnectDelay) != nil {
+			return
+		}
+	}
+}
+
+// lastMessages returns the end of a log without its progress.
+func lastMessages(log string) string {
+	lines := slices.DeleteFunc(slices.Collect(strings.Lines(log)), progressLine().MatchString)
+	return strings.TrimSpace(strings.Join(lines[max(0, len(lines)-shownLines):], ""))
+}
