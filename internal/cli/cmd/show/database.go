@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -17,7 +18,7 @@ import (
 type database struct {
 	arm.Database
 	// Usage has the disks that were measured, by the names of their claims.
-	Usage map[string]usage `json:"usage,omitempty"`
+	Usage map[string]pods.DiskUsage `json:"usage,omitempty"`
 	// Deletion is nil if a deletion would keep the data, or if the server cannot tell.
 	Deletion *arm.DeletionOutlook `json:"deletion,omitempty"`
 }
@@ -73,7 +74,7 @@ func (d database) disksText() string {
 	for _, disk := range d.Disks {
 		text := ui.FormatBytes(disk.Bytes)
 		if u, measured := d.Usage[disk.Claim]; measured {
-			text = u.text(disk.Bytes)
+			text = usageText(u, disk.Bytes)
 		} else if disk.Bytes == 0 {
 			text = "not bound yet"
 		}

@@ -1,0 +1,54 @@
+package pods
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/remotecommand"
+
+	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
+)
+
+// dfLine captures the used and the available KiB in the portable format of df.
+var dfLine = lazyregexp.New(`\s\d+\s+(\d{1,15})\s+(\d{1,15})\s+\d+%\s+/`)
+
+// DiskUsage is the state of the file system of a disk.
+type DiskUsage struct {
+	UsedBytes      int64 `json:"usedBytes"`
+	AvailableBytes int64 `json:"availableBytes"`
+}
+
+// MeasureDisk runs df for a path in a container.
+func MeasureDisk(ctx context.Context, clients *kube.Clients, pod *corev1.Pod, container, path string) (DiskUsage, error) {
+	if pod.Status.Phase != corev1.PodRunning {
+		return DiskUsage{}, fmt.Errorf("pod %s is not running", pod.Name)
+	}
+
+	var out strings.Builder
+	streams := remotecommand.StreamOptions{Stdout: &out, Stderr: io.Discard}
+	err := clients.Exec(ctx, pod, container, []string{"df", "-Pk", "--", path}, streams)
+	if apierrors.IsForbidden(err) {
+		return DiskUsage{}, Explain(err, "create", "pods/exec", pod.Namespace)
+	} else if err != nil {
+		return DiskUsage{}, fmt.Errorf("cannot run df in pod %s: %w", pod.Name, err)
+	}
+	return ParseDiskUsage(out.String())
+}
+
+// ParseDiskUsage reads the output of df -Pk.
+func ParseDiskUsage(output string) (DiskUsage, error) {
+	m := dfLine().FindStringSubmatch(output)
+	if m == nil {
+		return DiskUsage{}, errors.New("df has printed no sizes")
+	}
+	used, _ := strconv.ParseInt(m[1], 10, 64) // The pattern admits only numbers that fit.
+	available, _ := strconv.ParseInt(m[2], 10, 64)
+	return DiskUsage{UsedBytes: used << 10, AvailableBytes: available << 10}, nil
+}
