@@ -1,5 +1,6 @@
 # Replaces the resource's database. MySQL can neither rename a database nor roll back its creation, so the backup must
-# first load into a trial database.
+# first load into a trial database. RESTORE_TRIAL is "schema" if the rows have loaded into a throwaway server and fit on this one's
+# volume, and "none" if this is a throwaway server.
 set -euo pipefail
 export MYSQL_PWD=$PASSWORD
 trial=radial_restore_trial
@@ -11,10 +12,13 @@ portable() {
   LC_ALL=C sed -E "/^(\/\*!5[0-9]{4} |CREATE DEFINER=)/ s/DEFINER=$name@$name/DEFINER=CURRENT_USER/; s/^(ALTER DATABASE) $name/\1/
     /^\/\*!50003 SET sql_mode / { s/\b($modes)\b,?//g; s/,'/'/ }"
 }
+# schema leaves out the rows, except for the first statement, which proves that the user may insert.
+schema() { LC_ALL=C sed '/^DELIMITER ;;$/,/^DELIMITER ;$/ b; 0,/^INSERT INTO `/ b; /^INSERT INTO `/ { /);$/ d }'; }
+# load replaces the database $1 with what the filter $2 leaves of the backup.
 load() {
   drop "$1"
   sql -e "CREATE DATABASE \`${1//\`/\`\`}\` ${collation:+COLLATE $collation}"
-  { echo "${restriction:+SET restrict_fk_on_non_standard_key = OFF;}" && gzip -dc database.sql.gz; } | portable | sql --database="$1"
+  { echo "${restriction:+SET restrict_fk_on_non_standard_key = OFF;}" && gzip -dc database.sql.gz; } | "$2" | portable | sql --database="$1"
 }
 
 gzip -dc database.sql.gz | tail -n 1 | grep -q '^-- Dump completed' || {
@@ -27,10 +31,16 @@ collation=$(sql -N --database="$DATABASE" -e 'SELECT @@collation_database' 2>/de
 restriction=$(sql -N -e "SHOW VARIABLES LIKE 'restrict_fk_on_non_standard_key'")
 
 trap 'drop $trial || true' EXIT
-load $trial
-[[ $(gzip -dc database.sql.gz | head -c 14) == 'ALTER DATABASE' ]] || sql -N --database=$trial <<'SQL'
+case ${RESTORE_TRIAL-} in
+  none) ;;
+  schema) echo "progress: trying the schema" && load $trial schema ;;
+  *) echo "progress: loading the trial database" && load $trial cat ;;
+esac
+drop $trial
+
+echo "progress: loading the database"
+load "$DATABASE" cat
+[[ $(gzip -dc database.sql.gz | head -c 14) == 'ALTER DATABASE' ]] || sql -N --database="$DATABASE" <<'SQL'
 SELECT CONCAT('note: The database gets the collation ', @@collation_database, ', which none of its tables has. ALTER DATABASE changes it.')
   FROM information_schema.tables WHERE table_schema = DATABASE() HAVING SUM(table_collation = @@collation_database) = 0
 SQL
-drop $trial
-load "$DATABASE"

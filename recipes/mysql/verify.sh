@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Restores the backup in the working directory into a throwaway server, with the script $1, and checks every table. The server listens
-# only on a socket, and runs no events.
+# only on a socket, and runs no events. Further arguments are its options. LOAD_ONLY leaves out the checks.
 set -euo pipefail
 MYSQL_UNIX_PORT=$(mktemp -d)/mysql.sock
 export MYSQL_UNIX_PORT HOST=localhost PORT=3306 USERNAME=radial_verify PASSWORD=none INTERNAL_KEY=none DATABASE=radial_verify
@@ -11,7 +11,7 @@ options=(--datadir="$PWD/../server" --socket="$MYSQL_UNIX_PORT" --pid-file="$MYS
   --event-scheduler=DISABLED --skip-log-bin --performance-schema=OFF --innodb-flush-log-at-trx-commit=0 --skip-innodb-doublewrite
   --secure-file-priv=NULL)
 mysqld "${options[@]}" --initialize-insecure &>../server.log || failed
-mysqld "${options[@]}" &>../server.log &
+mysqld "${options[@]}" "${@:2}" &>../server.log &
 server=$!
 trap 'kill -KILL $server' EXIT
 until sql -e 'DO 1' 2>/dev/null; do
@@ -23,7 +23,8 @@ sql -e "CREATE DATABASE $DATABASE; CREATE USER $USERNAME IDENTIFIED BY '$PASSWOR
 # The official image names another socket in its configuration, which only a file of the user overrides.
 export HOME=${MYSQL_UNIX_PORT%/*}
 printf '[client]\nsocket=%s\n' "$MYSQL_UNIX_PORT" >"$HOME/.my.cnf"
-bash -c "$1"
+RESTORE_TRIAL=none bash -c "$1"
+[[ -z ${LOAD_ONLY-} ]] || exit 0
 
 each_table() {
   sql -e "SELECT CONCAT('$1 \`', REPLACE(table_name, '\`', '\`\`'), '\`;') FROM information_schema.tables

@@ -28,6 +28,8 @@ type Cluster struct {
 	Host string
 	// ClientImage, if it is set, replaces the image with the client programs of a product.
 	ClientImage string
+	// SkipSpaceCheck lets a restore begin without measuring the server's volume.
+	SkipSpaceCheck bool
 
 	clients *kube.Clients
 	typed   kubernetes.Interface
@@ -195,7 +197,7 @@ func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup
 	if err := c.freeRestoreName(ctx, s); err != nil {
 		return err
 	}
-	job := s.newJob(s.RestorePod(from, b))
+	job := s.newJob(c.withMeasuredVolume(ctx, s).RestorePod(from, b))
 	job.Name = s.restoreName()
 	c.record(ctx, s, radapp.AnnotationRestoreBegun)
 	log, err := c.run(ctx, job, "restoring "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)

@@ -10,9 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/dbclient"
+	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 	"github.com/radial-project/radial/recipes"
@@ -56,6 +58,9 @@ type Server struct {
 	// onlyIfEmpty makes a restore refuse a database that has data.
 	onlyIfEmpty bool
 	restores    restores
+	replicas    int32
+	// volume is the use of the fullest volume of the replicas, if that is known.
+	volume *pods.DiskUsage
 	// settings has the keys of that ConfigMap, and owners refers to it if there is one.
 	settings map[string]string
 	owners   []metav1.OwnerReference
@@ -69,8 +74,8 @@ func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) 
 	pod := set.Spec.Template.Spec
 	s := Server{
 		Resource: id, name: set.Name, namespace: set.Namespace, settings: settings.Data, security: pod.SecurityContext,
-		product: set.Labels["app.kubernetes.io/name"],
-		owners:  []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
+		product: set.Labels["app.kubernetes.io/name"], replicas: ptr.Deref(set.Spec.Replicas, 1),
+		owners: []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
 	}
 	s.restores.begun = settings.Annotations[radapp.AnnotationRestoreBegun]
 	s.restores.finished, s.restores.into, _ = strings.Cut(settings.Annotations[radapp.AnnotationRestoreFinished], " ")
@@ -174,6 +179,7 @@ func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 	restore.Env, restore.Resources = slices.Concat(s.originEnv(), s.capacityEnv(), server.Env), *server.Resources.DeepCopy()
 	restore.VolumeMounts = []corev1.VolumeMount{workMount}
 	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
+	s.addSpaceCheck(&restore)
 	volumes = append(volumes, s.mountLogin(&restore)...)
 	return s.pod(fetch, restore, volumes...)
 }

@@ -25,6 +25,7 @@ type restoreOptions struct {
 	options
 	backup, into      string
 	inPlace, all, yes bool
+	skipSpaceCheck    bool
 	newName           string
 	set, parameters   []string
 
@@ -78,6 +79,7 @@ data, and names the others. It overwrites nothing, so it is safe to repeat.`,
 	flags.StringVar(&o.newName, "new", "", "name of the new resource (default: NAME-restored, or NAME if that was deleted)")
 	flags.StringArrayVar(&o.set, "set", nil, "property of the new resource as path=value; the value may be JSON (may be repeated)")
 	flags.StringArrayVarP(&o.parameters, "parameter", "p", nil, "recipe parameter of the new resource as name=value (may be repeated)")
+	flags.BoolVar(&o.skipSpaceCheck, "skip-space-check", false, "restore without checking the free space on the server's volume")
 	o.addRecoveryFlags(flags)
 	c.Flag("environment").Usage = "environment of the old and the new resource, or with an id or --group only of the new one"
 	cmdutil.ConfirmFlag(c, &o.yes)
@@ -117,6 +119,7 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 	if err := o.connect(); err != nil {
 		return err
 	}
+	o.cluster.SkipSpaceCheck = o.skipSpaceCheck
 	if o.all {
 		return o.restoreAll(ctx, cp)
 	}

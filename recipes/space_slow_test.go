@@ -1,0 +1,97 @@
+//go:build integration && slow
+
+package recipes_test
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/radial-project/radial/internal/cli/backups"
+	"github.com/radial-project/radial/internal/cli/pods"
+	"github.com/radial-project/radial/internal/testenv/podtest"
+)
+
+var requiredSpace = regexp.MustCompile(`requires at least (\d+) MiB.* Nothing was changed.\nRaise the parameter storage`)
+
+// restoreWithFree returns the pod of a restore into a volume with that many MiB free.
+func (r backedUp) restoreWithFree(b backups.Backup, free int) corev1.PodTemplateSpec {
+	return r.WithVolume(pods.DiskUsage{AvailableBytes: int64(free) << 20}).RestorePod(r.Location(backups.Location{Claim: "backups"}), b)
+}
+
+// mustLackSpace returns the MiB that a refused restore asks for.
+func (r backedUp) mustLackSpace(pod corev1.PodTemplateSpec) int {
+	r.t.Helper()
+	log, err := r.c.RunPod("restore", pod)
+	m := requiredSpace.FindStringSubmatch(log)
+	if err == nil || m == nil {
+		r.t.Fatalf("got %v, want a refusal that names the required space:\n%s", err, log)
+	}
+	required, _ := strconv.Atoi(m[1])
+	return required
+}
+
+// mustRestore runs a restore whose log must have a text.
+func (r backedUp) mustRestore(pod corev1.PodTemplateSpec, want string) {
+	r.t.Helper()
+	if log, err := r.c.RunPod("restore", pod); err != nil || !strings.Contains(log, want) || strings.Contains(log, "not be measured") {
+		r.t.Fatalf("got %v, want a measured restore with %q:\n%s", err, want, log)
+	}
+}
+
+func (r backedUp) onServer(script string) string {
+	r.t.Helper()
+	out, err := r.c.Pod(r.Name() + "-0").Exec(script)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return out
+}
+
+// usedSpace returns the MiB of some files on the server's volume.
+func (r backedUp) usedSpace(pattern string) (used int) {
+	r.t.Helper()
+	if _, err := fmt.Sscan(r.onServer("du -smc "+pattern+" | tail -n 1"), &used); err != nil {
+		r.t.Fatal(err)
+	}
+	return used
+}
+
+func TestMySQLTriesRowsInAThrowawayServer(t *testing.T) {
+	db := startBackedUp(t, podtest.New(t), "mysql", "db", sqlProperties, map[string]any{"backupClaim": "backups", "unprivilegedOwner": true})
+	db.client(db.product.seed)
+	db.client(mysqlClient + `"CREATE TABLE large (n int PRIMARY KEY, v mediumtext); INSERT INTO large
+		WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < 800) SELECT n, REPEAT('x', 100000) FROM s"`)
+	b := db.backUp("a")
+	db.client(db.product.change)
+	const seeded, changed = "first a large w 1234567 utf8mb4_bin", "first second a b large w 1234567 utf8mb4_bin"
+
+	// The data takes the place of the present tables, so only its binary log needs space.
+	if required := db.mustLackSpace(db.restoreWithFree(b, 40)); required < 68 || required > 84 {
+		t.Errorf("the restore asks for %d MiB, want about the 76 MiB of its rows", required)
+	}
+
+	const set = `MYSQL_PWD=$INTERNAL_KEY mysql -h 127.0.0.1 -u radial_admin -e 'SET GLOBAL log_bin_trust_function_creators = %d'`
+	db.onServer(fmt.Sprintf(set, 0))
+	if log, err := db.c.RunPod("restore", db.restoreWithFree(b, 100)); err == nil || !strings.Contains(log, "ERROR 1419") {
+		t.Errorf("got %v, want a refusal of the function, which only the throwaway server permits:\n%s", err, log)
+	}
+	db.mustRead("after two refused restores", changed)
+	db.onServer(fmt.Sprintf(set, 1))
+
+	before := db.usedSpace(".")
+	db.mustRestore(db.restoreWithFree(b, 100), "trying the schema")
+	db.mustRead("after a restore", seeded)
+	if grown := db.usedSpace(".") - before; grown > 100 {
+		t.Errorf("the restore has used %d MiB of the free 100 MiB", grown)
+	}
+
+	small := db.restoreWithFree(b, 8000)
+	small.Spec.Containers[0].Env = append(small.Spec.Containers[0].Env, corev1.EnvVar{Name: "POD_DISK", Value: fmt.Sprint(514 << 20)})
+	db.mustRestore(small, "loading the trial database")
+	db.mustRead("after the throwaway server has outgrown its pod", seeded)
+}
