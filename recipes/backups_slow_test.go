@@ -393,7 +393,9 @@ func TestObjectsAreRestoredIntoABucketOfAnotherName(t *testing.T) {
 	if b.Data == "" || b.Empty {
 		t.Errorf("backup %s does not say which data it has", b.Name)
 	}
-	other.run("restore", other.OnlyIfEmpty().RestorePod(source.Location(backups.Location{}), b))
+	other.Server = other.OnlyIfEmpty()
+	other.mustLackSpace(other.restoreWithFree(b, 0))
+	other.mustRestore(other.restoreWithFree(b, 1), "objects were restored")
 	if got := other.client(rclone + `cat "$object"`); got != "first" {
 		t.Errorf("got the object %q, want first", got)
 	}

@@ -95,3 +95,40 @@ func TestMySQLTriesRowsInAThrowawayServer(t *testing.T) {
 	db.mustRestore(small, "loading the trial database")
 	db.mustRead("after the throwaway server has outgrown its pod", seeded)
 }
+
+func TestPostgreSQLRequiresSpaceForRowsAndWALButNotForBloat(t *testing.T) {
+	db := startBackedUp(t, podtest.New(t), "postgresql", "db", nil, map[string]any{"backupClaim": "backups", "unprivilegedOwner": true})
+	db.client(`psql -v ON_ERROR_STOP=1 "$1" -c "CREATE TABLE a (n int PRIMARY KEY, v text) WITH (autovacuum_enabled = off);
+		INSERT INTO a SELECT n, repeat('x', 1000) FROM generate_series(1, 160000) n; DELETE FROM a WHERE n > 40000"`)
+	b := db.backUp("a")
+
+	// The source has 190 MiB. Its live rows have 50 MiB, and write 40 MiB of WAL.
+	before := db.usedSpace(".")
+	required := db.mustLackSpace(db.restoreWithFree(db.asReleased(b, "2001-01-01T00-00-00Z", 1), 60))
+	if grown := db.usedSpace(".") - before; grown > 1 || required > 100 {
+		t.Errorf("the refused restore has written %d MiB and asks for %d MiB, want nothing and at most 100 MiB", grown, required)
+	}
+	db.mustRestore(db.restoreWithFree(b, 110), "loading a throwaway server")
+}
+
+func TestMongoDBRequiresSpaceForItsOplog(t *testing.T) {
+	db := startBackedUp(t, podtest.New(t), "mongodb", "db", nil, map[string]any{"backupClaim": "backups"})
+	db.client(`head -c 15000000 /dev/urandom | base64 -w 1000 | mongoimport --quiet --uri "$1" -c a --type csv -f v`)
+	b := db.backUp("a")
+
+	if required := db.mustLackSpace(db.restoreWithFree(b, 10)); required > 42 {
+		t.Errorf("the restore asks for %d MiB, want at most twice the 21 MiB of its documents", required)
+	}
+	db.mustRestore(db.restoreWithFree(b, 45), "may require up to")
+}
+
+func TestRedisRequiresNoSpaceForExpiredKeys(t *testing.T) {
+	db := startBackedUp(t, podtest.New(t), "redis", "db", nil, map[string]any{"backupClaim": "backups"})
+	db.client(`head -c 3000000 /dev/urandom | redis-cli -e -u "$1" -x set a; redis-cli -e -u "$1" config set repl-diskless-sync-delay 0`)
+	db.mustLackSpace(db.restoreWithFree(db.backUp("a"), 2))
+
+	db.client(`redis-cli -e -u "$1" expire a 5`)
+	b := db.backUp("b")
+	db.client(`while [[ $(redis-cli -e -u "$1" exists a) == 1 ]]; do sleep 0.2; done`)
+	db.mustRestore(db.restoreWithFree(b, 2), "")
+}

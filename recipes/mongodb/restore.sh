@@ -34,6 +34,7 @@ if (!names.includes(SOURCE)) {
 const logins = [{ user: USERNAME }, { "roles.role": { $in: ["root", "radialOwner"] } }];
 trial.getCollection("system.users").deleteMany({ db: "admin", $or: logins });
 trial.getCollection("system.roles").deleteMany({ db: "admin", role: "radialOwner" });'
+if declare -F check_space >/dev/null; then check_space; fi # radial backup restore defines it if it has measured the volume.
 echo "progress: exporting the verified data"
 mongodump --port 27018 --numParallelCollections=$jobs --archive | gzip -1 >checked.archive.gz
 kill $trial # The last load needs its memory.

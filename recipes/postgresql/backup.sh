@@ -11,6 +11,7 @@ compression=zstd:1
 pg_dump --format=custom --compress=$compression --schema-only --exclude-schema='*' &>/dev/null || compression=1
 pg_dump --format=custom --compress=$compression --file=database.dump
 printf %s "$USERNAME" >USERNAME
+query <<<'SELECT pg_database_size(current_database())' >SIZE
 
 # A restore changes no role that exists, and gives this resource's user no login to another resource.
 query >roles.sql <<'SQL'

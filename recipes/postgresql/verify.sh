@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Restores the backup in the working directory into a throwaway server, with the script $1, and reads every table. The server listens
-# only on a socket, and has no background workers, which would run scheduled jobs and subscriptions.
+# only on a socket, and has no background workers, which would run scheduled jobs and subscriptions. Further arguments are its
+# settings. LOAD_ONLY leaves out the reading.
 set -euo pipefail
 HOST=$(mktemp -d)
 export HOST PORT=5432 USERNAME=radial_verify PASSWORD=none INTERNAL_KEY=none DATABASE=radial_verify
@@ -8,7 +9,7 @@ sql() { psql -X -q -A -t -v ON_ERROR_STOP=1 -h "$HOST" -U radial_admin "$@"; }
 
 initdb -D ../server -U radial_admin -E UTF8 --auth=trust --no-sync >/dev/null
 printf '%s\n' "listen_addresses = ''" "unix_socket_directories = '$HOST'" 'max_worker_processes = 0' 'autovacuum = off' 'fsync = off' \
-  'full_page_writes = off' 'wal_level = minimal' 'max_wal_senders = 0' 'max_wal_size = 256MB' >>../server/postgresql.conf
+  'full_page_writes = off' 'wal_level = minimal' 'max_wal_senders = 0' 'max_wal_size = 256MB' "${@:2}" >>../server/postgresql.conf
 pg_ctl start -s -D ../server -l ../server.log -t 3600 || { cat ../server.log && exit 1; }
 trap 'pg_ctl stop -s -D ../server -m immediate' EXIT
 sql -d postgres -c "CREATE ROLE $USERNAME LOGIN" -c "CREATE DATABASE $DATABASE OWNER $USERNAME"
@@ -23,6 +24,7 @@ if [[ -e ORIGIN ]]; then
 fi
 
 bash -c "$1"
+[[ -z ${LOAD_ONLY-} ]] || exit 0
 
 export PGOPTIONS='-c search_path=pg_catalog -c role=none -c statement_timeout=0'
 sql -d $DATABASE >../counts <<'SQL'

@@ -30,7 +30,11 @@ var scripts embed.FS
 
 // spaceChecks lists the scripts that make up the check of each product.
 var spaceChecks = map[string][]string{
-	"mysql": {"space.sh", "throwaway.sh", "mysql.sh"},
+	"mysql":         {"space.sh", "throwaway.sh", "mysql.sh"},
+	"postgresql":    {"space.sh", "throwaway.sh", "postgresql.sh"},
+	"mongodb":       {"space.sh", "mongodb.sh"},
+	"redis":         {"space.sh", "redis.sh"},
+	"objectstorage": {"space.sh", "objectstorage.sh"},
 }
 
 // WithVolume returns the server with a restore that first checks whether the backup fits on such a volume.
