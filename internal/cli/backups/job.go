@@ -69,7 +69,7 @@ func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string, secret
 func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (log string, err error) {
 	continues := fmt.Sprintf("the Job may still be %s; see %s", what, logsCommand(job))
 	c.term.Progress = continues
-	p := &progress{what: what}
+	p := &progress{what: what, notify: c.term.PrintLine}
 	stop := p.show(ctx, c.term)
 	result, err := c.await(ctx, job, p)
 	stop()
@@ -83,7 +83,7 @@ func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (lo
 	case result == nil:
 		return "", fmt.Errorf("%s did not finish: the Job %s/%s was deleted", what, job.Namespace, job.Name)
 	}
-	log, err = c.readLogs(ctx, job, result.Type == batchv1.JobComplete)
+	log, err = c.readLogs(ctx, job, p, result.Type == batchv1.JobComplete)
 	if result.Type == batchv1.JobFailed {
 		if err != nil {
 			log = fmt.Sprintf("%s; its log cannot be read: %v", result.Message, err)
@@ -186,9 +186,9 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(*c
 	}.Run(ctx)
 }
 
-// readLogs prints the notes of a finished Job's scripts. It returns the log of the last container if the Job is complete,
+// readLogs prints the remaining notes of a finished Job's scripts. It returns the log of the last container if the Job is complete,
 // and otherwise the end of the log of the container that failed.
-func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, complete bool) (log string, err error) {
+func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, p *progress, complete bool) (log string, err error) {
 	pods := c.typed.CoreV1().Pods(job.Namespace)
 	list, err := pods.List(ctx, podsOf(job))
 	if err != nil {
@@ -214,9 +214,7 @@ func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, complete bool)
 			return fmt.Sprintf("%s\nThe step %s ended with code %d (%s).", lastMessages(log), status.Name, ended.ExitCode, ended.Reason), nil
 		}
 		for line := range strings.Lines(log) {
-			if note, ok := strings.CutPrefix(line, "note: "); ok {
-				c.term.PrintLine("Note: " + strings.TrimSpace(note))
-			}
+			p.showNote(line)
 		}
 	}
 	if !complete {

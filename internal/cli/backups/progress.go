@@ -25,14 +25,17 @@ const (
 	reconnectDelay = 5 * time.Second
 )
 
-// progressLine matches the lines with which a script names its step, or the amount that this step has done. No other line is shown while a
-// Job runs, because the messages of a database may quote its data.
+// progressLine matches the lines with which a script names its step, or the amount that this step has done. Only these and notes are shown
+// while a Job runs, because the messages of a database may quote its data.
 var progressLine = lazyregexp.New(`^progress: (?:([a-z][a-z0-9 ,()]{0,79})|(\d{1,12}(?:%| MiB) [a-z]{1,10}))\n$`)
 
 // progress is what the log of a running Job has reported last.
 type progress struct {
 	// what describes the whole Job, as in "restoring db".
 	what string
+	// notify prints a note, and notes has those that it has printed. One reader of the log uses them at a time.
+	notify func(string)
+	notes  []string
 
 	mu           sync.Mutex
 	step, amount string
@@ -63,6 +66,16 @@ func (p *progress) read(log io.Reader) {
 		if m := progressLine().FindStringSubmatch(line); m != nil {
 			p.update(m[1], m[2])
 		}
+		p.showNote(line)
+	}
+}
+
+// showNote prints a line of the log if it is a new note. A log is read again after a lost connection, and at the Job's end.
+func (p *progress) showNote(line string) {
+	note, ok := strings.CutPrefix(line, "note: ")
+	if ok && !slices.Contains(p.notes, note) {
+		p.notes = append(p.notes, note)
+		p.notify("Note: " + strings.TrimSpace(note))
 	}
 }
 

@@ -34,6 +34,17 @@ func TestOnlyStepsAndAmountsAreProgress(t *testing.T) {
 	}
 }
 
+func TestANoteIsShownOnceWhileTheJobRuns(t *testing.T) {
+	shown := ""
+	p := &progress{notify: func(line string) { shown += line }}
+	for range 2 {
+		p.read(strings.NewReader("note: Space may be short.\nanother message\n"))
+	}
+	if want := "Note: Space may be short."; shown != want {
+		t.Errorf("got %q, want %q", shown, want)
+	}
+}
+
 func TestProgressDoesNotDisplaceTheCauseOfAFailure(t *testing.T) {
 	if got := lastMessages("the cause\n" + strings.Repeat("progress: 1% read\n", shownLines)); got != "the cause" {
 		t.Errorf("got %q, want only the cause", got)
