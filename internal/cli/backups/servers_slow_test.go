@@ -234,6 +234,7 @@ func TestDataMovesBetweenRealServersWithOrdinaryOwners(t *testing.T) {
 			s.openPrompt()
 			s.copyIn()
 			if product == "redis" {
+				s.copyIntoLimitedMemory()
 				s.checkKeys()
 			} else {
 				s.copyOut()
@@ -284,6 +285,20 @@ func (s *servers) copyIn() {
 	s.must(s.copy(old, s.bundledLogin, s.far, dbclient.Copy{Overwrite: true, AllowWriters: true}))
 	s.as("", ": >input")
 	s.mustShow("old", "after its copies", seeded)
+}
+
+func (s *servers) copyIntoLimitedMemory() {
+	copyInto := func() error {
+		const configure = `REDISCLI_AUTH=$PASSWORD redis-cli -e config set maxmemory 16mb maxmemory-policy allkeys-lru`
+		_, err := s.c.Pod(s.bundled.Name() + "-0").Exec(configure)
+		s.must(err)
+		return s.copy(s.owner("old"), s.bundledLogin, s.near, dbclient.Copy{Overwrite: true, AllowWriters: true})
+	}
+
+	s.as("other", "cli setrange unrelated 20000000 x")
+	s.must(copyInto())
+	s.as("old", "cli setrange larger 20000000 x")
+	s.mustRefuse(copyInto(), "would evict")
 }
 
 func (s *servers) checkKeys() {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -67,6 +68,9 @@ func (c *Copy) Prepare(ctx context.Context) (Outlook, error) {
 	if err := c.refusal(source, target); err != nil {
 		return Outlook{}, err
 	}
+	if err := c.checkCapacity(ctx, target); err != nil {
+		return Outlook{}, err
+	}
 	for _, note := range source["note"] {
 		c.note(note)
 	}
@@ -74,6 +78,33 @@ func (c *Copy) Prepare(ctx context.Context) (Outlook, error) {
 	c.replaces = len(target["object"]) > 0
 	tried, err := c.checkSchema(ctx)
 	return Outlook{Replaced: some(target["object"]), Tried: tried}, err
+}
+
+// checkCapacity refuses a Redis whose maxmemory is too small for the source's keys.
+func (c *Copy) checkCapacity(ctx context.Context, target report) error {
+	capacity, limited := target.number("capacity")
+	if !limited {
+		return nil
+	}
+	source, err := c.ask(ctx, c.Source, "measure")
+	if err != nil {
+		return err
+	}
+
+	switch size, known := source.number("size"); {
+	case !known:
+		c.note("The source does not report the size of its keys, so make sure that they fit into the target's maxmemory.")
+	case size > capacity:
+		return core.Errorf(core.CodeConflict, "%s would evict or refuse keys, because those of %s need about %dMB: raise its setting "+
+			"maxmemory by at least %dMB. %s", c.Target.Name, c.Source.Name, size>>20+1, (size-capacity)>>20+1, unchanged)
+	}
+	return nil
+}
+
+// number returns the value of the line that starts with a word, and whether the report has it.
+func (r report) number(word string) (int64, bool) {
+	n, err := strconv.ParseInt(strings.Join(r[word], " "), 10, 64)
+	return n, err == nil
 }
 
 // checkSchema shows the source's schema to the target's client, which notes what would not arrive.

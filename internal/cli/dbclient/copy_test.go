@@ -43,6 +43,9 @@ func TestOutcomesOfACopy(t *testing.T) {
 		"a clone of the source":      {source: data + "is 0\nreads 1\n", target: "is 0\nis 2\n", copied: rows, want: "<nil>"},
 		"an empty source":            {target: data, forced: true, want: "old is empty"},
 		"a target with data":         {source: data, target: data, want: "new is not empty (a)"},
+		"a target that is too small": {source: data + "size 9\n", target: "capacity 8\n", want: "would evict"},
+		"a target that just fits":    {source: data + "size 9\n", target: "capacity 9\n", copied: rows, want: "<nil>"},
+		"a source of unknown size":   {source: data, target: "capacity 8\n", copied: rows, want: "<nil>"},
 		"a writer of the source":     {source: data + "session 7\n", want: "old has running writers (session 7)"},
 		"a writer of the target":     {source: data, target: "session 7\n", want: "new has running writers"},
 		"a writer that comes later":  {source: data, copied: rows, later: "session 7\n", want: "during the copy"},
@@ -56,6 +59,7 @@ func TestOutcomesOfACopy(t *testing.T) {
 		"a count that never arrives": {source: data, copied: rows, lost: "count", want: "is not verified"},
 	} {
 		from := &scripted{lost: c.lost, answers: map[string]string{"inspect": c.source, "dump": "rows", "count": rows, "writers": c.later}}
+		from.answers["measure"] = c.source
 		to := &scripted{lost: c.lost, answers: map[string]string{"inspect": c.target, "count": c.copied}}
 		copying := Copy{
 			Source:    Side{Name: "old", Login: Login{Product: MySQL, password: "secret-of-old"}, Shell: from},

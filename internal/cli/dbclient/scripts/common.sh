@@ -1,6 +1,7 @@
 # Holds the steps that all products share. The variables of a login precede it, and the script of a product follows it. That defines:
 #
 #   identify     prints "is ID" for each identity of the database, "reads ID" for each database whose data it serves, and notes
+#   measure      prints "size BYTES" if that is known; only a product whose identify prints "capacity BYTES" needs it
 #   objects      prints "object NAME" for everything that a load would replace
 #   sessions     prints "session DESCRIPTION" for each other session that could write
 #   count        prints "table ROWS NAME" for each table, and "object NAME" for what must only exist in a copy

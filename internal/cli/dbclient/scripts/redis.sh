@@ -27,6 +27,9 @@ identify() {
   ! grep -qE '^(redis|server)_mode:(cluster|sentinel)' "$HOME/info" || fail "A Redis Cluster or a Sentinel cannot be copied."
   sed -nE 's/^(run_id|master_replid):(.*)/is \2\nreads \2/p' "$HOME/info"
   sed -nE "/^db${DATABASE:-[0-9]+}:/! s/^db([0-9]+):.*/note The keys in database \1 of the server are not copied./p" "$HOME/info"
+  awk -F : '{ v[$1] = $2 } END { if (v["maxmemory"] > 0)
+    printf "capacity %.0f\n", v["maxmemory"] - v["used_memory_startup"] - v["mem_clients_normal"] - v["mem_replication_backlog"] }' \
+    "$HOME/info"
   ! grep -q '^number_of_libraries:[1-9]' "$HOME/info" || echo "note The libraries of functions are not copied."
   [[ $TLS != verify-* || $ca ]] ||
     echo "note redis-cli accepts a publicly trusted certificate for any name. Set caCertificate to trust only the server's issuer."
@@ -57,6 +60,18 @@ dump() {
       fail "Cannot read the keys of database $number: the user needs the commands SCAN, ECHO, PTTL, DUMP and PING."
   done
   echo PING
+}
+
+# measure prints the memory that the keys need. MEMORY USAGE leaves out a key's place in the hash table, and its expiry. If the server
+# refuses that command, its total counts, unless that includes other databases.
+measure() {
+  local total=
+  [[ $(databases | wc -l) != "$(DATABASE='' databases | wc -l)" ]] || total=$(info memory | sed -n 's/^used_memory_dataset://p')
+  databases | while read -r number keys expiring; do
+    echo $((keys * 8 + expiring * 32))
+    cli -n "$number" --no-raw --scan </dev/null | sed 's/.*/MEMORY USAGE & SAMPLES 0/' | cli -n "$number" --csv 2>&1
+  done | awk -v total="$total" '{ sum += $1 } !/^([0-9]+|NULL)$/ { refused = 1 }
+    END { if (!refused || total != "") printf "size %.0f\n", refused ? total : sum }'
 }
 
 evictions() { info stats | sed -n 's/^evicted_keys://p'; }
