@@ -301,7 +301,7 @@ func (s *Server) createServices() (err error) {
 		Window:       o.RecoveryWindow, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
 		Resources: s.resources, NoteRunning: s.pause.NoteRunningEntries,
 	})
-	s.resources.Deferrer = s.recovery.Deferrer
+	s.resources.Deferrer, s.resources.RecordedSets = s.recovery.Deferrer, s.recovery.RecordedSets
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
 		Log: o.Log, Stopping: s.stopping, Memory: s.memory,

@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -40,6 +41,7 @@ func TestDataReturnsWithItsRecipe(t *testing.T) {
 		"several": site.testSeveralEntries, "obstacle": site.testReturnStalls, "anew": site.testNamespaceMadeAnew,
 		"unrecorded": site.testRecordLost, "major": site.testReturnToAnotherVersion, "approved": site.testReturnUnderApproval,
 		"skipped": site.testRestoredClaim, "copied": site.testRestoredVolume, "waiting": site.testUndeletionEndsTheWait,
+		"evicting": site.testReturnToEviction,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -108,6 +110,27 @@ func (s site) loseAndReturn(kind, labels string) {
 		s.entries(0)
 		s.kubectl("delete", "recipe", "db")
 	}
+}
+
+// testReturnToEviction brings keys back to a Redis that would evict them: first to an existing one, and then to a new one.
+func (s site) testReturnToEviction() {
+	const evicting = "parameters: {settings: {maxmemory: 8mb, maxmemory-policy: allkeys-lru}}, "
+	s.fillAndDelete(caches, byPerson, "first")
+	entry := s.entries(1)[0].Name
+	s.request("db", caches, evicting, "Ready")
+	s.configure("--keep-data")
+	s.i.mustFail(s.T, []string{"recovery", "undelete", entry}, "may now evict")
+
+	s.request("db", caches, "", "Ready")
+	data := s.write(1, "second")
+	s.kubectl("delete", "recipe", "db")
+	refusal := s.request("db", caches, evicting, "DataLossRefused")
+	s.request("db", caches, evicting+"allowDataLoss: abcdefabcdef", "DataLossRefused")
+	s.request("db", caches, evicting+regexp.MustCompile(`allowDataLoss: "\w+"`).FindString(refusal), "Ready")
+
+	s.kubectl("delete", "recipe", "db")
+	s.request("db", caches, evicting, "Ready")
+	s.wantData(1, data)
 }
 
 // testSeveralEntries checks that only the last data returns, and none after that was purged.

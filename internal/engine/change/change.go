@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 )
 
@@ -120,8 +121,8 @@ type Change struct {
 	Owner string
 	// Spent reports that deleting the object loses nothing, as for a Job that has finished.
 	Spent bool
-	// Eviction is set if the update lets a Redis evict keys that it has kept so far. Its text differs for every such update.
-	Eviction string
+	// Eviction is set for the StatefulSet of a Redis that evicts keys after the run.
+	Eviction dataloss.EvictionChange
 	// Undo says whether the deletion of the object's data can be undone. A control plane sets it.
 	Undo *arm.Undo
 	// Removal reports that the template names the object in deletedResources.

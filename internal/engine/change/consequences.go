@@ -12,11 +12,11 @@ import (
 // WithConsequences returns the change of the object with an ID, followed by the deletions that Kubernetes makes because of it. The
 // arguments are those of [dataloss.Consequences].
 func (c Change) WithConsequences(id core.ID, before, after map[string]any) []Change {
+	c.Eviction = dataloss.EvictionChangeOf(before, after)
 	all := []Change{c}
 	if c.Action != Update {
 		return all
 	}
-	all[0].Eviction = newEviction(before, after)
 
 	for _, deleted := range dataloss.Consequences(id, before, after, c.Unknown) {
 		if !deleted.ID.Equal(id) {

@@ -24,6 +24,8 @@ type DataRule struct {
 	KindsWithoutData []string
 	// Defer, if set, takes such data over in place of its deletion. It must have stored it when it returns, and may be repeated.
 	Defer func(context.Context, OutsideData) error
+	// RecordedSets, if set, returns the StatefulSets whose PVCs the resource has, including those that have just been undeleted.
+	RecordedSets func(context.Context) ([]RecordedSet, error)
 	// Unrecorded means that the resource was provisioned by a run that a restored store lacks.
 	Unrecorded bool
 }

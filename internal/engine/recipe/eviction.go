@@ -3,56 +3,146 @@ package recipe
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
 )
 
-// checkEviction refuses a run that lets an existing Redis evict more keys, unless it has the consent that the rule for data asks for.
-// Only a run with that setting is previewed for this.
-func (e *Engine) checkEviction(ctx context.Context, driver Driver, run Run) error {
-	rule := run.DataRule()
-	if !rule.NeedsConsent || len(run.Previous) == 0 || !setsEviction(run.Parameters) {
-		return nil
-	}
-
-	preview, err := e.previewQuietly(ctx, driver, run)
-	if err != nil && !errors.Is(err, ErrNoPreview) {
-		return err
-	}
-	_, err = rule.Check(evictions(preview.Changes))
-	return err
+// RecordedSet is a StatefulSet whose PVCs exist, as it was when it last used them. It may have been deleted since.
+type RecordedSet struct {
+	ID       core.ID
+	UID      string
+	Eviction dataloss.Eviction
 }
 
-// setsEviction ignores the case of the parameter's name, as templates do.
-func setsEviction(parameters map[string]any) bool {
-	for name, value := range parameters {
-		if strings.EqualFold(name, "settings") && core.StringAt(value, change.EvictionSetting) != "" {
-			return true
+// evictionCheck finds the keys that a run puts at risk.
+type evictionCheck struct {
+	// settings is the run's parameter of that name.
+	settings any
+	// sets lists the StatefulSets that may have keys. It is empty if the settings evict none.
+	sets     []core.ID
+	recorded []RecordedSet
+}
+
+func newEvictionCheck(ctx context.Context, run Run) (check evictionCheck, err error) {
+	for name, value := range run.Parameters { // Templates ignore the case of a parameter's name.
+		if strings.EqualFold(name, "settings") && dataloss.ScopeOfPolicy(core.StringAt(value, dataloss.EvictionSetting)) != dataloss.NoKeys {
+			check.settings = value
 		}
 	}
-	return false
+	if check.settings == nil {
+		return check, nil
+	}
+
+	for _, o := range run.Previous {
+		if dataloss.KindOf(o.ID, "") == dataloss.StatefulSet {
+			check.sets = append(check.sets, o.ID)
+		}
+	}
+	if read := run.DataRule().RecordedSets; read != nil {
+		check.recorded, err = read(ctx)
+	}
+	for _, set := range check.recorded {
+		if !slices.ContainsFunc(check.sets, set.ID.Equal) {
+			check.sets = append(check.sets, set.ID)
+		}
+	}
+	return check, err
 }
 
-func evictions(changes []change.Change) (losses []Loss) {
-	for _, c := range changes {
-		if c.Eviction != "" {
-			losses = append(losses, Loss{Object: c.ID.Name(), Instance: c.Eviction, Action: change.Update})
+func (check evictionCheck) losses(changes []change.Change) (losses []Loss) {
+	for _, id := range check.sets {
+		if instance := check.instance(id, changes); instance != "" {
+			losses = append(losses, Loss{Object: id.Name(), Instance: instance, Action: change.Update})
 		}
 	}
 	return losses
 }
 
+// instance returns the [Loss].Instance for a StatefulSet, or "" if it evicts no more than before. If the preview does not show that, the
+// consent is one for the settings.
+func (check evictionCheck) instance(id core.ID, changes []change.Change) string {
+	c := changeOf(id, changes)
+	eviction := c.Eviction
+	switch c.Action {
+	case change.Update, change.Replace, change.Unknown:
+	case change.Create:
+		i := slices.IndexFunc(check.recorded, func(set RecordedSet) bool { return set.ID.Equal(id) })
+		if i < 0 {
+			return ""
+		}
+		eviction.From, eviction.Instance = check.recorded[i].Eviction, check.recorded[i].UID
+	default:
+		return ""
+	}
+
+	// Other recipes may have a parameter of the same name, but only the bundled one is sure to repeat it in its StatefulSet.
+	version := id.Name() + dataloss.VersionSuffix
+	bundled := slices.ContainsFunc(changes, func(c change.Change) bool { return !c.ID.IsZero() && c.ID.Name() == version })
+	switch {
+	case eviction.To.Exceeds(eviction.From):
+		return fmt.Sprintf("%s %d %d", eviction.Instance, eviction.To.Scope, eviction.To.Limit)
+	case eviction.To.Scope == dataloss.NoKeys && (bundled || c.Action == change.Unknown):
+		limit, _, _ := core.LookupPointer(check.settings, "/maxmemory")
+		return fmt.Sprintf("%s %s %v", eviction.Instance, core.StringAt(check.settings, dataloss.EvictionSetting), limit)
+	}
+	return ""
+}
+
+// changeOf returns the change of an object. Without one, it returns an unknown change that may be the object's, or zero.
+func changeOf(id core.ID, changes []change.Change) (unknown change.Change) {
+	for _, c := range changes {
+		if c.ID.Equal(id) {
+			return c
+		}
+		if c.ID.IsZero() && c.Action == change.Unknown && c.Address != OutputsAddress {
+			unknown = c
+		}
+	}
+	return unknown
+}
+
+// checkEviction refuses a run that may let a Redis evict more of its keys, unless it has the consent that the rule for data requires.
+// Only a run with such a setting is previewed for this.
+func (e *Engine) checkEviction(ctx context.Context, driver Driver, run Run) error {
+	rule := run.DataRule()
+	if !rule.NeedsConsent {
+		return nil
+	}
+	check, err := newEvictionCheck(ctx, run)
+	if err != nil || len(check.sets) == 0 {
+		return err
+	}
+
+	preview, err := e.previewQuietly(ctx, driver, run)
+	if errors.Is(err, ErrNoPreview) {
+		preview.Changes = []change.Change{{Action: change.Unknown}}
+	} else if err != nil {
+		return err
+	}
+	_, err = rule.Check(check.losses(preview.Changes))
+	return err
+}
+
 // noteEvictions says in the changes of a preview that a server may evict keys, and which consent the run lacks.
-func noteEvictions(changes []change.Change, rule DataRule) {
+func noteEvictions(ctx context.Context, run Run, changes []change.Change) error {
+	check, err := newEvictionCheck(ctx, run)
+	if err != nil || len(check.sets) == 0 {
+		return err
+	}
+
 	for i, c := range changes {
-		if c.Eviction == "" {
+		if !slices.ContainsFunc(check.sets, c.ID.Equal) || check.instance(c.ID, changes) == "" {
 			continue
 		}
 		changes[i].Detail = "its pods restart, and may evict keys that they have kept so far"
-		if step := rule.MissingConsent(evictions(changes)); step != "" {
+		if step := run.DataRule().MissingConsent(check.losses(changes)); step != "" {
 			changes[i].Detail += ": the run is refused until you " + step
 		}
 	}
+	return nil
 }

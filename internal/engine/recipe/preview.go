@@ -127,7 +127,9 @@ func (e *Engine) preview(ctx context.Context, r Request) (Preview, error) {
 	if err != nil {
 		return preview, err
 	}
-	noteEvictions(preview.Changes, run.DataRule())
+	if err := noteEvictions(ctx, run, preview.Changes); err != nil {
+		return preview, err
+	}
 
 	covered := map[string]bool{}
 	for _, id := range preview.Internal {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/records"
 	"github.com/radial-project/radial/internal/text/document"
@@ -100,6 +101,8 @@ type set struct {
 	Secrets   []string          `json:"secrets,omitempty"`
 	// Image has written the data, if the recipe says so; see [dataloss.VersionSuffix].
 	Image string `json:"image,omitempty"`
+	// Eviction is that of a Redis.
+	Eviction dataloss.Eviction `json:"eviction,omitzero"`
 }
 
 // ordinal returns the number of the pod for which the StatefulSet uses a claim, and false if it would not use the claim.

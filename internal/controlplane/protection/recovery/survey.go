@@ -226,7 +226,7 @@ func claimTemplatesOf(workload *unstructured.Unstructured) (names []string) {
 
 // readSet adds a workload that has claim templates, with its claims.
 func (v *survey) readSet(ctx context.Context, c *cluster, w object) error {
-	s := set{ref: w.ref, UID: string(w.GetUID()), Templates: claimTemplatesOf(w.Unstructured)}
+	s := set{ref: w.ref, UID: string(w.GetUID()), Templates: claimTemplatesOf(w.Unstructured), Eviction: dataloss.EvictionOf(w.Object)}
 	if len(s.Templates) == 0 {
 		return nil
 	}

@@ -162,6 +162,9 @@ func (p *protection) prepareUndeletion(
 			return e, err
 		}
 	}
+	if err := p.checkEviction(from, e); err != nil {
+		return e, err
+	}
 	return e, p.checkOperands(ctx, from, e)
 }
 

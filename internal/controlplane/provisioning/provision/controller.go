@@ -39,6 +39,8 @@ type Controller struct {
 	Resumed func() time.Time
 	// Deferrer may be nil, which makes every deletion final.
 	Deferrer Deferrer
+	// RecordedSets is as in [recipe.DataRule], for any resource. It may be nil.
+	RecordedSets func(context.Context, core.ID) ([]recipe.RecordedSet, error)
 
 	provider *resource.Provider
 	recipes  Recipes

@@ -32,6 +32,10 @@ func (c *Controller) addDataRule(ctx context.Context, req *recipe.Request) error
 		return nil
 	}
 
+	if c.RecordedSets != nil {
+		req.Data.RecordedSets = func(ctx context.Context) ([]recipe.RecordedSet, error) { return c.RecordedSets(ctx, req.Resource.ID) }
+	}
+
 	root, err := c.rootOf(ctx, req.Resource)
 	if err != nil {
 		return err

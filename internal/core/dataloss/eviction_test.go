@@ -1,4 +1,4 @@
-package change
+package dataloss
 
 import "testing"
 
@@ -23,8 +23,8 @@ func TestOnlyEnablingOrTighteningIsANewEviction(t *testing.T) {
 		{"maxmemory=9" + all, "maxmemory=9" + expiring, false},
 		{"maxmemory=9" + all, "maxmemory=8 maxmemory-policy=noeviction", false},
 	} {
-		if got := newEviction(set(c.before), set(c.after)); (got != "") != c.want {
-			t.Errorf("%+v: got %q", c, got)
+		if got := EvictionOf(set(c.after)).Exceeds(EvictionOf(set(c.before))); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
 		}
 	}
 }
