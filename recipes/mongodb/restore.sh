@@ -10,9 +10,13 @@ literal() { printf %s "${1//\*/\\*}"; }
 memory=${MEMORY_REQUEST:-0}
 jobs=$((memory == 0 || memory >= 1536 ? 4 : memory < 1024 ? 1 : (memory - 512) / 256))
 
+# The throwaway server and the tools must fit into the memory limit of the resource's server together. So the tools collect their garbage
+# early, and the server keeps its cache mostly empty. With a smaller cache, it would refuse large documents.
+export GOGC=10
 echo "progress: loading a throwaway server"
 mkdir trial
 mongod --dbpath trial --bind_ip 127.0.0.1 --port 27018 --nounixsocket --wiredTigerCacheSizeGB 0.25 --logpath trial.log \
+  --wiredTigerEngineConfigString eviction_target=25 \
   --setParameter maxNumActiveUserIndexBuilds=$jobs --setParameter maxIndexBuildMemoryUsageMegabytes=$((jobs == 1 ? 50 : 200)) &
 trial=$!
 trap 'kill $trial' EXIT

@@ -66,6 +66,11 @@ if ((${MEMORY_REQUEST:-0} > 0)); then
   options=(--wiredTigerCacheSizeGB "$(printf %d.%02d $((cache / 1024)) $((cache % 1024 * 100 / 1024)))")
 fi
 
+# By default, each index build sorts in 200 MB beside the cache.
+if ((${MEMORY_REQUEST:-0} > 0 && MEMORY_REQUEST < 1024)); then
+  options+=(--setParameter maxIndexBuildMemoryUsageMegabytes=50)
+fi
+
 server=$BASHPID
 {
   if [[ $HOSTNAME == "$NAME-0" ]]; then
