@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/testenv/podtest"
+	"github.com/radial-project/radial/recipes"
 )
 
 // restoreCase describes a product and the scripts of its own client, which get the URL that the recipe returns as $1.
@@ -102,17 +103,24 @@ var restoreCases = map[string]restoreCase{
 // backedUp is a resource whose pods are running.
 type backedUp struct {
 	backups.Server
-	t       *testing.T
+	t       testing.TB
 	c       *podtest.Cluster
 	product restoreCase
 	values  map[string]any
 	secrets map[string]any
 }
 
-func startBackedUp(t *testing.T, c *podtest.Cluster, dir, name string, properties, parameters map[string]any) backedUp {
+func startBackedUp(t testing.TB, c *podtest.Cluster, dir, name string, properties, parameters map[string]any) backedUp {
+	t.Helper()
+	return startTemplate(t, c, recipes.Recipe{Dir: dir}.Template(), dir, name, properties, parameters)
+}
+
+// startTemplate is like startBackedUp, for any version of the recipe's template.
+func startTemplate(t testing.TB, c *podtest.Cluster, template []byte, dir, name string, properties, parameters map[string]any) backedUp {
 	t.Helper()
 	resourceType := serverCases[dir].resourceType
 	recipe := c.Recipe(dir, resourceType, name)
+	recipe.Template = template
 	result := recipe.Deploy(properties, parameters)
 	c.Rollout(recipe.Name)
 	var settings corev1.ConfigMap

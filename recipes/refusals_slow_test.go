@@ -25,7 +25,7 @@ const (
 )
 
 // releasedRecipe writes the folder of a recipe as a release had it, and returns its path.
-func releasedRecipe(t *testing.T, commit, dir string) string {
+func releasedRecipe(t testing.TB, commit, dir string) string {
 	t.Helper()
 	archive, err := exec.Command("git", "-C", "..", "archive", commit+":recipes/"+dir).Output()
 	if err != nil {

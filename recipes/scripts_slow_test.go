@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/recipes"
 )
 
-func releasedTemplate(t *testing.T, release, dir string) []byte {
+func releasedTemplate(t testing.TB, release, dir string) []byte {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(releasedRecipe(t, release, dir), recipes.TemplateFile))
 	if err != nil {

@@ -29,13 +29,14 @@ type container struct {
 	*process.Child
 	spec    corev1.Container
 	address string
+	cgroup  cgroup
 	first   *os.Process // the process that has the id 1 in the container
 	// prefix precedes each command in the container. It sets the user, the working directory and the variables.
 	prefix []string
 }
 
 // startContainer starts a container in a new root directory.
-func (p *Pod) startContainer(spec corev1.Container) (*container, error) {
+func (p *Pod) startContainer(spec corev1.Container, limited cgroup) (*container, error) {
 	pod := ptr.Deref(p.template.Spec.SecurityContext, corev1.PodSecurityContext{})
 	own := ptr.Deref(spec.SecurityContext, corev1.SecurityContext{})
 	user, group := ptr.Deref(cmp.Or(own.RunAsUser, pod.RunAsUser), 0), ptr.Deref(cmp.Or(own.RunAsGroup, pod.RunAsGroup), 0)
@@ -48,7 +49,7 @@ func (p *Pod) startContainer(spec corev1.Container) (*container, error) {
 	if len(spec.Command) == 0 {
 		return nil, fmt.Errorf("a container without a command: %w", errUnsupported)
 	}
-	c := &container{spec: spec, address: p.link.address, prefix: []string{
+	c := &container{spec: spec, address: p.link.address, cgroup: limited, prefix: []string{
 		"setpriv", fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", group), fmt.Sprint("--groups=", ptr.Deref(pod.FSGroup, group)),
 		"--no-new-privs", "--bounding-set=-all", "--pdeathsig=KILL",
 		"env", "-i", "--chdir=" + cmp.Or(spec.WorkingDir, "/"), "--", "HOME=/tmp", "HOSTNAME=" + p.Name,
@@ -63,7 +64,7 @@ func (p *Pod) startContainer(spec corev1.Container) (*container, error) {
 	for _, arg := range slices.Concat(spec.Command, spec.Args) {
 		args = append(args, expand(arg, env))
 	}
-	return c, c.start(p.link.command(args...), filepath.Join(p.dir, "log"))
+	return c, c.start(p.link.command(limited.command(args)...), filepath.Join(p.dir, "log"))
 }
 
 // start runs the command with enterScript, and waits until that has entered the container.
@@ -132,10 +133,11 @@ func (c *container) stream(command []string, in io.Reader, out, problems io.Writ
 	default:
 	}
 	enter := []string{
-		"--target", strconv.Itoa(c.first.Pid), "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd", "--",
+		"nsenter", "--target", strconv.Itoa(c.first.Pid), "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd", "--",
 		"timeout", "--signal=KILL", fmt.Sprint(wait.Timeout.Seconds()),
 	}
-	cmd := exec.Command("nsenter", slices.Concat(enter, c.prefix, command)...)
+	args := c.cgroup.command(slices.Concat(enter, c.prefix, command))
+	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdin = in
 	cmd.Stdout, cmd.Stderr = out, problems
 	return cmd.Run()

@@ -18,7 +18,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
 const (
@@ -117,7 +116,17 @@ func (p *Pod) runContainer(ctx context.Context, spec corev1.Container, isInit bo
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	running, err := p.startContainer(spec)
+	limited, err := p.c.cgroup.createChild(spec.Resources.Limits.Memory().Value())
+	defer func() {
+		if err := limited.remove(); err != nil {
+			p.c.t.Errorf("the container %s of %s: %v", spec.Name, p.Name, err)
+		}
+	}()
+
+	var running *container
+	if err == nil {
+		running, err = p.startContainer(spec, limited)
+	}
 	if err != nil {
 		p.c.t.Errorf("cannot start the container %s of %s: %v", spec.Name, p.Name, err)
 		<-ctx.Done()
@@ -232,7 +241,11 @@ func (p *Pod) waitUntil(what string, done func() bool) {
 // Wait waits until a pod with the restart policy Never or OnFailure has finished. The error says that it failed.
 func (p *Pod) Wait() error {
 	p.c.t.Helper()
-	wait.Receive(p.c.t, p.Name+" finishes", p.done)
+	select {
+	case <-p.done:
+	case <-time.After(startTimeout):
+		p.c.t.Fatalf("gave up waiting until %s finishes", p.Name)
+	}
 	return p.err
 }
 

@@ -51,6 +51,7 @@ type Cluster struct {
 	t       testing.TB
 	dir     string
 	network *network
+	cgroup  cgroup
 
 	mu      sync.Mutex
 	objects map[string]map[string]any // by Kind/name
