@@ -10,6 +10,7 @@
 //   - scale and graph measure a store of 100,000 resources.
 //   - recovery measures a killed server.
 //   - copy measures the scripts of radial resource copy with 1 GB of PostgreSQL, without a pod.
+//   - postgresql-recipe and mysql-recipe measure the pods of those recipes with 1 GB and 500 MB of data. -n 40 runs a tenth.
 //   - types measures a manifest of 4,000 resource types.
 //   - adopt and idle measure the controller. idle runs before later parts add workloads that need time to settle.
 //   - template, deploy, stack, azure, cloud, terraform and helm measure the features of the same names.
@@ -89,7 +90,8 @@ func parts() []part {
 		{"sqlite", (*bench).sqlite}, {"postgres", (*bench).postgres}, {"slowdisk", (*bench).slowDisk}, {"river", (*bench).river},
 		{"statements", (*bench).statements}, {"feed", (*bench).feed},
 		{"scale", (*bench).scale}, {"graph", (*bench).graph}, {"recovery", (*bench).recovery},
-		{"copy", (*bench).copyDatabase}, {"types", (*bench).types}, {"rules", (*bench).rules},
+		{"copy", (*bench).copyDatabase}, {"postgresql-recipe", (*bench).postgreSQLRecipe}, {"mysql-recipe", (*bench).mySQLRecipe},
+		{"types", (*bench).types}, {"rules", (*bench).rules},
 		{"adopt", (*bench).adopt}, {"idle", (*bench).idle}, {"template", (*bench).evaluate}, {"deploy", (*bench).deploy},
 		{"stack", (*bench).stack}, {"azure", (*bench).azure}, {"cloud", (*bench).cloud}, {"terraform", (*bench).terraform},
 		{"forecast", (*bench).forecast}, {"helm", (*bench).helm},
