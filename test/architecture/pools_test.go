@@ -18,6 +18,7 @@ var pools = map[string]string{
 	"leases":                        "TestMemberClusterIsOneTenantOfWorkersAndLeases",
 	"leases of child operations":    "TestMemberClusterIsOneTenantOfWorkersAndLeases",
 	"Terraform runs":                "TestGreedyTenantLeavesTerraformRunsAndPlans",
+	"Terraform runs for identities": "TestGreedyTenantLeavesTerraformRunsAndPlans",
 	"Terraform plans":               "TestGreedyTenantLeavesTerraformRunsAndPlans",
 	"downloads of modules":          "TestGreedyTenantLeavesDownloads",
 	"renderings of charts":          "TestGreedyTenantLeavesRenderings",

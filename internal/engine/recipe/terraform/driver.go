@@ -54,7 +54,7 @@ type Options struct {
 	CacheSize int64
 	// Mirror is a filesystem mirror of providers. If it is set, other sources are used only if an environment names them.
 	Mirror string
-	// Concurrency limits the runs at one time. Plans take at most half of them, or two.
+	// Concurrency limits the runs at one time. Plans take at most half of them, or two, and so do the runs for identities.
 	Concurrency int
 	Sandbox     sandbox.Sandbox
 	State       *tfstate.Manager
@@ -79,6 +79,8 @@ type Driver struct {
 	program     module.Program
 	modules     *module.Fetcher
 	runs, plans *share.Pool
+	// identityRuns divides among the tenants the slots that the recipes for identities get in runs.
+	identityRuns *share.Pool
 	// memory is shared by the requests of all programs to their clusters.
 	memory *budget.Memory
 	// cacheLocks holds an [extension.Mutex] for each plugin cache.
@@ -101,6 +103,7 @@ func New(o Options) *Driver {
 	}
 	plans := max((o.Concurrency+1)/2, 2) // Tenants cannot share a single slot.
 	d := &Driver{o: o, runs: share.NewPool("Terraform runs", o.Concurrency), plans: share.NewPool("Terraform plans", plans)}
+	d.identityRuns = share.NewPool("Terraform runs for identities", plans)
 	d.memory = budget.NewMemory()
 	if strings.HasPrefix(filepath.Base(o.Program), "terraform") {
 		d.program = module.Terraform

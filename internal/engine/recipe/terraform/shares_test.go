@@ -4,7 +4,10 @@ import (
 	"context"
 	"testing"
 
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
 
@@ -15,4 +18,10 @@ func TestGreedyTenantLeavesTerraformRunsAndPlans(t *testing.T) {
 		_ = d.inWorkspace(ctx, &job{progress: func(string) {}}, func(*workspace) error { return nil })
 	})
 	sharetest.Greedy(t, d.plans, func(ctx context.Context) { _, _, _ = d.plan(ctx, recipe.Run{}) })
+
+	// The tenant whose work must end has its whole share of the other runs.
+	d.runs.TryAcquire(share.Caller("bob"))
+	sharetest.Greedy(t, d.identityRuns, func(ctx context.Context) {
+		_ = d.inWorkspace(ctx, &job{owner: core.GroupID("g").Resource(identity.Type, "web")}, func(*workspace) error { return nil })
+	})
 }

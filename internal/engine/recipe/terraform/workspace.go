@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -27,6 +28,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe/terraform/tfstate"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
 	"github.com/radial-project/radial/internal/platform/sandbox"
+	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -126,7 +128,7 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 			"or set --terraform-program", j.Recipe, d.o.Program)
 	}
 	w := &workspace{job: j, driver: d, token: rand.Text()}
-	leave, err := d.runs.Enter(ctx, func() { w.log(ctx, "waiting for other Terraform recipes to finish") })
+	leave, err := w.awaitSlot(ctx)
 	if err != nil {
 		return err
 	}
@@ -162,6 +164,29 @@ func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) e
 		return err
 	}
 	return w.withMarksIfPossible(use)
+}
+
+// awaitSlot waits until the job may run. The runs for identities together count as a tenant of their own, so that the withdrawal of a
+// role does not queue behind the databases that its tenant is creating.
+func (w *workspace) awaitSlot(ctx context.Context) (leave func(), _ error) {
+	waiting := func() { w.log(ctx, "waiting for other Terraform recipes to finish") }
+	if w.readOnly || !identity.IsType(w.owner.Type()) {
+		return w.driver.runs.Enter(ctx, waiting)
+	}
+
+	leaveIdentities, err := w.driver.identityRuns.Enter(ctx, waiting)
+	if err != nil {
+		return nil, err
+	}
+	leaveRuns, err := w.driver.runs.Enter(share.WithTenant(ctx, identity.Type), waiting)
+	if err != nil {
+		leaveIdentities()
+		return nil, err
+	}
+	return func() {
+		leaveRuns()
+		leaveIdentities()
+	}, nil
 }
 
 func (w *workspace) close() {
