@@ -17,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/identity"
 )
 
 const (
@@ -172,6 +173,11 @@ func typesOfProduct(catalog arm.Catalog, word string) (names []string) {
 }
 
 func notOffered(ctx context.Context, cp *cmdutil.ControlPlane, name, where string) error {
+	if identity.IsType(name) {
+		return core.Errorf(core.CodeNotFound, "%s is not in the catalog, because only Radial creates such resources: to get a role, connect a "+
+			"workload to a resource. `radial recipe list` shows whether an environment has the recipe", name)
+	}
+
 	advice := "an administrator can offer it with radial recipe register"
 	if all, err := cp.API.Catalog(ctx, "", name, ""); err == nil && all.Example != nil {
 		advice = "it is offered in " + offeredIn(all.Types[0], environmentLabels(all.Types))

@@ -120,8 +120,9 @@ func (j *job) planRoles() (q recipe.IdentityRequest, outputs []core.Output) {
 	for _, r := range j.desired.roles {
 		held := heldRole{Kind: j.run.Definition.Kind, Identity: q.ID, Environment: environment}
 		held.Role, held.Scope = r.Role, r.Scope
-		name := fmt.Sprintf("%.16x", sha256.Sum256([]byte(q.ID.Key()+"\n"+r.Role+"\n"+r.Scope)))
-		o := core.Output{ID: outputID(q.ID, q.ID.Provider+"/roles", name), LocalID: r.symbol(name), State: core.OutputPlanned, Managed: true}
+		hash := fmt.Sprintf("%.16x", sha256.Sum256([]byte(q.ID.Key()+"\n"+r.Role+"\n"+r.Scope)))
+		name := fmt.Sprintf("%.40s-%.20s", readable(r.Role), hash)
+		o := core.Output{ID: outputID(q.ID, q.ID.Provider+"/roles", name), LocalID: r.symbol(hash), State: core.OutputPlanned, Managed: true}
 		o.Handle, _ = json.Marshal(held) // It holds only strings.
 
 		id.Grants = append(id.Grants, r.granted(o.ID))
