@@ -37,7 +37,7 @@ func TestOneChartRunsWithPodsAndOnAWS(t *testing.T) {
 	s.killOldest() // The other replica gets every run.
 	s.prepare()
 
-	s.deploy("staging", "environment=staging")
+	s.deploy("staging", "environment=staging,role=s3-read")
 	s.awaitRollout("staging")
 	if pods := s.get("staging", "pods", "{.items[*].metadata.name}"); len(strings.Fields(pods)) != 3 || s.roleOf("staging") != "" {
 		t.Errorf("staging has the pods %s and the role %q, want two servers, the workload and no role", pods, s.roleOf("staging"))

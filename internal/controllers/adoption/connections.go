@@ -181,6 +181,7 @@ func (r *Reconciler) readConnection(ctx context.Context, id core.ID, v *recipeVi
 
 	d.Properties = slices.Sorted(maps.Keys(d.values))
 	d.Grants = identity.StatusOf(res).Grants
+	d.InCluster = len(d.Grants) == 0 && identity.RunsInCluster(identity.OutputsOf(res))
 	d.abandoned = radial.AbandonedBy(res)
 	return r.withNewPassword(ctx, v.recipe, d)
 }

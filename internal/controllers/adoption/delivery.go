@@ -35,6 +35,8 @@ type delivery struct {
 	ReadAt     time.Time   `json:"readAt"`
 	Properties []string    `json:"properties,omitempty"`
 	Grants     []arm.Grant `json:"grants,omitempty"`
+	// InCluster means that no cloud role applies to the resource. It is recorded only for a connection that asks for roles.
+	InCluster bool `json:"inCluster,omitempty"`
 	// ProviderSecret is the cloud provider's Secret with the key among the values, if there is one.
 	ProviderSecret string `json:"providerSecret,omitempty"`
 
@@ -125,6 +127,7 @@ func (p *pass) deliveryRecord() deliveryRecord {
 		if v.source != kept && isRetainedHook(v.recipe) {
 			v.data.RecipeUID = ""
 		}
+		v.data.InCluster = ignoresRoles(p.intent, v)
 		record.Connections[v.Name] = v.data
 	}
 

@@ -57,7 +57,9 @@ func needsOf(in workload.Intent, recipes []recipeView, stated map[string][]arm.G
 		}
 	}
 	for _, v := range recipes {
-		add(v.Name, v.id.String(), stated[v.Name])
+		if !ignoresRoles(in, v) {
+			add(v.Name, v.id.String(), stated[v.Name])
+		}
 	}
 	for _, c := range in.Cloud {
 		if len(in.Roles[c.Name]) > 0 {
@@ -65,6 +67,15 @@ func needsOf(in workload.Intent, recipes []recipeView, stated map[string][]arm.G
 		}
 	}
 	return needs
+}
+
+// ignoresRoles reports whether a connection asks for cloud roles on a resource in the cluster, as a chart for several environments does.
+// The role of a cloud provider does not depend on the resource. It is pure.
+func ignoresRoles(in workload.Intent, v recipeView) bool {
+	roles := in.Roles[v.Name]
+	return v.data.InCluster && len(roles) > 0 && !slices.ContainsFunc(roles, func(role string) bool {
+		return strings.EqualFold(role, identity.None) || identity.KindOfRole(role) == arm.GrantProvider
+	})
 }
 
 // missingFrom describes the first of the needs that the identity of a ServiceAccount lacks, or returns "". It is pure.
@@ -91,6 +102,13 @@ func (p *pass) planAccess(ctx context.Context) error {
 	if !p.data.complete || p.current.finished {
 		return nil
 	}
+	for _, v := range p.recipes {
+		if ignoresRoles(p.intent, v) {
+			p.report.warn(identity.ConditionRolesIgnored, radapp.AnnotationIAM+v.Name+" has no effect in this environment, because the "+
+				"resource runs in the cluster. The connection's credentials are not limited to those roles")
+		}
+	}
+
 	if p.access.needs = needsOf(p.intent, p.recipes, p.data.stated); len(p.access.needs) == 0 {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -33,7 +34,8 @@ import (
 
 const roleARN, bucketARN = "eks.amazonaws.com/role-arn", "arn:aws:s3:::"
 
-// fakeIAM is the driver of a recipe for buckets, and of one for the identity of a single ServiceAccount.
+// fakeIAM is the driver of a recipe for buckets, and of one for the identity of a single ServiceAccount. The bucket "local" runs in
+// the cluster.
 type fakeIAM struct {
 	recipe.Unsupported
 
@@ -44,6 +46,11 @@ type fakeIAM struct {
 }
 
 func (f *fakeIAM) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+	if run.Owner.Name() == "local" {
+		id := core.KubernetesID(core.LocalCluster, run.Scope.Namespace, "apps", "StatefulSet", "local")
+		pods := core.Output{ID: id, Managed: true, State: core.OutputCreated, Handle: []byte(`{"kind":"template"}`)}
+		return recipe.Result{Values: map[string]any{"host": "local"}, Outputs: []core.Output{pods}}, nil
+	}
 	if !identity.IsType(run.Owner.Type()) {
 		scope := bucketARN + run.Owner.Name()
 		grants := []arm.Grant{{Kind: identity.GrantRecipe, Role: "read", Scope: scope}}
@@ -126,9 +133,9 @@ func (s *grantSystem) awaitAnnotation(t *testing.T, key, want string) {
 
 func (s *grantSystem) awaitExcessRoles(t *testing.T, want float64) {
 	t.Helper()
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(metrics.NewCollector(s.server.Store()))
 	wait.Until(t, fmt.Sprint(want, " roles await their withdrawal"), func() bool {
+		registry := prometheus.NewRegistry()
+		registry.MustRegister(metrics.NewCollector(s.server.Store())) // A collector reuses its count.
 		families, _ := registry.Gather()
 		for _, family := range families {
 			if family.GetName() == "radial_roles_awaiting_withdrawal" {
@@ -159,13 +166,16 @@ func TestWorkloadsOfAServiceAccountShareAnIdentityFromARecipe(t *testing.T) {
 	s, iam := prepareIdentities(t)
 	s.startControllers(t)
 	iam.setBroken(true)
-	d := s.deployment(connect("files", "files"), runAs("app"))
-	s.create(t, newAccount(s.ns, "app", nil), s.recipe("files"), s.recipe("logs"), d)
+	d := s.deployment(connect("files", "files"), connect("local", "local"), set(radapp.AnnotationIAM+"local", "read"), runAs("app"))
+	s.create(t, newAccount(s.ns, "app", nil), s.recipe("files"), s.recipe("logs"), s.recipe("local"), d)
 	s.awaitHeld(t, d, radapp.ReasonGrantFailed, "IAM is down")
 	iam.setBroken(false)
 	s.awaitReady(t, d)
 	s.awaitRolledOut(t, d)
 	iam.await(t, "read files", 1)
+	if got := parseStatus(s.awaitReady(t, d)).Conditions; !meta.IsStatusConditionTrue(got, identity.ConditionRolesIgnored) {
+		t.Errorf("the conditions are %v, want one about the role on the bucket in the cluster", got)
+	}
 
 	// A Job whose role exists needs no run, and leaves the ServiceAccount bound.
 	s.startJob(t, "read")()
@@ -250,6 +260,14 @@ func TestRenderedContainerGetsAnIdentityFromARecipe(t *testing.T) {
 		iam.await(t, "read old", 1)
 	}
 	s.awaitAnnotation(t, roleARN, "example.test/role:1")
-	put("")
+
+	// A role on a resource in the cluster needs no identity.
+	local := group.Resource("Applications.Datastores/redisCaches", "local")
+	s.server.Put(local.String(), servertest.APIVersion, `{"properties":{"environment":"`+servertest.EnvironmentID("default")+`"}}`)
+	wait.Until(t, "the resource has succeeded", func() bool {
+		r, _, err := s.server.Store().Get(t.Context(), local)
+		return err == nil && r.State == core.StateSucceeded
+	})
+	put(`"local":{"source":"` + local.String() + `","iam":{"kind":"recipe","roles":["read"]}}`)
 	iam.await(t, "deleted", 2)
 }

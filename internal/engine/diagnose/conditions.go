@@ -11,6 +11,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/platform/radius"
 )
@@ -76,6 +77,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonGrantFailed:             "remove the cause, and Radial retries; for details, " + readOperationLog,
 	radapp.ReasonServiceAccountUnusable:  "give the workload a ServiceAccount that has no other cloud identity (docs/guides/grants.md)",
 	radapp.ConditionSharedServiceAccount: "give each workload its own ServiceAccount, unless they may use each other's roles",
+	identity.ConditionRolesIgnored:       "keep the annotation if another environment needs it, and otherwise remove it",
 
 	radapp.ReasonHookAbandoned:     "release again, which creates a new hook, or delete the Job",
 	radapp.ReasonHookCannotConnect: "make the change that the message names, and release again (docs/guides/migrations.md)",

@@ -100,8 +100,8 @@ func (p planner) rolesOf(name string) (roles []role, _ error) {
 	for _, g := range identity.Needed(p.askedRoles(name), source.Stated) {
 		if g.Kind == arm.GrantAzure && g.Scope == "" {
 			if g.Scope = scopeOf(c.Source, source); g.Scope == "" {
-				return nil, refused("%s has no cloud resource, or several, so the %s has no scope. If it runs in the cluster, ask for no role "+
-					"in this environment. Otherwise have its recipe state a scope in result.grants, or connect to the cloud resource by its ID",
+				return nil, refused("%s has no cloud resource, or several, so the %s has no scope. Have its recipe state a scope in "+
+					"result.grants, connect to the cloud resource by its ID, or ask for no role in this environment",
 					c.Source, identity.Describe(g))
 			}
 		}

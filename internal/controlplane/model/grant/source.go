@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"
@@ -33,12 +34,16 @@ func AddSource(
 	}
 	var source recipe.GrantSource
 	if !r.ID.IsZero() {
+		outputs, err := from.Outputs(ctx, r.ID)
+		if err != nil {
+			return err
+		}
+		if shared && kind != arm.GrantProvider && len(status.Grants) == 0 && identity.RunsInCluster(outputs) {
+			return nil // The roles are for the environments in which the resource is in a cloud.
+		}
 		source = recipe.GrantSource{
 			Stated: status.Grants, Shared: shared, SameEnvironment: r.Environment.Equal(req.Resource.Environment),
-			Since: r.SystemData.CreatedAt.UTC(), Listed: listedInAzure(r),
-		}
-		if source.Created, err = createdInClouds(ctx, from, r.ID, status); err != nil {
-			return err
+			Since: r.SystemData.CreatedAt.UTC(), Listed: listedInAzure(r), Created: createdInClouds(outputs, status),
 		}
 	}
 	if req.GrantSources == nil {
@@ -61,15 +66,14 @@ func listedInAzure(r core.Resource) (ids []string) {
 }
 
 // createdInClouds returns the cloud resources that the runs of a resource have created, not those that they found.
-func createdInClouds(ctx context.Context, from store.Reader, id core.ID, status Record) ([]string, error) {
-	outputs, err := from.Outputs(ctx, id)
+func createdInClouds(outputs []core.Output, status Record) []string {
 	ids := slices.Clone(status.AzureResources)
 	for _, o := range outputs {
 		if armID, ok := azureid.ARMID(o.ID); ok && o.Managed && o.State == core.OutputCreated {
 			ids = append(ids, armID)
 		}
 	}
-	return append(recipe.Outermost(ids), status.Scopes...), err
+	return append(recipe.Outermost(ids), status.Scopes...)
 }
 
 // cloudResourcesOf implements [recipe.Request].CloudResources.
@@ -95,10 +99,12 @@ func cloudResourcesOf(ctx context.Context, from store.Reader, environment core.I
 		} else if err != nil {
 			return nil, err
 		}
-		status, _ := recordOf(r) // The inventory counts even if the status cannot be read.
-		if all[id.Key()], err = createdInClouds(ctx, from, id, status); err != nil {
+		outputs, err := from.Outputs(ctx, id)
+		if err != nil {
 			return nil, err
 		}
+		status, _ := recordOf(r) // The inventory counts even if the status cannot be read.
+		all[id.Key()] = createdInClouds(outputs, status)
 	}
 	return all, nil
 }
