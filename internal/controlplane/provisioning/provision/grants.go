@@ -32,11 +32,16 @@ func (c *Controller) Withdrawn(
 	}
 
 	var current, withdrawn []core.Output
+	loaded := map[string]*core.Resource{}
 	for _, o := range roles {
-		former, err := c.load(ctx, grant.FormerEnvironment(o, r.Environment), true)
-		switch {
-		case err != nil:
-			return nil, nil, err
+		id := grant.FormerEnvironment(o, r.Environment)
+		if _, ok := loaded[id.Key()]; !ok {
+			if loaded[id.Key()], err = c.load(ctx, id, true); err != nil {
+				return nil, nil, err
+			}
+		}
+
+		switch former := loaded[id.Key()]; {
 		case former == nil:
 			current = append(current, o)
 		case !c.stillAllows(*former, r.Owner, o):

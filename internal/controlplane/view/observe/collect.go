@@ -16,6 +16,8 @@ import (
 const (
 	scrapeTimeout  = 2 * time.Second
 	scrapeCacheTTL = time.Second
+	// rolesCacheTTL is longer, because the count reads every identity, and its alert waits for ten minutes anyway.
+	rolesCacheTTL = 2 * time.Minute
 )
 
 var (
@@ -41,12 +43,13 @@ type collector struct {
 	s   store.Store
 	now func() time.Time
 
-	mu          sync.Mutex
-	lastQuery   time.Time
-	counts      store.Counts
-	keys        []store.Keyset
-	excessRoles int
-	err         error
+	mu           sync.Mutex
+	lastQuery    time.Time
+	counts       store.Counts
+	keys         []store.Keyset
+	excessRoles  int
+	rolesCounted time.Time
+	err          error
 	// readOnly is true if the store serves reads but rejects writes.
 	readOnly bool
 }
@@ -71,8 +74,10 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		if c.counts, c.err = c.s.Counts(ctx, now); c.err == nil {
 			c.keys, c.err = c.s.Versions(ctx)
 		}
-		if c.err == nil {
-			c.excessRoles, c.err = countExcessRoles(ctx, c.s)
+		if c.err == nil && now.Sub(c.rolesCounted).Abs() >= rolesCacheTTL {
+			if c.excessRoles, c.err = countExcessRoles(ctx, c.s); c.err == nil {
+				c.rolesCounted = now
+			}
 		}
 		if measured, ok := c.s.(*Store); ok && c.err == nil {
 			c.readOnly = measured.Writable(ctx) != nil
