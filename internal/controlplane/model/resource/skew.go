@@ -2,16 +2,16 @@ package resource
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // smallerVolume matches what versions up to 0.5.0 have stored when a StatefulSet, a claim or a CloudNativePG Cluster refused a smaller
 // size. These errors have no code of their own.
-var smallerVolume = regexp.MustCompile(
+var smallerVolume = lazyregexp.New(
 	`a volume cannot shrink|storage: Forbidden: field can not be less than|can't shrink existing storage`)
 
 // checkSkew lets a request for a smaller volume go on failing while a controller up to 0.5.0 retries it. This server would accept the
@@ -20,15 +20,7 @@ func (w *write) checkSkew(ctx context.Context) error {
 	if !w.req.LegacyController || w.Stored.State != core.StateFailed || !w.p.haveSameInputs(ctx, w.Stored, w.Write.Resource, w.tv) {
 		return nil
 	}
-
-	history, err := w.p.Store.Operations(ctx, store.OperationQuery{Resource: w.ID, Limit: 1})
-	if err != nil {
-		return err
-	}
-	if len(history.Operations) == 0 || !refusesSmallerVolume(history.Operations[0].Error) {
-		return nil
-	}
-	return errSmallerVolume(w.ID)
+	return w.p.repeatVolumeRefusal(ctx, w.ID, 0)
 }
 
 // CheckInterruptedRetry fails such a retry if another process has accepted it, because that may have been the server before the upgrade.
@@ -38,18 +30,18 @@ func (p *Provider) CheckInterruptedRetry(ctx context.Context, op core.Operation)
 	if !interrupted || op.Verb != core.VerbPut || op.Request.Owner == "" || op.Request.ChangeType != core.ChangeDeploy {
 		return nil
 	}
+	return p.repeatVolumeRefusal(ctx, op.ResourceID, 1) // The newest operation is op itself.
+}
 
-	history, err := p.Store.Operations(ctx, store.OperationQuery{Resource: op.ResourceID, Limit: 2})
+// repeatVolumeRefusal returns an error if a resource's newest operation, after skipping some, has refused a smaller volume.
+func (p *Provider) repeatVolumeRefusal(ctx context.Context, id core.ID, skip int) error {
+	history, err := p.Store.Operations(ctx, store.OperationQuery{Resource: id, Limit: skip + 1})
 	if err != nil {
 		return err
 	}
-	if len(history.Operations) < 2 || !refusesSmallerVolume(history.Operations[1].Error) { // The first is op itself.
+	if len(history.Operations) <= skip || !refusesSmallerVolume(history.Operations[skip].Error) {
 		return nil
 	}
-	return errSmallerVolume(op.ResourceID)
-}
-
-func errSmallerVolume(id core.ID) error {
 	return core.Errorf(core.CodeInvalidContent, "a volume cannot shrink: ask for at least the present size of %s, "+
 		"or upgrade this cluster's controller, which treats the size as a minimum", id.Name()).WithTarget(id.String())
 }
@@ -63,5 +55,5 @@ func refusesSmallerVolume(e *core.Error) bool {
 			return true
 		}
 	}
-	return smallerVolume.MatchString(strings.Join(strings.Fields(e.Message), " ")) // Terraform wraps its messages.
+	return smallerVolume().MatchString(strings.Join(strings.Fields(e.Message), " ")) // Terraform wraps its messages.
 }
