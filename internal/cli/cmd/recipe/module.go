@@ -17,13 +17,13 @@ import (
 
 // locateRecipe checks the template that a command line names, and sets its kind and the path from which a server reads it.
 func locateRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template, toPublish bool) (err error) {
-	if kind := localKind(t.Path); kind != "" && (toPublish || namesFolder(*t)) {
+	kind := localKind(t.Path)
+	isFolder := kind != "" && (toPublish || namesFolder(*t))
+	if isFolder {
 		t.Kind = cmp.Or(t.Kind, kind)
-		if !recipesource.IsLocalPath(t.Path) {
-			t.Path = "./" + t.Path
-		}
 	}
-	t.Kind = cmp.Or(t.Kind, bundledKind(t.Path))
+	expandShorthand(t, isFolder)
+
 	resolve := recipesource.ResolveBicep
 	if t.Kind = cmp.Or(t.Kind, "template"); toPublish {
 		resolve = recipesource.CompileBicep
@@ -34,12 +34,14 @@ func locateRecipe(ctx context.Context, f *cmdutil.Factory, t *setup.Template, to
 	return err
 }
 
-// bundledKind returns the kind of a bundled module, or "" for any other path.
-func bundledKind(path string) string {
-	if recipes.IsModule(path) {
-		return terraform.Kind
+// expandShorthand adds what a command line may omit: the "./" before a local chart or module, and the kind of a bundled module.
+func expandShorthand(t *setup.Template, isFolder bool) {
+	if isFolder && !recipesource.IsLocalPath(t.Path) {
+		t.Path = "./" + t.Path
 	}
-	return ""
+	if recipes.IsModule(t.Path) {
+		t.Kind = cmp.Or(t.Kind, terraform.Kind)
+	}
 }
 
 // namesFolder reports whether the path of a template means a local chart or module. With the kind terraform, a path such as

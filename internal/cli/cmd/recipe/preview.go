@@ -225,9 +225,7 @@ func (o *changeOptions) read(
 	}
 	t := &o.template
 	t.Parameters = map[string]any{}
-	if namesFolder(*t) && !recipesource.IsLocalPath(t.Path) {
-		t.Path = "./" + t.Path
-	}
+	expandShorthand(t, namesFolder(*t))
 	if err := recipesource.ResolveBicep(ctx, cli, t); err != nil {
 		return f, err
 	}
@@ -239,7 +237,6 @@ func (o *changeOptions) read(
 	if t.Path, err = recipesource.PinBundled(ctx, cp, t.Path); err != nil {
 		return f, err
 	}
-	t.Kind = cmp.Or(t.Kind, bundledKind(t.Path))
 	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path}
 	f.change.ConnectionSecrets = t.ConnectionSecrets
 	if o.changed("template-version") {
