@@ -23,6 +23,8 @@ type evaluator struct {
 	in sectionKind
 	// rt is the running deployment. It is nil before the deployment starts.
 	rt Runtime
+	// states, if not nil, holds the live resources that this evaluation has converted to template values.
+	states map[*Resource]any
 	// unknown, if not nil, collects the JSON pointers of values that cannot be known before the deployment.
 	// Evaluation continues without those values.
 	unknown *[]string

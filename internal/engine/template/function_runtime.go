@@ -320,7 +320,7 @@ func (e *evaluator) readLive(r *Resource, version string, full bool) (any, error
 	if a, ok := e.rt.(Querier); ok && full && r.Extension == nil {
 		return e.importResponse(a.Query(Query{Function: "reference", Resource: r, ID: r.ResourceID, APIVersion: version, Full: true}))
 	}
-	v, err := e.importResponse(e.rt.Reference(r))
+	v, err := e.importState(r)
 	if err != nil || !full {
 		return v, err
 	}
@@ -346,6 +346,21 @@ func (e *evaluator) query(q Query) (any, error) {
 		return e.assume(q, &runtimeError{q.Function})
 	}
 	return nil, failf("not supported here: only the properties of this template's own resources can be read, with reference()")
+}
+
+// importState converts a live resource once for all references in the properties of another. Each of them looks for secrets again,
+// because the evaluation may have found more in between.
+func (e *evaluator) importState(r *Resource) (any, error) {
+	state, err := e.rt.Reference(r)
+	if converted, found := e.states[r]; found {
+		return e.importResponse(converted, err)
+	}
+
+	converted, err := e.importResponse(state, err)
+	if err == nil && e.states != nil {
+		e.states[r] = converted
+	}
+	return converted, err
 }
 
 func (e *evaluator) importResponse(v any, err error) (any, error) {

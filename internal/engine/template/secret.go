@@ -59,25 +59,36 @@ func foldCase(key string) string { return strings.ToLower(strings.ToUpper(key)) 
 
 // markKnownSecrets marks the fields of a newly imported value that hold a known secret. It reports whether v holds one outside of
 // any object.
-func markKnownSecrets(name string, v any, known func(name string, v any) bool) (secret bool) {
-	switch v := v.(type) {
-	case []any:
-		for _, item := range v {
-			secret = markKnownSecrets(name, item, known) || secret
-		}
-	case *orderedMap:
-		for key, field := range v.values {
-			if markKnownSecrets(key, field, known) {
-				v.markSecret(key)
-			}
-			if known("", map[string]any{key: nil}) {
-				v.markSecret("") // The object is secret for a function that reads its keys, and its fields are not.
-			}
-		}
-	default:
-		return known(name, v)
+func markKnownSecrets(name string, v any, known func(name string, v any) bool) bool {
+	onlyKey := map[string]any{} // A new map for each key would take more memory than the value itself.
+	isKnownKey := func(key string) bool {
+		clear(onlyKey)
+		onlyKey[key] = nil
+		return known("", onlyKey)
 	}
-	return secret
+
+	var mark func(name string, v any) bool
+	mark = func(name string, v any) (secret bool) {
+		switch v := v.(type) {
+		case []any:
+			for _, item := range v {
+				secret = mark(name, item) || secret
+			}
+		case *orderedMap:
+			for key, field := range v.values {
+				if mark(key, field) {
+					v.markSecret(key)
+				}
+				if isKnownKey(key) {
+					v.markSecret("") // The object is secret for a function that reads its keys, and its fields are not.
+				}
+			}
+		default:
+			return known(name, v)
+		}
+		return secret
+	}
+	return mark(name, v)
 }
 
 // returnsSecret reports whether a field of a resource that the template reads has a secret.

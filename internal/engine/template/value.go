@@ -187,8 +187,10 @@ func importValue(v any) (any, error) {
 }
 
 func importMap(v map[string]any) (any, error) {
-	o := newOrderedMap()
-	for _, k := range slices.Sorted(maps.Keys(v)) {
+	keys := slices.AppendSeq(slices.Grow([]string(nil), len(v)), maps.Keys(v))
+	slices.Sort(keys)
+	o := &orderedMap{keys: keys, values: make(map[string]any, len(v))}
+	for _, k := range keys {
 		field := v[k]
 		if s, ok := field.(Secret); ok {
 			field = s.Value
@@ -198,7 +200,7 @@ func importMap(v map[string]any) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		o.Set(k, x)
+		o.values[k] = x
 	}
 	return o, nil
 }
