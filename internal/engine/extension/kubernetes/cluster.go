@@ -81,15 +81,10 @@ func New(name string, config *rest.Config, o Options) (*Cluster, error) {
 		return nil, invalidConfigError(name)
 	}
 	c := &Cluster{name: name, host: config.Host, o: o, kinds: map[schema.GroupVersion]map[string]kind{}}
-	if c.dynamic, err = newDynamicClient(config, client); err != nil {
+	if c.rest, err = newRESTClient(config, client); err != nil {
 		return nil, invalidConfigError(name)
 	}
-	raw := dynamic.ConfigFor(config)
-	raw.GroupVersion = &schema.GroupVersion{}
-	raw.APIPath = "/"
-	if c.rest, err = rest.RESTClientForConfigAndClient(raw, client); err != nil {
-		return nil, invalidConfigError(name)
-	}
+	c.dynamic = dynamic.New(c.rest)
 	return c, nil
 }
 

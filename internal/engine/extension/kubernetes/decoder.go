@@ -3,24 +3,39 @@ package kubernetes
 import (
 	"net/http"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 )
 
-// newDynamicClient returns a dynamic client that reads with an [objectDecoder].
-func newDynamicClient(config *rest.Config, client *http.Client) (dynamic.Interface, error) {
+// newRESTClient returns a client for unstructured objects of any kind, which reads with an [objectDecoder].
+func newRESTClient(config *rest.Config, client *http.Client) (rest.Interface, error) {
 	config = dynamic.ConfigFor(config)
-	config.GroupVersion = nil
-	config.NegotiatedSerializer = objectSerializer{config.NegotiatedSerializer}
-
-	raw, err := rest.UnversionedRESTClientForConfigAndClient(config, client)
-	if err != nil {
-		return nil, err
+	config.GroupVersion = &schema.GroupVersion{}
+	config.APIPath = "/"
+	for _, format := range config.NegotiatedSerializer.SupportedMediaTypes() { // ConfigFor has created them for this client.
+		if format.MediaType == runtime.ContentTypeJSON {
+			format.StreamSerializer.Serializer = eventSerializer{format.StreamSerializer.Serializer}
+		}
 	}
-	return dynamic.New(raw), nil
+	config.NegotiatedSerializer = objectSerializer{config.NegotiatedSerializer}
+	return rest.RESTClientForConfigAndClient(config, client)
+}
+
+// eventSerializer reads the events of a watch without first searching each for a kind, which it never has.
+type eventSerializer struct{ runtime.Serializer }
+
+func (s eventSerializer) Decode(
+	raw []byte, defaults *schema.GroupVersionKind, into runtime.Object,
+) (runtime.Object, *schema.GroupVersionKind, error) {
+	if event, ok := into.(*metav1.WatchEvent); ok && utiljson.Unmarshal(raw, event) == nil && event.Type != "" {
+		return event, new(metav1.Unversioned.WithKind(metav1.WatchEventKind)), nil
+	}
+	return s.Serializer.Decode(raw, defaults, into)
 }
 
 // objectSerializer is the dynamic client's serializer with an [objectDecoder].

@@ -40,3 +40,19 @@ func TestObjectDecoderAnswersLikeTheDynamicClients(t *testing.T) {
 		}
 	}
 }
+
+func TestEventSerializerAnswersLikeTheDynamicClients(t *testing.T) {
+	general := dynamic.ConfigFor(&rest.Config{}).NegotiatedSerializer.SupportedMediaTypes()[0].StreamSerializer.Serializer
+	for _, text := range []string{
+		`{"type":"ADDED","object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"}}}`,
+		`{"type":"ERROR","object":{"apiVersion":"v1","kind":"Status","code":410}}`,
+		`{"apiVersion":"v1","kind":"Status","code":500}`,
+		`{"type":"ADDED"}`, `{"type":1}`, `null`, `[]`, `{"type":`, ``,
+	} {
+		want, wantKind, wantErr := general.Decode([]byte(text), nil, &metav1.WatchEvent{})
+		got, kind, err := eventSerializer{general}.Decode([]byte(text), nil, &metav1.WatchEvent{})
+		if !reflect.DeepEqual(got, want) || !reflect.DeepEqual(kind, wantKind) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
+			t.Errorf("%s is %v, %v, %v; want %v, %v, %v", text, got, kind, err, want, wantKind, wantErr)
+		}
+	}
+}
