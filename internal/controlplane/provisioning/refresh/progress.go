@@ -93,7 +93,7 @@ func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progre
 		}
 		return skipped, nil
 	}
-	_, err = s.refresh(ctx, r, false)
+	_, err = s.refreshWith(ctx, r, inputs, dependencies, false)
 	return pending, err
 }
 

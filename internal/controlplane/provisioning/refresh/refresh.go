@@ -178,14 +178,21 @@ func (s *Service) candidateOf(ctx context.Context, stored core.Resource) (*resou
 
 // refresh compares the inputs of r with the recorded ones and acts on the result. With outdated, equal inputs are refreshed too.
 func (s *Service) refresh(ctx context.Context, r *resource.Opened, outdated bool) (retryAfter time.Duration, err error) {
-	recorded := r.Decoded.Inputs
 	inputs, dependencies, err := s.currentInputs(ctx, r)
-	if err == nil {
-		err = s.controller.CheckAzureScope(ctx, r.ID, r.Decoded, inputs)
-	}
 	if err != nil {
 		return 0, err
 	}
+	return s.refreshWith(ctx, r, inputs, dependencies, outdated)
+}
+
+// refreshWith is [Service.refresh] for a caller that has just read the current inputs.
+func (s *Service) refreshWith(
+	ctx context.Context, r *resource.Opened, inputs *resource.Inputs, dependencies map[string]core.Resource, outdated bool,
+) (retryAfter time.Duration, err error) {
+	if err := s.controller.CheckAzureScope(ctx, r.ID, r.Decoded, inputs); err != nil {
+		return 0, err
+	}
+	recorded := r.Decoded.Inputs
 	r.Decoded.Inputs = inputs
 	if recorded == nil {
 		return 0, s.recordFirstInputs(ctx, r)
