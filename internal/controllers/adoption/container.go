@@ -54,6 +54,9 @@ func (p *pass) track() {
 		ids = append(ids, v.id, v.reported)
 	}
 	p.r.Waker.Track(p.r.wakerKey(p.key), s.record.Operation != nil || !s.unreadySince.IsZero(), ids...)
+	if s.record.Operation != nil || !s.paired() { // The event of the first PUT may arrive before its response.
+		p.r.Waker.AwaitOperation(p.r.wakerKey(p.key), p.containerID())
+	}
 }
 
 // applyContainer creates or updates the container resource. A failure is a fact for the decision, so the reconcile continues.

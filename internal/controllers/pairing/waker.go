@@ -52,6 +52,8 @@ type Waker struct {
 type tracked struct {
 	ids     []string
 	pending bool
+	// awaited is the key of the resource whose operations requeue the object only when they end.
+	awaited string
 }
 
 // NewWaker returns a Waker that watches s.
@@ -101,6 +103,17 @@ func (w *Waker) Track(o Object, pending bool, ids ...core.ID) {
 		w.byID[k][o] = struct{}{}
 	}
 	w.objects[o] = t
+}
+
+// AwaitOperation keeps the start and the progress of an operation on a tracked resource from requeueing an object, until the next call
+// of Track. It is for an object that has nothing to do before the operation ends.
+func (w *Waker) AwaitOperation(o Object, id core.ID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if t, found := w.objects[o]; found {
+		t.awaited = id.Key()
+		w.objects[o] = t
+	}
 }
 
 // Wake requeues an object for a reason other than a change of its resources.
@@ -160,8 +173,15 @@ func (w *Waker) onChange(ch arm.Change) {
 		if ch.Reset {
 			return w.reset()
 		}
-		if id, err := core.ParseID(ch.ID); err == nil {
-			for o := range w.byID[id.Key()] {
+		id, err := core.ParseID(ch.ID)
+		if err != nil {
+			return nil
+		}
+
+		key := id.Key()
+		running := ch.Operation != "" && !ch.Deleted && !core.State(ch.State).Terminal()
+		for o := range w.byID[key] {
+			if !running || w.objects[o].awaited != key {
 				w.readDirectly(o)
 				objects = append(objects, o)
 			}
