@@ -102,6 +102,10 @@ func newManager(cfg *rest.Config, c config) (manager.Manager, error) {
 			return nil, err
 		}
 	}
+
+	// The API server is nearby, and would compress each event of the cache's watches separately.
+	cfg = rest.CopyConfig(cfg)
+	cfg.DisableCompression = true
 	return ctrl.NewManager(cfg, manager.Options{
 		Scheme: scheme,
 		// Only Radial's own kinds and workloads are meant to be cached. The client reads the other kinds directly from
