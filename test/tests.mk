@@ -285,7 +285,16 @@ promises-breaks: postgresql ## Break ten guards in turn, and count the histories
 fuzz: ## Run every fuzz target for FUZZTIME (30s)
 	@$(TEST_ENV) tools/fuzz.sh $(FUZZTIME) $(SLOW_TAGS)
 
+# BESIDE is the commit with whose programs the benchmarks take turns, or "last" for the last release. The programs of `make released` are
+# not optimized, so they would make any later version look fast.
+LAST_RELEASE = $(firstword $(shell sed -n 's/^- commit: "\(.*\)"/\1/p' internal/cli/upgrade/notes.yaml))
+BESIDE_BIN   = $(BIN)/optimized/$(shell git rev-parse --short=8 $(patsubst last,$(LAST_RELEASE),$(BESIDE)))
+
 .PHONY: bench
-bench: build tools ## Run the benchmarks for docs/reference/performance.md (BENCHFLAGS='-only sqlite,postgres')
+bench: build tools ## Run the benchmarks for docs/reference/performance.md (BENCHFLAGS='-only adopt,fleet' BESIDE=last)
 	cd test/bench/river && $(BUILD) -o $(BIN)/bench-river .
-	$(TEST_ENV) go run ./test/bench $(BENCHFLAGS)
+ifdef BESIDE
+	tools/build-release.sh $(or $(notdir $(BESIDE_BIN)),$(error BESIDE names no commit of this clone)) $(BESIDE_BIN) ''
+	ln -sf $(BIN)/devcluster $(BESIDE_BIN)/
+endif
+	$(TEST_ENV) go run ./test/bench $(if $(BESIDE),-beside $(BESIDE_BIN)) $(BENCHFLAGS)

@@ -15,8 +15,7 @@ import (
 )
 
 const (
-	releaseRounds = 40
-	fleetSize     = 500
+	releaseRounds = 100
 	rotationSize  = 100
 	withoutRadial = "without Radial"
 )
@@ -58,7 +57,9 @@ func (b *bench) measureReleases(cs cluster, holder string) error {
 	}
 	writes, rejected, err := b.countControllerWrites(cs)
 	b.add(result{Name: holder + ": Deployment to released with its variables, p95", Value: quantile(times[true], .95), Unit: "ms",
-		Baseline: quantile(times[false], .95), BaselineName: withoutRadial})
+		Baseline: quantile(times[false], .95), BaselineName: withoutRadial}.ratioAtMost(2))
+	b.add(result{Name: holder + ": Deployment to released with its variables, median", Value: quantile(times[true], .5), Unit: "ms",
+		Baseline: quantile(times[false], .5), BaselineName: withoutRadial})
 	b.add(result{Name: holder + ": writes per release, mean", Value: (writes - writesBefore) / releaseRounds}.atMost(4))
 	b.add(result{Name: holder + ": rejected attempts per release, mean", Value: (rejected - rejectedBefore) / releaseRounds})
 	return err
@@ -75,21 +76,22 @@ func (b *bench) countControllerWrites(cs cluster) (accepted, rejected float64, e
 	return accepted, rejected, err
 }
 
-// fleet creates 500 Deployments at once: adopted ones, plain ones and connected ones, each on a new cluster.
+// fleet creates many Deployments at once, 500 by default: adopted ones, plain ones and connected ones, each on a new cluster.
 func (b *bench) fleet() error {
 	cs, err := b.freshCluster()
 	if err != nil {
 		return err
 	}
-	adoption, err := workloads{cs, "fleet", false}.adoptAll(b.ctx, fleetSize)
+	size := b.n * 5 / 4
+	adoption, err := workloads{cs, "fleet", false}.adoptAll(b.ctx, size)
 	if err != nil {
 		return err
 	}
-	bare, err := b.rollOutFleet(false)
+	bare, err := b.rollOutFleet(size, false)
 	if err != nil {
 		return err
 	}
-	connected, err := b.rollOutFleet(true)
+	connected, err := b.rollOutFleet(size, true)
 	if err != nil {
 		return err
 	}
@@ -97,8 +99,8 @@ func (b *bench) fleet() error {
 		b.add(result{Name: name + "rate to Available", Value: rate, Unit: "/s", Baseline: bare.rate, BaselineName: withoutRadial}.
 			ratioAtLeast(goal))
 	}
-	addRate(fmt.Sprintf("%d adopted Deployments: ", fleetSize), fleetSize/adoption.Seconds(), .5)
-	name := fmt.Sprintf("%d connected Deployments: ", fleetSize)
+	addRate(fmt.Sprintf("%d adopted Deployments: ", size), float64(size)/adoption.Seconds(), .5)
+	name := fmt.Sprintf("%d connected Deployments: ", size)
 	addRate(name, connected.rate, .75)
 	b.addUsage(name, connected.usage, bare.usage)
 	return b.fleetAtRest(name)
@@ -124,7 +126,7 @@ type fleetCost struct {
 }
 
 // rollOutFleet creates the Deployments on a new cluster.
-func (b *bench) rollOutFleet(connected bool) (cost fleetCost, err error) {
+func (b *bench) rollOutFleet(size int, connected bool) (cost fleetCost, err error) {
 	w := workloads{namespace: "fleet", connected: connected}
 	if w.cluster, err = b.freshCluster(); err == nil {
 		err = w.prepare(b.ctx)
@@ -136,12 +138,12 @@ func (b *bench) rollOutFleet(connected bool) (cost fleetCost, err error) {
 	if err != nil {
 		return cost, err
 	}
-	took, err := w.rollOut(b.ctx, fleetSize)
+	took, err := w.rollOut(b.ctx, size)
 	if err != nil {
 		return cost, err
 	}
 	after, err := b.usage(w.cluster)
-	return fleetCost{fleetSize / took.Seconds(), after.since(before, fleetSize)}, err
+	return fleetCost{float64(size) / took.Seconds(), after.since(before, float64(size))}, err
 }
 
 // fleetAtRest reports the memory that adopting the Deployments took, and the writes that follow it.

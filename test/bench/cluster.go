@@ -71,7 +71,7 @@ func (b *bench) adopt() error {
 	if err != nil {
 		return err
 	}
-	const rounds = 5
+	const rounds = 1 + 21 // The first round is reported separately.
 	var with, plain []float64
 	sets := 0
 	for i := range rounds {
@@ -92,8 +92,8 @@ func (b *bench) adopt() error {
 	}
 	b.add(result{Name: "Recipe and connected Deployment to Available, first after startup", Value: with[0], Unit: "ms",
 		Baseline: plain[0], BaselineName: "the same Deployment without Radial"})
-	b.add(result{Name: "Recipe and connected Deployment to Available, max of later rounds", Value: slices.Max(with[1:]), Unit: "ms",
-		Baseline: slices.Max(plain[1:]), BaselineName: "the same Deployment without Radial"})
+	b.add(result{Name: "Recipe and connected Deployment to Available, median of later rounds", Value: quantile(with[1:], .5), Unit: "ms",
+		Baseline: quantile(plain[1:], .5), BaselineName: "the same Deployment without Radial"})
 	b.add(result{Name: "ReplicaSets per connected Deployment", Value: float64(sets)}.atMost(1))
 	return nil
 }

@@ -1,7 +1,7 @@
 // Command bench benchmarks the Radial binaries and prints each result next to a baseline measured in the same run.
 // It reports whether each goal is met, but does not fail if one is missed.
 //
-//	bench [-only sqlite,postgres,…] [-n 400] [-json] [-keep]
+//	bench [-only sqlite,postgres,…] [-n 400] [-beside DIR] [-turns 2] [-json] [-keep]
 //
 // The parts run in this order:
 //   - bicep and lsp measure the Bicep compiler and its language server, before other parts start servers.
@@ -28,7 +28,8 @@
 //   - password measures for how long a rotation locks a client out, on the real node.
 //   - company measures 10,000 workloads and 100 member clusters beside a tenth of them. -n 40 runs a tenth of both.
 //
-// The binaries are read from $RADIAL_BIN, or from bin/ by default.
+// The binaries are read from $RADIAL_BIN, or from bin/ by default. With -beside, each part also runs with the programs of another
+// version, in turns, and each result is also printed as a multiple of that version's.
 package main
 
 import (
@@ -73,9 +74,17 @@ type bench struct {
 	bin     string
 	dir     string
 	n       int
+	keep    bool
 	results []result
 	started bool // developer mode is running
 	pg      *pgtest.Server
+}
+
+// options holds the flags.
+type options struct {
+	only, beside string
+	n, turns     int
+	asJSON, keep bool
 }
 
 // part is a benchmark that can be selected with -only.
@@ -110,10 +119,13 @@ func main() {
 	for _, p := range parts() {
 		names = append(names, p.name)
 	}
-	only := flag.String("only", strings.Join(names, ","), "comma-separated parts to run")
-	n := flag.Int("n", 400, "number of writes per measurement")
-	asJSON := flag.Bool("json", false, "print JSON lines")
-	keep := flag.Bool("keep", false, "keep the working directory and its logs")
+	var o options
+	flag.StringVar(&o.only, "only", strings.Join(names, ","), "comma-separated parts to run")
+	flag.IntVar(&o.n, "n", 400, "number of writes per measurement, with which the sizes of other parts scale")
+	flag.StringVar(&o.beside, "beside", "", "`directory` with the programs of a version to compare with")
+	flag.IntVar(&o.turns, "turns", 2, "number of times that each version runs a part, with -beside")
+	flag.BoolVar(&o.asJSON, "json", false, "print JSON lines")
+	flag.BoolVar(&o.keep, "keep", false, "keep the working directory and its logs")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -121,7 +133,7 @@ func main() {
 	if samples := os.Getenv(samplesVariable); samples != "" {
 		err = compileSamples(ctx, samples)
 	} else {
-		err = run(ctx, strings.Split(*only, ","), *n, *asJSON, *keep)
+		err = run(ctx, o)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
@@ -129,7 +141,7 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err error) {
+func run(ctx context.Context, o options) (err error) {
 	bin, err := filepath.Abs(cmp.Or(os.Getenv("RADIAL_BIN"), "bin"))
 	if err != nil {
 		return err
@@ -137,6 +149,7 @@ func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err erro
 	if _, err := os.Stat(filepath.Join(bin, "radial-server")); err != nil {
 		return fmt.Errorf("%w: run 'make build' first", err)
 	}
+	only := strings.Split(o.only, ",")
 	for _, name := range only {
 		if !slices.ContainsFunc(parts(), func(p part) bool { return p.name == name }) {
 			return fmt.Errorf("unknown part %q", name)
@@ -146,23 +159,15 @@ func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err erro
 	if err != nil {
 		return err
 	}
-	b := &bench{ctx: ctx, bin: bin, dir: dir, n: n}
-	defer func() {
-		b.ctx = context.WithoutCancel(ctx)
-		err = errors.Join(err, b.stopCluster())
-		if b.pg != nil {
-			b.pg.Shutdown()
-		}
-		if err == nil && !keep {
-			err = os.RemoveAll(dir)
-		} else {
-			fmt.Fprintln(os.Stderr, "logs are in", dir)
-		}
-	}()
+	b := &bench{ctx: ctx, bin: bin, dir: dir, n: o.n, keep: o.keep}
+	defer func() { err = b.finish(err) }()
 	start := time.Now()
 	for _, p := range parts() {
 		if !slices.Contains(only, p.name) {
 			continue
+		}
+		if o.beside != "" {
+			p = p.inTurns(o.beside, o.turns)
 		}
 		before := len(b.results)
 		fmt.Fprintf(os.Stderr, "measuring %s…\n", p.name)
@@ -171,10 +176,24 @@ func run(ctx context.Context, only []string, n int, asJSON, keep bool) (err erro
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
-		printResults(b.results[before:], asJSON)
+		printResults(b.results[before:], o.asJSON)
 	}
 	b.summarize(time.Since(start))
 	return nil
+}
+
+// finish stops the servers of a run that ended with err, and removes its directory unless the logs are needed.
+func (b *bench) finish(err error) error {
+	b.ctx = context.WithoutCancel(b.ctx)
+	err = errors.Join(err, b.stopCluster())
+	if b.pg != nil {
+		b.pg.Shutdown()
+	}
+	if err == nil && !b.keep {
+		return os.RemoveAll(b.dir)
+	}
+	fmt.Fprintln(os.Stderr, "logs are in", b.dir)
+	return err
 }
 
 // summarize prints how many goals were met and which were missed.
