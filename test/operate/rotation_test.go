@@ -64,6 +64,26 @@ func TestRotationOnARealNode(t *testing.T) {
 		}
 		c.run("kubectl delete " + client)
 	}
+	c.revertFatalSetting()
+}
+
+// revertFatalSetting gives PostgreSQL a cache whose bookkeeping alone exceeds its memory limit, and then takes only that setting back.
+// A StatefulSet does not replace a pod that never becomes ready.
+func (c *company) revertFatalSetting() {
+	const (
+		change = `kubectl -n shop patch recipe orders --type merge -p '{"spec": {"parameters": %s}}'`
+		server = "pods -n shop -l app.kubernetes.io/name=postgresql"
+		query  = `kubectl -n shop exec $(kubectl get -o name ` + server + `) -- sh -c 'psql -U "$USERNAME" "$DATABASE" -Atc "$0"' `
+	)
+	c.run(query + `'CREATE TABLE kept AS SELECT 42 AS answer'`)
+	c.run(fmt.Sprintf(change, `{"resources": {"limits": {"memory": "256Mi"}}, "settings": {"shared_buffers": "64GB"}}`))
+	wait.For(c, "the server to fail", func() error {
+		_, err := c.try("kubectl get " + server + " -o jsonpath={..lastState.terminated.reason} | grep -E 'OOMKilled|Error'")
+		return err
+	})
+
+	c.run(fmt.Sprintf(change, `{"settings": null}`) + " && radial wait recipe/orders -n shop --timeout 3m")
+	c.expect(query+`"SELECT answer, current_setting('shared_buffers') FROM kept"`, "42|64MB")
 }
 
 // lockedOut waits for a successful login, and empties the journal. It returns the seconds from the first failed login to the last one's
