@@ -85,6 +85,6 @@ test.describe('with an operator and a provider', () => {
     await expect(page.getByRole('table', { name: 'Services' })).toContainText('credential generation 2');
     await rotate(3);
     await expect(page.getByRole('table', { name: 'Services' })).toContainText('credential generation 3');
-    await expect(page.getByText('This page may not update by itself')).toBeHidden();
+    await expect(page.getByText('This page may not update automatically')).toBeHidden();
   });
 });

@@ -71,7 +71,9 @@
                   {#if node.backups?.lastBackup}<small>
                       Last backup: <Time value={node.backups.lastBackup} />
                     </small>{/if}
-                  {#if node.backups?.lastProof}<small>Last proof: <Time value={node.backups.lastProof} /></small>{/if}
+                  {#if node.backups?.lastProof}<small>
+                      Last verified: <Time value={node.backups.lastProof} />
+                    </small>{/if}
                   <Marks {node} />
                 </td>
                 <td>

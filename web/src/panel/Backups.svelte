@@ -5,7 +5,7 @@
   import NextStep from './NextStep.svelte';
 
   let { status }: { status: BackupStatus } = $props();
-  const times = $derived({ 'Last good backup': status.lastBackup, 'Last proof': status.lastProof });
+  const times = $derived({ 'Last good backup': status.lastBackup, 'Last verified': status.lastProof });
 </script>
 
 <section aria-label="Backups">

@@ -20,7 +20,7 @@
   {#if about}<p class="muted about">{about}</p>{/if}
   {#if changes.refusal}
     <p class="notice">
-      This page may not update by itself: {changes.refusal}
+      This page may not update automatically: {changes.refusal}
       <button type="button" onclick={reloadAll}>Reload</button>
     </p>
   {/if}

@@ -45,7 +45,7 @@
         <Time value={plan.createdAt} />
       </dd>
       {#if plan.environments?.length}
-        <dt>Approval demanded by</dt>
+        <dt>Approval required by</dt>
         <dd>{plan.environments.map((id) => `Environment ${nameOf(id)}, in the group ${groupOf(id)}`).join('; ')}</dd>
       {/if}
       {#if plan.decision}

@@ -93,7 +93,7 @@
               </Action>
               <Action
                 label="Purge"
-                question="Delete the data of {nameOf(chosen?.resourceId)} for good?"
+                question="Delete the data of {nameOf(chosen?.resourceId)} permanently?"
                 verb="operate"
                 ready={choose(entry)}
                 run={purge}
