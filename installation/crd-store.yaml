@@ -23,7 +23,7 @@ spec:
         - {name: Generation, type: integer, jsonPath: .spec.generation}
       schema:
         openAPIV3Schema:
-          description: StoreMark lets Radial notice a store that is older than the cluster, or another one. Only the server writes it.
+          description: StoreMark lets Radial notice that its database is outdated or has been replaced. Only the server writes it.
           type: object
           required: [spec]
           properties:

@@ -7,7 +7,7 @@ image:
   # Tag of the images. Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of Secrets with logins for that registry.
+  # Names of Secrets with credentials for that registry.
   pullSecrets: []
 
 # Name of this cluster in resource IDs and environments.
@@ -70,7 +70,7 @@ holding:
   failurePolicy: Fail
 
 # Let the server read the logs of pods in this cluster, for the dashboard (docs/reference/roles.md).
-# radial logs needs it only for the owner of a service who has no rights in the cluster.
+# radial logs needs it only for the owner of a service who has no permissions in the cluster.
 podLogs:
   enabled: true
 
@@ -230,7 +230,7 @@ store:
     existingSecret: ""
     key: url
 
-# Scheduled backups of the store (docs/operate/backup.md). They do not contain the key.
+# Scheduled backups of Radial's database (docs/operate/backup.md). They do not contain the key.
 backup:
   # A cron schedule, such as "0 3 * * *". Empty means no backups.
   schedule: ""
@@ -252,7 +252,7 @@ backup:
 # Stop the control plane, and run an idle pod in which `radial server` restores or moves the store.
 maintenance: false
 
-# The key that encrypts the keysets used to seal secrets. If it is lost, no stored secret can be recovered.
+# The key encryption key, which protects the keysets that encrypt secrets. If it is lost, no stored secret can be recovered.
 keys:
   # Secret with the key. Generate the key with `radial keyset new-key` and back it up. If empty, the server generates a
   # key on the database's volume, which is allowed only with SQLite.

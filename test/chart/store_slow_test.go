@@ -68,9 +68,9 @@ func TestReleasesNeverLeaveTheStoreUnasked(t *testing.T) {
 	for name, url := range map[string]string{"first": "a:1@db.test/one", "rotated": "b:2@db.test/one?x=y", "other": "a:1@db.test/two"} {
 		kubectl("create secret generic " + name + " --from-literal=key=k --from-literal=url=postgres://" + url)
 	}
-	run(change+"store.sqlite.existingClaim=other", "the claim radial-store")
-	run(change+postgres, "the claim radial-store")
-	run(change+postgres+",maintenance=true", "the claim radial-store")
+	run(change+"store.sqlite.existingClaim=other", "the PVC radial-store")
+	run(change+postgres, "the PVC radial-store")
+	run(change+postgres+",maintenance=true", "the PVC radial-store")
 
 	stop := func() {
 		t.Helper()

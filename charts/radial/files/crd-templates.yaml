@@ -30,7 +30,7 @@ spec:
         - {name: Message, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].message'}
       schema:
         openAPIV3Schema:
-          description: DeploymentTemplate deploys a Bicep or ARM template as a stack, with the rights of its namespace.
+          description: DeploymentTemplate deploys a Bicep or ARM template as a stack, with the permissions of its namespace.
           type: object
           required: [spec]
           properties:

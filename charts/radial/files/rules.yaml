@@ -20,9 +20,9 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: A server cannot open, read or write its store
+          summary: A server cannot open, read or write Radial's database
           description: >-
-            Requests fail with ServiceUnavailable until the store recovers. Check the database or the volume; /readyz reports
+            Requests fail with ServiceUnavailable until the database recovers. Check PostgreSQL or the volume; /readyz reports
             the cause.
       - alert: RadialRequestsFailing
         expr: sum(rate(radial_http_requests_total{code=~"5.."}[10m])) / sum(rate(radial_http_requests_total[10m])) > 0.05
@@ -32,7 +32,7 @@ groups:
           summary: More than 5% of requests fail with a server error
           description: >-
             The server logs each failure with its request ID. Check radial_store_call_duration_seconds to see whether the
-            store is the cause.
+            database is the cause.
       - alert: RadialOperationsWaiting
         expr: max(radial_operations_oldest_waiting_seconds) > 300
         for: 5m
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: Workers are losing operation leases
           description: >-
-            The store is too slow to renew leases, or workers are being starved of CPU or killed. Other workers resume the
+            Radial's database is too slow to renew leases, or workers are being starved of CPU or killed. Other workers resume the
             operations after a delay.
       - alert: RadialStoreSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(radial_store_call_duration_seconds_bucket{call="Accept"}[10m]))) > 0.5
@@ -81,7 +81,7 @@ groups:
         expr: sum(increase(radial_resealed_rows_total{outcome!~"Succeeded|Changed|NotFound"}[1h])) > 0
         labels: {severity: warning}
         annotations:
-          summary: Rows cannot be resealed after a key rotation
+          summary: Rows cannot be re-encrypted after a key rotation
           description: >-
             If the outcome is Unreadable, no key can decrypt a value and its resource must be written again. Otherwise an old
             version of the data keyset remains in use. See the server's log for details.
@@ -90,13 +90,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Audit records were lost
-          description: Authorization decisions could not be written to the store in time. The server's log shows when this happened.
+          description: Authorization decisions could not be written to the database in time. The server's log shows when this happened.
       - alert: RadialPaused
         expr: max(radial_paused) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Radial is paused, because its store is older than the cluster or another one
+          summary: Radial is paused, because its database is outdated or has been replaced
           description: Workloads keep running, but nothing is provisioned or deleted. Run radial store diff, and then radial store resume.
       - alert: RadialDrift
         expr: max(radial_drifted_resources) > 0
@@ -158,7 +158,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: The proof of a database's backups has failed or is overdue
+          summary: The verification of a database's backups has failed or is overdue
           description: The backups may not be restorable. Run radial backup verify {{ $labels.resource }} for the cause.
       # The last run has not succeeded, a run was not started, or the CronJob is suspended or deleted. A run may take an hour.
       - alert: RadialStoreBackupFailing
@@ -173,7 +173,7 @@ groups:
         for: 1h
         labels: {severity: critical}
         annotations:
-          summary: The backups of Radial's store fail or are overdue
+          summary: The backups of Radial's database fail or are overdue
           description: Run radial doctor, which examines the CronJob radial-backup in namespace {{ $labels.namespace }}.
       - alert: RadialDiskAlmostFull
         expr: >-
@@ -183,9 +183,9 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: The disk of a database, of its backups or of Radial's store is almost full
+          summary: The disk of a database, of its backups or of Radial's own database is almost full
           description: >-
-            The claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has {{ $value | humanizePercentage }} left.
+            The PVC {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has {{ $value | humanizePercentage }} left.
             Enlarge it before writes fail.
       - alert: RadialDiskFillingUp
         expr: >-
@@ -196,9 +196,9 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The disk of a database, of its backups or of Radial's store will be full within four days
+          summary: The disk of a database, of its backups or of Radial's own database will be full within four days
           description: >-
-            The claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has {{ $value | humanizePercentage }} left.
+            The PVC {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has {{ $value | humanizePercentage }} left.
             Enlarge it, or find out what fills it.
       - alert: RadialControllerAbsent
         expr: absent(controller_runtime_reconcile_total{controller="deployment"})

@@ -65,7 +65,7 @@ spec:
       expression: "variables.wasProtected ? variables.ownPolicy : variables.before.spec.persistentVolumeReclaimPolicy"
   validations:
     - expression: variables.claim != '' && variables.before.metadata.?annotations[?'pv.kubernetes.io/provisioned-by'].hasValue()
-      message: Radial may change only volumes that were provisioned for a claim
+      message: Radial may change only volumes that were provisioned for a PVC
       reason: Forbidden
     # A volume that a backup tool has restored for a new claim may keep the annotation that it came with.
     - expression: >-
@@ -80,7 +80,7 @@ spec:
         variables.after.spec.claimRef.?uid.orValue('') != '' && (variables.after.spec.claimRef.uid == variables.claim ||
         variables.wasProtected && variables.before.status.phase == 'Released' &&
         variables.after.spec.persistentVolumeReclaimPolicy == 'Retain')
-      message: Radial may bind only a released volume that it has kept, and only to a claim of the same name and namespace
+      message: Radial may bind only a released volume that it has kept, and only to a PVC of the same name and namespace
       reason: Forbidden
     - expression: >-
         [[variables.before.spec, variables.after.spec], [variables.after.spec, variables.before.spec]].all(pair, pair[0].all(field,
@@ -145,7 +145,7 @@ spec:
   validations:
     - expression: "!(variables.expires && variables.unchanged)"
       message: >-
-        Radial has set Retain only for its recovery window. To keep this volume for good, run
+        Radial has set Retain only for its recovery window. To keep this volume permanently, run
         kubectl annotate pv NAME --overwrite radapp.io/recovery-policy=Retain
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -59,7 +59,7 @@ template:
 {{- end -}}
 
 {{- with and .Values.server.enabled .Values.backup }}
-{{- if and .restore (not .bucket) }}{{ fail "backup.restore needs backup.bucket; for a claim, see docs/operate/backup.md" }}{{ end }}
+{{- if and .restore (not .bucket) }}{{ fail "backup.restore needs backup.bucket; for a PVC, see docs/operate/backup.md" }}{{ end }}
 {{- if and .bucket (not .existingSecret) }}{{ fail "backup.bucket needs backup.existingSecret, the Secret with its keys" }}{{ end }}
 {{- if and .bucket (not (include "radial.config" $ | fromYaml).key) }}
 {{- fail "backup.bucket needs keys.existingSecret, because no backup opens without the key (docs/operate/secrets.md)" }}
@@ -68,7 +68,7 @@ template:
 
 {{- if and .Values.server.enabled (.Values.backup).schedule }}
 {{- if and (eq .Values.store.kind "sqlite") (eq (include "radial.backupClaim" .) (include "radial.storeClaim" .)) }}
-{{- fail "backup.existingClaim is the claim of the store: name another, so that the backups outlive that volume" }}
+{{- fail "backup.existingClaim is the PVC of Radial's database: name another, so that the backups outlive that volume" }}
 {{- end }}
 {{- $labels := include "radial.labels" (dict "root" . "name" "radial-backup") }}
 {{- $job := include "radial.backupJob" . }}

@@ -13,7 +13,7 @@
 
 {{- with (($volumes.store).persistentVolumeClaim).claimName }}
 {{- if and (not (and $sqlite (eq . $claim))) ((lookup "v1" "PersistentVolumeClaim" $namespace .).spec).volumeName }}
-{{- $left = append $left (print "the SQLite store on the claim " .) }}
+{{- $left = append $left (print "the SQLite store on the PVC " .) }}
 {{- end }}
 {{- end }}
 

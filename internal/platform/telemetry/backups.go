@@ -13,9 +13,9 @@ var (
 	lastBackupDesc = prometheus.NewDesc("radial_backup_last_success_timestamp_seconds",
 		"Time of the last good backup of a database; 0 if none is known.", []string{"environment", "resource"}, nil)
 	lastProofDesc = prometheus.NewDesc("radial_backup_last_proof_timestamp_seconds",
-		"Time at which a backup of a database was last proved; 0 if none was.", []string{"environment", "resource"}, nil)
+		"Time at which a backup of a database was last verified; 0 if none was.", []string{"environment", "resource"}, nil)
 	backupProblemDesc = prometheus.NewDesc("radial_backup_problem",
-		"1 while the backups of a database or their proofs fail or are overdue, and otherwise 0 without a reason.",
+		"1 while the backups of a database or their verifications fail or are overdue, and otherwise 0 without a reason.",
 		[]string{"environment", "resource", "reason"}, nil)
 )
 

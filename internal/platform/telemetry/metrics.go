@@ -88,16 +88,16 @@ func NewMetrics() *Metrics {
 			WithLabelValues(),
 		coalesced: f.histogram("store_commit_writes", "Writes per commit (SQLite).", []float64{1, 2, 4, 8, 16, 32, 64, 128, 256}).
 			WithLabelValues(),
-		sealed:   f.counter("sealed_values_total", "Values sealed and opened, by action and outcome.", "action", "outcome"),
-		resealed: f.counter("resealed_rows_total", "Rows sealed again with a newer version of the data keyset, by outcome.", "outcome"),
+		sealed:   f.counter("sealed_values_total", "Values encrypted and decrypted, by action and outcome.", "action", "outcome"),
+		resealed: f.counter("resealed_rows_total", "Rows re-encrypted with a newer version of the data keyset, by outcome.", "outcome"),
 		swept: f.counter("store_swept_rows_total", "Expired rows deleted: completed operations and audit records.").
 			WithLabelValues(),
 		drifted: f.gauge("drifted_resources", "Resources and stacks whose objects differ from what was applied; 0 without workers.").
 			WithLabelValues(),
-		kept: f.gauge("recoverable_volumes", "Volumes that are kept after their claims were deleted; 0 without workers.").WithLabelValues(),
+		kept: f.gauge("recoverable_volumes", "Volumes that are kept after their PVCs were deleted; 0 without workers.").WithLabelValues(),
 		keptBytes: f.gauge("recoverable_volume_bytes", "Capacity of the volumes that are kept for a recovery; 0 without workers.").
 			WithLabelValues(),
-		paused: f.gauge("paused", "1 while Radial is paused, because its store is older than the cluster or another one.").WithLabelValues(),
+		paused: f.gauge("paused", "1 while Radial is paused, because its database is outdated or has been replaced.").WithLabelValues(),
 		overLimit: f.gauge("recovery_limits_exceeded", "Environments whose kept volumes exceed their size limit; 0 without workers.").
 			WithLabelValues(),
 		spaceUsed: f.gauge("recovery_over_limit_bytes", "Kept capacity of the five largest resources of each environment over its size limit.",

@@ -30,7 +30,7 @@ var (
 		"Creation time of the primary data keyset version, in seconds since the Unix epoch.", nil, nil)
 	excessRolesDesc = prometheus.NewDesc("radial_roles_awaiting_withdrawal",
 		"Roles that no workload holds any more, and that the recipe for identities has not yet removed.", nil, nil)
-	storeUpDesc = prometheus.NewDesc("radial_store_up", "1 when the store can be read and written, else 0.", nil, nil)
+	storeUpDesc = prometheus.NewDesc("radial_store_up", "1 when Radial's database can be read and written, else 0.", nil, nil)
 )
 
 // NewCollector returns a collector of the store's queue and keyset metrics. It queries the store on scrape, at
