@@ -184,7 +184,7 @@ func TestTeamFromGitGetsItsNamespaceAndLosesALeaver(t *testing.T) {
 	c.mustKubectl("root", "", "create namespace old")
 	c.uninstall("old", c.install("old"))
 	declare("old")
-	c.prints("team create old -e production --use-existing --kubeconfig root", "not fixed")
+	c.prints("team create old -e production --use-existing --kubeconfig root", "not pinned")
 	if got := c.install("old"); got != "default-old" {
 		t.Errorf("the database is in group %s, although default-old has its data", got)
 	}

@@ -241,7 +241,7 @@ func testRefusals(t *testing.T, i installation) {
 			}
 			return []string{command, "web", "-e", "production", "--kubeconfig", kubeconfig}
 		}
-		i.mustFail(t, args(reader), "no right", strconv.Quote(right), "namespace live")
+		i.mustFail(t, args(reader), "no permission", strconv.Quote(right), "namespace live")
 		i.mustFail(t, args(other), "runs in cluster local, but your kubeconfig selects another one")
 	}
 }

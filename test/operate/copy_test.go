@@ -77,7 +77,7 @@ func TestCopiesAndBackupsFromConnectionDataOnARealNode(t *testing.T) {
 	const old = "kubectl -n shop exec postgres-0 -- psql -U shop -c "
 	c.run(old + `"CREATE ROLE reader LOGIN BYPASSRLS PASSWORD 'reads-all' IN ROLE shop" -U postgres`)
 	c.run("kubectl -n shop create secret generic reader --from-literal username=reader --from-literal password=reads-all")
-	c.expect("radial backup create postgres --claim backups --login-secret reader"+member, "written to claim backups")
+	c.expect("radial backup create postgres --claim backups --login-secret reader"+member, "written to PVC backups")
 	c.run(old + "'TRUNCATE orders'")
 	refuses("radial backup restore postgres --claim backups", "would be the same database")
 	c.run("radial backup restore postgres --claim backups --in-place --yes" + member)

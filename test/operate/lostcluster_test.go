@@ -131,8 +131,8 @@ func runProduction(c *company) (rows string) {
 	c.runSchedules("backup")
 	c.runSchedules("verify")
 	c.expect("radial backup verify ledger", "restores 1000 rows in 1 table")
-	c.expect("! radial backup verify ledger --disk 1Ki 2>&1", "not proved", "too little room")
-	c.expect("radial show ledger", "proof")
+	c.expect("! radial backup verify ledger --disk 1Ki 2>&1", "not verified", "too little room")
+	c.expect("radial show ledger", "Last verified")
 	c.run(`kubectl -n radial-system create job tonight --from=cronjob/radial-backup
 		kubectl -n radial-system wait job/tonight --for=condition=Complete --timeout=3m`)
 	return rows

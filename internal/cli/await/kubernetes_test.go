@@ -47,7 +47,7 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 		"a class that cannot grow": {r: undeployed("a claim grows only if its StorageClass has allowVolumeExpansion"), wantErr: "grows only"},
 		"another class":            {r: undeployed("Immutable fields can be set only at creation"), wantErr: "Immutable"},
 		"pods over a limit":        {r: undeployed("its namespace would refuse the new pods"), wantErr: "would refuse"},
-		"an unbound claim":         {r: undeployed("cannot resize the claims of db: the claim a has no volume yet"), reason: "no volume yet"},
+		"an unbound claim":         {r: undeployed("cannot resize the PVCs of db: the PVC a has no volume yet"), reason: "no volume yet"},
 		"a registry that is down": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeDownload)+": later"),
 			reason: "later"},
 		"stalled": {r: recipe(condition("Ready", metav1.ConditionFalse, "x"),

@@ -148,18 +148,18 @@ func (c *Cluster) WithLoginSecret(ctx context.Context, s Server, name string) (S
 	case name == "":
 		return s, nil
 	case s.Login == nil:
-		return s, core.Errorf(core.CodeConflict, "the backups of %s use the login of its recipe: leave out --login-secret", s.Resource.Name())
+		return s, core.Errorf(core.CodeConflict, "the backups of %s use its recipe's credentials: leave out --login-secret", s.Resource.Name())
 	}
 
 	secret, err := c.typed.CoreV1().Secrets(s.namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
-		return s, fmt.Errorf("cannot read the login in namespace %s: %w", s.namespace, err)
+		return s, fmt.Errorf("cannot read the credentials in namespace %s: %w", s.namespace, err)
 	}
 	// A value that comes from a file may have a byte order mark and the end of a line.
 	value := func(key string) string { return strings.Trim(string(secret.Data[key]), "\ufeff\r\n") }
 	username, password := value(corev1.BasicAuthUsernameKey), value(corev1.BasicAuthPasswordKey)
 	if username == "" || password == "" {
-		return s, core.Errorf(core.CodeConflict, "the Secret %s/%s has no login: give it the keys username and password", s.namespace, name)
+		return s, core.Errorf(core.CodeConflict, "the Secret %s/%s has no credentials: give it the keys username and password", s.namespace, name)
 	}
 
 	s.Login = new(s.Login.As(username, password))

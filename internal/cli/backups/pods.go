@@ -44,7 +44,7 @@ type Location struct {
 func (l Location) IsSet() bool { return l.Bucket != "" || l.Claim != "" }
 
 // String describes the location for messages.
-func (l Location) String() string { return cmp.Or(l.Bucket, "claim "+l.Claim) }
+func (l Location) String() string { return cmp.Or(l.Bucket, "PVC "+l.Claim) }
 
 // Server is the server of a resource. Either the ConfigMap NAME-backup of its recipe describes it, or its connection data does.
 type Server struct {

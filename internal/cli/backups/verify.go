@@ -114,7 +114,7 @@ func (c *Cluster) Verify(ctx context.Context, s Server, from Location, b Backup,
 	proof, err := c.prove(ctx, s, from, b, room)
 	failed, hasRun := errors.AsType[failure](err)
 	if errors.Is(err, errNoRoom) || (hasRun && lackOfRoom().MatchString(failed.log)) {
-		return proof, fmt.Errorf("backup %s is not proved, but may be good: %w\nChange the limits with --disk and --memory", b.Name, err)
+		return proof, fmt.Errorf("backup %s is not verified, but may be good: %w\nChange the limits with --disk and --memory", b.Name, err)
 	}
 
 	counts := isLatest && b.Server == s.name && s.isOwn(from)
@@ -125,7 +125,7 @@ func (c *Cluster) Verify(ctx context.Context, s Server, from Location, b Backup,
 		c.record(ctx, s, radapp.AnnotationLastProof)
 	}
 	if err != nil {
-		return proof, fmt.Errorf("backup %s is not proved: %w", b.Name, err)
+		return proof, fmt.Errorf("backup %s is not verified: %w", b.Name, err)
 	}
 	return proof, nil
 }

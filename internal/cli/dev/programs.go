@@ -34,7 +34,7 @@ func findPrograms(bin, node string) (programs, error) {
 		}
 	}
 	if len(missing) > 0 {
-		return p, fmt.Errorf("cannot find %s next to radial in %s: developer mode needs all programs in one directory, and go install "+
+		return p, fmt.Errorf("cannot find %s next to radial in %s: developer mode needs all binaries in one directory, and go install "+
 			"cannot build devcluster; unpack an archive from https://github.com/radial-project/radial/releases and run its radial, "+
 			"or run make build in a clone",
 			joinNames(missing), bin)

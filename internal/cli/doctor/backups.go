@@ -83,12 +83,12 @@ func (e *examination) checkStoreBackups(ctx context.Context) error {
 	if !status.HasProblem() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.report.Notes = append(e.report.Notes, "Radial's store: "+status.Summary())
+		e.report.Notes = append(e.report.Notes, "Radial's database: "+status.Summary())
 		return nil
 	}
 
 	f := backupFinding(Object{Kind: "CronJob", Namespace: namespace, Name: storeBackupName}, status)
-	f.Cause = "it backs up Radial's store, and " + f.Cause
+	f.Cause = "it backs up Radial's database, and " + f.Cause
 	switch cronJob := objects.Backups.CronJob; {
 	case cronJob == nil:
 		f.NextStep = e.layout.reinstall()

@@ -53,7 +53,7 @@ func (e *examination) checkServerSettings(ctx context.Context) error {
 	}
 
 	if core.StringAt(config, "key") == "" {
-		e.warn("KeyBesideStore", installationObject, "the key that protects its secrets is on the volume of its store",
+		e.warn("KeyBesideStore", installationObject, "the key that protects its secrets is on the volume of its database",
 			"move the key into a Secret, and keep a copy outside the cluster (docs/operate/secrets.md)")
 	}
 	if core.StringAt(config, "oidcFile") == "" && core.StringAt(config, "oidcIssuer") == "" {
@@ -64,7 +64,7 @@ func (e *examination) checkServerSettings(ctx context.Context) error {
 	server, err := e.kube.AppsV1().Deployments(e.layout.namespace).Get(ctx, installation.ServerAccount, metav1.GetOptions{})
 	if err == nil && ptr.Deref(server.Spec.Replicas, 1) < 2 { // The chart allows more only with PostgreSQL.
 		e.warn("SingleServer", installationObject, "it has one server, so each restart stops the API",
-			"use PostgreSQL as its store, and set the chart value server.replicas=2 (docs/operate/stores.md)")
+			"use PostgreSQL as its database, and set the chart value server.replicas=2 (docs/operate/stores.md)")
 	}
 	return err
 }

@@ -60,11 +60,11 @@ func (e *examination) checkStoreSchedule(ctx context.Context) error {
 	case err != nil:
 		return err
 	case schedule == nil:
-		e.warn(reason, installationObject, "its store has no scheduled backups", configure)
+		e.warn(reason, installationObject, "its database has no scheduled backups", configure)
 	case storeDestination(schedule).claim == "radial-backups":
-		e.warn(reason, installationObject, "the backups of its store are on a volume that is lost with the cluster", configure)
+		e.warn(reason, installationObject, "the backups of its database are on a volume that is lost with the cluster", configure)
 	case schedule.Status.LastSuccessfulTime == nil:
-		e.warn(reason, installationObject, "no backup of its store has succeeded yet",
+		e.warn(reason, installationObject, "no backup of its database has succeeded yet",
 			"run kubectl -n "+schedule.Namespace+" create job first-backup --from=cronjob/radial-backup, and read that Job's log")
 	}
 	return nil
@@ -133,7 +133,7 @@ func (e *examination) checkEverProved(ctx context.Context, server Object, settin
 	}
 
 	if status, _ := backupstate.Decide(objects, arm.BackupStatus{}, e.clock.Now()); status.LastProof.IsZero() {
-		e.warn("BackupNeverProved", server, "none of its backups has been proved",
+		e.warn("BackupNeverProved", server, "none of its backups has been verified",
 			"run radial backup verify "+settings.Annotations[radapp.AnnotationOwner])
 	}
 	return nil
@@ -154,16 +154,16 @@ func (e *examination) checkStoreBucket(ctx context.Context) error {
 	}
 
 	const reason = "StoreBucketShared"
-	const separate = "give the store a bucket and a key of its own, because its backups hold every team's records (docs/operate/backup.md)"
+	const separate = "give Radial's database its own bucket and key, because its backups hold every team's records (docs/operate/backup.md)"
 	storeKey := ""
 	if e.Production {
 		storeKey = e.accessKey(ctx, schedule.Namespace, store.secret)
 	}
 	return e.eachDestination(ctx, func(server Object, d destination) {
 		if bucketOf(d.bucket) == bucketOf(store.bucket) {
-			e.warn(reason, server, "its backups are in the same bucket as those of Radial's store", separate)
+			e.warn(reason, server, "its backups are in the same bucket as those of Radial's database", separate)
 		} else if storeKey != "" && storeKey == e.accessKey(ctx, server.Namespace, d.secret) {
-			e.warn(reason, server, "its backups use the same key as those of Radial's store", separate)
+			e.warn(reason, server, "its backups use the same key as those of Radial's database", separate)
 		}
 	})
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
-const upgradeOlder = "upgrade the older programs, the server first (docs/operate/upgrade.md)"
+const upgradeOlder = "upgrade the older components, the server first (docs/operate/upgrade.md)"
 
 func (e *examination) serverObject() Object { return Object{Kind: "Server", Name: e.report.Server} }
 

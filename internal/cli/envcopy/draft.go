@@ -136,7 +136,7 @@ func (c *Draft) copyObject(parent []string, object map[string]any) {
 		switch {
 		case envsettings.MatchesAny(ownPaths, path, false), isObject && len(nested) == 0 && !envsettings.MatchesAny(copiedPaths, path, false):
 		case len(path) == 3 && path[0] == "recipes" && envsettings.HasLogin(core.StringAt(nested, "templatePath")):
-			c.omit(path, fmt.Sprintf("the recipe %s for %s, whose address has a login", path[2], path[1]), c.registerRemedy(path))
+			c.omit(path, fmt.Sprintf("the recipe %s for %s, whose address contains credentials", path[2], path[1]), c.registerRemedy(path))
 		case envsettings.MatchesAny(copiedPaths, path, false):
 			c.copySetting(path, v)
 		case isObject && envsettings.MatchesAny(slices.Concat(copiedPaths, ownPaths, describedPaths()), path, true):
@@ -226,15 +226,15 @@ func (c *Draft) registerRemedy(path []string) string {
 
 // described says what some settings are, and which flag of radial env update sets them if there is one.
 var described = []struct{ path, what, flag string }{
-	{"recipeConfig.bicep.authentication", "the logins for OCI registries", "--registry-secret HOST=SECRET"},
+	{"recipeConfig.bicep.authentication", "the credentials for OCI registries", "--registry-secret HOST=SECRET"},
 	{"recipeConfig.terraform.terraformrc.credentials", "the tokens for Terraform registries", "--terraform-registry-secret HOST=SECRET"},
-	{"recipeConfig.terraform.authentication", "the logins for git servers", "--git-secret HOST=SECRET"},
+	{"recipeConfig.terraform.authentication", "the credentials for git servers", "--git-secret HOST=SECRET"},
 	{"recipeConfig.terraform.backend", "the location of Terraform state, which is in the control plane until you set one", ""},
 	{"recipeConfig.terraform.providers", "the configuration of Terraform providers", ""},
 	{"recipeConfig.env", "the environment variables of recipes", ""},
 	{"recipeConfig.envSecrets", "the secret environment variables of recipes", ""},
-	{"terraformSettings", "the Terraform settings with their logins and the location of state", ""},
-	{"bicepSettings", "the logins for OCI registries", ""},
+	{"terraformSettings", "the Terraform settings with their credentials and the location of state", ""},
+	{"bicepSettings", "the credentials for OCI registries", ""},
 	{"compute.identity", "the cloud identity", ""},
 	{"providers.azure", "the Azure scope", "--azure-subscription-id ID --azure-resource-group GROUP"},
 	{"providers.aws", "the AWS scope", "--aws-account-id ID --aws-region REGION"},

@@ -77,6 +77,6 @@ func Explain(err error, verb, resource, namespace string) error {
 }
 
 func forbidden(verb, resource, namespace string) error {
-	return core.Errorf(core.CodeForbidden, "your kubeconfig has no right to %[1]s %[2]s in namespace %[3]s: "+
+	return core.Errorf(core.CodeForbidden, "your kubeconfig has no permission to %[1]s %[2]s in namespace %[3]s: "+
 		"ask an administrator of the cluster for a role with the verb %[1]q on the resource %[2]q", verb, resource, namespace)
 }

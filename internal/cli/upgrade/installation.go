@@ -33,7 +33,7 @@ type installation struct {
 func checkOwner(ctx context.Context, api *client.Client) error {
 	_, err := api.AuditRecords(ctx, client.AuditQuery{Limit: 1})
 	if core.IsCode(err, core.CodeForbidden) {
-		return core.Errorf(core.CodeForbidden, "only an Owner of the plane sees the whole installation: "+
+		return core.Errorf(core.CodeForbidden, "only an Owner of the installation sees all of it: "+
 			"ask one to run this command, or read docs/reference/upgrade-notes.md")
 	}
 	return unlessMissing(err)

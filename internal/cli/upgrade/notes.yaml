@@ -24,7 +24,7 @@
       text: >-
         [Roll out](guides/change-a-recipe.md) the bundled recipes, which restarts no server. Until then, the schedule of a database that has
         lost its disk deletes the good backups. Afterwards, the earlier backups [stay](guides/database-backups.md#which-backups-are-kept)
-        until you run `radial backup delete`, so a claim for backups needs room for twice as many.
+        until you run `radial backup delete`, so a PVC for backups needs room for twice as many.
     - topic: all
       text: >-
         The store's earlier backups name no installation, so [they are no longer deleted](operate/backup.md#which-backups-are-deleted).
@@ -60,7 +60,7 @@
     - topic: all
       text: >-
         `radial recipe register` previews the affected resources for up to a minute, and may ask at a terminal; `--yes` answers. Values
-        that 0.5.0 has saved in a Secret `NAME-saved-…` do not return by themselves when their Recipe is removed.
+        that 0.5.0 has saved in a Secret `NAME-saved-…` do not return automatically when their Recipe is removed.
     - topic: all
       text: >-
         [A rollback and a CronJob](reference/holding.md#rollbacks-and-cronjobs) no longer wait for a Recipe's change, because that caused
@@ -191,7 +191,7 @@
       critical: true
       text: >-
         Push the image `radial`, and back up [as described for 0.4.0](operate/upgrade.md#from-040-or-earlier). The chart refuses to switch
-        stores outside maintenance, and the SQLite store's volume outlives its claim.
+        stores outside maintenance, and the SQLite store's volume outlives its PVC.
     - topic: helm
       text: >-
         Registering a chart again keeps its results; remove one with `--unset-result`. `{{values.PATH}}` in a result is now expanded.
@@ -257,7 +257,7 @@
         which runs its recipe even if nothing has changed.
     - topic: all
       text: >-
-        A value that was sealed only for resembling a password, such as `postgres.shop.svc`, becomes public at its recipe's next run
+        A value that was encrypted only for resembling a password, such as `postgres.shop.svc`, becomes public at its recipe's next run
         (`radial resource reconcile`).
     - topic: all
       text: >-
@@ -266,18 +266,18 @@
     - topic: all
       critical: true
       text: >-
-        A secret that was added to a parameter or a chart's `outputs.secrets` was stored in plain text. [Seal
+        A secret that was added to a parameter or a chart's `outputs.secrets` was stored in plain text. [Encrypt
         it](reference/secrets.md#recipe-parameters) with `radial resource reconcile` on its environment, pack or resource, and rotate it.
         Using a pack with secrets needs [a role](reference/roles.md#secrets-of-an-environment). Mark harmless values with
         `--public-parameter`.
     - topic: all
       text: >-
-        A parameter that 0.3.0 sealed stays wholly hidden until you set it again.
+        A parameter that 0.3.0 encrypted stays wholly hidden until you set it again.
     - topic: all
       critical: true
       text: >-
-        Finish the upgrade, including `radial`, before you edit or copy an environment or a pack. A GET shows sealed fields as
-        `"[secret]"`, which an old replica would store literally. Old replicas also cannot open sealed `outputs.secrets`.
+        Finish the upgrade, including `radial`, before you edit or copy an environment or a pack. A GET shows encrypted fields as
+        `"[secret]"`, which an old replica would store literally. Old replicas also cannot decrypt `outputs.secrets`.
     - topic: all
       text: >-
         After `radial env switch`, changing another environment's stack, application or resource needs `-e`, `-g` or an id. `adopt`,
@@ -316,7 +316,7 @@
     - topic: templates
       text: >-
         Values that a Bicep or ARM recipe computes from a secret under eight characters are
-        [sealed](reference/secrets.md#values-computed-from-secrets) too. Read them through a connection or `listSecrets()`.
+        [encrypted](reference/secrets.md#values-computed-from-secrets) too. Read them through a connection or `listSecrets()`.
     - topic: templates
       text: >-
         Templates and recipes, except Helm recipes, wait for a [custom resource](reference/scopes.md#custom-resources) whose kind declares
@@ -383,7 +383,7 @@
       critical: true
       text: >-
         The next run rewrites declared Key Vault secrets, app settings and connection strings. Runs overwrite changes made by hand, and
-        remove app settings that the template lacks. Without the right `Microsoft.Web/sites/config/list/action`, every run writes a site's
+        remove app settings that the template lacks. Without the permission `Microsoft.Web/sites/config/list/action`, every run writes a site's
         settings.
     - topic: azure
       critical: true
@@ -432,7 +432,7 @@
         fields, changes of case and a stack's changed secrets.
     - topic: data
       text: >-
-        A backup without a claim requests 4Gi of disk (recipe parameter `backupDisk`). A restore adds the backup's size.
+        A backup without a PVC requests 4Gi of disk (recipe parameter `backupDisk`). A restore adds the backup's size.
 
 - commit: "f0b430e3"
   name: "0.2.0"
@@ -453,12 +453,12 @@
     - topic: all
       text: >-
         Without the chart, apply `installation/`, including `crd-templates.yaml`, before you start the new programs. The server gains
-        rights to environments' tokens and, in member clusters too, Dapr's `components`. The controller gains rights to ServiceAccounts,
+        access to environments' tokens and, in member clusters too, Dapr's `components`. The controller gains access to ServiceAccounts,
         DeploymentTemplates, Flux's sources and unsupported kinds, and the operator to Recipes.
     - topic: all
       critical: true
       text: >-
-        Rotate secrets that a recipe returned as values. Its next run (`radial resource reconcile`) seals them; read them through a
+        Rotate secrets that a recipe returned as values. Its next run (`radial resource reconcile`) encrypts them; read them through a
         connection or `listSecrets`.
     - topic: all
       text: >-
@@ -478,7 +478,7 @@
         values.
     - topic: all
       text: >-
-        The server watches more kinds [across the cluster](reference/api.md#the-live-topology), with its existing rights.
+        The server watches more kinds [across the cluster](reference/api.md#the-live-topology), with its existing permissions.
     - topic: all
       text: >-
         For Helm recipes, add `radial-helm` beside `radial-server` in your own image.
@@ -575,7 +575,7 @@
         identity](guides/cloud-identity.md).
     - topic: terraform
       text: >-
-        A Terraform module with secret inputs has all its values sealed if it passes its whole `result` through a function such as
+        A Terraform module with secret inputs has all its values encrypted if it passes its whole `result` through a function such as
         `coalesce`, or returns a called module's sensitive `result`. Write `result` as an object.
     - topic: terraform
       text: >-
@@ -586,7 +586,7 @@
     - topic: terraform
       text: >-
         Recipes' programs run as users 60736 to 61183. Keep these ids free, and add them to `/etc/passwd` in your own worker image. The
-        programs use the server's proxy unless `env` sets another; put a proxy with a login into `envSecrets`. Providers are downloaded
+        programs use the server's proxy unless `env` sets another; put a proxy with credentials into `envSecrets`. Providers are downloaded
         again.
     - topic: terraform
       text: >-
@@ -602,7 +602,7 @@
         `radial backup` needs the new recipe. Bundled databases [keep their scripts](reference/data-services.md#start-scripts) until you
         set `updateScripts`, which those with replicas need. They then restart, and one with `storage: ""` starts empty. In developer mode
         or after `radial init --recipes-dir`, the next write runs that recipe; a registration by digest does not change. Older backups are
-        pruned only from the recipe's own claim.
+        pruned only from the recipe's own PVC.
     - topic: containers
       critical: true
       text: >-
@@ -632,11 +632,11 @@
         registrations of the bundled recipes lock nothing.
     - topic: roles
       text: >-
-        Give the Owners of an environment the role Contributor on the settings, secret stores and recipe packs with sealed parameters that
+        Give the Owners of an environment the role Contributor on the settings, secret stores and recipe packs with encrypted parameters that
         it [links to](reference/roles.md#secrets-of-an-environment) in other groups. Otherwise its recipes fail and name the grant.
     - topic: roles
       text: >-
-        Version 0.2.0 did not record a writer's groups. Linked settings and secret stores keep working. If an environment uses sealed
+        Version 0.2.0 did not record a writer's groups. Linked settings and secret stores keep working. If an environment uses encrypted
         parameters of a pack in another resource group, its last writer needs the role by name, or must run `radial resource reconcile` on
         it. The same holds for its Terraform settings, and for packs or settings that get another resource group's secrets.
     - topic: members
@@ -697,7 +697,7 @@
     - topic: all
       critical: true
       text: >-
-        Readers and backups have had secure recipe parameters, so rotate them. Seal them with `radial resource reconcile` on their
+        Readers and backups have had secure recipe parameters, so rotate them. Encrypt them with `radial resource reconcile` on their
         environment, pack or resource. A resource's status shows them until its next run.
     - topic: all
       critical: true
@@ -724,7 +724,7 @@
         To keep a system-assigned managed identity, unset `AZURE_CLIENT_ID`.
     - topic: all
       text: >-
-        Upgrade every replica and controller before you use registered clusters, registry logins, signatures, `values`, `valuesFrom`,
+        Upgrade every replica and controller before you use registered clusters, registry credentials, signatures, `values`, `valuesFrom`,
         `radial adopt`, templates beyond 4 MiB (counting white space), or a namespace of types beyond 4 MiB or 200,000 values. Old
         replicas apply no worker shares. An old controller reads for its whole cluster, and deletes no replaced objects.
     - topic: all
@@ -772,7 +772,7 @@
     - topic: workloads
       critical: true
       text: >-
-        A Recipe's parameter that its type declares through `$ref`, `allOf`, `anyOf` or `oneOf` was not sealed. Remove it from the Recipe,
+        A Recipe's parameter that its type declares through `$ref`, `allOf`, `anyOf` or `oneOf` was not encrypted. Remove it from the Recipe,
         add it again, and rotate it if it is sensitive.
     - topic: workloads
       text: >-
@@ -844,7 +844,7 @@
     - topic: terraform
       critical: true
       text: >-
-        Version 0.1.0 cannot reseal Terraform state, or restore a backup that contains it. Upgrade every replica and `radial` first.
+        Version 0.1.0 cannot re-encrypt Terraform state, or restore a backup that contains it. Upgrade every replica and `radial` first.
     - topic: terraform
       text: >-
         Review recipes of the kind `terraform`, and [what modules can reach](guides/terraform.md#server-settings). They now run in
@@ -856,7 +856,7 @@
       critical: true
       text: >-
         Do not register the bundled recipes over [the legacy ones](reference/data-services.md#legacy-templates). Registered recipes stay
-        as they are. New registrations get the current templates, which claim 8Gi for each server.
+        as they are. New registrations get the current templates, which request 8Gi for each server.
     - topic: data
       critical: true
       text: >-
@@ -891,10 +891,10 @@
         namespace](operate/cluster-access.md#privileged-workloads).
     - topic: roles
       text: >-
-        If a Controller's assignment is stored in a resource group, repeat `radial role assign` as an Owner of the plane.
+        If a Controller's assignment is stored in a resource group, repeat `radial role assign` as an Owner of the installation.
     - topic: roles
       text: >-
-        Writing `owner` needs Controller or Owner of the plane. Keysets need Owner of the plane, and `/openapi/v3` needs any role.
+        Writing `owner` needs Controller or Owner of the installation. Keysets need such an Owner, and `/openapi/v3` needs any role.
     - topic: settings
       text: >-
         Check `recipeConfig`, `bicepSettings` and `terraformSettings`: they [take effect](guides/registries.md#private-registries), and
@@ -921,7 +921,7 @@
     - topic: replicas
       critical: true
       text: >-
-        Old replicas lose sealed recipe parameters on a GET and PUT. Finish the upgrade before you write anything that has secure
+        Old replicas lose encrypted recipe parameters on a GET and PUT. Finish the upgrade before you write anything that has secure
         parameters.
     - topic: replicas
       critical: true

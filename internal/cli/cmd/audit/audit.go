@@ -29,8 +29,8 @@ func auditList(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List authorization decisions, newest first", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide"),
-		Long: `List the control plane's authorization decisions, newest first. This requires the Owner role on the
-plane.
+		Long: `List the control plane's authorization decisions, newest first. This requires the Owner role for the
+whole installation.
 
 Decisions appear after a short delay. Repeated refusals are combined into one record per minute,
 with the count in the reason. Developer mode does not authorize requests, so its log is empty.

@@ -22,7 +22,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 database that has connection data.
 
 Each command runs a Job in the resource's namespace with your own Kubernetes credentials. To back
-up the control plane's own store, use radial server backup.`,
+up Radial's own database, use radial server backup.`,
 	}
 	c.AddCommand(backupCreate(f), backupList(f), backupVerify(f), backupRestore(f), backupDelete(f))
 	return c
@@ -36,7 +36,7 @@ func backupCreate(f *cmdutil.Factory) *cobra.Command {
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Back up a resource and wait until the backup is complete.
 
-The backup goes to the bucket or claim that the recipe's parameters name, where it counts toward
+The backup goes to the bucket or PVC that the recipe's parameters name, where it counts toward
 backupKeep. With --bucket or --claim it goes to another place, from which nothing is deleted.`,
 		Example: `  radial backup create postgreSqlDatabases orders
   radial backup create postgreSqlDatabases orders --bucket https://s3.example.com/backups --bucket-secret keys`,

@@ -23,7 +23,7 @@ func backupDelete(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "delete " + resolve.Usage, Aliases: []string{"rm"}, Short: "Delete one backup of a resource", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
-		Long: `Delete one backup of a resource for good.
+		Long: `Permanently delete one backup of a resource.
 
 backupKeep deletes only the backups of the database's present data. Use this command for the others,
 which radial backup list marks as kept.`,

@@ -208,7 +208,7 @@ func (o *restoreOptions) existingTarget(ctx context.Context, cp *cmdutil.Control
 	case o.inPlace:
 		return from.resource, nil
 	case o.into == "" && from.resource != nil && from.resource.Properties["resourceProvisioning"] == "manual":
-		return nil, exit.Usagef("%s stands for an existing database, and a new resource with its settings would be the same database: "+
+		return nil, exit.Usagef("%s represents an existing database, and a new resource with its settings would be the same database: "+
 			"use --into or --in-place", from.name)
 	case o.into == "":
 		return nil, nil

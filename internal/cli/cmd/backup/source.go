@@ -42,7 +42,7 @@ func (o *options) addFlags(c *cobra.Command) {
 
 func (o *options) addNamespaceFlag(c *cobra.Command) {
 	o.kubernetes.AddNamespace(o.factory, c,
-		"namespace of the resource or, if none exists, of the claim or Secret (default for these: the kubeconfig context's)")
+		"namespace of the resource or, if none exists, of the PVC or Secret (default for these: the kubeconfig context's)")
 }
 
 // check is the PreRunE of all subcommands.

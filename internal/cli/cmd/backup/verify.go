@@ -21,12 +21,12 @@ type verifyOptions struct {
 func backupVerify(f *cmdutil.Factory) *cobra.Command {
 	o := &verifyOptions{options: options{factory: f}}
 	c := &cobra.Command{
-		Use: "verify " + resolve.Usage, Short: "Prove that a backup can be restored", Args: cobra.RangeArgs(1, 2),
+		Use: "verify " + resolve.Usage, Short: "Verify that a backup can be restored", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Restore a backup of PostgreSQL, MySQL or MongoDB into a throwaway server, and read every table.
 
 The server runs inside the pod of one Job, without a token, a password or an open port. The database
-itself is not touched. If the pod has too little room, the command fails with "not proved".`,
+itself is not touched. If the pod has too little room, the command fails with "not verified".`,
 		Example: `  radial backup verify postgreSqlDatabases orders
   radial backup verify postgreSqlDatabases orders --backup 2026-05-04 --disk 50Gi`,
 		PreRunE: o.check,
@@ -47,7 +47,7 @@ func (o *verifyOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 		return err
 	}
 	if s.archive != nil {
-		return exit.Usagef("%s has an archive, which a recovery proves: run radial backup restore, or verify a dump with --bucket", s.name)
+		return exit.Usagef("%s has an archive, which a recovery verifies: run radial backup restore, or verify a dump with --bucket", s.name)
 	}
 	product, err := s.server.VerifiableProduct()
 	if err != nil {
@@ -78,6 +78,6 @@ func (o *verifyOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 	if proof.Tables == 0 {
 		cp.Term.PrintLine("Warning: this is a backup of an empty database.")
 	}
-	return cp.Term.ShowResult(proof, "Backup %s of %s is proved: it restores %s in %s.",
+	return cp.Term.ShowResult(proof, "Backup %s of %s is verified: it restores %s in %s.",
 		b.Name, nameOf(*s.resource), ui.Pluralize(proof.Rows, product.Row), ui.Pluralize(proof.Tables, product.Table))
 }

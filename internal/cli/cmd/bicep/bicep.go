@@ -13,7 +13,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "bicep", Short: "Compile, check and publish Bicep files",
 		Long: `Radial has its own Bicep compiler. The commands deploy, validate, stack and recipe take .bicep and
 .bicepparam files directly, so you need to build a file only if you want its JSON.
-Linked under the name bicep, this program stands in for the Bicep CLI.
+Linked under the name bicep, this binary emulates the Bicep CLI.
 
 These environment variables apply wherever Bicep is compiled:
   RADIAL_BICEP_ROOT        directory outside of which no file is read (default: the Git repository)

@@ -79,7 +79,7 @@ func bicepBuild(f *cmdutil.Factory) *cobra.Command {
 	}
 	return (&builder{f: f}).command(&cobra.Command{
 		Use: "build FILE|FOLDER...", Short: "Compile Bicep files to ARM JSON",
-		Long: `Compile each NAME.bicep to NAME.json. A folder stands for the .bicep files below it. A file with an
+		Long: `Compile each NAME.bicep to NAME.json. A folder selects the .bicep files below it. A file with an
 error yields no JSON, and the exit code is 1. Modules and extensions from registries are downloaded,
 and pinned in bicep.lock.json.
 

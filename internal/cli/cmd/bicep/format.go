@@ -44,7 +44,7 @@ var layoutFlags = [...]struct{ flag, setting string }{
 func bicepFormat(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "format FILE|FOLDER|-...", Short: "Format Bicep files",
-		Long: `Rewrite .bicep and .bicepparam files in the layout of the Bicep CLI. A folder stands for the files below
+		Long: `Rewrite .bicep and .bicepparam files in the layout of the Bicep CLI. A folder selects the files below
 it, and "-" formats standard input to standard output. The layout follows "formatting" in the nearest
 bicepconfig.json, unless a flag overrides it. A declaration with a syntax error is left as it is.
 

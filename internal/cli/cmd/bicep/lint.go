@@ -16,7 +16,7 @@ func bicepLint(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "lint FILE|FOLDER...", Short: "Check Bicep files without building them",
 		Long: `Report the errors and warnings in .bicep and .bicepparam files and in their modules, each once. A
-folder stands for the files below it. The exit code is 1 if there is an error. The levels of linter
+folder selects the files below it. The exit code is 1 if there is an error. The levels of linter
 rules are set in bicepconfig.json.`,
 		Example: `  radial bicep lint app.bicep production.bicepparam
   radial bicep lint . -o sarif > bicep.sarif`,

@@ -51,7 +51,7 @@ func RunStandIn(ctx context.Context, f *cmdutil.Factory, args []string) int {
 
 func runStandIn(ctx context.Context, f *cmdutil.Factory, args []string) error {
 	if len(args) > 0 && slices.Contains(unsupportedCommands[:], args[0]) {
-		return fmt.Errorf("this program is Radial standing in for Bicep, and does not support the command %q: use Microsoft's Bicep CLI", args[0])
+		return fmt.Errorf("this binary is Radial emulating Bicep, and does not support the command %q: use Microsoft's Bicep CLI", args[0])
 	}
 	root := &cobra.Command{
 		Use: "bicep", Long: "This is Radial's Bicep compiler, which answers the commands of the Bicep CLI " + bicepVersion + ".",
@@ -60,7 +60,7 @@ func runStandIn(ctx context.Context, f *cmdutil.Factory, args []string) error {
 	}
 	addCommands(root, f)
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return fmt.Errorf("%w; this program is Radial standing in for Bicep (see %s --help)", err, c.CommandPath())
+		return fmt.Errorf("%w; this binary is Radial emulating Bicep (see %s --help)", err, c.CommandPath())
 	})
 	root.SetArgs(append([]string{}, args...)) // For nil, cobra would read the arguments of the process.
 	root.SetIn(f.Term.In)

@@ -27,7 +27,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "credential", Aliases: []string{"credentials"}, Short: "Manage the credentials with which environments sign in to clouds",
 		Long: `Manage the credentials with which environments sign in to Azure (azure), AWS (aws) and Google Cloud
 (gcp). A credential serves only the environments that it is granted to. These commands need the role
-Owner at the plane.`,
+Owner for the whole installation.`,
 	}
 	c.AddCommand(registerCommand(f), listCommand(f), showCommand(f), grantCommand(f), revokeCommand(f), unregisterCommand(f))
 	return c

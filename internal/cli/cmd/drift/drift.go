@@ -122,7 +122,7 @@ func newRepair(f *cmdutil.Factory) *cobra.Command {
 setting is applied. A stack includes its resources. Without a name, -a, -e or -g selects all their
 members. The command fails if drift remains.
 
-A deleted object that may have held data, such as a claim or a database, comes back empty. It is
+A deleted object that may have held data, such as a PVC or a database, comes back empty. It is
 recreated only with --recreate.`,
 		Example: "  radial drift repair web\n  radial drift repair Radius.Data/postgreSqlDatabases/db --recreate",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {

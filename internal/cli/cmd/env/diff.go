@@ -28,7 +28,7 @@ func environmentDiff(f *cmdutil.Factory, group *string) *cobra.Command {
 as they run, with the environment's parameters.
 
 The cluster, the namespace and the default group are shown, but are no differences. Secrets are never
-shown, and two sealed parameters cannot be compared.`,
+shown, and two encrypted parameters cannot be compared.`,
 		Example: "  radial env diff staging production --exit-code",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			a, err := readSide(ctx, cp, args[0], *group)
@@ -243,7 +243,7 @@ func (c comparison) text() string {
 	}
 	b.WriteString("\n")
 	for _, name := range c.NotCompared {
-		ui.Layoutf(&b, "Not compared, because it is sealed: %s\n", name)
+		ui.Layoutf(&b, "Not compared, because it is encrypted: %s\n", name)
 	}
 	switch {
 	case len(c.Differences) == 0 && len(c.NotCompared) > 0:

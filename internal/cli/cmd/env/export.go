@@ -21,7 +21,7 @@ const environmentExportHelp = `Print environments as a Bicep file that Git can h
 their properties, and the recipe packs and settings that they use in their own group. Applying it
 with radial stack apply, radial deploy or a DeploymentTemplate changes nothing until you edit it.
 
-The file has no secret. Each is a field of its parameter "secrets", and a sealed value stays as it
+The file has no secret. Each is a field of its parameter "secrets", and an encrypted value stays as it
 is unless you pass that field. Environments that share a recipe pack belong in one file.`
 
 // exportedTypes are the types that a file can declare, in its order, with the prefixes of their symbolic names.

@@ -83,7 +83,7 @@ func (f *exportFile) secretsParameter() string {
 		fields += "  " + syntax.QuoteKey(secret.Name) + ": any" + optional + "\n"
 	}
 	return `
-// A field with ? is sealed, and keeps its stored value if you leave it out. A new installation needs all fields.
+// A field with ? is encrypted, and keeps its stored value if you leave it out. A new installation needs all fields.
 #disable-diagnostics no-explicit-any
 @secure()
 @sealed()

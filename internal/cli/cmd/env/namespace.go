@@ -59,7 +59,7 @@ func (o *createOptions) ensureNamespace(
 	case namespace.DeletionTimestamp != nil:
 		state.Warning = fmt.Sprintf("the namespace %s is being deleted: repeat this command when it is gone", state.Name)
 	case strings.HasPrefix(cp.API.URL(), "https:") && !isGranted(namespace, groups[0]): // Developer mode confines nobody.
-		state.Warning = fmt.Sprintf("the existing namespace %s is granted to this environment only if root or an Owner of the plane "+
+		state.Warning = fmt.Sprintf("the existing namespace %s is granted to this environment only if root or an Owner of the installation "+
 			"has created the environment. Otherwise have an administrator run %s", state.Name, grant)
 	}
 	return state, ctx.Err()

@@ -19,11 +19,11 @@ import (
 type registryFlags struct{ oci, terraform, git, keys, identities []string }
 
 func (o *registryFlags) addTo(c *cobra.Command) {
-	c.Flags().StringArrayVar(&o.oci, "registry-secret", nil, "login for an OCI registry, as HOST[/PATH]=SECRET")
+	c.Flags().StringArrayVar(&o.oci, "registry-secret", nil, "credentials for an OCI registry, as HOST[/PATH]=SECRET")
 	c.Flags().StringArrayVar(&o.identities, "registry-identity", nil,
 		"cloud whose identity signs in to an OCI registry, as HOST[/PATH]=azure, aws or gcp")
 	c.Flags().StringArrayVar(&o.terraform, "terraform-registry-secret", nil, "token for a Terraform registry, as HOST=SECRET")
-	c.Flags().StringArrayVar(&o.git, "git-secret", nil, "login for a git server with Terraform modules, as HOST=SECRET")
+	c.Flags().StringArrayVar(&o.git, "git-secret", nil, "credentials for a git server with Terraform modules, as HOST=SECRET")
 	c.Flags().StringArrayVar(&o.keys, "signature-key", nil,
 		"public key that must have signed the recipes of an OCI registry, as HOST[/PATH]=FILE")
 }

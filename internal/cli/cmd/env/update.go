@@ -22,7 +22,7 @@ import (
 )
 
 const environmentUpdateHelp = `Update an environment's namespaces, its recipe packs, its deletion policy, its cloud providers, its
-logins and keys for registries, the cloud roles that connections may get, or with --set any
+credentials and keys for registries, the cloud roles that connections may get, or with --set any
 other property.
 
 A SECRET is [NAMESPACE/]NAME of a Kubernetes Secret, or the ID of a secret store. The flags for
@@ -97,7 +97,7 @@ func (o *updateOptions) run(ctx context.Context, f *cmdutil.Factory, group, name
 		return err
 	}
 	if len(settings) > 0 && !strings.EqualFold(r.ParsedID.Type(), setup.EnvironmentType) {
-		return exit.Usagef("environment %q has type %s: set logins and keys in its bicepSettings or terraformSettings", r.Name,
+		return exit.Usagef("environment %q has type %s: set credentials and keys in its bicepSettings or terraformSettings", r.Name,
 			r.ParsedID.Type())
 	}
 	if err := recipeset.ConfirmDetaching(ctx, cp, r, o.removePacks, o.yes); err != nil {

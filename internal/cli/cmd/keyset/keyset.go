@@ -62,14 +62,14 @@ func keysetTable(k arm.Keysets) ui.Table {
 
 func keysetKeyCommand(f *cmdutil.Factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "new-key", Short: "Generate a key for wrapping the keysets", Args: cobra.NoArgs,
+		Use: "new-key", Short: "Generate a key encryption key, which protects the keysets", Args: cobra.NoArgs,
 		Annotations: cmdutil.WithoutJSONPath(),
 		Long: `Generate a key and print it as a line for a key file, or for the Secret named by the server's --key
 flag. The key is not stored or sent anywhere.
 
 For a new control plane, use it as the only line. To replace the key of a running server, add it
-above the existing lines. The server rewraps the keysets within a minute. Keep the old lines, because
-earlier backups need them.`,
+above the existing lines. The server re-encrypts the keysets within a minute. Keep the old lines,
+because earlier backups need them.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			key, err := seal.NewKey(rand.Reader)
 			if err != nil {

@@ -73,7 +73,7 @@ With --follow, go on with new lines, new pods and restarted containers until int
 
 ` + subject.Help + `
 
-The command uses your own rights in the cluster of --kubeconfig and --kube-context, and refuses
+The command uses your own permissions in the cluster of --kubeconfig and --kube-context, and refuses
 another cluster than the one that the subject runs in. It removes colors from the lines and escapes
 other control characters. -o json prints one object for each line, with its exact text.
 

@@ -24,7 +24,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Long: `A plan is a saved preview. Applying it makes exactly its changes, or fails and names what has moved.
 
 Save one with --save-plan on radial stack what-if, radial deploy or radial recipe what-if. In an
-environment that demands approval, a change that needs it gets a plan by itself, and waits.
+environment that requires approval, a change that needs it gets a plan automatically, and waits.
 A second person with the role Approver or Owner then approves it. Without sign-in, anybody can.`,
 		Example: `  radial env update production --approval All
   radial plan list

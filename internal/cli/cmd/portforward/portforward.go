@@ -45,8 +45,8 @@ when pods are replaced.
 ` + subject.Help + `
 
 Without ports, it forwards the port of the resource or the declared ports of the workload to the same
-local ports. :REMOTE chooses a free local port. The command uses your own rights in the cluster of
---kubeconfig and --kube-context, and refuses another cluster than the one that the subject runs in.`,
+local ports. :REMOTE chooses a free local port. The command uses your own permissions in the cluster
+of --kubeconfig and --kube-context, and refuses another cluster than the one that the subject runs in.`,
 		Example: `  radial port-forward db -e staging
   radial port-forward deployment/web 8080:80 -n shop
   radial port-forward svc/web 8080:80 -n shop`,

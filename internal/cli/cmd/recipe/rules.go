@@ -32,7 +32,8 @@ func (o *constraintFlags) addTo(f *cmdutil.Factory, c *cobra.Command) {
 		"`names` of parameters that resources may not set, or * for all; earlier locks remain")
 	c.Flags().StringSliceVar(&o.unlock, "unlock-parameter", nil, "`names` of locked parameters that resources may set again")
 	c.Flags().StringVar(&o.file, "rules", "", "YAML or JSON `file` with a list of rules, which replaces the recipe's; - is standard input")
-	c.Flags().StringSliceVar(&o.secret, "secret-parameter", nil, "`paths` in parameters to seal, such as auth.pin; earlier marks remain")
+	c.Flags().StringSliceVar(&o.secret, "secret-parameter", nil,
+		"`paths` in parameters to encrypt, such as auth.pin; earlier paths stay encrypted")
 	c.Flags().StringSliceVar(&o.public, "public-parameter", nil, "`paths` in parameters to show, although they look like secrets")
 	for _, flag := range []string{"lock-parameter", "unlock-parameter", "secret-parameter", "public-parameter"} {
 		f.CompleteFlag(c, flag, nil)

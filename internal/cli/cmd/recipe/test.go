@@ -65,7 +65,7 @@ The exit code is 1 if a case fails, and 2 if a test file is invalid or no case i
 	c.Flags().StringVar(&o.run, "run", "", "run only the cases whose names match this regular `expression`")
 	c.Flags().DurationVar(&o.wait, "wait", 5*time.Minute, "with --cluster, how long to wait for each object and each seed or verify step")
 	c.Flags().StringVar(&o.terraform.Program, "terraform-program", "",
-		"`program` that runs modules (default: $RADIAL_TERRAFORM_PROGRAM or tofu)")
+		"`binary` that runs modules (default: $RADIAL_TERRAFORM_PROGRAM or tofu)")
 	c.Flags().StringVar(&o.terraform.Mirror, "terraform-mirror", "",
 		"`directory` to install providers from (default: $RADIAL_TERRAFORM_MIRROR or their registries)")
 	c.Flags().StringSliceVar(&o.passEnv, "pass-env", nil, "`names` of environment variables to pass to modules, such as cloud credentials")

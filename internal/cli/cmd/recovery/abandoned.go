@@ -65,7 +65,7 @@ func acknowledge(f *cmdutil.Factory) *cobra.Command {
 	return &cobra.Command{
 		Use: "acknowledge MOVE", Short: "Accept a move from existing data to an empty database", Args: cobra.ExactArgs(1),
 		Long: `End the condition DataAbandoned and the alert for one move. This deletes nothing, and a later move
-is reported again. It needs the right to change the resource that has moved.`,
+is reported again. You need permission to change the resource that has moved.`,
 		Example:     "  radial recovery acknowledge 5d41402abc4b",
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeMoves),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {

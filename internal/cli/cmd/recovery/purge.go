@@ -18,7 +18,7 @@ func purge(f *cmdutil.Factory) *cobra.Command {
 	var in filter
 	var yes, all bool
 	c := &cobra.Command{
-		Use: "purge ENTRY | RESOURCE | --all", Aliases: []string{"expunge"}, Short: "Delete kept data for good", Args: cobra.MaximumNArgs(2),
+		Use: "purge ENTRY | RESOURCE | --all", Aliases: []string{"expunge"}, Short: "Delete kept data permanently", Args: cobra.MaximumNArgs(2),
 		Long: `Delete the data of an entry now, with its passwords. A volume whose own reclaim policy is Retain
 only leaves the list. Purge all entries before you delete a cluster, or their disks remain.`,
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
@@ -54,7 +54,7 @@ func purgeEntries(ctx context.Context, cp *cmdutil.ControlPlane, entries []arm.D
 	}
 	text := "Nothing to purge."
 	if len(entries) > 0 {
-		if err := cp.Term.Confirm(yes, "Delete "+ui.Printable(strings.Join(lines, ", "))+" for good?"); err != nil {
+		if err := cp.Term.Confirm(yes, "Delete "+ui.Printable(strings.Join(lines, ", "))+" permanently?"); err != nil {
 			return err
 		}
 		text = describePurge(entries)
@@ -105,7 +105,7 @@ func forget(f *cmdutil.Factory) *cobra.Command {
 	var in filter
 	var yes bool
 	c := &cobra.Command{
-		Use: "forget ENTRY | RESOURCE", Short: "Leave kept data outside the cluster running for good", Args: cobra.RangeArgs(1, 2),
+		Use: "forget ENTRY | RESOURCE", Short: "Leave kept data outside the cluster running permanently", Args: cobra.RangeArgs(1, 2),
 		Long: `Give up the data that an entry has in a cloud or on a shared server. Radial then never destroys it.
 The entry keeps its state and its passwords for one more recovery window.`,
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),

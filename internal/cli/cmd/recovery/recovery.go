@@ -23,7 +23,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "recovery", Short: "Bring back the data of deleted resources and stacks",
 		Long: `The volumes of a resource or a stack are kept for the recovery window of its environment after
-their claims are deleted, by Radial or by anybody else. An entry has the volumes that were lost
+their PVCs are deleted, by Radial or by anybody else. An entry has the volumes that were lost
 together, with the request and the passwords that belong to them.
 
 Where the environment keeps data, an entry may have data outside the cluster instead. That runs,

@@ -59,7 +59,7 @@ Run it with --dry-run before you stop the application. That tries the schema in 
 names what would not arrive, and writes to neither database.
 
 The database's own client programs run in a pod, with your Kubernetes credentials. Between two
-namespaces each has a pod with only its own login, and the data passes through this command.`,
+namespaces each has a pod with only its own credentials, and the data passes through this command.`,
 		Example: `  radial resource copy postgres orders -n shop --dry-run
   radial resource copy postgres orders -n shop
   radial resource copy orders orders --from-environment production -e staging --overwrite --allow-writers`,

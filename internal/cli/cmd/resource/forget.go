@@ -24,7 +24,7 @@ func resourceForget(f *cmdutil.Factory) *cobra.Command {
 		Use: "forget " + resolve.Usage, Short: "Remove a resource from Radial, and leave its objects running",
 		Long: `Remove a resource from Radial, and leave its objects, Secrets and cloud resources as they are.
 
-Radial discards its own copy of the resource's secrets and any Terraform state in its store.
+Radial discards its own copy of the resource's secrets and any Terraform state in its database.
 For a resource that a Recipe still requests, set spec.deletionPolicy to Forget and delete the Recipe.`,
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),

@@ -17,9 +17,10 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-const revokeHelp = `Revoke a principal's role at a scope, or revoke an assignment by name or id. The scope is the plane
-unless --group or --scope is set. The change takes effect with the next request. Revoking a role that
-a team gives removes the principal from that team, and with your kubeconfig from its RoleBindings.
+const revokeHelp = `Revoke a principal's role at a scope, or revoke an assignment by name or id. The scope is the whole
+installation unless --group or --scope is set. The change takes effect with the next request. Revoking
+a role that a team gives removes the principal from that team, and with your kubeconfig from its
+RoleBindings.
 
 A principal without a role loses all its roles and leaves all teams, in every environment. Groups of
 your identity provider, organizations and other RoleBindings do not change.`
@@ -56,7 +57,7 @@ func roleRevoke(f *cmdutil.Factory) *cobra.Command {
 		}),
 	}
 	f.GroupFlag(c, &o.group, "resource group that the role applies to")
-	c.Flags().StringVar(&o.scope, "scope", "", "id of the plane, group or resource that the role applies to")
+	c.Flags().StringVar(&o.scope, "scope", "", "id of the installation, group or resource that the role applies to")
 	o.cluster.Add(f, c)
 	cmdutil.ConfirmFlag(c, &o.yes)
 	return c

@@ -22,7 +22,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "role", Aliases: []string{"roles"}, Short: "Manage role assignments",
 		Long: `A role assignment grants a role to a user, group or ServiceAccount. It applies to a scope and
-everything below it: the plane, a resource group (-g) or a single resource.
+everything below it: the installation, a resource group (-g) or a single resource.
 
   Reader       can view resources, operations and graphs
   Approver     a Reader who can approve and reject plans
@@ -81,8 +81,8 @@ func roleAssign(f *cmdutil.Factory) *cobra.Command {
 		Use: "assign PRINCIPAL ROLE", Aliases: []string{"grant"}, Short: "Assign a role to a principal", Args: cobra.ExactArgs(2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(nil, cmdutil.OneOf(roleNames...)),
 		Long: `Assign a role to user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME, using the name that the
-cluster or the OIDC issuer reports. The role applies to the whole plane unless --group or --scope
-narrows it. Repeating an assignment has no effect.
+cluster or the OIDC issuer reports. The role applies to the whole installation unless --group or
+--scope narrows it. Repeating an assignment has no effect.
 
 A role assigned to namespace:NAME or namespace:CLUSTER/NAME applies to the Recipes and workloads in
 that namespace.`,
@@ -118,7 +118,7 @@ that namespace.`,
 		},
 	}
 	f.GroupFlag(c, &group, "resource group that the role applies to")
-	c.Flags().StringVar(&scope, "scope", "", "id of the plane, group or resource that the role applies to")
+	c.Flags().StringVar(&scope, "scope", "", "id of the installation, group or resource that the role applies to")
 	c.Flags().StringVar(&cluster, "cluster", "", "cluster that a Controller acts for")
 	f.CompleteFlag(c, "cluster", cmdutil.CompleteClusters)
 	c.Flags().StringVar(&name, "name", "", "name of the assignment (default: derived from its contents)")

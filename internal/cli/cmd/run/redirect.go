@@ -83,7 +83,7 @@ func (r redirection) findService(ctx context.Context, host localenv.Host) (pods.
 		return d, false, nil
 	case core.IsCode(err, core.CodeForbidden) && host.Namespace != r.namespace:
 		return d, false, core.Errorf(core.CodeForbidden, "the server is %s, in a namespace from which your kubeconfig may not forward ports: "+
-			"run the client in a pod of namespace %s, or ask an administrator for the rights to get services, to list and watch pods and "+
+			"run the client in a pod of namespace %s, or ask an administrator for permission to get services, to list and watch pods and "+
 			"to create pods/portforward in namespace %s", d.Name, r.namespace, host.Namespace)
 	}
 	return d, err == nil, err

@@ -33,8 +33,8 @@ loopback address at which its ports keep their numbers.
 
 Without a name, it takes the only workload with connections in --application, or else in --namespace.
 It refuses to leave the current environment unless -e or -n asks for it. An id or -g is not enough.
-The command uses your own rights in the cluster of --kubeconfig and --kube-context, including the
-right to read the connection's Secret. A password goes only into the program's environment. The program
+The command uses your own permissions in the cluster of --kubeconfig and --kube-context, and needs
+to read the connection's Secret. A password goes only into the program's environment. The program
 gets the signals of the command, which ends with the program's exit code.`
 
 type options struct {

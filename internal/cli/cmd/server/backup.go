@@ -26,7 +26,7 @@ type backupOptions struct {
 func serverBackup(f *cmdutil.Factory) *cobra.Command {
 	var o backupOptions
 	c := &cobra.Command{
-		Use: "backup --to FILE", Short: "Back up a store to a file or a bucket", Args: cobra.NoArgs,
+		Use: "backup --to FILE", Short: "Back up Radial's database to a file or a bucket", Args: cobra.NoArgs,
 		Long: `Write a compressed, checksummed snapshot of the running control plane's store to a file. You must be
 an Owner of the whole installation.
 

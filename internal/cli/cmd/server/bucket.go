@@ -193,7 +193,7 @@ func (b *bucket) send(ctx context.Context, r bucketRequest) (io.ReadCloser, erro
 		case status == http.StatusNotImplemented && r.ifAbsent:
 			r.ifAbsent = false
 		case status < http.StatusInternalServerError && status != http.StatusTooManyRequests:
-			return nil, fmt.Errorf("%s; check the address, the region, the key and its rights", failure)
+			return nil, fmt.Errorf("%s; check the address, the region, the key and its permissions", failure)
 		case attempt >= bucketAttempts, core.Sleep(ctx, backoff.Delay(attempt-1)) != nil:
 			return nil, core.Errorf(core.CodeUnavailable, "%s; try again", failure)
 		}

@@ -26,7 +26,7 @@ func serverCheck(f *cmdutil.Factory) *cobra.Command {
 	var storeName string
 	var in input
 	c := &cobra.Command{
-		Use: "check --store STORE | --from FILE", Short: "Check the integrity of a store or a backup", Args: cobra.NoArgs,
+		Use: "check --store STORE | --from FILE", Short: "Check the integrity of Radial's database or of a backup", Args: cobra.NoArgs,
 		Long: `Run the database's integrity check, read every record, and verify that the records are consistent.
 With --from, verify that a backup is complete and readable instead.
 

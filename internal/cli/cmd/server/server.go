@@ -19,7 +19,7 @@ import (
 // NewCommand returns radial server.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
-		Use: "server", Short: "Back up, restore and check the store of a control plane",
+		Use: "server", Short: "Back up, restore and check Radial's own database (the store)",
 		Long: `A backup comes from the running control plane. With --store, these commands access a store directly.
 A SQLite file must not be in use then; the chart's value maintenance=true stops its server.`,
 	}

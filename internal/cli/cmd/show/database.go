@@ -54,7 +54,7 @@ func (s summary) databaseFields() []string {
 	lastBackup, lastProof := s.backupTimes()
 	d := s.Database
 	if d == nil {
-		return []string{"Last backup", lastBackup, "Last proof", lastProof}
+		return []string{"Last backup", lastBackup, "Last verified", lastProof}
 	}
 
 	lastRotation := "none is recorded"
@@ -64,7 +64,7 @@ func (s summary) databaseFields() []string {
 	image, _, _ := strings.Cut(d.Image, "@")
 	return []string{
 		"Product", strings.TrimSpace(d.Product + " " + d.Version), "Image", image, "Disk", d.disksText(),
-		"Last backup", cmp.Or(lastBackup, "none is known"), "Last proof", cmp.Or(lastProof, "none is known"), "Last rotation", lastRotation,
+		"Last backup", cmp.Or(lastBackup, "none is known"), "Last verified", cmp.Or(lastProof, "none is known"), "Last rotation", lastRotation,
 		"Clients", d.clientsText(), "Deletion", d.deletionText(),
 	}
 }
@@ -78,7 +78,7 @@ func (d database) disksText() string {
 		} else if disk.Bytes == 0 {
 			text = "not bound yet"
 		}
-		lines = append(lines, text+" (claim "+disk.Claim+")")
+		lines = append(lines, text+" (PVC "+disk.Claim+")")
 	}
 
 	switch {

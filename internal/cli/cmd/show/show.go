@@ -51,9 +51,9 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "show " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Show the health, members and pods of an application, a workload or a resource",
 		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its members
-and pods. For a database, it adds the product and its version, the disks, the last backup, proof and
-rotation, the clients, and what a deletion would do. It measures the use of a disk by running df in the
-database's pod, with your own rights in the cluster of --kubeconfig and --kube-context.
+and pods. For a database, it adds the product and its version, the disks, the last backup, verification
+and rotation, the clients, and what a deletion would do. It measures the use of a disk by running df in
+the database's pod, with your own permissions in the cluster of --kubeconfig and --kube-context.
 
 ` + subject.Help + `
 

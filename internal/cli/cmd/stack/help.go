@@ -29,7 +29,7 @@ Each application needs a stack of its own. Those of one environment share its gr
 namespace, so give their resources different names, or each a group (-g) and a namespace.
 
 If the deployment fails, nothing is deleted, and radial why explains the failure. A resource that
-cannot be deleted stays managed, and the next run tries again. If the environment demands approval,
+cannot be deleted stays managed, and the next run tries again. If the environment requires approval,
 the command waits for it (see radial plan --help).
 
 A stack keeps its parameters "environment" and "application" (-e and -a). Changing them needs --move.`

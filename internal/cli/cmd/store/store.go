@@ -15,14 +15,14 @@ import (
 
 // NewCommand returns radial store.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	c := &cobra.Command{Use: "store", Short: "Compare a restored store with the clusters, and resume"}
+	c := &cobra.Command{Use: "store", Short: "Compare Radial's restored database with the clusters, and resume"}
 	c.AddCommand(diffCommand(f), resumeCommand(f))
 	return c
 }
 
 func diffCommand(f *cmdutil.Factory) *cobra.Command {
 	return &cobra.Command{
-		Use: "diff", Short: "Show whether Radial is paused, and where its store and the clusters differ", Args: cobra.NoArgs,
+		Use: "diff", Short: "Show whether Radial is paused, and where its database and the clusters differ", Args: cobra.NoArgs,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
 			diff, err := cp.API.StoreDiff(ctx)
 			if err != nil {
@@ -51,17 +51,18 @@ func diffText(diff arm.StoreDiff) string {
 		return text + "Radial is not paused.\n"
 	}
 	return text + "\n" + ui.Printable(diff.Message) + `.
-If the right store still exists, go back to it. Otherwise repeat the changes to environments, recipes and roles
-that this store lacks, and then run radial store resume.
+If the up-to-date database still exists, switch back to it. Otherwise repeat the changes to environments, recipes
+and roles that are missing from this one, and then run radial store resume.
 `
 }
 
 func resumeCommand(f *cmdutil.Factory) *cobra.Command {
 	var request arm.Resume
 	c := &cobra.Command{
-		Use: "resume", Short: "End the pause that follows an older or another store", Args: cobra.NoArgs,
-		Long: `End the pause that follows an older or another store. Recipes then run as this store has them
-registered, so read radial store diff first. It does nothing if Radial is not paused.`,
+		Use: "resume", Short: "Resume after Radial has started with an outdated or different database", Args: cobra.NoArgs,
+		Long: `Radial pauses when it starts with an outdated or different database. This command ends the pause.
+Recipes then run as they are registered in this database, so read radial store diff first.
+The command does nothing if Radial is not paused.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, _ []string) error {
 			status, err := cp.API.Resume(ctx, request)
 			if err != nil {

@@ -137,7 +137,7 @@ func (t *team) checkNamespace(e existing) error {
 	case stored.DeletionTimestamp != nil:
 		return fmt.Errorf("namespace %s is being deleted: repeat this command when it is gone", name)
 	case fixed != "" && !strings.EqualFold(fixed, t.environment.Name()) && !strings.EqualFold(fixed, t.environment.String()):
-		return fmt.Errorf("namespace %s is fixed to environment %q: choose another with --namespace", name, ui.NameFromID(fixed))
+		return fmt.Errorf("namespace %s is pinned to environment %q: choose another with --namespace", name, ui.NameFromID(fixed))
 	case stored.Labels[access.TeamKey] == t.name:
 		return nil
 	}

@@ -72,7 +72,7 @@ func TestTeamUsesOnlyWhatIsItsOwn(t *testing.T) {
 		"the same, vouched for":        {vouched, namespace(nil, nil), ""},
 		"another team's namespace":     {vouched, namespace(theirs, nil), `belongs to team "shop"`},
 		"a namespace of another group": {vouched, namespace(nil, marks{envsettings.GroupsAnnotation: "default, shop"}), "granted to group shop"},
-		"its namespace for staging":    {vouched, namespace(ours, marks{radapp.AnnotationFixedEnvironment: "staging"}), "fixed to"},
+		"its namespace for staging":    {vouched, namespace(ours, marks{radapp.AnnotationFixedEnvironment: "staging"}), "pinned to"},
 		"the platform's namespace":     {in("kube-system"), existing{}, "belongs to the platform"},
 		"the provider's namespace":     {in("ankka-cloud-provider"), existing{}, "belongs to the platform"},
 		"an environment's namespace":   {in("production"), environments(environment("production", nil)), "is that of environment"},

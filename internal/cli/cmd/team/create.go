@@ -31,8 +31,10 @@ Kubernetes. The team can see and change nothing of other teams.
   -n 'PREFIX*'       The team is an Operator of the applications of the namespaces with that prefix,
                      such as its pull requests, in this environment. Nothing changes in Kubernetes.
 
-The command acts with your own rights in Radial and in the cluster of your kubeconfig. Run it again
-to add members, or to complete an interrupted run: it creates what is missing and takes no right.
+The command acts with your own permissions in Radial and in the cluster of your kubeconfig. Run it
+again to add members, or to complete an interrupted run: it creates what is missing, and never
+removes a permission.
+
 Each further environment needs another run with a --namespace of its own. With the same
 --application in each, one chart is one application in all of them. For a team that exists, the
 command needs no --member, and sets up its namespace again, such as in a rebuilt cluster.`

@@ -128,7 +128,7 @@ func (p *planner) namespaceWarnings() []string {
 	if stored := p.storedNamespace; stored == nil || p.fixes || fixedEnvironment(stored) != "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("namespace %s is not fixed to environment %q, so its Recipes must name it, and can join others. "+
+	return []string{fmt.Sprintf("namespace %s is not pinned to environment %q, so its Recipes must name it, and can join others. "+
 		"If none needs another, run: kubectl annotate namespace %s %s=%s",
 		p.namespace, p.environment.Name(), p.namespace.Name, radapp.AnnotationFixedEnvironment, teams.EnvironmentReference(p.environment))}
 }

@@ -27,8 +27,9 @@ func checkCommand(f *cmdutil.Factory) *cobra.Command {
 	versions, hidden := strings.Join(upgrade.Versions(), ", "), strings.Join(upgrade.HiddenTopics(), ", ")
 	c := &cobra.Command{
 		Use: "check", Short: "List the upgrade notes that apply to this installation", Args: cobra.NoArgs,
-		Long: `Read an installation, and list what its operator must know before upgrading it to the release of
-this command. Run the new radial against the old server, as an Owner of the plane. It changes nothing.`,
+		Long: `Read an installation, and list what its administrator must know before upgrading it to the release of
+this command. Run the new radial against the old server, as an Owner of the installation.
+It changes nothing.`,
 		Example: `  radial upgrade check
   radial upgrade check --with replicas,oidc`,
 		PreRunE: func(*cobra.Command, []string) error {
