@@ -51,7 +51,7 @@ func (s BackupStatus) Summary() string {
 		text = "the last good backup is from " + s.LastBackup.Format(time.RFC3339)
 	}
 	if !s.LastProof.IsZero() {
-		text += ", and the last proof is from " + s.LastProof.Format(time.RFC3339)
+		text += ", and the last verification is from " + s.LastProof.Format(time.RFC3339)
 	}
 
 	switch {

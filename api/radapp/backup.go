@@ -6,11 +6,11 @@ const (
 	//
 	//radial:annotation on the backup settings of a bundled server; by `radial backup`
 	AnnotationLastBackup = "radapp.io/last-backup"
-	// AnnotationLastProof holds the time at which a command last proved a backup.
+	// AnnotationLastProof holds the time at which a command last verified a backup.
 	//
 	//radial:annotation on the backup settings of a bundled server; by `radial backup`
 	AnnotationLastProof = "radapp.io/last-proof"
-	// AnnotationFailedProof holds the time at which a command last failed to prove a backup.
+	// AnnotationFailedProof holds the time at which a command last failed to verify a backup.
 	//
 	//radial:annotation on the backup settings of a bundled server; by `radial backup`
 	AnnotationFailedProof = "radapp.io/failed-proof"

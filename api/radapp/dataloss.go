@@ -1,6 +1,6 @@
 package radapp
 
-// TagAllowDataLoss consents to a change that would lose data for good. It lists the tokens from the refusals, separated by
+// TagAllowDataLoss consents to a change that would lose data permanently. It lists the tokens from the refusals, separated by
 // commas. A token covers only the instances that its refusal has named, and only once.
 //
 //radial:tag on resources; by users, or the controller for a Recipe

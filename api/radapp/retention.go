@@ -31,7 +31,7 @@ const (
 // AnnotationRecovered marks an object that Radial has created again for data that has outlived it. Its value names the
 // entry of `radial recovery list`.
 //
-//radial:annotation on claims, Secrets and ConfigMaps; by the server
+//radial:annotation on PVCs, Secrets and ConfigMaps; by the server
 const AnnotationRecovered = "radapp.io/recovered"
 
 // ReasonUndeletionRefused stalls a Recipe whose earlier data is in the recovery window, and cannot be brought back.

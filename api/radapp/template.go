@@ -118,7 +118,7 @@ const (
 	//radial:annotation on sources of Flux; by users
 	AnnotationTemplateNamespaces = "radapp.io/template-namespaces"
 	// AnnotationRepositories lists the GitRepositories of other namespaces whose radius-gitops-config.yaml may deploy with
-	// the rights of this namespace, each as namespace/name, separated by commas.
+	// the permissions of this namespace, each as namespace/name, separated by commas.
 	//
 	//radial:annotation on namespaces; by users
 	AnnotationRepositories = "radapp.io/repositories"

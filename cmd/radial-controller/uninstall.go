@@ -58,7 +58,7 @@ func warnOfRunningEntries(ctx context.Context, cfg *rest.Config, log *slog.Logge
 
 	if count := cmp.Or(mark.Annotations[radapp.AnnotationRunningEntries], "0"); count != "0" {
 		log.Warn("deleted resources still have data outside the cluster, which runs and costs money, and which nothing destroys now: "+
-			"install Radial again on its store, and run radial recovery list", "entries", count)
+			"install Radial again with the same database, and run radial recovery list", "entries", count)
 	}
 }
 

@@ -22,7 +22,7 @@ type cloudOptions struct{ sts string }
 
 func (o *cloudOptions) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.sts, "aws-sts-endpoint", "",
-		"`URL` of AWS STS for the state backends and registry logins of environments (default: the regional endpoint)")
+		"`URL` of AWS STS for the state backends and registry credentials of environments (default: the regional endpoint)")
 }
 
 func (o *cloudOptions) check() error {

@@ -80,8 +80,8 @@ func newCommand() *cobra.Command {
 	var c options
 	cmd := &cobra.Command{
 		Use:   "radial-server",
-		Short: "Run Radial's control plane: the API, its workers and its store",
-		Long: `Radial-server is the control plane of Radial: the API, its workers and its store in one process.
+		Short: "Run Radial's control plane: the API, its workers and its database",
+		Long: `Radial-server is the control plane of Radial: the API, its workers and its database in one process.
 
 By default it stores its data in one SQLite file. It runs recipes against the Kubernetes cluster in
 --kubeconfig. It serves TLS and authenticates callers (--tls-…, --oidc-…, --authenticate-by-cluster).
@@ -92,7 +92,7 @@ Every flag can also be set by an environment variable (RADIAL_ and the flag's na
 sections: listen, log.level, workerServer.maxOperationConcurrency). Flags override the environment,
 which overrides the file. An unknown setting or an invalid value prevents startup.
 
-The API and the workers can run in separate processes that share a PostgreSQL store: --workers=false
+The API and the workers can run in separate processes that share a PostgreSQL database: --workers=false
 serves only the API, and --api=false runs only the workers and the health endpoints.`,
 		Example: `  radial-server --developer-mode --store radial.db --key-file key --kubeconfig ~/.kube/config
 
@@ -128,18 +128,18 @@ func (c *options) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&c.developerMode, "developer-mode", false, "serve plain HTTP without authentication, on loopback only")
 	f.StringVar(&c.listen, "listen", "127.0.0.1:8080", "`address` to listen on; port 0 selects a free port")
 	f.StringVar(&c.store, "store", "radial.db",
-		"`location` of the store: a file or sqlite:FILE (created if missing), or postgres://… for multiple replicas")
-	f.StringVar(&c.storeMark, "store-mark", "", "`name` of the cluster's StoreMark, by which the server notices an older or another store "+
+		"`location` of Radial's database: a file or sqlite:FILE (created if missing), or postgres://… for multiple replicas")
+	f.StringVar(&c.storeMark, "store-mark", "", "`name` of the cluster's StoreMark, which reveals an outdated or different store "+
 		"and pauses; the chart and radial dev start set it to radial")
 	c.key.addFlags(f)
 	f.StringSliceVar(&c.retainClaims, "retain-claims", nil,
-		"`claims` of the store and its backups, each as NAMESPACE/NAME, whose volumes get the reclaim policy Retain")
+		"`PVCs` of the store and its backups, each as NAMESPACE/NAME, whose volumes get the reclaim policy Retain")
 	f.StringVar(&c.kubeconfig, "kubeconfig", "", "kubeconfig `file` of the cluster that recipes run against; in a pod, defaults to "+
 		"the pod's cluster; without a cluster, recipes that create Kubernetes objects fail")
 	f.StringVar(&c.cluster, "cluster", core.LocalCluster, "`name` of that cluster in resource IDs")
 	f.BoolVar(&c.defaultGroup, "default-group", false, "create the group default in a new store, also without --default-environment")
 	f.BoolVar(&c.defaultEnvironment, "default-environment", false,
-		"give a new store the default environment with the bundled recipes, unless --store-mark shows an earlier store")
+		"give a new store the default environment with the bundled recipes, unless --store-mark shows an earlier installation")
 	f.BoolVar(&c.keepData, "keep-data", false,
 		"turn on the rule that no edit destroys data in each new environment that does not say otherwise")
 	f.StringSliceVar(&c.members, "member-cluster", nil,

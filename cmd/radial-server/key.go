@@ -37,12 +37,12 @@ func (k *keyOptions) addFlags(f *pflag.FlagSet) {
 		"`file` with the key that protects stored secrets (created if missing; default: the store's path plus .key)")
 	f.StringVar(&k.uri, "key", "",
 		"`URI` of that key, instead of --key-file: file:///path, secret://namespace/name/key or kms+unix:///path/of/plugin.sock")
-	f.StringSliceVar(&k.former, "former-key", nil, "`URI` of a previous key that --key replaces; its keysets are rewrapped")
+	f.StringSliceVar(&k.former, "former-key", nil, "`URI` of a previous key that --key replaces; its keysets are re-encrypted")
 	f.StringVar(&k.formerFile, "former-key-file", "", "`file` that was --key-file before, and is used like --former-key if it exists")
 	f.DurationVar(&k.maxAge, "keyset-max-age", seal.DefaultMaxAge, "age at which the data keyset is rotated; -1s disables automatic rotation")
 	f.DurationVar(&k.grace, "keyset-grace", seal.DefaultGrace,
 		"how long to retain an unused data keyset before destroying it")
-	f.IntVar(&k.rate, "keyset-rate", seal.DefaultRate, "number of resources to reseal per second during a rotation")
+	f.IntVar(&k.rate, "keyset-rate", seal.DefaultRate, "number of resources to re-encrypt per second during a rotation")
 }
 
 func (k *keyOptions) validate(storeAddress address.Address) error {

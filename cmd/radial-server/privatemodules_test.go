@@ -87,7 +87,7 @@ func TestPrivateModulesRunOnlyWithTheEnvironmentsLogins(t *testing.T) {
 		{"registry", host + "/team/m/any --template-version 1.0.0", "--terraform-registry-secret " + host},
 	}
 	for _, s := range sources {
-		u.radial("a login", register+s.path+" "+s.name)
+		u.radial("credentials", register+s.path+" "+s.name)
 		u.radial("updated", "env update default "+s.login+"="+loginStore)
 		u.radial("@sha256:", register+s.path+" "+s.name)
 		u.provision(s.name, `"text":"private"`)
@@ -107,7 +107,7 @@ func TestPrivateModulesRunOnlyWithTheEnvironmentsLogins(t *testing.T) {
 	// Without the login, the cached module is refused, but its resource can still be deleted.
 	for _, s := range sources {
 		u.radial("updated", "env update default "+s.login+"=")
-		u.radial("a login", "recipe show --digest "+s.name)
+		u.radial("credentials", "recipe show --digest "+s.name)
 		u.expect(202, "", "DELETE", extender(s.name), "")
 	}
 	if u.kill(); strings.Contains(u.log.String(), ocitest.Password) {

@@ -26,7 +26,7 @@ func (t *terraformOptions) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&t.enabled, "terraform", false,
 		"run Terraform recipes, whose modules and providers can reach every address that the server can (always on in developer mode)")
 	f.StringVar(&t.driver.Program, "terraform-program", terraform.DefaultProgram,
-		"`program` that runs Terraform recipes: tofu, terraform, or the path of either")
+		"`binary` that runs Terraform recipes: tofu, terraform, or the path of either")
 	f.StringVar(&t.driver.Mirror, "terraform-mirror", "", "`directory` to install providers from instead of their registries")
 	f.StringVar(&t.driver.Dir, "terraform-dir", "",
 		"`directory` for the plugin cache and the files of running recipes (default: in the temporary directory)")

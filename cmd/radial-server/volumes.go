@@ -54,7 +54,7 @@ func (p *components) retainVolume(ctx context.Context, cluster dynamic.Interface
 			return
 		}
 
-		p.log.Warn("cannot make a volume outlive its claim; will retry", "claim", claim.String(), "error", err.Error())
+		p.log.Warn("cannot make a volume outlive its PVC; will retry", "claim", claim.String(), "error", err.Error())
 		if core.Sleep(ctx, backoff.Delay(retry)) != nil {
 			return
 		}

@@ -80,7 +80,7 @@ func (s *Server) serveRead(w http.ResponseWriter, batch *armhttp.Request, read w
 	r, endpoint := s.Route(inner.WithContext(workBudget))
 	if !isBatchable(r) {
 		return core.Errorf(core.CodeBadRequest,
-			"a batch can only get a resource, list its secrets, or get the summary of a namespace: send this request by itself")
+			"a batch can only get a resource, list its secrets, or get the summary of a namespace: send this request separately")
 	}
 	if err := s.pause.CheckController(r); err != nil {
 		return err

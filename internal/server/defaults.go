@@ -83,7 +83,7 @@ func (s *Server) createDefaults(ctx context.Context, resources *resourceapi.API)
 		return err
 	}
 	if earlier {
-		s.o.Log.Warn("the store is empty, but the cluster shows an earlier one, so no default environment is created: " +
+		s.o.Log.Warn("the store is empty, but Radial was installed in this cluster before, so no default environment is created: " +
 			"restore a backup, or run radial init to start again")
 		return nil
 	}

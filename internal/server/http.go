@@ -131,7 +131,7 @@ func (s *Server) publicError(err error, r *http.Request, id string) error {
 		return core.Errorf(core.CodeUnavailable, "the request was canceled before it completed")
 	case errors.Is(err, context.DeadlineExceeded):
 		s.o.Log.Error("request timed out", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
-		return core.Errorf(core.CodeUnavailable, "the store did not respond in time: try again")
+		return core.Errorf(core.CodeUnavailable, "Radial's database did not respond in time: try again")
 	}
 	s.o.Log.Error("request failed", "request", id, "method", r.Method, "path", r.URL.Path, "error", err.Error())
 	return core.Errorf(core.CodeInternal, "unexpected error; see request %s in the server's log", id)

@@ -91,7 +91,7 @@ func TestTheStateOfBackupsIsToldAndHoldsNothing(t *testing.T) {
 	later := time.Now().Add(time.Minute).UTC().Format(time.RFC3339)
 	s.kubectl("annotate", "configmap", name, radapp.AnnotationLastBackup+"="+later, radapp.AnnotationLastProof+"="+later)
 	s.awaitBackups(radapp.ReasonBackupCurrent)
-	s.mustSay("why recipe/db", "the last proof is from "+later)
+	s.mustSay("why recipe/db", "the last verification is from "+later)
 	s.radial("drift", "check", "postgreSqlDatabases", "db", "--exit-code")
 
 	s.kubectl("delete", cronJob)

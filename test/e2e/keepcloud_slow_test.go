@@ -215,7 +215,7 @@ func (s cloudSite) testRestore() {
 	s.i.replaceStore(s.T, backup)
 	s.i.mustFail(s.T, []string{"recovery", "purge", "db", "-e", s.name, "--yes"}, "paused")
 	s.i.mustRun(s.T, "store", "resume")
-	s.awaitListed("comes from a restored store")
+	s.awaitListed("comes from a restored backup")
 	s.wantText(s.request("orders", extenders, "", "ProvisioningFailed"), "RecipeStateMissing", "reset-state")
 	if got := s.login("orders"); got != later {
 		s.Errorf("got %v, want %v", got, later)

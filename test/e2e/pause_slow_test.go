@@ -96,7 +96,7 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 		{"doctor", "-A", kubeconfig},
 	} {
 		a := i.run(t, args...)
-		shop.wantText(a.out+a.err, "its store is older than the cluster", "radial store resume")
+		shop.wantText(a.out+a.err, "its database is older than the cluster", "radial store resume")
 	}
 	shop.wantText(i.mustRun(t, "recovery", "list", "-e", "shop"), entry)
 	shop.wantText(i.mustRun(t, "store", "diff"), "Recipe newer/db", "StatefulSet shop/server", "NotInStore (data at risk)", "Expired")

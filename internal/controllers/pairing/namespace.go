@@ -144,7 +144,7 @@ func (n *Namespace) CheckFixedEnvironment(ctx context.Context, to Parents, from 
 	switch fixed := n.annotation(radapp.AnnotationFixedEnvironment); {
 	case fixed == "":
 	case !slices.ContainsFunc(Reference{Environment: fixed}.Candidates(), to.Environment.Equal):
-		return core.Errorf(core.CodeForbidden, "namespace %s is fixed to environment %.300q by its annotation %s, but this object asks for %q. "+
+		return core.Errorf(core.CodeForbidden, "namespace %s is pinned to environment %.300q by its annotation %s, but this object asks for %q. "+
 			"Nothing was moved: set its environment to %.300[2]q", n.Name, fixed, radapp.AnnotationFixedEnvironment, to.Environment.Name())
 	case from != "":
 		return core.Errorf(core.CodeForbidden, "namespace %s has the annotation %s, so its resources cannot move, which would delete their "+

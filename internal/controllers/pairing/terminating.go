@@ -24,6 +24,6 @@ func DescribeLostNamespace(ctx context.Context, live kube.Reader, namespace stri
 	if core.IsCode(refusal, core.CodePlanRejected) {
 		state = refusal.Error()
 	}
-	return fmt.Sprintf("%s. Kubernetes is deleting namespace %s with its claims, which no plan or deletion policy stops: "+
+	return fmt.Sprintf("%s. Kubernetes is deleting namespace %s with its PersistentVolumeClaims, which no plan or deletion policy stops: "+
 		"`radial recovery list` shows the volumes that are kept. Only what is outside the namespace can still be retained", state, namespace)
 }

@@ -101,7 +101,7 @@ func (p *pass) waitWithChangedSources(wait *waitingError) error {
 			Message: change + " may name another database, so rollouts wait until it is applied or undone",
 		})
 	}
-	wait.message = change + " waits for the server, so workloads keep the earlier values: " + wait.message
+	wait.message = change + " waits for the server, so workloads keep the last known good connection data: " + wait.message
 	return wait
 }
 

@@ -538,7 +538,7 @@ func TestNamespaceWithAFixedEnvironmentLetsNoRecipeMove(t *testing.T) {
 	fx.edit("db", func(r *radapp.Recipe) { r.Spec.Application = "" })
 	fix("staging")
 	fx.createRecipe("new", radapp.RecipeSpec{Environment: "default"})
-	wantRefused("new", `fixed to environment "staging"`)
+	wantRefused("new", `pinned to environment "staging"`)
 	if got := fx.awaitReady("db").Status.Resource; got != id || fx.plane.Recipes.Deletes(id) > 0 {
 		t.Errorf("the resource is %s, want %s as it was", got, id)
 	}

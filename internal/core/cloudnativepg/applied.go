@@ -62,7 +62,7 @@ func (c Cluster) Unapplied(pods, claims []unstructured.Unstructured, secret *uns
 	}
 	for _, claim := range claims {
 		if size := c.SizeOf(claim); size != "" && !hasGrown(claim, size) {
-			return "claim " + claim.GetName() + " has not grown to " + size + " yet", nil
+			return "PVC " + claim.GetName() + " has not grown to " + size + " yet", nil
 		}
 	}
 

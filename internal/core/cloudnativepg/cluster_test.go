@@ -31,7 +31,7 @@ func TestAChangeIsAppliedWhenThePartsShowIt(t *testing.T) {
 		{"17.1", "17.2", "pod pg-1"},
 		{"one", "two", "pod pg-1"},
 		{"1024Mi", "512Mi", "pod pg-1"},
-		{"2Gi", "3Gi", "claim pg-1"},
+		{"2Gi", "3Gi", "PVC pg-1"},
 		{"2Gi", "1Gi", ""},
 		{"2Gi", "3Gi, resizeInUseVolumes: false", ""},
 		{`"7"`, `"6"`, "Secret login"},

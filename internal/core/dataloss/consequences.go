@@ -37,7 +37,7 @@ func Consequences(id core.ID, before, after map[string]any, unknown []string) []
 	case strings.EqualFold(id.Type(), "core/PersistentVolume"):
 		const policy = "/spec/persistentVolumeReclaimPolicy"
 		if text(before, "/status/phase") == "Released" && text(before, policy) != "Delete" && u.mayBecome(policy, "Delete") {
-			return []Consequence{{id, "it has no claim and gets the reclaim policy Delete", text(after, policy) == ""}}
+			return []Consequence{{id, "it has no PVC and gets the reclaim policy Delete", text(after, policy) == ""}}
 		}
 	}
 	return nil
@@ -50,7 +50,7 @@ func Refuse(consequences []Consequence, retention string) error {
 		return nil
 	}
 	c := consequences[i]
-	return core.Errorf(core.CodeDeletionRefused, "Kubernetes would delete %s and its data because %s, but %s: take the change back, "+
+	return core.Errorf(core.CodeDeletionRefused, "Kubernetes would delete %s and its data because %s, but %s: revert the change, "+
 		"or change the deletion policy", c.ID.Name(), c.Why, retention).WithTarget(c.ID.String())
 }
 

@@ -31,7 +31,7 @@ func (s *Schema) CheckCaseVariants(props map[string]any, versions ...*Schema) er
 	}
 	name := slices.Min(names)
 	return core.Errorf(core.CodeInvalidContent, "Schema validation failed: a property differs only in case from %q, which holds "+
-		"a sensitive value, and would be stored unsealed: spell it %q in an API version that declares it, or remove it", name, name).
+		"a sensitive value, and would be stored unencrypted: spell it %q in an API version that declares it, or remove it", name, name).
 		WithTarget("properties")
 }
 

@@ -138,7 +138,7 @@ func (d *decision) judgeScheduledBackup(p Parts, a Archive) {
 	case s.Spec.Suspend:
 		d.reportSuspended(backingUp, p.ScheduledBackup)
 	case s.Spec.Method == "plugin" && len(p.ObjectStores) > 0 && a.ObjectStore == nil:
-		d.reportStopped(backingUp, describe(p.Cluster)+" no longer uses its archive", "take that change back with radial drift repair")
+		d.reportStopped(backingUp, describe(p.Cluster)+" no longer uses its archive", "revert that change with radial drift repair")
 	default:
 		d.judgeTimetable(backingUp, timetable{
 			id: p.ScheduledBackup, parser: operatorParser, schedule: s.Spec.Schedule,

@@ -27,7 +27,7 @@ type activity struct{ noun, failed, overdue, stopped string }
 
 var (
 	backingUp = activity{"backup", radapp.ReasonBackupFailed, radapp.ReasonBackupOverdue, radapp.ReasonBackupStopped}
-	proving   = activity{"proof of the backups", radapp.ReasonProofFailed, radapp.ReasonProofOverdue, radapp.ReasonProofStopped}
+	proving   = activity{"verification of the backups", radapp.ReasonProofFailed, radapp.ReasonProofOverdue, radapp.ReasonProofStopped}
 )
 
 // decision is the state of one call of [Decide].

@@ -72,7 +72,7 @@ func TestPreviewsAndTheLogNameTheClaimsOfAStatefulSet(t *testing.T) {
 		c, err := r.client.CoreV1().PersistentVolumeClaims(r.namespace).Get(t.Context(), "data-db-0", metav1.GetOptions{})
 		return err == nil && len(c.OwnerReferences) > 0
 	})
-	const want = "the claim data-db-0 and its data are deleted with it"
+	const want = "the PVC data-db-0 and its data are deleted with it"
 	predicted, err := r.e.Preview(t.Context(), r.request(templateJSON(fmt.Sprintf(
 		`"resources":{},"deletedResources":[{"import":"k","id":%q}]`, res.Resources[0].ID))))
 	if err != nil || len(predicted.Changes) != 1 || predicted.Changes[0].Detail != want {

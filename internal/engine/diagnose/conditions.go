@@ -47,7 +47,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonSecretConflict:          "give the Recipe a spec.secretName that nothing else writes",
 	radapp.ReasonSecretFailed:            "remove what prevents the write, or choose another spec.secretName",
 	radapp.ReasonWaitingForApproval:      "have somebody else approve the plan that the message names",
-	radapp.ReasonDataLossRefused:         "take the change back, or consent as the message says",
+	radapp.ReasonDataLossRefused:         "revert the change, or consent as the message says",
 	radapp.ConditionDataAbandoned:        "bring the data back as the message says, or accept the move",
 	radapp.ReasonUndeletionRefused:       "remove the cause, or undelete or purge the entry: see radial recovery list",
 	radapp.ReasonPlanRejected:            "change the request, or delete the plan to ask again",

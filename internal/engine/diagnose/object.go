@@ -183,7 +183,7 @@ func (q *inquiry) examineClaim(ctx context.Context, l link) *link {
 	case corev1.ClaimBound:
 		return l.isReady("it is bound to a volume")
 	case corev1.ClaimLost:
-		return l.fails("ClaimLost", "its volume no longer exists", "restore the volume, or delete the claim and create it again")
+		return l.fails("ClaimLost", "its volume no longer exists", "restore the volume, or delete the PVC and create it again")
 	}
 	message := "it is not bound to a volume"
 	if e := q.latestEvent(ctx, l.object, "ProvisioningFailed", "FailedBinding", "ExternalProvisioning", "WaitForFirstConsumer"); e != nil {

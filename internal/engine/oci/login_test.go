@@ -66,7 +66,7 @@ func TestCachedPrivateContentNeedsItsOwnLogin(t *testing.T) {
 	for _, path := range []string{address + "/r:1", address + pinned} {
 		wantFetch(t, f, path, validLogin, emptyTemplate)
 		wantFetch(t, f, path, fixedAccess{}, "--registry-secret "+address)
-		wantFetch(t, f, path, fixedAccess{Username: ocitest.Username, Password: "wrong"}, "login is valid")
+		wantFetch(t, f, path, fixedAccess{Username: ocitest.Username, Password: "wrong"}, "credentials are valid")
 		wantFetch(t, f, path, fixedAccess{LoginError: errors.New("the secret is missing")}, "the secret is missing")
 		wantFetch(t, New(Options{DockerLogin: true}), path, fixedAccess{}, emptyTemplate)
 	}
@@ -77,7 +77,7 @@ func TestCachedPrivateContentNeedsItsOwnLogin(t *testing.T) {
 		return false
 	})
 	wantFetch(t, f, onlyManifests+pinned, fixedAccess{}, "denied read access")
-	wantFetch(t, f, "user:"+ocitest.Password+"@"+address+"/r:1", fixedAccess{}, "store a login in a secret")
+	wantFetch(t, f, "user:"+ocitest.Password+"@"+address+"/r:1", fixedAccess{}, "store credentials in a secret")
 }
 
 func TestTokensAreNotSharedAndRevocationTakesEffect(t *testing.T) {

@@ -229,7 +229,7 @@ func isDenied(err error) bool {
 // explainError describes why a fetch failed.
 func (f *Fetcher) explainError(ctx context.Context, err error, repo *remote.Repository, access Access) error {
 	ref := repo.Reference
-	fix := "for a recipe, add a login with `radial env update <environment> --registry-secret " + ref.Registry +
+	fix := "for a recipe, add credentials with `radial env update <environment> --registry-secret " + ref.Registry +
 		"=<secret>`, or in the environment's bicepSettings"
 	switch {
 	case core.IsCode(err, core.CodeRecipeDownload):
@@ -239,7 +239,7 @@ func (f *Fetcher) explainError(ctx context.Context, err error, repo *remote.Repo
 	case access.LoginError != nil:
 		return access.LoginError
 	case access.Password != "":
-		fix = "check that the environment's login is valid and may read the repository " + ref.Repository
+		fix = "check that the environment's credentials are valid and may read the repository " + ref.Repository
 	case f.o.DockerLogin:
 		fix = "log in with docker login " + ref.Registry
 	}

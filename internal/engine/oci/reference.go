@@ -67,7 +67,7 @@ func parseReference(r Reference) (registry.Reference, error) {
 	_, name, subdir, query := splitPath(r.Path)
 	if host, _, _ := strings.Cut(name, "/"); strings.Contains(host, "@") {
 		return registry.Reference{}, core.Errorf(core.CodeRecipeDownload,
-			"the template path is not a valid reference: start it with the registry's host, and store a login in a secret")
+			"the template path is not a valid reference: start it with the registry's host, and store credentials in a secret")
 	}
 	ref, err := registry.ParseReference(name)
 	argument, selected, _ := strings.Cut(query, "=")

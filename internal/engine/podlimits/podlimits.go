@@ -99,20 +99,20 @@ func checkRange(r corev1.LimitRange, pod *corev1.PodSpec) error {
 func checkBounds(item corev1.LimitRangeItem, requested, limited corev1.ResourceList) error {
 	for _, name := range namesIn(item.Min) {
 		if least := item.Min[name]; least.Cmp(requested[name]) > 0 {
-			return fmt.Errorf("demands a %s request of at least %s", name, &least)
+			return fmt.Errorf("requires a %s request of at least %s", name, &least)
 		}
 	}
 	for _, name := range namesIn(item.Max) {
 		limit, isSet := limited[name]
 		if most := item.Max[name]; !isSet || most.Cmp(limit) < 0 || most.Cmp(requested[name]) < 0 {
-			return fmt.Errorf("demands a %s limit of at most %s", name, &most)
+			return fmt.Errorf("requires a %s limit of at most %s", name, &most)
 		}
 	}
 	for _, name := range namesIn(item.MaxLimitRequestRatio) {
 		request, limit := requested[name], limited[name]
 		ratio := item.MaxLimitRequestRatio[name]
 		if limit.IsZero() || float64(limit.MilliValue())*1000 > float64(request.MilliValue())*float64(ratio.MilliValue()) {
-			return fmt.Errorf("demands a %s limit of at most %s times the request", name, &ratio)
+			return fmt.Errorf("requires a %s limit of at most %s times the request", name, &ratio)
 		}
 	}
 	return nil
@@ -180,7 +180,7 @@ func checkQuota(q corev1.ResourceQuota, running []corev1.Pod, pod *corev1.PodSpe
 		mandatory := pod.Resources == nil && (name == corev1.ResourceCPU || name == corev1.ResourceMemory)
 		for _, c := range containersOf(pod) {
 			if _, isSet := of(c.Resources)[name]; mandatory && !isSet {
-				return fmt.Errorf("demands that container %s sets %s", c.Name, key)
+				return fmt.Errorf("requires that container %s sets %s", c.Name, key)
 			}
 		}
 

@@ -95,8 +95,8 @@ func (d DataRule) Check(losses []Loss) (emptied []string, _ error) {
 	}
 
 	if step := d.MissingConsent(losses); step != "" {
-		return nil, core.Errorf(core.CodeDataLossRefused, "nothing was changed, because the recipe would %s. That loses the data for good. "+
-			"Take back the edit or the registration that has caused this or, to consent, %s",
+		return nil, core.Errorf(core.CodeDataLossRefused, "nothing was changed, because the recipe would %s. That loses the data permanently. "+
+			"Revert the edit or the registration that has caused this or, to consent, %s",
 			core.Truncate(strings.Join(effects, ", and "), 1200), step)
 	}
 	return emptied, nil

@@ -226,7 +226,7 @@ func (l *LiveValues) Warning(g Generation) string {
 		return ""
 	}
 	slices.Sort(claims)
-	return fmt.Sprintf("the recipe has generated a new password, but uses the existing data of the claim %s. A server that keeps its "+
+	return fmt.Sprintf("the recipe has generated a new password, but uses the existing data of the PVC %s. A server that keeps its "+
 		"password with its data refuses the new one: give the recipe the earlier password as a parameter, or set the new one in the server",
 		core.Truncate(strings.Join(slices.Compact(claims), ", "), 500))
 }

@@ -122,7 +122,7 @@ func (c *Config) registryLogin(ctx context.Context, s section, entry registryLog
 		return Login{}, err
 	}
 	if login.Username == "" || login.Password == "" {
-		return Login{}, core.Errorf(CodeSecret, "the secret %s has no login for %s: give it the keys username and password, "+
+		return Login{}, core.Errorf(CodeSecret, "the secret %s has no credentials for %s: give it the keys username and password, "+
 			"or a %s with an entry for that registry", ref, repository, dockerConfigKey).WithTarget(ref)
 	}
 	return login, nil

@@ -93,7 +93,7 @@ func (s *Session) ecrLogin(ctx context.Context, host string) (username, password
 	match := ecrHost().FindStringSubmatch(host)
 	if match == nil || !awsRegion().MatchString(match[1]) || match[2] != cloudauth.AWSDomain(match[1]) && match[2] != "on.aws" {
 		return "", "", core.Errorf(core.CodeBadRequest, "%s is not a registry of AWS, such as 123456789012.dkr.ecr.eu-west-1.amazonaws.com: "+
-			"give it a login with a password", host)
+			"give it a username and a password", host)
 	}
 	region := match[1]
 	key, err := s.AWSKey(ctx, region)

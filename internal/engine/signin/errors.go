@@ -86,6 +86,6 @@ func (s *Session) explain(cause error) error {
 		return core.Errorf(core.CodeForbidden, "%s: %s. Check that %s trusts the subject %s with the issuer and the audience that "+
 			"`radial env show` prints, and that the identity has a role", failed, reason, c.Cloud.Title(), s.subject.Name)
 	}
-	return core.Errorf(core.CodeForbidden, "%s: %s. If its key has expired or was revoked, have an Owner of the plane replace it with "+
+	return core.Errorf(core.CodeForbidden, "%s: %s. If its key has expired or was revoked, have an Owner of the installation replace it with "+
 		"`radial credential register %s`, which keeps its grants", failed, reason, c.Cloud)
 }

@@ -138,8 +138,8 @@ func (s *Session) RegistryLogin(ctx context.Context, host string, as cloudauth.P
 	c.TenantID, c.ClientID, c.RoleARN = cmp.Or(as.TenantID, c.TenantID), cmp.Or(as.ClientID, c.ClientID), cmp.Or(as.RoleARN, c.RoleARN)
 	if c != s.credential {
 		if !c.Federated() {
-			return "", "", core.Errorf(core.CodeForbidden, "the login for %s names another application or role than the credential %q, "+
-				"which has a key: remove that name from the login, or grant a credential without a key", host, c.Name)
+			return "", "", core.Errorf(core.CodeForbidden, "the registry secret for %s names another application or role than the credential %q, "+
+				"which has a key: remove that name from the secret, or grant a credential without a key", host, c.Name)
 		}
 		s = s.client.Session(c, s.subject)
 	}

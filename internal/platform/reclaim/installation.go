@@ -17,7 +17,7 @@ import (
 )
 
 // installationLabel marks the volumes of Radial's own store and backups, which never expire. It is `current`, or `replaced` once the
-// claim has another volume.
+// PVC has another volume.
 //
 //radial:label on PersistentVolumes; by the server
 const installationLabel = "radapp.io/recovery-installation"

@@ -27,7 +27,7 @@ const (
 	//
 	//radial:label on PersistentVolumes; by the server
 	RecordLabel = "radapp.io/recovery-record"
-	// LostLabel is the time, in seconds since 1970, at which Radial saw that the volume had lost its claim.
+	// LostLabel is the time, in seconds since 1970, at which Radial saw that the volume had lost its PVC.
 	//
 	//radial:label on PersistentVolumes; by the server
 	LostLabel = "radapp.io/recovery-lost"
@@ -35,7 +35,7 @@ const (
 	//
 	//radial:annotation on PersistentVolumes; by the server
 	resourceKey = "radapp.io/recovery-resource"
-	// claimKey is the UID of the claim for which the volume is protected. Radial leaves a volume alone that refers to another.
+	// claimKey is the UID of the PVC for which the volume is protected. Radial leaves a volume alone that refers to another.
 	//
 	//radial:annotation on PersistentVolumes; by the server
 	claimKey = "radapp.io/recovery-claim"

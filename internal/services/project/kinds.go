@@ -134,7 +134,7 @@ func (r rules) checkNotRetired(ctx context.Context, id core.ID, kind string) err
 
 func (r rules) checkOrganization(ctx context.Context, w resource.Subject) error {
 	if len(w.ID.Scopes) > 0 {
-		return core.Errorf(core.CodeInvalidContent, "an organization must be scoped to the plane: use the ID %s", organizationID(w.ID.Name())).
+		return core.Errorf(core.CodeInvalidContent, "an organization belongs to the installation: use the ID %s", organizationID(w.ID.Name())).
 			WithTarget(w.ID.String())
 	}
 	o, err := fromProperties[organization](w.Properties)

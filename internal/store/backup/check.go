@@ -113,9 +113,9 @@ func (c *checker) checkResource(r *store.ResourceRecord) {
 	if v := r.Resource.Keyset; v != 0 {
 		switch state, ok := c.keysets[v]; {
 		case !ok:
-			c.addProblem("%s is sealed with version %d of the data keyset, which does not exist", id, v)
+			c.addProblem("%s is encrypted with version %d of the data keyset, which does not exist", id, v)
 		case state == store.KeysetDisabled:
-			c.addProblem("%s is sealed with version %d of the data keyset, which is disabled", id, v)
+			c.addProblem("%s is encrypted with version %d of the data keyset, which is disabled", id, v)
 		}
 	}
 	if !r.Resource.State.Terminal() {

@@ -157,7 +157,7 @@ func (s *Shared) Rewrap(ctx context.Context, version int64, wrapped []byte) erro
 func (s *Shared) Reseal(ctx context.Context, r store.ResealRequest) error {
 	secrets, err := ToJSON(r.Secrets, len(r.Secrets) == 0)
 	if err != nil {
-		return core.Errorf(core.CodeInternal, "reseal %s: %w", r.ID, err)
+		return core.Errorf(core.CodeInternal, "re-encrypt %s: %w", r.ID, err)
 	}
 	const keysetOpen = `(EXISTS (SELECT 1 FROM open_versions WHERE version = $2) OR $2 IS NULL)`
 	key, version := r.ID.Key(), EncodeVersion(r.Keyset)

@@ -75,7 +75,7 @@ func KeysetVersion(r core.Resource, oldest int64, enabled bool) (int64, error) {
 // KeysetDisabled returns the error for a row that was sealed with a version that is not enabled.
 func KeysetDisabled(id core.ID, version int64) *core.Error {
 	return core.Errorf(store.CodeChanged,
-		"%s was sealed with version %d of the data keyset, which is no longer in use: seal it again and retry",
+		"%s was encrypted with version %d of the data keyset, which is no longer in use: encrypt it again and retry",
 		id, version).WithTarget(id.String())
 }
 
@@ -102,7 +102,7 @@ func KeysetUnacknowledged(version int64, replicas []string) *core.Error {
 
 // KeysetInUse returns the error for disabling a version that rows are still sealed with.
 func KeysetInUse(version, rows int64) *core.Error {
-	return core.Errorf(core.CodeConflict, "version %d of the data keyset still seals %d resources: seal them again first", version, rows)
+	return core.Errorf(core.CodeConflict, "version %d of the data keyset still encrypts %d resources: re-encrypt them first", version, rows)
 }
 
 // NotEmpty returns the error for restoring into a store that contains data.

@@ -33,7 +33,7 @@ type KEK interface {
 }
 
 // ErrWrongKey means that the data was wrapped with a different key.
-var ErrWrongKey = errors.New("it was wrapped with another key, or the keyset or key is damaged")
+var ErrWrongKey = errors.New("it was encrypted with another key, or the keyset or key is damaged")
 
 const (
 	keyPrefix = "radial-key-1:"

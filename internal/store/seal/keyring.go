@@ -108,7 +108,7 @@ func unwrap(ctx context.Context, k store.Keyset, kek KEK) (handle *keyset.Handle
 		return nil, false, core.Errorf(core.CodeInternal, "version %d of the data keyset in the store does not open with the key "+
 			"in %s: %w; restore the key that belongs to this store, or configure it as a former key", k.Version, kek.Source(), ErrWrongKey)
 	}
-	return nil, false, core.Errorf(core.CodeUnavailable, "cannot unwrap version %d of the data keyset with the key in %s: %w",
+	return nil, false, core.Errorf(core.CodeUnavailable, "cannot decrypt version %d of the data keyset with the key in %s: %w",
 		k.Version, kek.Source(), err)
 }
 
@@ -147,7 +147,7 @@ func newKeyset(ctx context.Context, kek KEK, known *keyring) ([]byte, error) {
 func wrap(ctx context.Context, handle *keyset.Handle, kek KEK) ([]byte, error) {
 	var wrapped bytes.Buffer
 	if err := handle.WriteWithContext(ctx, keyset.NewBinaryWriter(&wrapped), &tinkAdapter{kek: kek}, keysetContext); err != nil {
-		return nil, core.Errorf(core.CodeUnavailable, "cannot wrap a data keyset with the key in %s: %w", kek.Source(), err)
+		return nil, core.Errorf(core.CodeUnavailable, "cannot encrypt a data keyset with the key in %s: %w", kek.Source(), err)
 	}
 	return wrapped.Bytes(), nil
 }

@@ -342,7 +342,7 @@ func (k *KeyRotator) Reseal(ctx context.Context, primary int64) (remaining bool,
 		start = time.Now()
 	}
 	if done > 0 {
-		k.opts.Log.Info("resealed resources", "version", primary, "resources", done, "left", remaining)
+		k.opts.Log.Info("re-encrypted resources", "version", primary, "resources", done, "left", remaining)
 	}
 	return remaining, k.resealAttachments(ctx, primary)
 }
@@ -386,7 +386,7 @@ func (k *KeyRotator) resealRow(ctx context.Context, r core.Resource) error {
 		return err
 	}
 	if unreadable > 0 {
-		k.opts.Log.Warn("no key opens some sealed values of a resource; leaving them unchanged", "resource", r.ID.String(), "values", unreadable)
+		k.opts.Log.Warn("no key decrypts some values of a resource; leaving them unchanged", "resource", r.ID.String(), "values", unreadable)
 	}
 	return k.opts.Store.Reseal(ctx, store.ResealRequest{
 		ID: r.ID, Expect: r.ETag, Properties: next.Properties, Secrets: next.Secrets, Keyset: next.Keyset, Unreadable: unreadable > 0,
@@ -408,7 +408,7 @@ func (k *KeyRotator) Rewrap(ctx context.Context) error {
 		wrapped, wrapErr := rewrap(ctx, v, kek)
 		if wrapErr == nil && wrapped != nil {
 			if wrapErr = k.opts.Store.Rewrap(ctx, v.Version, wrapped); wrapErr == nil {
-				k.opts.Log.Info("rewrapped a data keyset version with the current key", "version", v.Version, "key", kek.Source())
+				k.opts.Log.Info("re-encrypted a data keyset version with the current key", "version", v.Version, "key", kek.Source())
 			}
 		}
 		if wrapErr != nil && v.State != store.KeysetDisabled {

@@ -167,7 +167,7 @@ func (s *Sealer) SealWithNote(id core.ID, path string, v, note any) (_ json.RawM
 func encrypt(key tink.AEAD, id core.ID, path string, plain []byte) (json.RawMessage, error) {
 	cipher, err := key.Encrypt(plain, associatedData(id, path))
 	if err != nil {
-		return nil, core.Errorf(core.CodeInternal, "seal %s of %s: %w", path, id, err)
+		return nil, core.Errorf(core.CodeInternal, "encrypt %s of %s: %w", path, id, err)
 	}
 	out := make([]byte, 0, len(Envelope)+8+base64.StdEncoding.EncodedLen(len(cipher)))
 	out = append(out, `{"`+Envelope+`":"`...)
@@ -190,13 +190,13 @@ func (s *Sealer) OpenWithNote(id core.ID, path string, sealed, value, note any) 
 	text, ok := envelopeContent(sealed)
 	if !ok {
 		return core.Errorf(core.CodeInternal,
-			"%s of %s is stored unsealed: the store was modified manually or by another version; write the resource again", path, id)
+			"%s of %s is stored unencrypted: the store was modified manually or by another version; write the resource again", path, id)
 	}
 	cipher, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		return core.Errorf(core.CodeInternal, "the stored value of %s of %s is damaged; write the resource again", path, id)
 	}
-	errDecrypt := core.Errorf(core.CodeInternal, "cannot decrypt %s of %s: it was sealed for another resource or property, "+
+	errDecrypt := core.Errorf(core.CodeInternal, "cannot decrypt %s of %s: it was encrypted for another resource or property, "+
 		"or its key no longer exists; write the resource again", path, id)
 	kid, ok := keyID(cipher)
 	if !ok {

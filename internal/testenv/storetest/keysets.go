@@ -169,7 +169,7 @@ var keysetCases = map[string]func(*fixture){
 		late := store.Write{Resource: newResource(ext("g", "late"), core.StateSucceeded), Expect: "", Now: f.now}
 		sealedWith(1)(&late)
 		_, err = f.Accept(f.ctx, late)
-		f.wantMessage(f.wantCode(err, store.CodeChanged, "a write sealed before the version was disabled"), "seal it again")
+		f.wantMessage(f.wantCode(err, store.CodeChanged, "a write sealed before the version was disabled"), "encrypt it again")
 		f.mustNotExist(ext("g", "late"))
 		f.wantCode(f.Reseal(f.ctx, store.ResealRequest{ID: ext("g", "says"), Expect: "*", Properties: sealedValue, Keyset: 1}),
 			store.CodeChanged, "reseal with a disabled version")

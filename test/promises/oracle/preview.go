@@ -60,8 +60,8 @@ var predictions = map[string]Action{
 	"create": Created, "modify": Modified, "update": Modified, "deploy": Modified, "replace": Replaced, "delete": Deleted,
 }
 
-// deletedClaims finds the claims that go with a StatefulSet, which a preview names only in a sentence.
-var deletedClaims = regexp.MustCompile(`the claims? ([\w, -]+?) and (?:its|their) data (?:is|are) deleted`)
+// deletedClaims finds the claims that go with a StatefulSet, which a preview names only in a sentence. Up to 0.5.0, it says "claim".
+var deletedClaims = regexp.MustCompile(`the (?:PVC|claim)s? ([\w, -]+?) and (?:its|their) data (?:is|are) deleted`)
 
 // add records entries that belong to the named resource, if any.
 func (p *Preview) add(entries []entry, resource string) {

@@ -72,7 +72,7 @@ func (h *Authorizer) decideAsNamespace(ctx context.Context, n core.Namespace, a 
 	if core.IsCode(err, core.CodeForbidden) {
 		return Decision{Scope: suggestedScope(a), Reason: core.AsError(err).Message}, nil
 	}
-	return Decision{Allowed: err == nil, Reason: "the rights of namespace " + n.String()}, err
+	return Decision{Allowed: err == nil, Reason: "the permissions of namespace " + n.String()}, err
 }
 
 // checkAsNamespace lets a namespace read what its Recipes may read, and change what its roles cover. No role reaches the

@@ -77,8 +77,8 @@ func parseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 		return invalid("cluster", "must be the name of the controller's cluster for the role Controller, and empty for other roles")
 	}
 	if p.Role == Controller && len(id.Scopes) > 0 {
-		return invalid("role", "is Controller, which acts for every namespace of a cluster, so only an Owner of the plane can assign it: "+
-			"create the assignment at the plane, with properties.scope set to %s", a.Scope)
+		return invalid("role", "is Controller, which acts for every namespace of a cluster, so only an Owner of the installation can assign it: "+
+			"create the assignment at the installation's scope, with properties.scope set to %s", a.Scope)
 	}
 	return a, nil
 }

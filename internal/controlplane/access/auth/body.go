@@ -62,7 +62,7 @@ func (h *Authorizer) checkOwner(ctx context.Context, identity Identity, id core.
 		return err
 	}
 	return core.Errorf(core.CodeForbidden, "the body has an owner, but %s may not act for a cluster's objects: "+
-		"that requires the role Controller for cluster %s, or Owner of the plane",
+		"that requires the role Controller for cluster %s, or Owner of the installation",
 		identity.Principal(), owner.Cluster).WithTarget("owner")
 }
 

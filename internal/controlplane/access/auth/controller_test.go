@@ -343,9 +343,9 @@ func TestGroupOwnerCannotActForANamespace(t *testing.T) {
 	owner := f.as("owner")
 	body := `{"owner":{"cluster":"local","namespace":"bank","kind":"Recipe","name":"r","uid":"1"},"properties":{"environment":"` +
 		shop + env + `e",` + manual + `}}`
-	owner.want(403, "PUT", shop+extenders+"x", body, "Owner of the plane")
+	owner.want(403, "PUT", shop+extenders+"x", body, "Owner of the installation")
 	owner.want(400, "PUT", shop+roles+"c",
-		`{"properties":{"principal":{"kind":"user","name":"u-friend"},"role":"Controller","cluster":"local"}}`, "Owner of the plane")
+		`{"properties":{"principal":{"kind":"user","name":"u-friend"},"role":"Controller","cluster":"local"}}`, "Owner of the installation")
 	root.want(201, "PUT", shop+extenders+"x", body)
 }
 

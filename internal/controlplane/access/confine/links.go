@@ -68,7 +68,7 @@ func (p *Policy) checkAuthors(ctx context.Context, holder core.Resource, target 
 		case err != nil:
 			return err
 		case !allowed && author.Assumed:
-			return core.Errorf(core.CodeForbidden, "%[1]s wrote %[2]s with an earlier version, and is not known to have the right to the "+
+			return core.Errorf(core.CodeForbidden, "%[1]s wrote %[2]s with an earlier version, and is not known to have access to the "+
 				"secrets of %[3]s that the recipe gets: give %[1]s the role Contributor at %[3]s and have them write %[4]s again, "+
 				"or have root review and write it when %[1]s is no Owner by name",
 				identity.Principal(), holder.ID, target, holder.ID.Name()).WithTarget(target.String())

@@ -46,7 +46,7 @@ func (s *Service) session(ctx context.Context, environment core.Resource, cloud 
 			return "", core.AsError(err)
 		} else if !ok || now.UID != r.UID {
 			return "", core.Errorf(core.CodeForbidden, "the credential %q was revoked from environment %s during the run: an Owner of the "+
-				"plane can grant it again with `%s`", r.Name, environment.ID, command("grant", cloud, r.Name, environment.ID))
+				"installation can grant it again with `%s`", r.Name, environment.ID, command("grant", cloud, r.Name, environment.ID))
 		}
 		return s.o.Issuer.Token(ctx, g.Account, environment.ID, audience)
 	}
@@ -70,7 +70,7 @@ func (s *Service) notGranted(ctx context.Context, cloud cloudauth.Cloud, environ
 	default:
 		step = fmt.Sprintf("choose one from `radial credential list`, and grant it with `%s`", command("grant", cloud, "NAME", environment))
 	}
-	return core.Errorf(core.CodeForbidden, "%w to environment %s for %s: an Owner of the plane can %s",
+	return core.Errorf(core.CodeForbidden, "%w to environment %s for %s: an Owner of the installation can %s",
 		cloudauth.ErrNotGranted, environment, cloud.Title(), step).WithTarget(environment.String())
 }
 

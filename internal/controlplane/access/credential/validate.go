@@ -80,7 +80,7 @@ func parse(cloud cloudauth.Cloud, properties map[string]any) (c cloudauth.Creden
 			strings.Join(slices.Sorted(maps.Keys(kinds)), " or "))
 	}
 	if storage := core.StringAt(properties, "storage", "kind"); storage != "" && storage != "Internal" {
-		return c, invalid("storage.kind", "storage.kind must be Internal: keys are sealed in the server's store")
+		return c, invalid("storage.kind", "storage.kind must be Internal: keys are encrypted in Radial's database")
 	}
 	values := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(properties)) {

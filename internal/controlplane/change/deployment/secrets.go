@@ -50,7 +50,7 @@ func (s *Service) openSecret(r core.Resource, name string, v any) (bool, error) 
 		err = document.Unmarshal(text, v)
 	}
 	if err != nil {
-		return true, core.Errorf(core.CodeInternal, "cannot decode the sealed data of deployment %s", r.ID)
+		return true, core.Errorf(core.CodeInternal, "cannot decode the encrypted data of deployment %s", r.ID)
 	}
 	return true, nil
 }

@@ -32,7 +32,7 @@ const (
 	parentUnknown  = "its parent cannot be compared, and may be another's"
 	parentMissing  = "its parent cannot be recreated"
 	isAnotherOne   = "another object has taken its name"
-	deletesStorage = "scaling it down would delete claims: scale it yourself"
+	deletesStorage = "scaling it down would delete PersistentVolumeClaims: scale it yourself"
 	isSuperseded   = "the failed run has changed it too: deploy again with --force-conflicts"
 )
 

@@ -44,7 +44,7 @@ func (r *Rights) Narrow(
 		if refusal == nil {
 			return check(ctx, q)
 		}
-		report := arm.DriftReport{ID: q.ID.String(), Unchecked: []string{describeFailure(ctx, "with your rights", refusal)}}
+		report := arm.DriftReport{ID: q.ID.String(), Unchecked: []string{describeFailure(ctx, "with your permissions", refusal)}}
 		if q.Repair {
 			report.Repair = &arm.DriftRepair{State: arm.RepairIncomplete, Reason: report.Unchecked[0], Time: r.s.o.Now().UTC()}
 		}

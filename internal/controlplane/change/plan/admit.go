@@ -370,7 +370,7 @@ func (s *Service) moved(ctx context.Context, p Proposal, r *record) (found []dif
 	}
 	assessed.assess(policies)
 	if !slices.Equal(assessed.Environments, r.Environments) {
-		found = append(found, differs(core.ID{}, "other environments now demand its approval"))
+		found = append(found, differs(core.ID{}, "other environments now require its approval"))
 	}
 	if len(found) > 0 && now.unfinished != nil {
 		if found = r.content.compareCauses(now); len(found) == 0 {

@@ -192,7 +192,7 @@ func (r *record) assess(policies Policies) {
 		if destruction != "" {
 			r.Reason = "it " + destruction
 		} else {
-			r.Reason = "environment " + p.environment.Name() + " demands approval of every change"
+			r.Reason = "environment " + p.environment.Name() + " requires approval of every change"
 		}
 	}
 }

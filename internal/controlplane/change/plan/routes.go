@@ -189,7 +189,7 @@ func (s API) apply(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 	if p.Author == server {
-		return core.Errorf(core.CodePlanRefused, "the server applies plan %s by itself when it is approved", p.Name)
+		return core.Errorf(core.CodePlanRefused, "the server applies plan %s automatically when it is approved", p.Name)
 	}
 	if p, err = s.readOwn(r.Context(), p.Name); err == nil {
 		err = p.checkUsable()

@@ -237,7 +237,7 @@ func writeRollout(w http.ResponseWriter, r *armhttp.Request, rollout wire.Rollou
 	visible := auth.Viewer(r.Context())
 	for i, f := range rollout.Failures {
 		if id, err := core.ParseID(f.ID); err != nil || !visible(id) {
-			rollout.Failures[i] = wire.RolloutFailure{Message: "you may not read this resource: ask a Reader of the plane for its error"}
+			rollout.Failures[i] = wire.RolloutFailure{Message: "you may not read this resource: ask a Reader of the installation for its error"}
 		}
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, rollout)

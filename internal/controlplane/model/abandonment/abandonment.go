@@ -151,17 +151,17 @@ func (m Move) wayBack(r core.Resource) string {
 	case m.Displaced:
 		return "What was written in the meantime is kept: see `radial recovery list`"
 	case m.Database != "":
-		return "To go back, take back the change"
+		return "To go back, revert the change"
 	case m.replacesVolumes():
 		return "If `radial recovery list` still has the earlier data, run `radial recovery undelete`. Otherwise " + RestoreAdvice(r)
 	case len(m.Left) > 0:
-		return "Take back the change that caused this, if any. " + undelete
+		return "Revert the change that caused this, if any. " + undelete
 	case m.From.IsZero():
 		return "No data was copied. To go back, give it the values of that server again"
 	case r.Owner.IsZero():
-		return "To go back, take back the change. " + undelete
+		return "To go back, revert the change. " + undelete
 	}
-	return "To go back, take back the change. " + undelete +
+	return "To go back, revert the change. " + undelete +
 		". A Recipe keeps its data under another name with spec.continues"
 }
 

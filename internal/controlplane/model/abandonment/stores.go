@@ -172,7 +172,7 @@ func summarize(from string, to []Store) string {
 // summarizeStores names claims only once if new ones have taken their names.
 func summarizeStores(from, to []Store) string {
 	if !anyOutside(from) && list(namesOf(from)) == list(namesOf(to)) {
-		return "moves to new, empty volumes, because claim " + list(namesOf(to)) + " was created again without its data"
+		return "moves to new, empty volumes, because PVC " + list(namesOf(to)) + " was created again without its data"
 	}
 	return summarize(describeData(from), to)
 }
@@ -181,7 +181,7 @@ func describeData(stores []Store) string {
 	if anyOutside(stores) {
 		return "the data of " + list(namesOf(stores))
 	}
-	return "the data of claim " + list(namesOf(stores))
+	return "the data of PVC " + list(namesOf(stores))
 }
 
 func anyOutside(stores []Store) bool {

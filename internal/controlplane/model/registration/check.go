@@ -156,7 +156,7 @@ func (c Registrations) checkRecipe(ctx context.Context, stored core.Resource, r 
 	}
 	environment, unread := stored, "its template cannot be read, so resources that use the recipe fail until it can"
 	if stored.ID.IsZero() || recipe.IsPack(stored.ID.Type()) {
-		environment, unread = core.Resource{}, "its template cannot be read without a login, so resources that use the recipe may fail"
+		environment, unread = core.Resource{}, "its template cannot be read without credentials, so resources that use the recipe may fail"
 	}
 	finding, err := checker.Check(ctx, environment, r.ResourceType, r.definition)
 	switch {
@@ -170,7 +170,7 @@ func (c Registrations) checkRecipe(ctx context.Context, stored core.Resource, r 
 	case r.losesSecrets:
 		return "its new source does not get the secret values of connections: if it needs them, register it with --connection-secrets", nil
 	case finding.Superuser && r.changed:
-		return "applications become superusers of its new databases for good: set the parameter unprivilegedOwner to true, or to false if " +
+		return "applications become permanent superusers of its new databases: set the parameter unprivilegedOwner to true, or to false if " +
 			"they need that", nil
 	case len(finding.IdleMarks) > 0:
 		return "its template has no parameter " + strings.Join(finding.IdleMarks, ", ") + ", so marking that as a secret has no effect", nil

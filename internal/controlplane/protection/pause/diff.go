@@ -251,7 +251,7 @@ func (c *clusterDiff) compareRecipes(ctx context.Context) error {
 				Message: "the recipe that is registered now will run, and must be the one that made its objects"})
 		case etag != "" && !store.SameWrite(strings.Trim(etag, `"`), known.etag):
 			c.add(describe(recipe), id, arm.StoreDifference{Reason: changed,
-				Message: "the store has another version of its resource; the recipe that is registered now may run again"})
+				Message: "Radial's database has another version of its resource; the recipe that is registered now may run again"})
 		}
 	})
 	if err != nil {
@@ -261,7 +261,7 @@ func (c *clusterDiff) compareRecipes(ctx context.Context) error {
 	for key, r := range c.stored.resources {
 		if o := r.owner; o.Kind == "Recipe" && strings.EqualFold(o.Cluster, c.name) && !requested[key] {
 			c.add("Recipe "+o.Namespace+"/"+o.Name, r.id.String(), arm.StoreDifference{Reason: notInCluster,
-				Message: "no Recipe requests this resource any more; it stays in the store until you delete it"})
+				Message: "no Recipe requests this resource any more; it stays in Radial's database until you delete it"})
 		}
 	}
 	return nil
@@ -291,12 +291,12 @@ func (c *clusterDiff) compareOutput(u *unstructured.Unstructured, holdsData bool
 	case recorded && (uid == "" || uid == string(u.GetUID())):
 	case recorded:
 		c.add(describe(u), id, arm.StoreDifference{Reason: changed, DataAtRisk: holdsData,
-			Message: "it was created again, so the store may have the passwords of its predecessor: save its Secrets"})
+			Message: "it was created again, so Radial's database may have the passwords of its predecessor: save its Secrets"})
 	case c.stored.outputs[key]:
-		c.add(describe(u), id, arm.StoreDifference{Reason: changed, Message: "it has passed to this owner, and the store has the former one"})
+		c.add(describe(u), id, arm.StoreDifference{Reason: changed, Message: "it has passed to this owner, but the former one is recorded"})
 	case ownerIsKnown:
 		c.add(describe(u), id, arm.StoreDifference{Reason: notInStore, DataAtRisk: holdsData,
-			Message: "the store's recipe or template has not made it, and may go back to other objects: register or apply the present one"})
+			Message: "the recorded recipe or template did not create it, and may go back to other objects: register or apply the present one"})
 	default:
 		c.add(describe(u), id, arm.StoreDifference{Reason: notInStore, Message: "it stays, and is taken over when its owner is written again"})
 	}

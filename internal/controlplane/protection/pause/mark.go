@@ -58,11 +58,11 @@ type state struct {
 func (s state) message() string {
 	switch s.Reason {
 	case arm.PauseOlderStore:
-		return "Radial is paused, because its store is older than the cluster"
+		return "Radial is paused, because its database is older than the cluster"
 	case arm.PauseMarkMissing:
-		return "Radial is paused, because its cluster has lost the store's mark, and the store may be older than the member clusters"
+		return "Radial is paused, because its cluster has lost the StoreMark, and its database may be older than the member clusters"
 	}
-	return "Radial is paused, because its store is not the one with which the cluster was last changed"
+	return "Radial is paused, because its database is not the one with which the cluster was last changed"
 }
 
 // clusterMark is the mark of a cluster as it was read.
@@ -141,7 +141,7 @@ func (s *Service) sync(ctx context.Context, advance bool) (*clusterError, error)
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && !inCluster:
-		return nil, core.Errorf(core.CodeUnavailable, "cannot compare the store with the cluster: %w", err)
+		return nil, core.Errorf(core.CodeUnavailable, "cannot compare Radial's database with the cluster: %w", err)
 	}
 	s.markError.Store(failure)
 	return failure, nil

@@ -152,7 +152,7 @@ func (r *run) warnIfUnused(ctx context.Context) {
 	r.warn("find out who has left this data", err)
 	if left {
 		r.job.Log(fmt.Sprintf("warning: the data of %s is back, but a workload or a Recipe has moved to another resource and stays there "+
-			"until that change is taken back: see `radial recovery abandoned`", r.resource.ID.Name()))
+			"until that change is reverted: see `radial recovery abandoned`", r.resource.ID.Name()))
 	}
 }
 

@@ -145,7 +145,7 @@ func (s *Service) checkNamespaces(ctx context.Context, cs *clusters, r *record) 
 			err = cs.open[at.Cluster].target.CheckRead(ctx, guard, schema.GroupKind{Kind: claimKind}, at.Namespace, "")
 		}
 		if err != nil {
-			return core.Errorf(core.CodeOf(err), "cannot undelete into namespace %s, which has been made anew: %w", at.Namespace, err)
+			return core.Errorf(core.CodeOf(err), "cannot undelete into namespace %s, which has been recreated: %w", at.Namespace, err)
 		}
 	}
 	return nil

@@ -39,7 +39,7 @@ func (r *run) undeleteAutomatically(ctx context.Context) (*record, error) {
 	}
 
 	if slices.ContainsFunc(volumes, from.isUntried) && r.settings.KeepsRemovedData() {
-		return nil, r.stall(from.name, "Radial does not know whether its operator takes the volumes back")
+		return nil, r.stall(from.name, "Radial does not know whether its operator reuses the volumes")
 	}
 
 	chosen, err := r.clusters.selectVolumes(ctx, from, volumes, nil, r.job.Operation.ID)
@@ -59,7 +59,7 @@ func (r *run) undeleteAutomatically(ctx context.Context) (*record, error) {
 // stall returns the error of a run that must not start without the data of an entry.
 func (r *run) stall(entry, reason string) error {
 	return core.Errorf(core.CodeUndeletionRefused, "%s is not provisioned, because its earlier data is in the recovery window: %s. "+
-		"Bring it back with `radial recovery undelete %[3]s`, or delete it for good with `radial recovery purge %[3]s`",
+		"Bring it back with `radial recovery undelete %[3]s`, or delete it permanently with `radial recovery purge %[3]s`",
 		r.resource.ID.Name(), reason, entry)
 }
 
@@ -218,7 +218,7 @@ func (r *run) checkUnrecorded(ctx context.Context, home namespaceID, last *recor
 		}
 		if madeAnew := namespace.GetCreationTimestamp().After(v.Created); !madeAnew {
 			return core.Errorf(core.CodeUndeletionRefused, "%s is not provisioned, because volume %s has its earlier data, and %s, "+
-				"or delete the data for good with `radial recovery purge %s`", r.resource.ID.Name(), v.Name, noRecord, v.Marks.Record)
+				"or delete the data permanently with `radial recovery purge %s`", r.resource.ID.Name(), v.Name, noRecord, v.Marks.Record)
 		}
 	}
 	return nil
@@ -241,7 +241,7 @@ func (r *run) unusedVolumes(ctx context.Context, from *record) (unused []placedV
 		if stays, err := r.clusters.survives(ctx, claim{ref: v.claimRef(), UID: v.ClaimUID}); err != nil {
 			return nil, err
 		} else if !stays {
-			return nil, core.Errorf(core.CodeTarget, "the earlier data returns when claim %s is deleted, which waits for its pods", v.claimRef())
+			return nil, core.Errorf(core.CodeTarget, "the earlier data returns when PVC %s is deleted, which waits for its pods", v.claimRef())
 		}
 	}
 

@@ -184,7 +184,7 @@ func (s *Service) serveForget(w http.ResponseWriter, r *armhttp.Request) error {
 		return err
 	}
 	if entry == nil || entry.Deferred == nil {
-		return core.Errorf(core.CodeBadRequest, "entry %s has no data outside the cluster. To keep a volume for good, run "+
+		return core.Errorf(core.CodeBadRequest, "entry %s has no data outside the cluster. To keep a volume permanently, run "+
 			"`kubectl annotate pv NAME --overwrite radapp.io/recovery-policy=Retain`", r.Vars["name"])
 	}
 	if err := s.checkApproval(ctx, st, entry); err != nil {

@@ -22,7 +22,7 @@ var expiryBackoff = core.Backoff{Initial: 5 * time.Second, Max: time.Hour}
 // These are the reasons for which an entry does not expire. They are worded to follow "because".
 const (
 	keptForReport  = "a move away from it is still reported: see `radial recovery abandoned`"
-	keptForRestore = "it comes from a restored store, and may be in use again"
+	keptForRestore = "it comes from a restored backup of Radial's database, and may be in use again"
 	keptWindowOff  = "the recovery window is off"
 )
 

@@ -63,7 +63,7 @@ func (r *run) notice(unused []lifetime) string {
 	case undeleted(r.job) != "":
 		return ""
 	case len(r.returned) > 0 && len(r.unusedClaims()) == len(r.returned):
-		return fmt.Sprintf("%s does not use its earlier data, because its recipe no longer declares the undeleted claim %s", name, r.returned[0])
+		return fmt.Sprintf("%s does not use its earlier data, because its recipe no longer declares the undeleted PVC %s", name, r.returned[0])
 	case entry != "" && len(unused) == 0:
 		return returnNotice(name, entry) + r.survey.unappliedSpec()
 	case entry != "":
@@ -72,7 +72,7 @@ func (r *run) notice(unused []lifetime) string {
 	case len(unused) == 0:
 		return ""
 	case restored:
-		return fmt.Sprintf("%s has taken over existing claims. Its other data %s", name, advice(unused...))
+		return fmt.Sprintf("%s has taken over existing PVCs. Its other data %s", name, advice(unused...))
 	}
 	return fmt.Sprintf("%s has new, empty volumes. Its earlier data %s", name, advice(unused...))
 }
@@ -112,7 +112,7 @@ func (v *survey) unappliedSpec() (text string) {
 func describeUnapplied(claim *unstructured.Unstructured, template any) (text string) {
 	for _, path := range [][]string{{"spec", "storageClassName"}, {"spec", "resources", "requests", "storage"}} {
 		if has, wanted := core.StringAt(claim.Object, path...), core.StringAt(template, path...); wanted != "" && wanted != has {
-			text += fmt.Sprintf(". The %s %s does not apply, because claim %s keeps %q", path[len(path)-1], wanted, claim.GetName(), has)
+			text += fmt.Sprintf(". The %s %s does not apply, because PVC %s keeps %q", path[len(path)-1], wanted, claim.GetName(), has)
 		}
 	}
 	return text

@@ -126,7 +126,7 @@ func (c *cluster) awaitDeletion(ctx context.Context, at ref) error {
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
-	return c.failed(err, "wait for the pods of claim %s to end", at)
+	return c.failed(err, "wait for the pods of PVC %s to end", at)
 }
 
 // resumeWorkloads starts the pods that this or an earlier attempt has stopped.
@@ -251,7 +251,7 @@ func (r *run) restoreClaim(ctx context.Context, from *record, c content, v place
 		return err
 	}
 	if core.StringAt(o.Object, "spec", "volumeName") != v.Name {
-		return refused("claim %s was created by somebody else at the same time", o.ref)
+		return refused("PVC %s was created by somebody else at the same time", o.ref)
 	}
 	uid := string(o.GetUID())
 	v.Volume, err = in.volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
@@ -271,7 +271,7 @@ func (r *run) restoreClaim(ctx context.Context, from *record, c content, v place
 	err = listwatch.Until(ctx, in.in(o.Namespace, claimResource), o.Name, o.Unstructured, func(now *unstructured.Unstructured) bool {
 		return now != nil && core.StringAt(now.Object, "status", "phase") == "Bound"
 	})
-	return in.failed(err, "wait for claim %s to be bound", o.ref)
+	return in.failed(err, "wait for PVC %s to be bound", o.ref)
 }
 
 // claimFor returns a claim that only one volume satisfies.

@@ -223,7 +223,7 @@ func (r *run) restoreLeftPasswords(ctx context.Context) error {
 		}
 		c, err := r.open(earlier)
 		if err != nil {
-			r.warn("use the passwords of the claims that were left behind", err)
+			r.warn("use the passwords of the PVCs that were left behind", err)
 			return nil
 		}
 		if len(r.outputs) == 0 {
@@ -282,7 +282,7 @@ func (r *run) isLeft(ctx context.Context, earlier *record, c claim) (bool, error
 		if err == nil && v.Marked() && v.Marks.Record == earlier.name {
 			c.UID = v.ClaimUID
 		} else if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
-			return false, in.failed(err, "read the volume of claim %s", c.ref)
+			return false, in.failed(err, "read the volume of PVC %s", c.ref)
 		}
 	}
 	return r.clusters.survives(ctx, c)
@@ -291,7 +291,7 @@ func (r *run) isLeft(ctx context.Context, earlier *record, c claim) (bool, error
 // after protects the volumes that an operation leaves. A run whose volumes cannot be protected does not succeed.
 func (r *run) after(ctx context.Context, out worker.Outcome, failure error) (_ worker.Outcome, err error) {
 	if failure == nil && out.Removed {
-		r.warn("put the returned claims back into the recovery window", r.releaseReturned(ctx))
+		r.warn("put the returned PVCs back into the recovery window", r.releaseReturned(ctx))
 		r.reportLosses(ctx, nil)
 		return out, nil
 	}
@@ -357,7 +357,7 @@ func (r *run) unusedClaims() []ref {
 func (r *run) settleReturned(ctx context.Context) {
 	unused := r.unusedClaims()
 	for _, at := range unused {
-		r.job.Log(fmt.Sprintf("warning: claim %s is back, but is used only when %s is applied again and declares it", at, r.resource.ID.Name()))
+		r.job.Log(fmt.Sprintf("warning: PVC %s is back, but is used only when %s is applied again and declares it", at, r.resource.ID.Name()))
 	}
 
 	if allClaimsUsed := len(unused) == 0; allClaimsUsed {

@@ -31,7 +31,7 @@ const (
 	otherCluster      = "it is in a cluster that Radial reaches only during a run"
 	notInspected      = "Radial cannot tell whether its volumes are protected"
 	byOperator        = "Radial finds no volume of it, and keeps no other data that an operator may hold for it"
-	untriedOperator   = "Radial keeps the volumes for the recovery window, but does not know whether their operator takes them back"
+	untriedOperator   = "Radial keeps the volumes for the recovery window, but does not know whether their operator reuses them"
 )
 
 // mayHaveOperator reports whether an object is a custom resource that may stand for data. Owner references cannot tell, because
@@ -114,7 +114,7 @@ func describeVolumes(c *change.Change, claims []liveClaim) {
 		names = append(names, claim.Name+" (volume "+cmp.Or(claim.volumeName(), "pending")+")")
 	}
 	if len(names) > 0 {
-		c.Detail = strings.TrimPrefix(c.Detail+"; its data is in the claims "+core.Truncate(strings.Join(names, ", "), 1000), "; ")
+		c.Detail = strings.TrimPrefix(c.Detail+"; its data is in the PVCs "+core.Truncate(strings.Join(names, ", "), 1000), "; ")
 	}
 }
 

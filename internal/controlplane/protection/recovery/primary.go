@@ -80,7 +80,7 @@ func (r *record) selectFor(o operand, available, wanted []placedVolume) selectio
 	if !o.hasPrimary() {
 		switch {
 		case len(choose(wanted, "")) < len(recoverable(wanted)):
-			return refuse("two of the named volumes are for the same claim of %s")
+			return refuse("two of the named volumes are for the same PVC of %s")
 		case len(wanted) > 0:
 			return selection{returning: wanted}
 		case len(claims) > 1:
@@ -139,7 +139,7 @@ func (r *record) offer(o operand, volumes []placedVolume) string {
 		if c := r.claimOf(v); c.Instance != "" && c.Instance != c.UID { // It returns with the main volume of its instance.
 			continue
 		}
-		facts := "claim " + v.Claim.Name + ", created " + v.Created.Format(time.RFC3339)
+		facts := "PVC " + v.Claim.Name + ", created " + v.Created.Format(time.RFC3339)
 		if o.Primary != "" && r.claimOf(v).Instance == o.Primary {
 			facts += ", the last known primary"
 		}

@@ -37,7 +37,7 @@ func TestOnlyTheVolumesOfACertainOrNamedPrimaryReturn(t *testing.T) {
 		"another operator's only claim": {recorded: "two", untried: true, want: "two"},
 		"another operator's claims":     {recorded: "new two", untried: true, obstacle: "does not know which volumes"},
 		"its named volumes":             {recorded: all, untried: true, named: "new two", want: "new two"},
-		"its volumes for one claim":     {recorded: all, untried: true, named: "new old", obstacle: "the same claim"},
+		"its volumes for one claim":     {recorded: all, untried: true, named: "new old", obstacle: "the same PVC"},
 	} {
 		o := operand{APIVersion: "postgresql.cnpg.io/v1", Kind: "Cluster", UID: "pg", Primary: c.primary, Final: !c.stale}
 		if c.untried {

@@ -161,7 +161,7 @@ func (p *protection) mark(ctx context.Context, c *liveClaim, r *record) (err err
 	if apierrors.IsForbidden(err) {
 		p.survey.unpermitted[c.Cluster], err = true, nil
 	}
-	return in.failed(err, "protect the volume of claim %s", c.ref)
+	return in.failed(err, "protect the volume of PVC %s", c.ref)
 }
 
 // write stores the record of what the survey has found.

@@ -38,7 +38,7 @@ func (r *run) followRebuild(ctx context.Context) error {
 	}
 
 	if len(lost) > 0 {
-		r.lostInRebuild = fmt.Sprintf("cluster %q was rebuilt, and the data of claim %s did not come back, so it starts empty: %s",
+		r.lostInRebuild = fmt.Sprintf("cluster %q was rebuilt, and the data of PVC %s did not come back, so it starts empty: %s",
 			rebuilt[0].Cluster, core.Truncate(strings.Join(lost, ", "), 300), abandonment.RestoreAdvice(r.resource))
 	}
 	return r.restoreMissingPasswords(ctx, last, withData)
@@ -79,7 +79,7 @@ func (r *run) restoreMissingPasswords(ctx context.Context, from *record, in []na
 		return nil
 	}
 	c, err := r.open(from)
-	r.warn("use the passwords of the restored claims", err)
+	r.warn("use the passwords of the restored PVCs", err)
 
 	for _, m := range c.Secrets {
 		if !slices.Contains(in, m.namespaceID) || core.StringAt(m.Object, "metadata", "annotations", dataloss.KeepKey) == "" {

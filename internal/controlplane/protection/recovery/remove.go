@@ -94,7 +94,7 @@ func (r *run) removeDisplaced(ctx context.Context, claims []liveClaim) error {
 			return err
 		}
 		if remaining != nil {
-			return refused("claim %s was changed at the same time", c.ref)
+			return refused("PVC %s was changed at the same time", c.ref)
 		}
 	}
 	return nil

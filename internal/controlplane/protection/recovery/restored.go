@@ -47,7 +47,7 @@ func (r *run) checkSameTenant(ctx context.Context, from *record) error {
 	if same, err := r.sameTenant(ctx, from, r.resource); err != nil {
 		return err
 	} else if !same {
-		return r.stall(from.name, "a claim waits for it, but its resource group or its environment has been deleted since")
+		return r.stall(from.name, "a PVC waits for it, but its resource group or its environment has been deleted since")
 	}
 	return r.checkSameSites(ctx, from)
 }

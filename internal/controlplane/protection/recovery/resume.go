@@ -59,7 +59,7 @@ func (r *run) resumeEntry(ctx context.Context, entry, requested *record) error {
 	case err != nil:
 		return err
 	case !continues && requested != nil && requested.name == entry.name:
-		return refused("the recipe of %s does not use %s: take back the change that has left it", r.resource.ID.Name(), entry.Deferred)
+		return refused("the recipe of %s does not use %s: revert the change that abandoned it", r.resource.ID.Name(), entry.Deferred)
 	case !continues:
 		return nil
 	}

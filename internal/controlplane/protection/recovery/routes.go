@@ -119,7 +119,7 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 func (s *Service) checkApproval(ctx context.Context, st rights, r *record) error {
 	policies, err := s.o.Plans.Policies(ctx)
 	if err == nil && !st.governs && policies.Concern(r.Environment.ID) {
-		return core.Errorf(core.CodeForbidden, "environment %s demands approval, so only its Owners may purge data", r.Environment.ID.Name())
+		return core.Errorf(core.CodeForbidden, "environment %s requires approval, so only its Owners may purge data", r.Environment.ID.Name())
 	}
 	return err
 }
@@ -182,7 +182,7 @@ func (s *Service) previewUndeletion(
 	}
 	if from.Deferred != nil {
 		if stored.State == core.StateSucceeded {
-			err = refused("%s has other data now: take back the change that has left %s, or delete the resource first", id.Name(), from.Deferred)
+			err = refused("%s has other data now: revert the change that abandoned %s, or delete the resource first", id.Name(), from.Deferred)
 		}
 		return stored, admission.Undeletion{Record: from.row.ID, Home: from.Home}, err
 	}

@@ -59,7 +59,7 @@ func (p *protection) checkOperands(ctx context.Context, from *record, e undeleti
 			c := liveClaim{claim: claim{ref: ref{o.namespaceID, u.GetName()}}, live: &u}
 			adoptable := o.hasPrimary() && u.GetLabels()[o.operator().OwnerLabel] == o.Name && len(u.GetOwnerReferences()) == 0
 			if adoptable && !e.isBack(c) {
-				return refused("%s would also take over claim %s, and rewind one of the volumes: delete that claim first", o, c.ref)
+				return refused("%s would also take over PVC %s, and rewind one of the volumes: delete that PVC first", o, c.ref)
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func (r *run) removeSuccessors(ctx context.Context, from *record, e undeletion) 
 			return err
 		}
 		if !o.hasPrimary() {
-			r.job.Log("warning: Radial does not know whether the operator of " + o.String() + " takes over the claims that return: check its data")
+			r.job.Log("warning: Radial does not know whether the operator of " + o.String() + " takes over the PVCs that return: check its data")
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func (c *cluster) awaitCollection(ctx context.Context, o operand) error {
 		u := &list.Items[i]
 		err = listwatch.Until(ctx, claims, u.GetName(), u, func(now *unstructured.Unstructured) bool { return !isOwned(now) })
 	}
-	return c.failed(err, "wait for the pods and the claims of %s to go", o)
+	return c.failed(err, "wait for the pods and the PVCs of %s to go", o)
 }
 
 // adoptSecrets gives undeleted Secrets their operand as owner, which an operator does not do. They would outlive its next deletion.

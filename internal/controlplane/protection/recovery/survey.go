@@ -234,7 +234,7 @@ func (v *survey) readSet(ctx context.Context, c *cluster, w object) error {
 	v.sets = append(v.sets, s)
 	list, err := c.in(w.Namespace, claimResource).List(ctx, metav1.ListOptions{LabelSelector: labels.Set(s.Labels).String()})
 	if err != nil {
-		return c.failed(err, "list the claims of StatefulSet %s", w.ref)
+		return c.failed(err, "list the PVCs of StatefulSet %s", w.ref)
 	}
 	size, found := scaleOf(w), list.Items
 	first, _, _ := unstructured.NestedInt64(w.Object, "spec", "ordinals", "start")
@@ -294,7 +294,7 @@ func (v *survey) readVolume(ctx context.Context, c *liveClaim) error {
 		v.unpermitted[c.Cluster] = true
 	case apierrors.IsNotFound(err):
 	case err != nil:
-		return in.failed(err, "read the volume of claim %s", c.ref)
+		return in.failed(err, "read the volume of PVC %s", c.ref)
 	case volume.ClaimUID == c.UID: // A claim can name any volume.
 		c.volume, c.Volume = volume, volume.Name
 	}

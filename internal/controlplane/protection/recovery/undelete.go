@@ -96,7 +96,7 @@ func (e undeletion) changes() (all []change.Change) {
 		all = append(all, change.Change{ID: id, Affected: change.Affected{ID: id.String()}, Action: action, Detail: detail})
 	}
 	for _, o := range e.successors {
-		const detail = "it is created again after the recovered claims"
+		const detail = "it is created again after the recovered PVCs"
 		all = append(all, change.Change{ID: o.id(), Affected: change.Affected{ID: o.id().String()}, Action: change.Delete, Detail: detail})
 	}
 	for _, c := range e.displaced {
@@ -154,9 +154,9 @@ func (p *protection) prepareUndeletion(
 		switch {
 		case unbound, volumeIsKept:
 		case p.settings.Window == 0:
-			return e, refused("claim %s would be deleted with its data, because the recovery window is off: turn it on first", c.ref)
+			return e, refused("PVC %s would be deleted with its data, because the recovery window is off: turn it on first", c.ref)
 		case !willBeProtected:
-			return e, refused("claim %s is in the way, and its volume cannot be protected: delete the claim if you do not need it", c.ref)
+			return e, refused("PVC %s is in the way, and its volume cannot be protected: delete the PVC if you do not need it", c.ref)
 		}
 		if err := p.checkStoppable(ctx, c); err != nil {
 			return e, err
@@ -189,7 +189,7 @@ func (p *protection) withUnlisted(ctx context.Context, returning []placedVolume)
 		}
 		ours := c.volume.Protected() && strings.EqualFold(c.volume.Marks.Resource, p.resource.ID.String())
 		if !ours && c.volumeName() != v.Name {
-			return nil, refused("claim %s exists and does not belong to %s: delete that claim, or what it belongs to", at, p.resource.ID.Name())
+			return nil, refused("PVC %s exists and does not belong to %s: delete that PVC, or what it belongs to", at, p.resource.ID.Name())
 		}
 		live = append(live, c)
 	}
@@ -201,7 +201,7 @@ func (p *protection) checkStoppable(ctx context.Context, c liveClaim) error {
 	in := p.clusters.open[c.Cluster]
 	pods, err := in.in(c.Namespace, podResource).List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return in.failed(err, "list the pods that use claim %s", c.ref)
+		return in.failed(err, "list the pods that use PVC %s", c.ref)
 	}
 	for _, pod := range pods.Items {
 		ofOperand := c.Operand != "" && len(pod.GetOwnerReferences()) > 0
@@ -209,7 +209,7 @@ func (p *protection) checkStoppable(ctx context.Context, c liveClaim) error {
 			return w.mounts(c) && strings.HasPrefix(pod.GetName(), w.Name+"-")
 		})
 		if podMounts(pod, c.Name) && !stops {
-			return refused("pod %s uses claim %s, which must make way: stop or delete that pod first", pod.GetName(), c.ref)
+			return refused("pod %s uses PVC %s, which must be replaced: stop or delete that pod first", pod.GetName(), c.ref)
 		}
 	}
 	return nil
@@ -265,7 +265,7 @@ func (r *run) bringBack(ctx context.Context, from *record, returning []placedVol
 		return err
 	}
 	if unasked := undeleted(r.job) != from.name && !r.reverts; unasked && len(e.displaced) > 0 {
-		return refused("claim %s has other data", e.displaced[0].ref)
+		return refused("PVC %s has other data", e.displaced[0].ref)
 	}
 
 	limited, cancel := context.WithTimeout(ctx, undeletionTimeout)
@@ -308,7 +308,7 @@ func (r *run) carryOut(ctx context.Context, from *record, c content, e undeletio
 			return err
 		}
 		r.returned = append(r.returned, v.claimRef())
-		r.job.Log(fmt.Sprintf("claim %s has volume %s again", v.claimRef(), v.Name))
+		r.job.Log(fmt.Sprintf("PVC %s has volume %s again", v.claimRef(), v.Name))
 	}
 	if len(e.staying) == 0 {
 		if err := r.markReturned(ctx, from.name); err != nil {

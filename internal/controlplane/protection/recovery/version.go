@@ -108,7 +108,7 @@ func (r *run) createVersions(ctx context.Context, from *record) error {
 		at := r.returned[slices.IndexFunc(r.returned, s.uses)]
 		claim, err := in.in(at.Namespace, claimResource).Get(ctx, at.Name, metav1.GetOptions{})
 		if err != nil {
-			return in.failed(err, "read claim %s", at)
+			return in.failed(err, "read PVC %s", at)
 		}
 
 		content := map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "data": s.versionData()}

@@ -143,7 +143,7 @@ func (t Templates) describeMissing(ctx context.Context, value any) (warnings []s
 		}
 		if _, err := t.Read(ctx, path); core.IsCode(err, core.CodeRecipeDownload) {
 			warnings = append(warnings, fmt.Sprintf("this installation lacks the version %.40s…, so that recipe cannot run: "+
-				"replace its path with %s, or restore the store that had it", path, current))
+				"replace its path with %s, or restore a backup of Radial's database that has it", path, current))
 		}
 	}
 	return warnings

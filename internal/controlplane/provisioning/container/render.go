@@ -442,7 +442,7 @@ func (b *builder) storeValue(target, source, key string) (string, string, error)
 	}
 	if name == "" || ns != b.in.Namespace {
 		return "", "", invalidProperty(target+".source", "%s provides no value for %q to containers in namespace %s: "+
-			"its Secret %q is in another namespace, or the store is in another application and environment", id, key,
+			"its Secret %q is in another namespace, or the secret store is in another application and environment", id, key,
 			b.in.Namespace, stored.Resource)
 	}
 	return "", name, nil

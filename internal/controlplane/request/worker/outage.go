@@ -46,7 +46,7 @@ func (p *Pool) runWithOutageRetry(ctx context.Context, job *Job) (Outcome, error
 			return outcome, err
 		}
 		p.opts.Log.Warn("the store is unavailable; the operation continues when it is back", "operation", job.Operation.ID)
-		job.Log("The store was unavailable; continuing from what was recorded.")
+		job.Log("Radial's database was unavailable; continuing from what was recorded.")
 		job.rerun = true
 		if err := p.awaitStore(ctx, job, backoff.Delay(rerun)); err != nil {
 			return Outcome{}, err

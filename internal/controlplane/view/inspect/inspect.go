@@ -45,7 +45,7 @@ type Service struct {
 
 var (
 	podKind   = schema.GroupKind{Kind: "Pod"}
-	errSecret = core.Errorf(core.CodeForbidden, "Radial never shows a Secret: read it with your own rights in the cluster")
+	errSecret = core.Errorf(core.CodeForbidden, "Radial never shows a Secret: read it with your own permissions in the cluster")
 )
 
 // guardFor returns the guard for an object of a resource. It refuses everything if the caller lacks the permission.

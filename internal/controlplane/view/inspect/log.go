@@ -57,7 +57,7 @@ func (s *Service) Log(ctx context.Context, resource, pod core.ID, o LogOptions) 
 		log.Notice = "The container has no log yet. Its state is " + state.Containers[i].State + "."
 	case core.IsCode(err, core.CodeForbidden):
 		return log, core.Errorf(core.CodeForbidden, "the server may not read the logs of pods in cluster %q: an administrator can allow that "+
-			"with the chart value podLogs.enabled=true there; radial logs uses your own rights instead", pod.Plane.Name)
+			"with the chart value podLogs.enabled=true there; radial logs uses your own permissions instead", pod.Plane.Name)
 	case err != nil:
 		return log, err
 	}

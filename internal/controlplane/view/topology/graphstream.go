@@ -129,7 +129,7 @@ func (g *graphEncoder) hostKey(r *record, host string) string {
 // encode adds the nodes that differ from those that were sent to an event.
 func (g *graphEncoder) encode(e arm.GraphEvent, stale keySet, current notices) (func(*bufio.Writer), error) {
 	if current.outdated { // A graph stream has no warnings.
-		return nil, core.Errorf(core.CodeUnavailable, "the server cannot read its store: try again")
+		return nil, core.Errorf(core.CodeUnavailable, "the server cannot read its database: try again")
 	}
 	if _, exists := g.resources[g.rootKey]; !exists && g.root.IsResource() {
 		return nil, core.Errorf(core.CodeNotFound, "%s has been deleted", g.root)

@@ -124,7 +124,7 @@ var (
 	// concealed is the health of a listed object for a viewer who may not see its state.
 	concealed = health{
 		value: arm.HealthUnknown, listed: true,
-		reason: "Radial does not manage it for this resource, so its state requires the role Reader on the whole plane.",
+		reason: "Radial does not manage it for this resource, so its state requires the role Reader for the whole installation.",
 	}
 )
 

@@ -326,7 +326,7 @@ func (m *model) indexNode(n *node, present bool) {
 
 func (m *model) currentNotices() (n notices) {
 	if n.outdated = m.storeFailed; n.outdated {
-		n.forAll = append(n.forAll, "The server cannot read its store, so the topology may be out of date. It keeps trying.")
+		n.forAll = append(n.forAll, "The server cannot read its database, so the topology may be out of date. It keeps trying.")
 	}
 	if len(m.omitted) > 0 {
 		n.forAll = append(n.forAll,

@@ -218,7 +218,7 @@ func TestModelIsSharedSurvivesOutageAndEndsAfterLastViewer(t *testing.T) {
 	first, second := watch(t, url, "", ""), watch(t, url, "", "")
 	observed.down.Store(true)
 	f.put(shop+extenders+"a", manual())
-	first.awaitWarning("cannot read its store")
+	first.awaitWarning("cannot read its database")
 	observed.down.Store(false)
 	first.await("the change and no warning", func() bool { return first.has(shop+extenders+"a") && len(first.warnings) == 0 })
 	if len(observed.lists) != 1 {

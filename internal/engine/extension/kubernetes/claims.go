@@ -93,12 +93,12 @@ func (c *Cluster) describeClaims(ctx context.Context, set *unstructured.Unstruct
 			deleted = append(deleted, claim.Name)
 			continue
 		}
-		left = append(left, "the claim "+claim.Name+" is left because "+string(keep))
+		left = append(left, "the PVC "+claim.Name+" is left because "+string(keep))
 	}
 	if len(deleted) == 1 {
-		left = slices.Insert(left, 0, "the claim "+deleted[0]+" and its data are deleted with it")
+		left = slices.Insert(left, 0, "the PVC "+deleted[0]+" and its data are deleted with it")
 	} else if len(deleted) > 1 {
-		left = slices.Insert(left, 0, "the claims "+strings.Join(deleted, ", ")+" and their data are deleted with it")
+		left = slices.Insert(left, 0, "the PVCs "+strings.Join(deleted, ", ")+" and their data are deleted with it")
 	}
 	return strings.Join(left, "; "), err
 }

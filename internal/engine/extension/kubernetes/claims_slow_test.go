@@ -85,9 +85,9 @@ func TestAKeptClaimOutlivesItsStatefulSet(t *testing.T) {
 				}
 				b.awaitClaims(false, survivors...)
 			}
-			round("keep", "the claim data-db-1 and its data are deleted with it; "+
-				"the claim data-db-0 is left because it has the annotation helm.sh/resource-policy: keep", "data-db-0")
-			round("", "the claims data-db-0, data-db-1 and their data are deleted with it")
+			round("keep", "the PVC data-db-1 and its data are deleted with it; "+
+				"the PVC data-db-0 is left because it has the annotation helm.sh/resource-policy: keep", "data-db-0")
+			round("", "the PVCs data-db-0, data-db-1 and their data are deleted with it")
 		})
 	}
 }
@@ -99,7 +99,7 @@ func TestAdviceAboutImmutableFieldsKeepsTheData(t *testing.T) {
 	changed := database("1Gi")
 	changed.Properties["spec"].(map[string]any)["serviceName"] = "other"
 	_, err := b.target.Apply(t.Context(), changed)
-	wantError(t, err, core.CodeInvalidTemplate, "can delete its volume claims and their data", "kubectl delete --cascade=orphan")
+	wantError(t, err, core.CodeInvalidTemplate, "can delete its volumes and their data", "kubectl delete --cascade=orphan")
 	sets, claims := b.client.AppsV1().StatefulSets(b.namespace), b.client.CoreV1().PersistentVolumeClaims(b.namespace)
 	if err := sets.Delete(t.Context(), "db", metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationOrphan)}); err != nil {
 		t.Fatal(err)

@@ -175,9 +175,9 @@ func immutabilityAdvice(d *metav1.StatusDetails, what string) string {
 	switch {
 	case isStatefulSet(schema.GroupVersionKind{Group: d.Group, Kind: d.Kind}):
 		return "restore the previous value, or delete " + what + " with kubectl delete --cascade=orphan, which keeps its pods " +
-			"and claims as they are, and deploy again. Renaming it, or deleting it without that flag, can delete its volume claims and their data"
+			"and PVCs as they are, and deploy again. Renaming it, or deleting it without that flag, can delete its volumes and their data"
 	case d.Group == "" && d.Kind == claimKind.Kind:
-		return "restore the previous value. Renaming or deleting " + what + " can destroy its data, so copy the data to a new claim first"
+		return "restore the previous value. Renaming or deleting " + what + " can destroy its data, so copy the data to a new PVC first"
 	}
 	return "restore the previous value, rename the object, or delete " + what + " and deploy again"
 }

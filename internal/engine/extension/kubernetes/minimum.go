@@ -83,7 +83,7 @@ func (t *Target) atLeastReached(
 		}
 		claims, err := t.listClaims(ctx, live)
 		if err != nil {
-			return "", t.c.apiError(ctx, err, "list the claims of", a.description)
+			return "", t.c.apiError(ctx, err, "list the PVCs of", a.description)
 		}
 
 		if slices.ContainsFunc(claims, func(c setClaim) bool { return c.template == template && !c.hasLess(present) }) {

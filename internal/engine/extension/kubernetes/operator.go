@@ -86,7 +86,7 @@ func (t *Target) checkOperatorCanGrow(ctx context.Context, a objectHandle, rollo
 		_, refusal := t.beside(a, "persistentvolumeclaims").
 			Patch(ctx, claim.GetName(), types.MergePatchType, patch, metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
 		if apierrors.IsForbidden(refusal) && !lacksPermission().MatchString(refusal.Error()) {
-			return core.Errorf(core.CodeInvalidTemplate, "%s in cluster %q cannot grow to %s: %w: keep its size, or let the claim grow",
+			return core.Errorf(core.CodeInvalidTemplate, "%s in cluster %q cannot grow to %s: %w: keep its size, or let the PVC grow",
 				a.description, t.c.name, rollout.SizeOf(claim), refusal)
 		}
 	}

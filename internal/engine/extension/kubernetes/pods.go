@@ -103,7 +103,7 @@ func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, repo
 		text += ": " + message
 	}
 	if strings.Contains(message, "unbound immediate PersistentVolumeClaims") {
-		text += " (a claim that names no class waits for a default StorageClass)"
+		text += " (a PVC that names no class waits for a default StorageClass)"
 	}
 	p.byPod[pod.GetName()] = text
 	if !p.reported[reason] && len(p.reported) < maxPodProblems {

@@ -121,7 +121,7 @@ func (t *Target) checkResize(ctx context.Context, a objectHandle, live *unstruct
 	}
 	claims, err := t.listClaims(ctx, live)
 	if err != nil {
-		return t.c.apiError(ctx, err, "list the claims of", a.description)
+		return t.c.apiError(ctx, err, "list the PVCs of", a.description)
 	}
 
 	for template, size := range sizes {
@@ -135,7 +135,7 @@ func (t *Target) checkResize(ctx context.Context, a objectHandle, live *unstruct
 }
 
 func resizeRefusal(a objectHandle, format string, args ...any) error {
-	refusal := core.Errorf(core.CodeInvalidTemplate, "cannot resize the claims of %s: %s", a.description, fmt.Sprintf(format, args...))
+	refusal := core.Errorf(core.CodeInvalidTemplate, "cannot resize the PVCs of %s: %s", a.description, fmt.Sprintf(format, args...))
 	refusal.Info = append(refusal.Info, core.ErrorInfo{Type: extension.InfoImmutable, Info: map[string]any{}})
 	return refusal
 }
@@ -154,7 +154,7 @@ func (t *Target) growClaims(ctx context.Context, a objectHandle, claims []setCla
 		switch {
 		case err == nil:
 		case claim.Status.Phase != corev1.ClaimBound:
-			return resizeRefusal(a, "the claim %s has no volume yet: restore the previous size until it is bound", claim.Name)
+			return resizeRefusal(a, "the PVC %s has no volume yet: restore the previous size until it is bound", claim.Name)
 		case apierrors.IsForbidden(err) && !lacksPermission().MatchString(err.Error()):
 			return resizeRefusal(a, "%v: "+causeNoExpansion+", and within the namespace's limits: "+
 				"change those, or restore the previous size", err)
@@ -171,7 +171,7 @@ func (t *Target) resize(
 ) (*unstructured.Unstructured, error) {
 	claims, err := t.listClaims(ctx, live)
 	if err != nil {
-		return nil, t.c.apiError(ctx, err, "list the claims of", a.description)
+		return nil, t.c.apiError(ctx, err, "list the PVCs of", a.description)
 	}
 	namespace, err := t.c.dynamic.Resource(claimKind.GroupVersion().WithResource("namespaces")).
 		Get(ctx, live.GetNamespace(), metav1.GetOptions{})
@@ -179,7 +179,7 @@ func (t *Target) resize(
 		return nil, t.c.apiError(ctx, err, "read the namespace of", a.description)
 	}
 
-	a.hooks.Progress("resizing the claims of " + a.description + " while its pods keep running")
+	a.hooks.Progress("resizing the PVCs of " + a.description + " while its pods keep running")
 	if err := t.growClaims(ctx, a, claims, sizes); err != nil {
 		return nil, err
 	}
@@ -227,7 +227,7 @@ func (t *Target) replaceSet(ctx context.Context, a objectHandle, set *unstructur
 	set.SetResourceVersion(onlyIfAbsent)
 	successor, _, err := t.apply(ctx, a, set)
 	if err != nil {
-		return nil, fmt.Errorf("%w; its pods and claims are intact, and the next run creates it", t.applyError(ctx, err, "create", a))
+		return nil, fmt.Errorf("%w; its pods and PVCs are intact, and the next run creates it", t.applyError(ctx, err, "create", a))
 	}
 
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": successor.GetUID(), "managedFields": managers}})
@@ -249,7 +249,7 @@ func (t *Target) settleClaims(ctx context.Context, a objectHandle, set *unstruct
 	if apierrors.IsForbidden(err) {
 		return nil // No resize can have begun without that permission.
 	} else if err != nil {
-		return t.c.apiError(ctx, err, "list the claims of", a.description)
+		return t.c.apiError(ctx, err, "list the PVCs of", a.description)
 	}
 	for _, claim := range claims {
 		if err := t.removeAnchor(ctx, a, set, claim); err != nil {
@@ -284,7 +284,7 @@ func (t *Target) removeAnchor(ctx context.Context, a objectHandle, set *unstruct
 
 	err := t.watchUntil(ctx, a, set, func(seen *unstructured.Unstructured) (bool, error) {
 		if seen == nil || seen.GetUID() != set.GetUID() {
-			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q was deleted while its claims grew", a.description, t.c.name)
+			return false, core.Errorf(extension.CodeNotReady, "%s in cluster %q was deleted while its PVCs grew", a.description, t.c.name)
 		}
 		observed, _, _ := unstructured.NestedInt64(seen.Object, "status", "observedGeneration")
 		return observed > 0, nil

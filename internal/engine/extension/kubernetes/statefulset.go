@@ -17,7 +17,7 @@ import (
 // change is refused if the namespace would refuse the new pods after the running ones are gone (limits.go). Deployments and stacks get
 // neither, because they may declare the claims and the limits themselves.
 
-// claimSizeKey holds the size of a StatefulSet's claims. Terraform's provider would apply a change of a claim template by deleting the
+// claimSizeKey holds the size of a StatefulSet's PVCs. Terraform's provider would apply a change of a claim template by deleting the
 // StatefulSet with its data, so a module ignores such changes and sets this instead.
 //
 //radial:annotation on StatefulSets of Terraform modules; by the recipe

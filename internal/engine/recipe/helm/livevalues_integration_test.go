@@ -112,7 +112,7 @@ func TestExistingClaimIsReportedUnlessItsPasswordIsFound(t *testing.T) {
 		set := must(f.kube.AppsV1().StatefulSets(f.namespace).Get(t.Context(), "db", metav1.GetOptions{}))
 		return set.Spec.Template.Spec.Containers[0].Env[0].Value
 	}
-	if warning := f.deploy().StateLoss; !strings.Contains(warning, "existing data of the claim data-db-0") {
+	if warning := f.deploy().StateLoss; !strings.Contains(warning, "existing data of the PVC data-db-0") {
 		t.Errorf("got the warning %q, want one about the claim", warning)
 	}
 

@@ -42,7 +42,7 @@ func FindProgram() (string, error) {
 	}
 	path, err := exec.LookPath(Program)
 	if err != nil {
-		return "", invalid("Helm recipes need the program %[1]s, which is neither beside %[2]s nor in PATH: copy it from "+
+		return "", invalid("Helm recipes need the binary %[1]s, which is neither beside %[2]s nor in PATH: copy it from "+
 			"the release's archive, or run go install github.com/radial-project/radial/cmd/%[1]s@VERSION", Program, filepath.Base(self))
 	}
 	return path, nil
@@ -150,7 +150,7 @@ func (c *conversation) receive(line []byte) error {
 		c.response = m.Response
 		return nil
 	case err != nil || m.Lookup == nil || c.lookup == nil:
-		return invalid("%s is of another release than this program: install both from the same one", Program)
+		return invalid("%s is from a different release than this binary: install both from the same one", Program)
 	}
 	object, err := c.lookup(c.ctx, *m.Lookup)
 	if err != nil {

@@ -58,7 +58,7 @@ var deadEnds = []deadEnd{
 	},
 	{
 		problem: lazyregexp.New(`(Unsupported state file format)`),
-		advice: "A newer program wrote the state, which is unchanged. Install that version where recipes run, " +
+		advice: "A newer OpenTofu or Terraform wrote the state, which is unchanged. Install that version where recipes run, " +
 			"or set --terraform-program",
 	},
 	{

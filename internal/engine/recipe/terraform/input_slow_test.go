@@ -128,6 +128,6 @@ func TestDeadEndsNameTheWayOut(t *testing.T) {
 		_, err = s.Finish(f.ctx, nil)
 		check(t, err)
 		_, err = f.execute()
-		wantError(t, err, core.CodeRecipeDownload, "A newer program wrote the state")
+		wantError(t, err, core.CodeRecipeDownload, "A newer OpenTofu or Terraform wrote the state")
 	})
 }

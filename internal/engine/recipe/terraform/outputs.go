@@ -131,7 +131,7 @@ func readResult(root object, m *module.Module, def recipe.Definition) (recipe.Re
 		result.Warnings = append(result.Warnings, fmt.Sprintf(wholeWarning, name))
 	}
 	if secrets, _ := returned["secrets"].(object); !m.Outputs[name] && len(secrets) > 0 {
-		result.Warnings = append(result.Warnings, fmt.Sprintf(`the output "result" has secrets (%s): Radial seals them, but other users `+
+		result.Warnings = append(result.Warnings, fmt.Sprintf(`the output "result" has secrets (%s): Radial encrypts them, but other users `+
 			"of the module will see them unless it sets sensitive = true", strings.Join(slices.Sorted(maps.Keys(secrets)), ", ")))
 	}
 	return result, nil

@@ -124,7 +124,7 @@ func (w *workspace) permitExpired() bool {
 // inWorkspace calls use with an initialized working directory.
 func (d *Driver) inWorkspace(ctx context.Context, j *job, use func(*workspace) error) error {
 	if _, err := exec.LookPath(d.o.Program); err != nil {
-		return core.Errorf(core.CodeRecipeInvalid, "%s needs the program %s, which was not found: install OpenTofu where recipes run, "+
+		return core.Errorf(core.CodeRecipeInvalid, "%s needs the binary %s, which was not found: install OpenTofu where recipes run, "+
 			"or set --terraform-program", j.Recipe, d.o.Program)
 	}
 	w := &workspace{job: j, driver: d, token: rand.Text()}

@@ -83,10 +83,10 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&f.ProxyNames, "front-proxy-names", nil, "allowed common `names` of the front proxy's certificate")
 	flags.StringSliceVar(&f.Roots, "roots", nil,
 		"`principals` with root access, in addition to the cluster's: user:NAME, group:NAME or serviceAccount:NAMESPACE/NAME")
-	flags.StringSliceVar(&f.Controllers, "controllers", nil, "`accounts` that get the role Controller for a cluster in the whole plane, "+
+	flags.StringSliceVar(&f.Controllers, "controllers", nil, "`accounts` that get the role Controller for a cluster in all resource groups, "+
 		"each as CLUSTER=PRINCIPAL, such as local=serviceAccount:radial-system/radial-controller")
-	flags.StringSliceVar(&f.BackupAccounts, "backup-accounts", nil, "`principals` that may back up the store without a role")
-	flags.StringVar(&f.AuditFile, "audit-file", "", "`file` to append the audit log to as JSON lines, in addition to the store")
+	flags.StringSliceVar(&f.BackupAccounts, "backup-accounts", nil, "`principals` that may back up Radial's database without a role")
+	flags.StringVar(&f.AuditFile, "audit-file", "", "`file` to append the audit log to as JSON lines, in addition to Radial's database")
 	f.AuditMaxSize = audit.DefaultMaxBytes
 	flags.Var(&f.AuditMaxSize, "audit-max-size",
 		"maximum `size` of the audit log in the store; the busiest callers' oldest records are deleted first; 0 means no limit")

@@ -23,7 +23,7 @@ types:
             scope:
               type: string
               description: >-
-                The plane, group or resource that the role applies to. It defaults to the assignment's own scope and
+                The installation, group or resource that the role applies to. It defaults to the assignment's own scope and
                 must be within that scope.
             cluster:
               type: string

@@ -24,7 +24,7 @@ func (f *Fetcher) fromRepository(ctx context.Context, r oci.Reference) (oci.Cont
 	u, err := url.Parse(strings.TrimSuffix(a.location, "/"))
 	if err != nil || u.User != nil || u.Host == "" || u.Path == "" || u.RawQuery != "" { // The path is not quoted, since it may have a login.
 		return oci.Content{}, downloadError("the template path is not the address of a chart: " +
-			"use https://HOST/REPOSITORY/CHART[?version=RANGE], and store a login in a secret")
+			"use https://HOST/REPOSITORY/CHART[?version=RANGE], and store credentials in a secret")
 	}
 	u.Path, u.RawPath = path.Clean(u.Path), "" // The settings for one path must not be used for another.
 	repo := repository{Fetcher: f, origin: u, plainHTTP: r.PlainHTTP}
@@ -127,9 +127,9 @@ func (r repository) statusError(what string, status int) error {
 	case denied && r.access.LoginError != nil:
 		return r.access.LoginError
 	case denied && r.access.Password != "":
-		advice = "check that the environment's login is valid"
+		advice = "check that the environment's credentials are valid"
 	case denied:
-		advice = "add a login with `radial env update <environment> --registry-secret " + r.origin.Host + "=<secret>`"
+		advice = "add credentials with `radial env update <environment> --registry-secret " + r.origin.Host + "=<secret>`"
 	}
 	return downloadError("cannot fetch %s: the server returned %s: %s", what, httpclient.Status(status), advice)
 }

@@ -256,7 +256,7 @@ func (f *Fetcher) get(ctx context.Context, u *url.URL, r Request, tokenHost stri
 		data, err := io.ReadAll(response.Body)
 		return data, response.Header, err
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return nil, nil, fmt.Errorf("%s asks for a login: add a valid token for %s to the environment's credentials", u.Host, tokenHost)
+		return nil, nil, fmt.Errorf("%s requires authentication: add a valid token for %s to the environment's credentials", u.Host, tokenHost)
 	case http.StatusNotFound:
 		return nil, nil, fmt.Errorf("%w at %s: publish it, or correct the recipe's template path", errNotFound, u.Host)
 	}

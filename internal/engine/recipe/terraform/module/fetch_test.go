@@ -129,9 +129,9 @@ func TestModulesAreFetchedFromPrivateSourcesAndPinned(t *testing.T) {
 	} {
 		wantFetch(t, f, Request{Address: c[0], PlainHTTP: true, Settings: login}, c[1])
 	}
-	wantFetch(t, f, Request{Address: "acme/db/k8s:1.9.0", PlainHTTP: true}, "asks for a login")
+	wantFetch(t, f, Request{Address: "acme/db/k8s:1.9.0", PlainHTTP: true}, "requires authentication")
 	wantFetch(t, f, Request{Address: server.URL + "/zip//redis", Settings: recipeconfig.Terraform{Git: login.Git}}, "is zip")
-	wantFetch(t, f, Request{Address: repository}, "asks for a login")
+	wantFetch(t, f, Request{Address: repository}, "requires authentication")
 	wantFetch(t, NewFetcher(Options{Addresses: &httpclient.Policy{}}), Request{Address: server.URL + "/zip"}, httpclient.AllowFlag)
 	server.Close()
 	wantFetch(t, f, Request{Address: "acme/db/k8s:1.9.0", PlainHTTP: true, Settings: login}, "is 1.9.0")

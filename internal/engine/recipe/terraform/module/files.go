@@ -86,7 +86,7 @@ func readArchive(data []byte) (*tree, error) {
 			err = t.addArchived(e)
 		}
 		if _, exceeded := errors.AsType[*unpack.LimitError](err); exceeded {
-			return nil, fmt.Errorf("%w: publish the module by itself", err)
+			return nil, fmt.Errorf("%w: publish the module separately", err)
 		} else if err != nil {
 			return nil, err
 		}

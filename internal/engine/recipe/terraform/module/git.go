@@ -43,7 +43,7 @@ func (f *Fetcher) clone(ctx context.Context, s source, settings recipeconfig.Ter
 
 func gitError(host, message string, ignored []string) error {
 	if strings.Contains(message, "terminal prompts disabled") || strings.Contains(message, "Authentication failed") {
-		message = host + " asks for a login: add a valid git token for it to the environment's credentials"
+		message = host + " requires authentication: add a valid git token for it to the environment's credentials"
 	} else {
 		message = "git failed: " + message
 	}

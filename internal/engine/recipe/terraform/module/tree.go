@@ -25,7 +25,7 @@ const (
 	maxLinkSteps = 255
 )
 
-var errTooLarge = fmt.Errorf("it has more than %d files or %d MiB: publish the module by itself", maxFiles, maxBytes>>20)
+var errTooLarge = fmt.Errorf("it has more than %d files or %d MiB: publish the module separately", maxFiles, maxBytes>>20)
 
 func outsideError(name string) error {
 	return fmt.Errorf("its file %.200q is outside the package", name)

@@ -223,7 +223,7 @@ func (o *blob) send(ctx context.Context, method, address string, body []byte) (h
 			return nil, nil, errors.New("another program has changed or locked it")
 		case status == http.StatusForbidden && method == http.MethodPut && o.backend == "s3":
 			return nil, nil, fmt.Errorf("the service responded with %s: allow the key to write, and set backend.encrypt or "+
-				"backend.kmsKeyId as the bucket's policy demands", httpclient.Status(status))
+				"backend.kmsKeyId as the bucket's policy requires", httpclient.Status(status))
 		case status < http.StatusInternalServerError && status != http.StatusTooManyRequests,
 			attempt == blobAttempts, core.Sleep(ctx, backoff.Delay(attempt-1)) != nil:
 			return nil, nil, fmt.Errorf("the service responded with %s", httpclient.Status(status))

@@ -117,7 +117,7 @@ func (s *Session) CheckUnrecorded(created []string) error {
 	if len(created) == 0 || s.resetRequested {
 		return nil
 	}
-	return core.Errorf(CodeMissing, "the resource was provisioned after the backup of the store, which therefore lacks its Terraform state. "+
+	return core.Errorf(CodeMissing, "the resource was provisioned after the backup of Radial's database, which lacks its Terraform state. "+
 		"Nothing was changed, because the recipe would create an empty %s and replace the passwords. Restore a newer backup, or save the "+
 		"Secrets and use the existing server with valuesFrom. To start empty, run `radial resource reset-state %s --token %s`",
 		core.Truncate(strings.Join(created, ", "), 500), s.run.Owner, s.token).WithTarget(s.run.Owner.String())
