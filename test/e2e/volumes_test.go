@@ -182,7 +182,7 @@ func (i installation) testRecipeDeletedByMistake(t *testing.T) {
 		return wait.Unless(strings.Contains(events, "radial recovery undelete "+entry.Name), "got %s", events)
 	})
 	second := s.write(1, "second")
-	s.undelete()
+	s.wantText(s.undelete(), "kubectl rollout restart")
 	s.wantData(1, first)
 	s.undelete() // The volume that has made way can be brought back in turn.
 	s.wantData(1, second)

@@ -193,7 +193,8 @@ func (q *inquiry) examineClaim(ctx context.Context, l link) *link {
 		message += ": " + cmp.Or(e.Message, e.Reason)
 	}
 	if core.StringAt(l.object.Object, "spec", "volumeName") != "" {
-		return l.fails("ClaimPending", message, "check the volume that it names; if radial recovery list has that, run radial recovery undelete")
+		return l.fails("ClaimPending", message,
+			"check the volume that it names; if radial recovery list has that, run radial recovery undelete ENTRY")
 	}
 	if _, named, _ := unstructured.NestedString(l.object.Object, "spec", "storageClassName"); !named {
 		return l.fails("ClaimPending", message, "it waits for a default StorageClass: have one that kubectl get storageclasses lists "+

@@ -108,7 +108,7 @@ func (o *createOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil
 		}
 		all, texts = append(all, c), append(texts, o.text(c, describeKeepData(ctx, cp.API, c.Resource)))
 	}
-	v := ui.View{Data: all, Text: strings.Join(texts, "\n") + "\nNext: radial stack apply NAME -f FILE -e " + all[0].Name}
+	v := ui.View{Data: all, Text: strings.Join(texts, "\n") + "\nNext: radial catalog -e " + all[0].Name}
 	if len(all) == 1 {
 		v.Data = all[0]
 	}

@@ -312,6 +312,9 @@ volumes an operator needs, it lists them for you to choose with --volume.`,
 			if err := bringBack(ctx, cp, e, volumes); err != nil {
 				return err
 			}
+			if e.Exists {
+				f.Term.PrintLine("The passwords may have changed. Run kubectl rollout restart for workloads that read them without a connection.")
+			}
 			return f.Term.ShowNamed(e.ResourceID, e, "Brought back %s.", describeReturned(e, volumes))
 		}),
 	}

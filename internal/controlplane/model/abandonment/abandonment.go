@@ -142,7 +142,7 @@ func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
 }
 
 func (m Move) wayBack(r core.Resource) string {
-	const undelete = "If `radial recovery list` then still has the earlier data, run `radial recovery undelete`"
+	const undelete = "If `radial recovery list` then still has the earlier data, run `radial recovery undelete ENTRY`"
 	switch {
 	case m.Lost && len(m.Left) > 0:
 		return "Its earlier data is gone: " + RestoreAdvice(r)
@@ -153,7 +153,7 @@ func (m Move) wayBack(r core.Resource) string {
 	case m.Database != "":
 		return "To go back, revert the change"
 	case m.replacesVolumes():
-		return "If `radial recovery list` still has the earlier data, run `radial recovery undelete`. Otherwise " + RestoreAdvice(r)
+		return "If `radial recovery list` still has the earlier data, run `radial recovery undelete ENTRY`. Otherwise " + RestoreAdvice(r)
 	case len(m.Left) > 0:
 		return "Revert the change that caused this, if any. " + undelete
 	case m.From.IsZero():
