@@ -39,6 +39,7 @@ func TestCloudNativePGComesBackWithEveryRowOnARealNode(t *testing.T) {
 	l.do("prepare")
 	l.follow(operatorGuide, "Request a database")
 	l.want(`remember_url; sql 'SELECT ssl, usesuper FROM pg_stat_ssl, pg_user WHERE pid = pg_backend_pid() AND usename = user'`, "t|f")
+	l.want("sql 'SHOW shared_buffers'", "64MB")
 
 	l.follow(operatorGuide, "Change it")
 	l.want("sql 'SHOW max_connections'", "200")
