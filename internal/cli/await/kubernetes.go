@@ -153,7 +153,7 @@ func recipeProgress(r *radapp.Recipe) (done bool, reason string, err error) {
 		return true, ready.Message, nil
 	}
 	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionStalled); c != nil && c.Status == metav1.ConditionTrue {
-		return false, "", core.Errorf(core.CodeConflict, "%s: %s", c.Reason, c.Message)
+		return false, "", core.Errorf(core.CodeConflict, "%s: %s", c.Reason, strings.TrimPrefix(c.Message, c.Reason+": "))
 	}
 	if isRefused(ready) {
 		return false, "", refusal{core.Errorf(core.CodeConflict, "%s: %s", ready.Reason, ready.Message)}

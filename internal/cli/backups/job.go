@@ -35,6 +35,7 @@ const (
 
 var (
 	errCannotStart = errors.New("its pod cannot start")
+	errPodDeleted  = errors.New("its pod was deleted")
 	// lastingReasons lists the reasons for which a container waits until somebody corrects a name or creates a Secret.
 	lastingReasons = []string{"CreateContainerConfigError", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"}
 )
@@ -85,7 +86,9 @@ func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (lo
 	}
 	log, err = c.readLogs(ctx, job, p, result.Type == batchv1.JobComplete)
 	if result.Type == batchv1.JobFailed {
-		if err != nil {
+		if errors.Is(err, errPodDeleted) && result.Reason == batchv1.JobReasonBackoffLimitExceeded {
+			log = "Its pod was deleted, so the work may be partly done. Run the command again."
+		} else if err != nil {
 			log = fmt.Sprintf("%s; its log cannot be read: %v", result.Message, err)
 		}
 		log = strings.ReplaceAll(strings.TrimSpace(cmp.Or(log, result.Message)), "\n", "\n  ")
@@ -195,7 +198,7 @@ func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, p *progress, c
 		return "", err
 	}
 	if len(list.Items) == 0 {
-		return "", errors.New("its pod was deleted")
+		return "", errPodDeleted
 	}
 	pod := list.Items[0]
 	if !complete && pod.Status.Reason != "" { // The pod was evicted or refused by its node.

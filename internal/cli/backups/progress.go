@@ -148,8 +148,10 @@ func (c *Cluster) followLog(ctx context.Context, pod *corev1.Pod, container stri
 	}
 }
 
-// lastMessages returns the end of a log without its progress.
+// lastMessages returns the end of a log without the lines that are meant for this command.
 func lastMessages(log string) string {
-	lines := slices.DeleteFunc(slices.Collect(strings.Lines(log)), progressLine().MatchString)
+	lines := slices.DeleteFunc(slices.Collect(strings.Lines(log)), func(line string) bool {
+		return progressLine().MatchString(line) || strings.HasPrefix(line, "origin ")
+	})
 	return strings.TrimSpace(strings.Join(lines[max(0, len(lines)-shownLines):], ""))
 }

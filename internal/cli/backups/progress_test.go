@@ -46,7 +46,7 @@ func TestANoteIsShownOnceWhileTheJobRuns(t *testing.T) {
 }
 
 func TestProgressDoesNotDisplaceTheCauseOfAFailure(t *testing.T) {
-	if got := lastMessages("the cause\n" + strings.Repeat("progress: 1% read\n", shownLines)); got != "the cause" {
+	if got := lastMessages("origin 0123abcd-4567abcdk\nthe cause\n" + strings.Repeat("progress: 1% read\n", shownLines)); got != "the cause" {
 		t.Errorf("got %q, want only the cause", got)
 	}
 }
