@@ -24,14 +24,16 @@ func (s *Service) wasUnused(ctx context.Context, of identity) (bool, error) {
 // noteUse tells the targets of the connections of a provisioned resource that they are used, and in whose place.
 func (s *Service) noteUse(ctx context.Context, user core.Resource) (failure error) {
 	edges, _ := s.o.Provider.Outline(user)
-	for _, e := range slices.DeleteFunc(edges, func(e core.Edge) bool { return e.Kind != core.EdgeConnection }) {
-		err := s.changeData(ctx, e.To, func(_ core.Resource, data *abandonment.State) error {
+	edges = slices.DeleteFunc(edges, func(e core.Edge) bool { return e.Kind != core.EdgeConnection })
+	for _, target := range distinctTargets(edges) {
+		err := s.changeData(ctx, target, func(_ core.Resource, data *abandonment.State) error {
 			if len(data.Stores) == 0 {
 				return nil
 			}
 			data.NoteUser(user.ID)
 			for _, m := range abandonment.Of(user).Moves {
-				if m.Connection == e.Name && data.Replaces.IsZero() && !m.From.Equal(e.To) {
+				movedHere := slices.ContainsFunc(edges, func(e core.Edge) bool { return e.Name == m.Connection && e.To.Equal(target) })
+				if movedHere && data.Replaces.IsZero() && !m.From.Equal(target) {
 					data.Replaces = m.From
 				}
 			}
@@ -42,6 +44,18 @@ func (s *Service) noteUse(ctx context.Context, user core.Resource) (failure erro
 	return failure
 }
 
+// distinctTargets returns the target of each edge, without repetitions.
+func distinctTargets(edges []core.Edge) (targets []core.ID) {
+	seen := map[string]bool{}
+	for _, e := range edges {
+		if key := e.To.Key(); !seen[key] {
+			seen[key] = true
+			targets = append(targets, e.To)
+		}
+	}
+	return targets
+}
+
 // takeBackUse tells the targets of a workload that is about to be deleted if it has never started.
 func (s *Service) takeBackUse(ctx context.Context, user core.Resource) (failure error) {
 	if user.Owner.Kind != "Deployment" {
@@ -49,8 +63,8 @@ func (s *Service) takeBackUse(ctx context.Context, user core.Resource) (failure 
 	}
 
 	edges, _ := s.o.Provider.Outline(user)
-	for _, e := range edges {
-		err := s.changeData(ctx, e.To, func(_ core.Resource, data *abandonment.State) error {
+	for _, target := range distinctTargets(edges) {
+		err := s.changeData(ctx, target, func(_ core.Resource, data *abandonment.State) error {
 			if data.OnlyUser.Equal(user.ID) && s.onlyUserNeverStarted(ctx, *data) {
 				data.Unused = true
 			}
