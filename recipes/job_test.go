@@ -221,3 +221,14 @@ func TestARestoreReportsHowMuchItHasRead(t *testing.T) {
 		t.Errorf("got %v, want the position in the file:\n%s", err, out)
 	}
 }
+
+func TestTheReportOfProgressEndsWithAStepThatIsFasterThanItsStart(t *testing.T) {
+	t.Parallel()
+	// The trap holds back every background process until the step has ended.
+	const late = `set -T; trap 'while ((BASH_SUBSHELL > 0)) && kill -0 $$; do sleep 0.01; done' DEBUG` + "\n"
+	cmd := exec.Command("bash", "-c", late+JobScript, "job", "report", "loading", "date")
+	cmd.WaitDelay = time.Minute
+	if out, err := cmd.Output(); err != nil || string(out) != "progress: loading\n" {
+		t.Errorf("got %v, want no report after the end of the step:\n%s", err, out)
+	}
+}

@@ -354,8 +354,8 @@ identify() {
 report() {
   echo "progress: $1"
   shift
+  read -r parent _ </proc/self/stat # Kubernetes would take the shell's variable for this id as an escaped dollar sign.
   (
-    read -r _ _ _ parent _ </proc/self/stat
     shown=
     while sleep 2 >/dev/null && kill -0 "$parent"; do
       amount=$("$@") || continue
