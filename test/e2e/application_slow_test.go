@@ -143,7 +143,7 @@ func TestApplicationIsTheSubject(t *testing.T) {
 		i.kubectl(t, "", "-n", "live", "patch", "deployment", "web", "-p", crash)
 		i.mustFail(t, []string{"wait", "app/shop", "-e", "production", "--settle", "0s"}, "application shop has failed", "CrashLoopBackOff")
 		wantText(t, i.run(t, "why", "shop", "-e", "production").out, `is not ready`, `<- Pod live/web-.*CrashLoopBackOff`)
-		wantText(t, i.mustRun(t, "app", "list"), `shop +production +Failed`, `shop +default +Ready`)
+		wantText(t, i.mustRun(t, "app", "list"), `shop +production +Succeeded +Failed`, `shop +default +Succeeded +Ready`)
 		wantText(t, i.mustRun(t, "logs", "shop", "-e", "production", "--previous", "--tail", "1"), `^\[web-\S+\] FATAL[^\n]*\n$`)
 	})
 }
