@@ -110,9 +110,9 @@ func TestUpgradeStartsNoReleaseThatHadFailed(t *testing.T) {
 
 func checkHoldForSmallerVolume(t *testing.T, old version) {
 	d := developerMode{old, t, filepath.Join(t.TempDir(), "state")}
-	release := func(version int, storage string) {
+	applyRecipe := func(storage string) {
 		d.applyInDefault(`{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db},
-			spec: {type: Radius.Data/postgreSqlDatabases, parameters: {storage: ` + storage + "}}}\n---\n" + heldManifests(version, "db"))
+			spec: {type: Radius.Data/postgreSqlDatabases, parameters: {storage: ` + storage + "}}}")
 	}
 	get := func(kinds, field string) string {
 		return d.kubectl("get", "-n", "default", kinds, "-o", "jsonpath={.items[*]"+field+"}")
@@ -132,9 +132,18 @@ func checkHoldForSmallerVolume(t *testing.T, old version) {
 	}
 
 	d.start()
-	release(1, "20Gi")
+	applyRecipe("20Gi")
+	d.applyInDefault(heldManifests(1, "db"))
 	d.awaitWorkloads()
-	release(2, "8Gi")
+
+	// A template that a slow kubectl writes seconds after the Recipe is no part of its change. So the templates come first, and a missing
+	// Recipe holds them in the meantime.
+	d.applyInDefault(heldManifests(2, "missing"))
+	applyRecipe("8Gi")
+	awaitHolds(radapp.ReasonProvisioningFailed, radapp.ReasonRecipeNotFound)
+	for name, kind := range heldWorkloads {
+		d.kubectl("annotate", "-n", "default", kind, name, "--overwrite", "radapp.io/connection-db=db")
+	}
 	awaitHolds(radapp.ReasonProvisioningFailed, radapp.ReasonRecipeNotReady)
 	d.radial("dev", "stop")
 
