@@ -42,13 +42,22 @@ func TestHelpAloneLeadsThroughAnOrdinaryDay(t *testing.T) {
 	if len(daily) != 12 {
 		t.Fatalf("found the commands %q on the first screen, want twelve", daily)
 	}
+	run(examples("env create")[0])
+	run(examples("env create")[1])
+	run(examples("stack what-if")[0])
+	for _, line := range examples("stack apply") {
+		run(line)
+		run(forBlog(line))
+	}
 	for _, match := range daily {
 		switch command := match[1]; command {
-		case "stack apply":
-			for _, line := range examples(command) {
-				run(line)
-				run(forBlog(line))
+		case "validate":
+			line, _, _ := strings.Cut(examples("catalog")[2], " > ")
+			if err := os.WriteFile("redis.yaml", []byte(run(line)), 0o600); err != nil {
+				t.Fatal(err)
 			}
+			run("validate redis.yaml -e production")
+		case "run": // Its examples need a database's client. TestApplicationIsTheSubject runs the command.
 		case "plan": // Its examples follow at the end.
 		default:
 			t.Logf("radial %s\n%s", examples(command)[0], run(examples(command)[0]))
