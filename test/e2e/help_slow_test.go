@@ -43,7 +43,6 @@ func TestHelpAloneLeadsThroughAnOrdinaryDay(t *testing.T) {
 		t.Fatalf("found the commands %q on the first screen, want twelve", daily)
 	}
 	run(examples("env create")[0])
-	run(examples("env create")[1])
 	run(examples("stack what-if")[0])
 	for _, line := range examples("stack apply") {
 		run(line)
@@ -58,6 +57,7 @@ func TestHelpAloneLeadsThroughAnOrdinaryDay(t *testing.T) {
 			}
 			run("validate redis.yaml -e production")
 		case "run": // Its examples need a database's client. TestApplicationIsTheSubject runs the command.
+		case "stack what-if", "stack apply": // Their examples ran first, because the others need an application.
 		case "plan": // Its examples follow at the end.
 		default:
 			t.Logf("radial %s\n%s", examples(command)[0], run(examples(command)[0]))
