@@ -305,6 +305,8 @@ func (b backupTest) testRefusals(t *testing.T) {
 	guest := filepath.Join(t.TempDir(), "guest")
 	clustertest.WriteKubeconfig(t, guest, clustertest.WithToken(b.cluster(t), token))
 	b.mustFail(t, []string{"backup", "create", id, "--claim", "backups", "--kubeconfig", guest}, "you may not", "create jobs", "role edit")
+	target, _ := b.create(t, "target")
+	b.mustFail(t, []string{"resource", "copy", id, target, "--kubeconfig", guest}, "you may not", "namespace "+namespace, "role edit")
 
 	// The cluster of another installation has objects that differ only in their UIDs.
 	b.kubectl(t, b.kubectl(t, "", "get", "configmaps", "-n", namespace, "-l", "app.kubernetes.io/name=mysql", "-o", "yaml"),

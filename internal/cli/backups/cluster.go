@@ -79,11 +79,16 @@ func (c *Cluster) checkRights(ctx context.Context, namespace string, more ...aut
 		}
 	}
 	if len(missing) > 0 {
-		return core.Errorf(core.CodeForbidden, "you may not %s in namespace %s of the cluster at %s: "+
-			"ask for the role edit there, or select other credentials with --kube-context", strings.Join(missing, ", "), namespace, c.Host)
+		return c.missingRights(namespace, missing...)
 	}
 	c.checked[namespace] = true
 	return nil
+}
+
+// missingRights returns the refusal of a user who lacks rights that the role edit grants.
+func (c *Cluster) missingRights(namespace string, missing ...string) error {
+	return core.Errorf(core.CodeForbidden, "you may not %s in namespace %s of the cluster at %s: "+
+		"ask for the role edit there, or select other credentials with --kube-context", strings.Join(missing, ", "), namespace, c.Host)
 }
 
 // bundledServer returns the server that the recipe of a resource describes, which is zero if it describes none. It fails if this is not
@@ -99,6 +104,9 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 	}
 	namespace := output.Scopes[0].Name
 	settings, err := c.typed.CoreV1().ConfigMaps(namespace).Get(ctx, output.Name(), metav1.GetOptions{})
+	if apierrors.IsForbidden(err) {
+		return Server{}, c.missingRights(namespace, "get configmaps")
+	}
 	if err != nil && !apierrors.IsNotFound(err) {
 		return Server{}, fmt.Errorf("cannot read the backup settings of %s: %w", r.Name, err)
 	}
@@ -114,6 +122,9 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 		}
 	}
 	set, err := c.typed.AppsV1().StatefulSets(namespace).Get(ctx, settings.Data["server"], metav1.GetOptions{})
+	if apierrors.IsForbidden(err) {
+		return Server{}, c.missingRights(namespace, "get statefulsets")
+	}
 	if err != nil {
 		return Server{}, fmt.Errorf("cannot read the server of %s: %w", r.Name, err)
 	}
