@@ -140,16 +140,17 @@ func upgradeAndRollBack(c *company) {
 	c.checkServer("dev")
 }
 
-// checkServer checks that an image serves, that it knows the team's database, and that it provisions.
+// checkServer checks that an image serves, that it knows the team's database, and that it provisions. Each probe has a new name,
+// because the data of an earlier one is kept, and a restored store may have no record of it.
 func (c *company) checkServer(tag string) {
 	c.expect("kubectl -n radial-system get deployment/radial-server -o wide", "radial-server:"+tag)
 	c.expect("radial resource list -e production", "db", "Succeeded")
 	c.expect("radial role list -g production-billing", "corp:billing")
 	c.run(`kubectl -n radial-system rollout status deployment/radial-controller --timeout=5m
-		echo '{"apiVersion": "radapp.io/v1", "kind": "Recipe", "metadata": {"name": "probe"},
-			"spec": {"type": "Radius.Data/redisCaches"}}' | kubectl apply -f -
-		kubectl wait recipe/probe --for=condition=Ready --timeout=3m
-		kubectl delete recipe/probe --timeout=3m`)
+		probe=$(echo '{"apiVersion": "radapp.io/v1", "kind": "Recipe", "metadata": {"generateName": "probe-"},
+			"spec": {"type": "Radius.Data/redisCaches"}}' | kubectl create -o name -f -)
+		kubectl wait "$probe" --for=condition=Ready --timeout=3m
+		kubectl delete "$probe" --timeout=3m`)
 }
 
 func loseTheNamespace(c *company) {
