@@ -109,6 +109,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.start(ctx, "permissions", e.checkPermissions)
 		e.start(ctx, "namespace", e.checkNamespace)
 		e.start(ctx, "Recipes", e.checkRecipes)
+		e.start(ctx, "PVCs", e.checkClaims)
 		e.start(ctx, "DeploymentTemplates", e.checkTemplates)
 		e.startWorkloadChecks(ctx)
 		e.startGitOpsChecks(ctx)
