@@ -79,12 +79,13 @@ func TestALostClusterReturnsFromItsBucketsOnARealNode(t *testing.T) {
 
 // prepareProduction starts the buckets, and saves the files that the installation's page asks for. No Prometheus Operator runs.
 func (c *company) prepareProduction() {
-	c.run(`mkdir -p billing-keys buckets/{radial-store,databases} && cp -r examples/production testdata/billing .
+	c.run(`mkdir -p buckets/{radial-store,databases} && cp -r examples/production testdata/billing .
 		sed -i -e 's|https://s3.example.com|http://` + bucketAddress + `|; s|sso.example.com|` + issuerAddress + `|' \
 			-e 's|s3.example.com|10.244.7.1|; s|^image:|&\n  pullSecrets: [registry]|; /^monitoring:/,$d' production/*.yaml
 		{ echo 'privateCA: |' && sed 's/^/  /' company.crt; } >>production/values.yaml
+		cd production/secrets && mkdir billing-keys
 		echo company >billing-keys/accountName && echo bucket-key >billing-keys/accountKey && echo us-east-1 >billing-keys/region
-		cd production/secrets && cp ../../billing-keys/* . && cp ../../company.crt tls.crt && cp ../../company.key tls.key
+		cp billing-keys/* . && cp ../../company.crt tls.crt && cp ../../company.key tls.key
 		echo dashboard-secret >clientSecret
 		echo 'postgres://radial:store-password@store.default.svc/postgres?sslmode=disable' >database-url`)
 
