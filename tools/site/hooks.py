@@ -41,6 +41,8 @@ def on_page_markdown(markdown, page, config, files):
     """Translate GitHub's Markdown, and limit the search to the pages that the index lists."""
     if page.parent is None:
         page.meta["search"] = {"exclude": True}
+    elif page.file.src_uri == "start/install.md":
+        page.meta["search"] = {"boost": 1.5}  # Every guide has prerequisites, and these come before all others.
 
     def link_to_source(match):
         path = posixpath.normpath(posixpath.join("docs", posixpath.dirname(page.file.src_uri), match[1]))
