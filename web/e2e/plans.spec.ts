@@ -66,6 +66,7 @@ test('a second person approves a deletion, and its author applies it', async ({ 
   await button(other, 'Apply').click();
   await other.getByRole('dialog').getByRole('button', { name: 'Apply' }).click();
   await expect(page.getByRole('status').filter({ hasText: 'Applied' })).toBeVisible();
+  await expect(page.getByText('The operation has succeeded.')).toBeVisible();
   await expect.poll(async () => (await server.api.get(idOf('orders'), { params })).status()).toBe(404);
 });
 

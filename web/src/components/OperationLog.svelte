@@ -2,7 +2,7 @@
 <script lang="ts">
   import { tick } from 'svelte';
   import { readLog } from '../api/operations.ts';
-  import type { OperationMessage } from '../api/types.gen.ts';
+  import type { Operation, OperationMessage } from '../api/types.gen.ts';
   import { whileVisible } from '../api/visible.ts';
   import { api } from '../shell/session.svelte.ts';
   import Failure from './Failure.svelte';
@@ -10,8 +10,13 @@
 
   const LINES = 500;
 
-  /** `operation` is the id of the operation's status, which is its path. */
-  let { operation }: { operation: string } = $props();
+  interface Props {
+    /** The id of the operation's status, which is its path. */
+    operation: string;
+    /** Receives the ended operation, because its log does not say whether it has succeeded. */
+    onend?: (result: Operation) => void;
+  }
+  let { operation, onend }: Props = $props();
 
   const path = $derived(operation);
   let messages: OperationMessage[] | undefined = $state.raw();
@@ -33,6 +38,7 @@
           if (atEnd) void tick().then(() => box?.scrollTo(0, box.scrollHeight));
         }
         ended = true;
+        if (onend) onend(await api.json<Operation>(followed, { signal }));
       } catch (failure) {
         if (!signal.aborted) error = failure as Error;
       }

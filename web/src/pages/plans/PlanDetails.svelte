@@ -6,7 +6,7 @@
   import type { Plan } from '../../api/types.gen.ts';
   import Action from '../../components/Action.svelte';
   import Loaded from '../../components/Loaded.svelte';
-  import OperationLog from '../../components/OperationLog.svelte';
+  import OperationProgress from '../../components/OperationProgress.svelte';
   import Time from '../../components/Time.svelte';
   import { clip } from '../../forms/text.ts';
   import { api } from '../../shell/session.svelte.ts';
@@ -106,7 +106,7 @@
 
     {#if plan.operation}
       <h2>Log of its operation</h2>
-      <OperationLog operation="{OPERATIONS}/{plan.operation}" />
+      {#key plan.operation}<OperationProgress operation="{OPERATIONS}/{plan.operation}" />{/key}
     {/if}
   {/snippet}
 </Loaded>

@@ -4,7 +4,7 @@
   import type { DeletedList, DeletedResource } from '../../api/types.gen.ts';
   import Action from '../../components/Action.svelte';
   import Loaded from '../../components/Loaded.svelte';
-  import OperationLog from '../../components/OperationLog.svelte';
+  import OperationProgress from '../../components/OperationProgress.svelte';
   import Time from '../../components/Time.svelte';
   import { clip } from '../../forms/text.ts';
   import { api } from '../../shell/session.svelte.ts';
@@ -113,6 +113,6 @@
   </Loaded>
   {#if started}
     <h2>Bringing back {started.name}</h2>
-    {#key started}<OperationLog operation="{OPERATIONS}/{started.operation}" />{/key}
+    {#key started}<OperationProgress operation="{OPERATIONS}/{started.operation}" />{/key}
   {/if}
 </Frame>

@@ -1,0 +1,17 @@
+<!-- @component Shows the log of one operation, and says how it has ended. -->
+<script lang="ts">
+  import type { Operation } from '../api/types.gen.ts';
+  import OperationLog from './OperationLog.svelte';
+
+  let { operation }: { operation: string } = $props();
+  let result: Operation | undefined = $state.raw();
+</script>
+
+<div aria-live="polite">
+  {#if result?.status === 'Succeeded'}
+    <p>The operation has succeeded.</p>
+  {:else if result}
+    <p class="notice error" role="alert">The operation has not succeeded: {result.error?.message ?? result.status}</p>
+  {/if}
+</div>
+<OperationLog {operation} onend={(ended) => (result = ended)} />
