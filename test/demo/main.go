@@ -1,8 +1,8 @@
-// Command demo starts Radial in developer mode and tells the story of a Helm chart (examples/demo) that adopts it.
+// Command demo starts Radial in developer mode and shows each of its systems in a part of its own, on one cluster.
 // It checks each step, and exits with an error if a check fails.
 //
 //	make demo            run the demo and clean up; in a terminal, open the dashboard and pause for it
-//	make demo KEEP=1     install the chart again at the end, and leave Radial running
+//	make demo KEEP=1     leave Radial running, with the results of all parts
 //	make demo NODE=real  run real pods from locally built programs (needs root; see docs/development/cluster.md)
 package main
 
@@ -26,12 +26,6 @@ import (
 )
 
 const namespace = "shop"
-
-// pauses are the questions before some steps, by their numbers, which leave a person time to look at the dashboard.
-var pauses = map[int]string{
-	4: "The dashboard shows the same cause. Press Enter to correct the mistake.",
-	6: "The dashboard draws the same graph. Press Enter to uninstall.",
-}
 
 // demo is one run of the demo.
 type demo struct {
@@ -76,22 +70,21 @@ func newDemo() (d demo, err error) {
 func (d demo) charts() string { return filepath.Join(d.root, "examples", "demo") }
 
 func (d demo) run(ctx context.Context) error {
-	err := d.tell(ctx)
+	w := &walkthrough.Walk{Bin: d.bin, Dir: d.dir, Charts: d.charts(), Namespace: namespace, Reporter: printer{}}
+	err := d.tell(ctx, w)
 	if err != nil || !d.keep {
 		err = d.cleanUp(ctx, err)
 	}
 	if err == nil {
-		d.printNextSteps()
+		d.printNextSteps(w.Parts())
 	}
 	return err
 }
 
-// tell starts Radial and runs the story.
-func (d demo) tell(ctx context.Context) error {
+// tell starts Radial and runs the parts.
+func (d demo) tell(ctx context.Context, w *walkthrough.Walk) error {
 	fmt.Println("\nStarting Radial and a Kubernetes cluster on this machine. Your kubeconfig is not used.")
-	if d.node == "fake" {
-		fmt.Println("Its pods become Ready on a simulated node, but run no containers. Everything else is real.")
-	}
+	fmt.Println("Each part says what is simulated. Everything else is real.")
 	if _, err := d.radial(ctx, "dev", "start", "--detach", "--node", d.node); err != nil {
 		return err
 	}
@@ -102,7 +95,6 @@ func (d demo) tell(ctx context.Context) error {
 		}
 		fmt.Print("Dashboard: ", out)
 	}
-	w := &walkthrough.Walk{Bin: d.bin, Dir: d.dir, Charts: d.charts(), Namespace: namespace, Reporter: printer{}}
 	if d.node == "real" {
 		fmt.Println("The real node does not pull images, so the demo builds two static programs: the web site and a Redis stub.")
 		if err := d.loadImages(ctx); err != nil {
@@ -110,33 +102,16 @@ func (d demo) tell(ctx context.Context) error {
 		}
 		w.Image, w.RealPods = siteImage, true
 	}
-	err := w.Run(ctx, walkthrough.Story(), func(number int, s walkthrough.Step) {
-		if question := pauses[number]; question != "" && d.attended {
-			awaitEnter(ctx, question)
-		}
-		if ctx.Err() != nil {
-			return
-		}
-		printTitle(fmt.Sprintf("%d. %s", number, s.Title))
-		if s.Why != "" {
-			fmt.Println(indent("   ", s.Why))
-		}
-	})
-	if err != nil || !d.keep {
+	if err := w.RunDemo(ctx, outline{ctx: ctx, attended: d.attended}); err != nil {
 		return err
 	}
+	if !d.keep {
+		return nil
+	}
+
+	// The first part ends with an uninstall, which leaves nothing to explore.
 	w.Reporter = walkthrough.Log(func(...any) {})
 	return w.Install(ctx)
-}
-
-func awaitEnter(ctx context.Context, question string) {
-	fmt.Printf("\n%s ", question)
-	ctx, pressed := context.WithCancel(ctx)
-	go func() {
-		_, _ = fmt.Scanln()
-		pressed()
-	}()
-	<-ctx.Done()
 }
 
 // cleanUp stops Radial, also after a failure or an interruption. It removes the state unless a failure needs its logs.
@@ -180,22 +155,22 @@ func (d demo) radial(ctx context.Context, args ...string) (string, error) {
 	return string(out), nil
 }
 
-func (d demo) printNextSteps() {
+func (d demo) printNextSteps(parts []walkthrough.Part) {
 	printTitle("What to try next")
 	if !d.keep {
-		fmt.Print(`   make demo KEEP=1               the same, but Radial keeps running for you to explore
-   docs/start/adopt-a-chart.md    these steps by hand, and then your own chart
-   docs/start/first-recipe.md     offer your own database, as a template, a chart or a Terraform module
-`)
+		fmt.Printf("   %-34s%s\n", "make demo KEEP=1", "the same, but Radial keeps running for you to explore")
+		for _, p := range parts {
+			fmt.Printf("   %-34s%s, step by step\n", p.Tutorial, p.Title)
+		}
 		return
 	}
+
 	fmt.Printf(`   Radial keeps running, and the chart is installed again.
-   export PATH=%[1]q:"$PATH" RADIAL_DIR=%[2]q KUBECONFIG=%[3]q
-   radial dashboard                    # the application in a browser
-   radial catalog                      # what else you can request
-   radial why deployment/demo -n %[4]s
-   devcluster kubectl -n %[4]s get recipes,pods,pvc
-   radial dev stop                     # when you are done
-   Then follow docs/start/adopt-a-chart.md with a chart of your own.
-`, d.bin, d.dir, filepath.Join(d.dir, "kubeconfig"), namespace)
+     export PATH=%q:"$PATH" RADIAL_DIR=%q KUBECONFIG=%q
+     radial dashboard
+`, d.bin, d.dir, filepath.Join(d.dir, "kubeconfig"))
+	for _, p := range parts {
+		fmt.Printf("   %s (%s):\n%s\n", p.Title, p.Tutorial, indent("     ", strings.Join(p.Explore, "\n")))
+	}
+	fmt.Println("   When you are done:\n     radial dev stop")
 }

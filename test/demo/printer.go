@@ -8,7 +8,7 @@ import (
 	"golang.org/x/term"
 )
 
-// printer writes the story's progress to standard output.
+// printer writes the demo's progress to standard output.
 type printer struct{}
 
 // Do implements walkthrough.Reporter.

@@ -45,21 +45,20 @@ func TestWalkthrough(t *testing.T) {
 			t.Fatalf("walkthrough failed: %v%s", err, i.logs())
 		}
 	})
-	t.Run("the demo prints what the README shows", func(t *testing.T) { i.testStory(t, charts) })
+	t.Run("the demo prints what the README shows", func(t *testing.T) { i.testDemo(t, charts) })
 	t.Run("one command deploys the Bicep example", i.testBicepExample)
 	t.Run("a Recipe with a type of the first Radius releases works", i.testOlderType)
 	t.Run("radial doctor finds only the faults that are added", i.testDoctor)
 	t.Run("the data of a Recipe that was deleted by mistake comes back", i.testRecipeDeletedByMistake)
 }
 
-func (i installation) testStory(t *testing.T, charts string) {
+func (i installation) testDemo(t *testing.T, charts string) {
 	defer i.mustRun(t, "env", "update", "default", "--keep-data=false") // The later tests share the environment.
 
 	var printed strings.Builder
-	w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "shop", Reporter: walkthrough.Log(func(args ...any) {
-		fmt.Fprintln(&printed, args...)
-	})}
-	if err := w.Run(t.Context(), walkthrough.Story(), func(int, walkthrough.Step) {}); err != nil {
+	log := walkthrough.Log(func(args ...any) { fmt.Fprintln(&printed, args...) })
+	w := &walkthrough.Walk{Bin: i.bin, Dir: i.dir, Charts: charts, Namespace: "shop", Reporter: log}
+	if err := w.RunDemo(t.Context(), log); err != nil {
 		t.Fatalf("the demo failed: %v\n%s%s", err, &printed, i.logs())
 	}
 	readme, err := os.ReadFile("../../README.md")

@@ -11,7 +11,24 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Story returns the steps of the demo in order. They make the checks of the tutorial, but report only the outcome.
+func (w *Walk) adoptionPart() Part {
+	simulated := "Pods become Ready on a simulated node, but run no containers."
+	if w.RealPods {
+		simulated = "Pods run on a real node, but their Redis is a stub that stores nothing."
+	}
+	return Part{
+		Title:     "Kubernetes adoption",
+		Simulated: simulated,
+		Steps:     Story(),
+		Tutorial:  "docs/start/adopt-a-chart.md",
+		Explore: []string{
+			"radial why deployment/" + Release + " -n " + w.Namespace,
+			"devcluster kubectl -n " + w.Namespace + " get recipes,pods,pvc",
+		},
+	}
+}
+
+// Story returns the steps of the demo's first part in order. They make the checks of the tutorial, but report only the outcome.
 func Story() []Step {
 	return []Step{
 		{"Adopt a chart without a restart", `A web site runs from an ordinary Helm chart. The next version adds one annotation:

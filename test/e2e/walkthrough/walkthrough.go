@@ -1,5 +1,5 @@
-// Package walkthrough adopts a Helm chart step by step against Radial in developer mode. [Steps] is the
-// tutorial, and [Story] the demo. Each step runs the commands that a user would run (helm, kubectl, radial),
+// Package walkthrough uses Radial in developer mode step by step. [Steps] is the tutorial that adopts a Helm chart, and
+// [Walk.Parts] is the demo. Each step runs the commands that a user would run (helm, kubectl, radial),
 // waits for their effect, and verifies the resulting state.
 package walkthrough
 
@@ -38,7 +38,7 @@ type Walk struct {
 	Bin string
 	// Dir is the state directory of the running Radial.
 	Dir string
-	// Charts is the path of examples/demo.
+	// Charts is the path of examples/demo. The demo reads the other examples beside it.
 	Charts string
 	// Namespace is the namespace to install into. It must not exist yet.
 	Namespace string
@@ -142,6 +142,10 @@ func (w *Walk) Run(ctx context.Context, steps []Step, onStep func(number int, s 
 	if err := w.Connect(ctx); err != nil {
 		return err
 	}
+	return w.runSteps(ctx, steps, onStep)
+}
+
+func (w *Walk) runSteps(ctx context.Context, steps []Step, onStep func(number int, s Step)) error {
 	for i, s := range steps {
 		if onStep(i+1, s); ctx.Err() != nil {
 			return ctx.Err()
@@ -171,6 +175,9 @@ func (w *Walk) helm(ctx context.Context, args ...string) error {
 
 // chart returns the directory of a version of the chart.
 func (w *Walk) chart(version string) string { return filepath.Join(w.Charts, version) }
+
+// example returns the path of a file below examples/.
+func (w *Walk) example(name string) string { return filepath.Join(filepath.Dir(w.Charts), name) }
 
 // kubectl runs the development cluster's kubectl in the walkthrough's namespace.
 func (w *Walk) kubectl(ctx context.Context, args ...string) (string, error) {
