@@ -10,14 +10,14 @@ package installation
 
 import "embed"
 
-// Files contains the manifests in its root directory.
+// Files contains the manifests in its root directory, without the copy of the Namespace that only kubectl needs.
 //
-//go:embed *.yaml
+//go:embed [a-z]*.yaml
 var Files embed.FS
 
 // DeveloperFiles contains [Files] and the manifests that only developer mode installs.
 //
-//go:embed *.yaml developer/*.yaml
+//go:embed [a-z]*.yaml developer/*.yaml
 var DeveloperFiles embed.FS
 
 // WebhookFiles contains the manifests that replace holding.yaml where the API server has no MutatingAdmissionPolicy.

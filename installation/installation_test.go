@@ -2,6 +2,8 @@ package installation
 
 import (
 	"io/fs"
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -162,5 +164,39 @@ func TestRolesCannotListSecrets(t *testing.T) {
 	}
 	if rules == 0 {
 		t.Error("found no RBAC rules")
+	}
+}
+
+// kubectl apply -f reads the folder in the order of the names, and does not retry an object whose namespace is missing.
+func TestFolderCreatesTheNamespaceBeforeItsObjects(t *testing.T) {
+	names, err := filepath.Glob("*.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	namespaces := map[string]metav1.ObjectMeta{}
+	for _, name := range names {
+		raw, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for doc := range strings.SplitSeq(string(raw), "\n---\n") {
+			var o metav1.PartialObjectMetadata
+			if err := yaml.Unmarshal([]byte(doc), &o); err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			if _, exists := namespaces[o.Namespace]; !exists && o.Namespace != "" {
+				t.Errorf("%s has %s %s before its namespace", name, o.Kind, o.Name)
+			}
+			if o.Kind != "Namespace" {
+				continue
+			}
+			if first, ok := namespaces[o.Name]; ok && !reflect.DeepEqual(first, o.ObjectMeta) {
+				t.Errorf("%s has the namespace %+v, but its copy is %+v", name, o.ObjectMeta, first)
+			}
+			namespaces[o.Name] = o.ObjectMeta
+		}
+	}
+	if len(namespaces) == 0 {
+		t.Error("found no namespace")
 	}
 }

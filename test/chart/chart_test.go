@@ -160,7 +160,7 @@ func TestRBACMatchesInstallationManifests(t *testing.T) {
 		}
 		return out
 	}
-	files, err := filepath.Glob("../../installation/*.yaml")
+	files, err := filepath.Glob("../../installation/[a-z]*.yaml")
 	if err != nil || len(files) < 4 {
 		t.Fatalf("installation files = %v, %v, want at least 4", files, err)
 	}
