@@ -75,6 +75,9 @@ func run(ctx context.Context, c options, log *slog.Logger) (err error) {
 	if p.installation, err = loadInstallation(c); err != nil {
 		return err
 	}
+	if p.installation != nil {
+		log.Info("services are enabled", "settings", p.installation.Settings)
+	}
 	if p.installation != nil && p.installation.Settings.HasProvider() {
 		p.c.cloud = p.installation.Settings
 	}

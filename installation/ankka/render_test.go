@@ -24,6 +24,15 @@ import (
 // render runs kustomize over the manifests, with files added to them.
 func render(t *testing.T, overlay string, add map[string]string) resmap.ResMap {
 	t.Helper()
+	m, err := tryRender(t, overlay, add)
+	if err != nil {
+		t.Fatalf("kustomize build %s: %v", overlay, err)
+	}
+	return m
+}
+
+func tryRender(t *testing.T, overlay string, add map[string]string) (resmap.ResMap, error) {
+	t.Helper()
 	mem := filesys.MakeFsInMemory()
 	err := fs.WalkDir(ankka.Files, ".", func(p string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -43,11 +52,7 @@ func render(t *testing.T, overlay string, add map[string]string) resmap.ResMap {
 			t.Fatal(err)
 		}
 	}
-	m, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(mem, path.Join("/ankka", overlay))
-	if err != nil {
-		t.Fatalf("kustomize build %s: %v", overlay, err)
-	}
-	return m
+	return krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(mem, path.Join("/ankka", overlay))
 }
 
 // object reads the one object of a kind and name.
@@ -171,6 +176,60 @@ func TestDefaultOverlayIsValidWithoutProvider(t *testing.T) {
 	for _, id := range ids(m) {
 		if strings.Contains(id, "ankka-cloud") {
 			t.Errorf("without the component there is %s", id)
+		}
+	}
+}
+
+const sixKeys = `
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: ankka-platform, namespace: ankka-platform}
+data:
+  cloudProvider: gcp
+  cloudAccount: acme-production
+  cloudLocation: europe-west2
+  cloudKmsKey: ""
+  cloudAcknowledgementBound: 2m
+  cloudRotationGrace: 1h
+`
+
+// The overlay's defaults are those of the programs and the values of the default overlay, and its helper object is not rendered.
+func TestSixKeysGetTheDefaults(t *testing.T) {
+	m := render(t, "overlays/default", map[string]string{"overlays/default/platform-configmap.yaml": sixKeys})
+	complete := render(t, "overlays/default", nil)
+	if !slices.Equal(ids(m), ids(complete)) || slices.Contains(ids(m), "AnkkaDefaults//settings") {
+		t.Errorf("got the objects %v, want those of the default overlay", ids(m))
+	}
+
+	defaults := object[corev1.ConfigMap](t, complete, "ConfigMap", "ankka-platform").Data
+	for _, deployment := range []string{"ankka-operator", "radial-server"} {
+		env := map[string]string{}
+		for _, e := range object[appsv1.Deployment](t, m, "Deployment", deployment).Spec.Template.Spec.Containers[0].Env {
+			env[e.Name] = e.Value
+		}
+		lookup := func(name string) (string, bool) { v, ok := env[name]; return v, ok }
+		got, err := cloud.Load(lookup)
+		if err != nil {
+			t.Fatalf("%s does not start: %v", deployment, err)
+		}
+		for _, k := range cloud.ChoiceKeys() {
+			if env[k.Variable] != defaults[k.ConfigMap] {
+				t.Errorf("%s has %s=%s, want %s", deployment, k.Variable, env[k.Variable], defaults[k.ConfigMap])
+			}
+			delete(env, k.Variable)
+		}
+		if want, err := cloud.Load(lookup); err != nil || got != want {
+			t.Errorf("%s has %+v, but the six variables alone give %+v, %v", deployment, got, want, err)
+		}
+	}
+}
+
+func TestSomeOfTheFurtherKeysFailTheBuild(t *testing.T) {
+	for _, k := range cloud.ChoiceKeys() {
+		config := sixKeys + "  " + k.ConfigMap + ": cloud\n"
+		_, err := tryRender(t, "overlays/default", map[string]string{"overlays/default/platform-configmap.yaml": config})
+		if err == nil || !strings.Contains(err.Error(), "is missing") {
+			t.Errorf("with only %s: got %v, want an error that names a missing key", k.ConfigMap, err)
 		}
 	}
 }

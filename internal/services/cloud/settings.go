@@ -1,11 +1,12 @@
 // Package cloud loads an installation's cloud settings: the six ANKKA_CLOUD_* variables and, for the operator
-// and the control plane, the choice of features that use the cloud. There are no defaults. The installation
-// defines each setting once, and a process that lacks one exits with an error that names it.
+// and the control plane, the choice of features that use the cloud. That choice has defaults only as a whole.
+// Otherwise, a process that lacks a setting exits with an error that names it.
 package cloud
 
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -74,7 +75,10 @@ const (
 	atLocal   = "local"
 )
 
-// choices lists the valid values of each feature setting. Only the first is valid without a provider.
+// defaultNamePrefix is the default prefix of bucket names, as in the chart and the default overlay.
+const defaultNamePrefix = "ankka"
+
+// choices lists the valid values of each feature setting. The first is the default, and the only one that is valid without a provider.
 var choices = []struct {
 	variable, feature string
 	values            []string
@@ -108,13 +112,40 @@ type Settings struct {
 // HasProvider reports whether a cloud provider is configured. Without one, no cloud requests are created.
 func (s Settings) HasProvider() bool { return s.Provider != "" && s.Provider != None }
 
+// LogValue implements [slog.LogValuer] with the keys of the ConfigMap. It leaves out the name of the KMS key, which only owners may see.
+func (s Settings) LogValue() slog.Value {
+	where := func(usesCloud bool, otherwise string) string {
+		if usesCloud {
+			return inCloud
+		}
+		return otherwise
+	}
+	return slog.GroupValue(
+		slog.String("cloudProvider", s.Provider),
+		slog.String("cloudAccount", s.Account),
+		slog.String("cloudLocation", s.Location),
+		slog.Bool("hasKmsKey", s.KMSKey != ""),
+		slog.String("cloudAcknowledgementBound", s.AcknowledgementBound.String()),
+		slog.String("cloudRotationGrace", s.RotationGrace.String()),
+		slog.String("objectStorage", where(s.ObjectStorage, None)),
+		slog.String("projectSecrets", where(s.ProjectSecrets, inCluster)),
+		slog.String("backups", where(s.Backups, None)),
+		slog.String("keyring", where(s.Keyring, atLocal)),
+		slog.String("objectStorageNamePrefix", s.NamePrefix),
+	)
+}
+
 // Lookup reads a variable, as os.LookupEnv does.
 type Lookup func(name string) (value string, ok bool)
 
 // Present reports whether any of the variables is set. If none is, the control plane is not part of an Ankka
 // installation.
 func Present(lookup Lookup) bool {
-	return slices.ContainsFunc(slices.Concat(CloudKeys(), ChoiceKeys()), func(k Key) bool { _, ok := lookup(k.Variable); return ok })
+	return anySet(lookup, CloudKeys()) || anySet(lookup, ChoiceKeys())
+}
+
+func anySet(lookup Lookup, keys []Key) bool {
+	return slices.ContainsFunc(keys, func(k Key) bool { _, ok := lookup(k.Variable); return ok })
 }
 
 // Load reads the settings of the operator or the control plane. The error lists every invalid variable, and the
@@ -215,7 +246,13 @@ func (r *reader) duration(variable string, required bool) time.Duration {
 	return d
 }
 
+// choices reads the five further settings. They default only if none is set, so that a misspelled one is noticed as missing.
 func (r *reader) choices(s *Settings) {
+	if s.HasProvider() && !anySet(r.lookup, ChoiceKeys()) {
+		s.NamePrefix = defaultNamePrefix
+		return
+	}
+
 	into := map[string]*bool{
 		envObjectStorage: &s.ObjectStorage, envProjectSecrets: &s.ProjectSecrets, envBackups: &s.Backups, envKeyring: &s.Keyring,
 	}

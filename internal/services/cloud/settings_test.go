@@ -71,6 +71,37 @@ func TestLoadReadsEverySetting(t *testing.T) {
 	}
 }
 
+func TestFurtherSettingsDefaultOnlyIfAllAreAbsent(t *testing.T) {
+	six := validEnv()
+	for _, k := range ChoiceKeys() {
+		delete(six, k.Variable)
+	}
+	got, err := Load(lookupIn(six))
+	want := Settings{Provider: "gcp", Account: "acme-production", Location: "Europe-West2", AcknowledgementBound: 2 * time.Minute,
+		RotationGrace: time.Hour, NamePrefix: "ankka"}
+	if err != nil || got != want {
+		t.Errorf("Load: error %v, settings (-want +got):\n%s", err, cmp.Diff(want, got))
+	}
+
+	for _, k := range ChoiceKeys() {
+		if _, err := Load(lookupIn(envWith(k.Variable))); err == nil || !strings.HasPrefix(err.Error(), k.Variable+": is not set") {
+			t.Errorf("without only %s: got %v, want an error that names it", k.Variable, err)
+		}
+	}
+}
+
+func TestLogShowsTheSettingsWithoutTheKey(t *testing.T) {
+	s, err := Load(lookupIn(envWith("ANKKA_CLOUD_KMS_KEY=ring/Key")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "[cloudProvider=gcp cloudAccount=acme-production cloudLocation=Europe-West2 hasKmsKey=true cloudAcknowledgementBound=2m0s " +
+		"cloudRotationGrace=1h0m0s objectStorage=cloud projectSecrets=cluster backups=none keyring=local objectStorageNamePrefix=acme]"
+	if got := s.LogValue().String(); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestLoadChecksProviderName(t *testing.T) {
 	for _, name := range []string{"gcp", "s3"} {
 		if s, err := Load(lookupIn(envWith("ANKKA_CLOUD_PROVIDER=" + name))); err != nil || !s.HasProvider() {
@@ -150,10 +181,10 @@ func TestLoadRejectsInvalidSettings(t *testing.T) {
 			[]string{"ANKKA_BACKUPS"}},
 		{"keyring without provider", envWith("ANKKA_CLOUD_PROVIDER=none", "ANKKA_OBJECT_STORAGE=none", "ANKKA_KEYRING=cloud",
 			"ANKKA_CLOUD_KMS_KEY=k"), []string{"ANKKA_KEYRING"}},
-		{"everything at once", map[string]string{"ANKKA_CLOUD_PROVIDER": "gcp"},
+		{"everything at once", map[string]string{"ANKKA_CLOUD_PROVIDER": "gcp", "ANKKA_BACKUPS": "none"},
 			[]string{"ANKKA_CLOUD_ACCOUNT", "ANKKA_CLOUD_LOCATION", "ANKKA_CLOUD_KMS_KEY",
 				"ANKKA_CLOUD_ACKNOWLEDGEMENT_BOUND", "ANKKA_CLOUD_ROTATION_GRACE", "ANKKA_OBJECT_STORAGE:", "ANKKA_PROJECT_SECRETS",
-				"ANKKA_BACKUPS", "ANKKA_KEYRING", "ANKKA_OBJECT_STORAGE_NAME_PREFIX"}},
+				"ANKKA_KEYRING", "ANKKA_OBJECT_STORAGE_NAME_PREFIX"}},
 	} {
 		_, err := Load(lookupIn(c.env))
 		if err == nil {

@@ -2,7 +2,31 @@
 # only has to provide that ConfigMap.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
+resources:
+  - defaults.yaml
 replacements:
+  # The five further settings get their defaults only if the ConfigMap has none of them, so that a misspelled key fails the build.
+  # Kustomize can make a replacement depend only on labels, so the keys are copied into those of defaults.yaml.
+  - source: {kind: ConfigMap, name: ankka-platform, fieldPath: data}
+    targets: [{select: {kind: AnkkaDefaults}, fieldPaths: [data, metadata.labels]}]
+  - source: {kind: AnkkaDefaults, fieldPath: defaults.objectStorage}
+    targets:
+      - select: &withoutFurtherSettings
+          kind: AnkkaDefaults
+          labelSelector: '!objectStorage,!projectSecrets,!backups,!keyring,!objectStorageNamePrefix'
+        fieldPaths: [data.objectStorage]
+        options: {create: true}
+  - source: {kind: AnkkaDefaults, fieldPath: defaults.projectSecrets}
+    targets: [{select: *withoutFurtherSettings, fieldPaths: [data.projectSecrets], options: {create: true}}]
+  - source: {kind: AnkkaDefaults, fieldPath: defaults.backups}
+    targets: [{select: *withoutFurtherSettings, fieldPaths: [data.backups], options: {create: true}}]
+  - source: {kind: AnkkaDefaults, fieldPath: defaults.keyring}
+    targets: [{select: *withoutFurtherSettings, fieldPaths: [data.keyring], options: {create: true}}]
+  - source: {kind: AnkkaDefaults, fieldPath: defaults.objectStorageNamePrefix}
+    targets: [{select: *withoutFurtherSettings, fieldPaths: [data.objectStorageNamePrefix], options: {create: true}}]
+  - source: {kind: AnkkaDefaults, fieldPath: data}
+    targets: [{select: {kind: ConfigMap, name: ankka-platform}, fieldPaths: [data]}]
+
   - source: {kind: ConfigMap, name: ankka-platform, fieldPath: data.cloudProvider}
     targets:
       - select: {kind: Deployment, name: ankka-operator}

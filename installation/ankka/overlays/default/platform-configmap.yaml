@@ -17,6 +17,7 @@ data:
   cloudAcknowledgementBound: 2m
   # How long a replaced credential remains valid.
   cloudRotationGrace: 1h
+  # Set all of the five keys below, or none of them to get these values.
   # Where each kind of data is stored. The value cloud requires a provider.
   objectStorage: none # or cloud
   projectSecrets: cluster # or cloud
