@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -136,6 +137,33 @@ func bucketRequest(spec *v1alpha1.AnkkaServiceSpec, s cloud.Settings) (requestSp
 	}
 	p, err := a.Parameters()
 	return requestSpec{Kind: v1alpha1.KindBucket, Subject: subjectOf(spec), Parameters: p}, err
+}
+
+// parameterSources says where [bucketRequest] takes the parameters from whose names a user cannot know.
+var parameterSources = []struct{ parameter, source string }{
+	{v1alpha1.ParamVersioning, "the descriptor's objectStorageVersioning"},
+	{v1alpha1.ParamSoftDeleteDays, "the descriptor's objectStorageSoftDeleteDays"},
+	{v1alpha1.ParamNoncurrentVersionDays, "the descriptor's objectStorageVersionAgeDays"},
+	{v1alpha1.ParamCORSOrigins, "the descriptor's objectStorageOrigins"},
+	{v1alpha1.ParamKMSKey, "the installation's cloudKmsKey"},
+	{v1alpha1.ParamNamePrefix, "the installation's objectStorageNamePrefix"},
+}
+
+// withParameterSources adds to a provider's refusal of a bucket where each parameter that it names is set. A provider knows only the
+// request, and a member only the descriptor.
+func withParameterSources(detail string) string {
+	// A hyphen does not end a word, because the name of a bucket can contain that of a parameter.
+	words := strings.FieldsFunc(detail, func(r rune) bool { return !unicode.IsLetter(r) && r != '-' })
+	var sources []string
+	for _, p := range parameterSources {
+		if slices.Contains(words, p.parameter) {
+			sources = append(sources, p.parameter+" is "+p.source)
+		}
+	}
+	if len(sources) == 0 {
+		return detail
+	}
+	return v1alpha1.Clean(detail + " (" + strings.Join(sources, "; ") + ")")
 }
 
 // credentialRequest builds the request for a credential that gives identity access to bucket. Both names are

@@ -131,6 +131,9 @@ func summarizeService(a serviceRequests) serviceSummary {
 	identity, bucket, credential, access := newPart(a.Identity), newPart(a.Bucket), newPart(a.Credential), newPart(a.Access)
 
 	f.Identity, f.Annotations = summarizeIdentity(&identity)
+	if bucket.failed() {
+		bucket.Detail = withParameterSources(bucket.Detail)
+	}
 	bucketInfo := parseOutputs(&bucket, v1alpha1.ParseBucketAnswer)
 	key := parseOutputs(&credential, v1alpha1.ParseCredentialAnswer)
 	if credential.done() && credential.Response.CredentialGeneration < 1 {

@@ -232,3 +232,20 @@ func TestOwnershipRequiresMatchingController(t *testing.T) {
 		t.Errorf("ownershipOf(terminating object) = %v, want awaitingDeletion", got)
 	}
 }
+
+func TestRefusedBucketNamesTheFieldsOfItsParameters(t *testing.T) {
+	for detail, want := range map[string]string{
+		"parameter noncurrentVersionDays requires it; remove it": " (noncurrentVersionDays is the descriptor's objectStorageVersionAgeDays)",
+		"parameter softDeleteDays needs versioning": " (versioning is the descriptor's objectStorageVersioning; " +
+			"softDeleteDays is the descriptor's objectStorageSoftDeleteDays)",
+		`no support for "corsOrigins".`:                " (corsOrigins is the descriptor's objectStorageOrigins)",
+		"kmsKey: not supported":                        " (kmsKey is the installation's cloudKmsKey)",
+		"bucket acme-shop-versioning-1a2b3c4d is held": "",
+		"made in another account or location":          "",
+	} {
+		got := summarizeService(serviceRequests{Bucket: &requestState{Phase: v1alpha1.PhaseFailed, Detail: detail}})
+		if got.Detail != "object storage: "+detail+want {
+			t.Errorf("got %q, want the provider's words and then %q", got.Detail, want)
+		}
+	}
+}
