@@ -10,7 +10,7 @@ VERSION ?= $(shell git describe --tags --exact-match --dirty 2>/dev/null || \
 # dependencies do not become Radial's.
 OTHER_MODULES := $(patsubst %/go.mod,%,$(wildcard devcluster/go.mod tools/*/go.mod test/bench/*/go.mod))
 PROGRAMS      := $(wildcard ./cmd/* ./providers/*/cmd/*)
-CORE_PROGRAMS := ./cmd/radial ./cmd/radial-server ./cmd/radial-controller ./cmd/radial-helm
+CORE_PROGRAMS := ./cmd/radial ./cmd/radial-server ./cmd/radial-controller ./cmd/radial-helm ./cmd/radial-operator ./cmd/radial-provider-scripted
 TOOLS         := $(BIN)/helm $(BIN)/registry $(BIN)/staticcheck $(BIN)/mkimage $(BIN)/versitygw
 
 # All targets share the same build flags, so that each package is compiled only once. VCS stamping is disabled

@@ -32,6 +32,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/internal/platform/apitime"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 	"github.com/radial-project/radial/internal/platform/librarylog"
 )
 
@@ -58,6 +59,8 @@ type Options struct {
 	CallTimeout time.Duration
 	// Concurrency is the number of requests reconciled in parallel. It defaults to 16.
 	Concurrency int
+	// ReadyFile, if set, is written once the provider has listed the requests.
+	ReadyFile string
 }
 
 // complete applies defaults and validates the options.
@@ -188,11 +191,16 @@ func addProbes(mgr manager.Manager, o Options) error {
 		if _, err := mgr.GetCache().GetInformer(ctx, &v1alpha1.CloudResource{}); err != nil {
 			return fmt.Errorf("list cloud requests: %w", err)
 		}
-		if ready.Store(mgr.GetCache().WaitForCacheSync(ctx)); ready.Load() {
-			o.Log.Info("serving", "provider", o.Settings.Provider, "version", o.Cloud.Version(), "account", o.Settings.Account,
-				"location", o.Settings.Location)
+		if !mgr.GetCache().WaitForCacheSync(ctx) {
+			return nil
 		}
-		return nil
+		ready.Store(true)
+		o.Log.Info("serving", "provider", o.Settings.Provider, "version", o.Cloud.Version(), "account", o.Settings.Account,
+			"location", o.Settings.Location, "rotationGrace", o.Settings.RotationGrace.String(), "installation", o.Settings.Installation)
+		if o.ReadyFile == "" {
+			return nil
+		}
+		return atomicfile.Write(o.ReadyFile, []byte("ready\n"), 0o644)
 	})
 	return errors.Join(
 		mgr.Add(awaitCache),

@@ -12,6 +12,7 @@ import (
 type config struct {
 	kube.Program
 	namespace string
+	readyFile string
 
 	settings cloud.Settings
 }
@@ -31,5 +32,6 @@ func parse(args []string, lookup cloud.Lookup) (config, error) {
 func (c *config) flags() *flag.FlagSet {
 	f := flag.NewFlagSet("radial-operator", flag.ContinueOnError)
 	f.StringVar(&c.namespace, "namespace", v1alpha1.PlatformNamespace, "namespace of the leader election lease")
+	f.StringVar(&c.readyFile, "ready-file", "", "`file` to write when /readyz first succeeds")
 	return f
 }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/platform/apitime"
+	"github.com/radial-project/radial/internal/platform/atomicfile"
 	"github.com/radial-project/radial/internal/platform/kube"
 	"github.com/radial-project/radial/internal/services/operator"
 )
@@ -54,11 +55,11 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err := operator.Setup(mgr, operator.Options{Settings: c.settings, Log: log, Now: clock.Now}); err != nil {
 		return err
 	}
-	if err := addProbes(mgr); err != nil {
+	if err := addProbes(mgr, c.readyFile); err != nil {
 		return err
 	}
 	log.Info("starting", "version", core.Version, "provider", c.settings.Provider, "account", c.settings.Account,
-		"location", c.settings.Location)
+		"location", c.settings.Location, "settings", c.settings)
 	if err := mgr.Start(ctx); err != nil {
 		return fmt.Errorf("stopped: %w", err)
 	}
@@ -87,12 +88,18 @@ func leaseLock(cfg *rest.Config, c config) (resourcelock.Interface, error) {
 }
 
 // addProbes adds the health checks. healthz succeeds while the process runs, and readyz once the cache has
-// synced, so a standby replica is also ready.
-func addProbes(mgr manager.Manager) error {
+// synced, so a standby replica is also ready. Unless readyFile is empty, it is written then.
+func addProbes(mgr manager.Manager, readyFile string) error {
 	var ready atomic.Bool
 	return errors.Join(
 		mgr.Add(kube.EveryReplica(func(ctx context.Context) error {
 			ready.Store(mgr.GetCache().WaitForCacheSync(ctx))
+			if !ready.Load() || readyFile == "" {
+				return nil
+			}
+			if err := atomicfile.Write(readyFile, []byte("ready\n"), 0o644); err != nil {
+				return fmt.Errorf("cannot write --ready-file: %w", err)
+			}
 			return nil
 		})),
 		mgr.AddHealthzCheck("running", func(*http.Request) error { return nil }),

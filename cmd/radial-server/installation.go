@@ -10,7 +10,7 @@ import (
 )
 
 // loadInstallation reads the settings for services and the cloud provider from environment variables. It
-// returns nil if none is set, as in developer mode. Errors name the invalid variable.
+// returns nil if none is set, as in developer mode without services. Errors name the invalid variable.
 func loadInstallation(c options) (*project.Installation, error) {
 	if !cloud.Present(os.LookupEnv) {
 		return nil, nil

@@ -18,6 +18,12 @@ import "embed"
 //go:embed crd base components overlays
 var Files embed.FS
 
+// DeveloperFiles are the CRDs and the permissions without the workloads, which developer mode runs outside the cluster.
+//
+//go:embed crd base/namespace.yaml base/*-grant.yaml base/*-policy.yaml
+//go:embed components/cloud-provider/namespace.yaml components/cloud-provider/grant.yaml components/cloud-provider/secrets-policy.yaml
+var DeveloperFiles embed.FS
+
 // These are paths in [Files], in the order in which to apply them. CRDs lists the CustomResourceDefinitions.
 // The other lists contain each component's permissions and namespace.
 var (

@@ -14,10 +14,10 @@ import (
 )
 
 // Main runs the scripted provider and returns its exit code. The provider's name is the value of
-// ANKKA_CLOUD_PROVIDER.
+// ANKKA_CLOUD_PROVIDER, and the id of its installation defaults to "scripted".
 func Main(ctx context.Context, args []string, lookup func(string) (string, bool), stdout, stderr io.Writer) int {
 	name, _ := lookup("ANKKA_CLOUD_PROVIDER")
-	var file, remote, listen, lie string
+	var file, remote, listen, lie, readyFile string
 	return provider.Command{
 		Name: name, Version: Version,
 		Flags: func(f *flag.FlagSet) {
@@ -25,6 +25,7 @@ func Main(ctx context.Context, args []string, lookup func(string) (string, bool)
 			f.StringVar(&remote, "account", "", "loopback URL of a process that serves the account")
 			f.StringVar(&listen, "account-listen", "", "loopback address to serve the account and its records (GET /records) on")
 			f.StringVar(&lie, "lie", "", "protocol violation to inject, for testing the conformance suite")
+			f.StringVar(&readyFile, "ready-file", "", "file to write once the provider has listed the requests")
 		},
 		Connect: func(ctx context.Context, _ provider.Settings) (provider.Cloud, error) {
 			if remote != "" {
@@ -41,12 +42,25 @@ func Main(ctx context.Context, args []string, lookup func(string) (string, bool)
 			return Cloud{a}, err
 		},
 		Change: func(o *provider.Options) error {
+			o.ReadyFile = readyFile
 			if lie == "" {
 				return nil
 			}
 			return Lie(o, lie)
 		},
-	}.Run(ctx, args, lookup, stdout, stderr)
+	}.Run(ctx, args, withInstallation(lookup), stdout, stderr)
+}
+
+// withInstallation gives the installation's id a default. A real provider has none, because two installations with the same id
+// would take over each other's buckets and revoke each other's keys.
+func withInstallation(lookup func(string) (string, bool)) func(string) (string, bool) {
+	return func(name string) (string, bool) {
+		value, ok := lookup(name)
+		if !ok && name == provider.EnvInstallation {
+			return "scripted", true
+		}
+		return value, ok
+	}
 }
 
 func serve(ctx context.Context, a *Account, address string) error {

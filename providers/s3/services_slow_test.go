@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/radial-project/radial/internal/testenv/doctest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -46,6 +47,14 @@ func TestServiceIsVisibleToItsOwnerAlone(t *testing.T) {
 	p.expect(true, "bob logs service/reports -p shop", "starting")
 	p.run("ann organizations members remove ann serviceAccount:default/bob")
 	p.expect(false, "bob logs service/reports -p shop", "no role")
+
+	// The manual's descriptor works on this store, and a field that does not is named.
+	_, descriptor, _ := strings.Cut(doctest.Section(t, "docs/services/run-a-service.md", "Write a descriptor"), "```yaml\n")
+	descriptor, _, _ = strings.Cut(descriptor, "```")
+	p.write("manual.yaml", descriptor)
+	p.expect(true, "bob services apply -f manual.yaml -p other --wait", "is ready")
+	p.write("manual.yaml", descriptor+"  objectStorageVersioning: true\n  objectStorageVersionAgeDays: 30\n")
+	p.expect(false, "bob services apply -f manual.yaml -p other --wait", "is the descriptor's objectStorageVersionAgeDays")
 
 	// A deleted namespace leaves a way on, for the project's own organization.
 	p.expect(false, "ann projects create shop -O ann", "is taken")

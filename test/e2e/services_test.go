@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -67,4 +68,50 @@ func TestServiceGetsItsBucketFromTheBundledRecipeWithoutAProvider(t *testing.T) 
 	if got := kubectl("get", "statefulsets", "-o", "jsonpath={.items[*].metadata.uid}"); got != servers || got == "" {
 		t.Errorf("the servers are %q, want %q as before the service was deleted", got, servers)
 	}
+}
+
+// TestDeveloperModeAddsServicesAndKeepsThem adds services to a directory that has run without them, and follows them through a killed
+// provider and two restarts.
+func TestDeveloperModeAddsServicesAndKeepsThem(t *testing.T) {
+	i := newInstallation(t)
+	restart := func(flags ...string) {
+		i.mustRun(t, "dev", "stop")
+		i.mustRun(t, append([]string{"dev", "start", "--detach"}, flags...)...)
+	}
+	apply := func() {
+		i.mustRun(t, "services", "apply", "-f", "../../examples/cloud-provider/reports.yaml", "-p", "shop", "--wait", "--timeout", "3m")
+	}
+	objects := func() string {
+		return i.kubectl(t, "", "get", "-n", "ankka-shop", "cloudresources,secrets,deployments", "-o",
+			`jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.status.phase} {.data}{"\n"}{end}`)
+	}
+
+	t.Setenv("ANKKA_CLOUD_PROVIDER", "none") // With the flag, the shell's variables do not count.
+	restart("--services")
+	i.mustRun(t, "projects", "create", "shop", "-O", "default")
+	i.mustRun(t, "projects", "secrets", "set", "stripe", "-p", "shop", "--declare", "API_KEY")
+	if err := syscall.Kill(i.childPID(t, "radial-provider-scripted"), syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	apply()
+	before := objects()
+
+	if err := os.Unsetenv("ANKKA_CLOUD_PROVIDER"); err != nil {
+		t.Fatal(err)
+	}
+	restart("--services=false")
+	i.mustFail(t, []string{"projects", "list"}, "radial dev start --services")
+
+	restart()
+	if out := i.mustRun(t, "dev", "status"); !strings.Contains(out, "enabled, with a simulated cloud account") {
+		t.Errorf("a start without the flag runs no services:\n%s", out)
+	}
+	apply()
+	if diff := cmp.Diff(before, objects()); diff != "" {
+		t.Errorf("the restarts have changed the service's objects (-before +after):\n%s", diff)
+	}
+	// Only an account that still has the identity and the bucket can issue another key for them.
+	i.kubectl(t, "", "patch", "-n", "ankka-shop", "ankkaservice/reports", "--type=merge", "-p", `{"spec":{"storageCredentialGeneration":2}}`)
+	i.kubectl(t, "", "wait", "-n", "ankka-shop", "cloudresource/reports-storage-credential", "--timeout=3m",
+		"--for=jsonpath={.status.credentialGeneration}=2")
 }

@@ -14,7 +14,7 @@ import (
 
 // TestTutorials runs each tutorial as it is printed, in one shell, and compares the standard output of its commands with the page.
 func TestTutorials(t *testing.T) {
-	for _, page := range []string{"adopt-a-chart", "first-recipe", "first-bicep-application"} {
+	for _, page := range []string{"adopt-a-chart", "first-recipe", "first-bicep-application", "first-cloud-resources"} {
 		t.Run(page, func(t *testing.T) {
 			raw, err := os.ReadFile("../../docs/start/" + page + ".md")
 			if err != nil {

@@ -43,7 +43,8 @@ func newClone(t *testing.T, mode fs.FileMode) *clone {
 		c.env = append(c.env, role+"_NAME=Test", role+"_EMAIL=test@example.com", role+"_DATE="+committed.Format(time.RFC3339))
 	}
 	for _, pattern := range []string{
-		".gitignore", "LICENSE", "charts/radial", "examples/demo", "examples/bicep", "examples/recipe-test", "cmd/*/main.go",
+		".gitignore", "LICENSE", "charts/radial", "examples/demo", "examples/bicep", "examples/recipe-test", "examples/cloud-provider",
+		"cmd/*/main.go",
 		"providers/*/cmd/*/main.go", "web/package-lock.json", "internal/controlplane/view/dashboard/dist/licenses.txt",
 	} {
 		matches, err := fs.Glob(os.DirFS(root), pattern)

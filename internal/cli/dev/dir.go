@@ -29,7 +29,8 @@ import (
 //	radial.db  key          the control plane's store and the key that seals it
 //	recipes/                templates of the local recipes; rewritten at every start
 //	offered.json            local recipes that were registered before and are not registered again
-//	identities/             kubeconfig and token of the server's and the controller's ServiceAccount
+//	identities/             kubeconfig and token of each program's ServiceAccount
+//	services/               exists once services have run; account.json is the simulated cloud account
 //	cluster/                the development cluster's own state
 //	logs/                   one file per process, and NAME.log.old from the previous run
 type Dir string
@@ -106,6 +107,8 @@ type Status struct {
 	ServerURL  string    `json:"serverURL"`
 	Kubeconfig string    `json:"kubeconfig"`
 	Ready      time.Time `json:"ready"`
+	// Services is true if the operator and the scripted provider run.
+	Services bool `json:"services,omitempty"`
 }
 
 // Status reads status.json, which exists from the end of startup until shutdown. A killed supervisor leaves it

@@ -15,10 +15,11 @@ const (
 )
 
 // programs holds the paths of the executables that developer mode runs.
-type programs struct{ devcluster, server, controller string }
+type programs struct{ devcluster, server, controller, operator, provider string }
 
-// findPrograms validates node and looks for Radial's programs in bin, the directory of the radial executable.
-func findPrograms(bin, node string) (programs, error) {
+// findPrograms validates the kind of node and looks for the programs that o needs in the directory of the radial executable.
+func findPrograms(o Options) (programs, error) {
+	bin, node := o.Bin, o.Node
 	if node != NodeFake && node != NodeReal {
 		return programs{}, fmt.Errorf("--node %q is neither %q nor %q", node, NodeFake, NodeReal)
 	}
@@ -26,9 +27,15 @@ func findPrograms(bin, node string) (programs, error) {
 		devcluster: filepath.Join(bin, "devcluster"),
 		server:     filepath.Join(bin, "radial-server"),
 		controller: filepath.Join(bin, "radial-controller"),
+		operator:   filepath.Join(bin, "radial-operator"),
+		provider:   filepath.Join(bin, "radial-provider-scripted"),
+	}
+	needed := []string{p.devcluster, p.server, p.controller}
+	if o.Services {
+		needed = append(needed, p.operator, p.provider)
 	}
 	var missing []string
-	for _, path := range []string{p.devcluster, p.server, p.controller} {
+	for _, path := range needed {
 		if _, err := exec.LookPath(path); err != nil {
 			missing = append(missing, filepath.Base(path))
 		}

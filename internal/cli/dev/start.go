@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/radial-project/radial/installation"
+	"github.com/radial-project/radial/installation/ankka"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -47,6 +48,8 @@ type Options struct {
 	RegistryMirrors []string
 	// Example applies the example application once everything else is ready.
 	Example bool
+	// Services also runs the operator and the scripted provider, and enables services in the control plane.
+	Services bool
 }
 
 // Event reports startup progress to the user.
@@ -66,7 +69,7 @@ type Event struct {
 // Run starts all processes, reports Ready, and supervises them until ctx is canceled. It then stops them.
 // Cancellation is not an error.
 func Run(ctx context.Context, o Options, report func(Event)) (err error) {
-	programs, err := findPrograms(o.Bin, o.Node)
+	programs, err := findPrograms(o)
 	if err != nil {
 		return err
 	}
@@ -114,6 +117,7 @@ func (s *supervisor) run(ctx, backgroundCtx context.Context) error {
 	s.children.Started()
 	status := Status{
 		PID: os.Getpid(), Version: core.Version, Node: s.Node, ServerURL: s.url(), Kubeconfig: s.dir.Kubeconfig(), Ready: time.Now().UTC(),
+		Services: s.Services,
 	}
 	if err := s.dir.writeStatus(status); err != nil {
 		return err
@@ -152,17 +156,22 @@ func (s *supervisor) start(ctx, backgroundCtx context.Context) error {
 	s.controller = newStep("controller", s.startController, s.installation, defaults)
 	admission := newStep("admission", s.awaitUse, s.installation)
 	steps := []*step{cluster, s.installation, server, defaults, s.controller, admission}
+	if s.Services {
+		// The server watches the kinds of services from its start. The step waits for the controller, because programs start one at a time.
+		server.needs = append(server.needs, s.installation)
+		steps = append(steps, newStep("services", s.startServices, s.controller))
+	}
 	if s.Example {
 		steps = append(steps, newStep("example", s.applyExample, s.controller, admission))
 	}
 	return runSteps(ctx, backgroundCtx, steps, s.report)
 }
 
-// startProgram starts one of Radial's programs and waits until it is ready.
+// startProgram starts one of Radial's programs and waits until it is ready. The variables of spec override the user's.
 func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, timeout time.Duration) error {
 	spec.Name, spec.Inherit = filepath.Base(spec.Path), s.lock
 	spec.Args = append(spec.Args, "--ready-file", spec.ReadyFile)
-	spec.Env = inherited(os.Environ(), spec.Path == s.programs.server)
+	spec.Env = append(inherited(os.Environ(), spec.Path == s.programs.server), spec.Env...)
 	program, err := s.children.Start(spec)
 	if err != nil {
 		return err
@@ -229,6 +238,13 @@ func (s *supervisor) install(ctx, _ context.Context) (string, error) {
 	if setup.UsesWebhook(applied) {
 		s.webhook = webhook
 	}
+	if s.Services {
+		more, err := setup.Install(ctx, s.admin, ankka.DeveloperFiles)
+		if err != nil {
+			return "", err
+		}
+		applied = append(applied, more...)
+	}
 	changed := 0
 	for _, a := range applied {
 		if a.Result != "unchanged" {
@@ -240,7 +256,7 @@ func (s *supervisor) install(ctx, _ context.Context) (string, error) {
 
 // startServer waits for the installation only if the server's ServiceAccount is missing, as it is at the first start.
 func (s *supervisor) startServer(ctx, backgroundCtx context.Context) (string, error) {
-	identity := s.dir.identityOf(installation.ServerAccount, s.admin, s.note)
+	identity := s.dir.identityOf(installation.Namespace, installation.ServerAccount, s.admin, s.note)
 	err := identity.start(backgroundCtx)
 	if err != nil {
 		if err = s.installation.wait(ctx); err == nil {
@@ -261,6 +277,9 @@ func (s *supervisor) startServer(ctx, backgroundCtx context.Context) (string, er
 			"--kubeconfig", s.dir.Identity(installation.ServerAccount + ".kubeconfig"),
 			"--cluster", core.LocalCluster,
 		},
+	}
+	if s.Services {
+		spec.Env = serviceSettings
 	}
 	if err := s.startProgram(ctx, spec, serverTimeout); err != nil {
 		return "", err
@@ -309,7 +328,7 @@ func (s *supervisor) ensureDefaults(ctx, _ context.Context) (string, error) {
 }
 
 func (s *supervisor) startController(ctx, backgroundCtx context.Context) (string, error) {
-	if err := s.dir.identityOf(installation.ControllerAccount, s.admin, s.note).start(backgroundCtx); err != nil {
+	if err := s.dir.identityOf(installation.Namespace, installation.ControllerAccount, s.admin, s.note).start(backgroundCtx); err != nil {
 		return "", err
 	}
 	spec := process.Spec{

@@ -21,6 +21,7 @@ const tokenRetryDelay = 15 * time.Second
 
 // identity maintains the kubeconfig and token of one of Radial's ServiceAccounts.
 type identity struct {
+	namespace  string
 	account    string
 	kubeconfig string
 	tokenFile  string
@@ -28,8 +29,9 @@ type identity struct {
 	report     func(string)
 }
 
-func (d Dir) identityOf(account string, admin *rest.Config, report func(string)) *identity {
+func (d Dir) identityOf(namespace, account string, admin *rest.Config, report func(string)) *identity {
 	return &identity{
+		namespace:  namespace,
 		account:    account,
 		kubeconfig: d.Identity(account + ".kubeconfig"),
 		tokenFile:  d.Identity(account + ".token"),
@@ -68,7 +70,7 @@ func (i *identity) renewLoop(ctx context.Context, expires time.Time) {
 }
 
 func (i *identity) renew(ctx context.Context) (time.Time, error) {
-	token, expires, err := setup.Token(ctx, i.admin, i.account, tokenLifetime)
+	token, expires, err := setup.Token(ctx, i.admin, i.namespace, i.account, tokenLifetime)
 	if err != nil {
 		return time.Time{}, err
 	}

@@ -27,7 +27,7 @@ func TestIdentityRenewsItsToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := dir.identityOf(installation.ControllerAccount, cluster.Config, func(s string) { t.Error(s) })
+	i := dir.identityOf(installation.Namespace, installation.ControllerAccount, cluster.Config, func(s string) { t.Error(s) })
 	if err := i.start(t.Context()); err != nil {
 		t.Fatal(err)
 	}

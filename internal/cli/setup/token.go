@@ -11,24 +11,23 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/cli/kube"
 )
 
 // Token requests a token for one of Radial's ServiceAccounts. The API server may grant less than the requested
 // lifetime.
 func Token(
-	ctx context.Context, cfg *rest.Config, serviceAccount string, lifetime time.Duration,
+	ctx context.Context, cfg *rest.Config, namespace, serviceAccount string, lifetime time.Duration,
 ) (token string, expires time.Time, err error) {
 	client, err := kube.NewClients(cfg).Typed()
 	if err != nil {
 		return "", time.Time{}, err
 	}
 	seconds := int64(lifetime.Seconds())
-	t, err := client.CoreV1().ServiceAccounts(installation.Namespace).CreateToken(ctx, serviceAccount,
+	t, err := client.CoreV1().ServiceAccounts(namespace).CreateToken(ctx, serviceAccount,
 		&authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: &seconds}}, metav1.CreateOptions{})
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("cannot create a token for ServiceAccount %s/%s: %w", installation.Namespace, serviceAccount, err)
+		return "", time.Time{}, fmt.Errorf("cannot create a token for ServiceAccount %s/%s: %w", namespace, serviceAccount, err)
 	}
 	return t.Status.Token, t.Status.ExpirationTimestamp.Time, nil
 }

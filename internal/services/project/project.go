@@ -118,7 +118,7 @@ func (s *Service) needsCluster(run worker.ControllerFunc) worker.ControllerFunc 
 // errDisabled returns the error for a control plane without an [Installation].
 func errDisabled() error {
 	return core.Errorf(core.CodeNotFound, "organizations, projects and services are disabled: "+
-		"this control plane was started without %s or in developer mode", cloud.EnvProvider)
+		"this control plane was started without %s; in developer mode, start it again with radial dev start --services", cloud.EnvProvider)
 }
 
 func plane() core.ID { return core.ID{Plane: core.Segment{Type: "radius", Name: "local"}} }

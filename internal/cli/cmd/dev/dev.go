@@ -52,9 +52,13 @@ func devStart(f *cmdutil.Factory) *cobra.Command {
 		Long: `Start developer mode and run until Ctrl-C is pressed. With --detach, the command returns when
 everything is ready; use radial dev stop to stop it.
 
-If the state directory was used before, Radial resumes with the same data and ports.`,
+If the state directory was used before, Radial resumes with the same data and ports.
+
+--services also runs the operator of services and the scripted provider, which simulates a cloud
+account. Later starts in the same directory run them too, unless you pass --services=false.`,
 		Example: `  radial dev start --example --open
-  radial dev start --detach --dir ./state`,
+  radial dev start --detach --dir ./state
+  radial dev start --detach --services`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(o.RegistryMirrors) > 0 && o.Node != dev.NodeReal {
 				return exit.Usagef("--registry-mirror requires --node real: the simulated node does not pull images")
@@ -67,6 +71,9 @@ If the state directory was used before, Radial resumes with the same data and po
 			}
 			if o.Bin, err = dev.Bin(); err != nil {
 				return err
+			}
+			if !c.Flags().Changed("services") {
+				o.Services = dev.Dir(o.Dir).HasServices()
 			}
 			switch {
 			case detached:
@@ -84,6 +91,7 @@ If the state directory was used before, Radial resumes with the same data and po
 	}
 	c.Flags().BoolVarP(&detach, "detach", "d", false, "run in the background and return when everything is ready")
 	c.Flags().BoolVar(&o.Example, "example", false, "deploy an example application into the namespace example")
+	c.Flags().BoolVar(&o.Services, "services", false, "run services with a simulated cloud account (default: if the directory has run them)")
 	c.Flags().BoolVar(&open, "open", false, "open the dashboard in a browser when everything is ready")
 	c.Flags().IntVar(&o.Port, "port", 0, "port of the control plane (default: the previous port, or a free one)")
 	c.Flags().StringVar(&o.Node, "node", dev.NodeFake,
@@ -143,6 +151,9 @@ Radial is ready. Its state is in %s; %s.
   radial recipe list               # list available recipes
   %s kubectl get nodes     # run the bundled kubectl
 `, dir, stop, devDashboard(st), variables, shellPath(filepath.Join(bin, "devcluster")))
+	if st.Services {
+		fmt.Fprintf(term.Out, "  radial projects create NAME -O %s     # create a project for services\n", dev.Organization)
+	}
 }
 
 func devDashboard(st dev.Status) string { return st.ServerURL + "/dashboard/" }
@@ -187,6 +198,7 @@ func startDetached(ctx context.Context, o dev.Options, printEvent func(dev.Event
 	if o.Example {
 		cmd.Args = append(cmd.Args, "--example")
 	}
+	cmd.Args = append(cmd.Args, "--services="+strconv.FormatBool(o.Services))
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{w}
 	cmd.Dir = string(dir)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -322,10 +334,14 @@ func devStatus(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				st.Server, health = err.Error(), err.Error()
 			}
+			services := "disabled"
+			if status.Services {
+				services = "enabled, with a simulated cloud account"
+			}
 			return f.Term.Show(ui.View{Data: st, Text: strings.Join([]string{
 				fmt.Sprintf("Radial is running on %s (pid %d), ready since %s.", path, st.PID, status.Ready.Local().Format(time.DateTime)),
 				ui.Fields("Control plane", status.ServerURL+" ("+health+")", "Dashboard", devDashboard(status),
-					"Kubeconfig", status.Kubeconfig, "Node", status.Node, "Logs", dir.Logs()),
+					"Kubeconfig", status.Kubeconfig, "Node", status.Node, "Services", services, "Logs", dir.Logs()),
 			}, "\n")})
 		},
 	}
