@@ -85,7 +85,7 @@ func (d demo) run(ctx context.Context) error {
 func (d demo) tell(ctx context.Context, w *walkthrough.Walk) error {
 	fmt.Println("\nStarting Radial and a Kubernetes cluster on this machine. Your kubeconfig is not used.")
 	fmt.Println("Each part says what is simulated. Everything else is real.")
-	if _, err := d.radial(ctx, "dev", "start", "--detach", "--node", d.node); err != nil {
+	if _, err := d.radial(ctx, append([]string{"dev", "start", "--detach", "--node", d.node}, walkthrough.DemoFlags...)...); err != nil {
 		return err
 	}
 	if d.attended {
@@ -158,9 +158,9 @@ func (d demo) radial(ctx context.Context, args ...string) (string, error) {
 func (d demo) printNextSteps(parts []walkthrough.Part) {
 	printTitle("What to try next")
 	if !d.keep {
-		fmt.Printf("   %-34s%s\n", "make demo KEEP=1", "the same, but Radial keeps running for you to explore")
+		fmt.Printf("   %-38s%s\n", "make demo KEEP=1", "the same, but Radial keeps running for you to explore")
 		for _, p := range parts {
-			fmt.Printf("   %-34s%s, step by step\n", p.Tutorial, p.Title)
+			fmt.Printf("   %-38s%s, step by step\n", p.Tutorial, p.Title)
 		}
 		return
 	}

@@ -112,7 +112,7 @@ func (i installation) logs() string {
 }
 
 // newInstallation starts developer mode in a temporary directory and stops it when the test finishes.
-func newInstallation(t *testing.T) installation {
+func newInstallation(t *testing.T, flags ...string) installation {
 	t.Helper()
 	i := installation{bin: binDir(t), dir: filepath.Join(t.TempDir(), "radial")}
 	t.Cleanup(func() {
@@ -120,7 +120,7 @@ func newInstallation(t *testing.T) installation {
 			t.Errorf("dev stop: %s", a.err)
 		}
 	})
-	i.mustRun(t, "dev", "start", "--detach")
+	i.mustRun(t, append([]string{"dev", "start", "--detach"}, flags...)...)
 	return i
 }
 

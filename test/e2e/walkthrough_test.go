@@ -15,7 +15,7 @@ import (
 
 // TestWalkthrough runs the steps of the tutorial and of the demo, and checks the result of each.
 func TestWalkthrough(t *testing.T) {
-	i := newInstallation(t)
+	i := newInstallation(t, walkthrough.DemoFlags...)
 	charts, err := filepath.Abs("../../examples/demo")
 	if err != nil {
 		t.Fatal(err)

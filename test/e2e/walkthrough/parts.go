@@ -17,10 +17,14 @@ type Part struct {
 	Explore []string
 }
 
+// DemoFlags are the flags of radial dev start that the parts need.
+var DemoFlags = []string{"--services"}
+
 // Parts returns the parts of the demo in order.
 func (w *Walk) Parts() []Part {
 	return []Part{
 		w.adoptionPart(),
+		w.providerPart(),
 	}
 }
 
