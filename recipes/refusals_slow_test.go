@@ -16,12 +16,13 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// These are the commits of 0.2.0 and 0.3.0.
+// These are the commits of 0.2.0 to 0.6.0.
 const (
 	secondRelease = "f0b430e3"
 	thirdRelease  = "6c02c775"
 	fourthRelease = "02c46e28"
 	fifthRelease  = "0cceae87"
+	sixthRelease  = "2bba977b"
 )
 
 // releasedRecipe writes the folder of a recipe as a release had it, and returns its path.

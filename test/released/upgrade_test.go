@@ -115,6 +115,11 @@ func upgrade(t *testing.T, old, now version) {
 		market = d.populateFifth()
 	}
 
+	var ledger string
+	if old.sinceSixth() {
+		ledger = d.populateSixth()
+	}
+
 	responses, objects := storedData(t, old, now, url), d.objects()
 	wantUpgradeNotes(t, now, url, old.commit)
 	d.radial("dev", "stop")
@@ -160,6 +165,9 @@ func upgrade(t *testing.T, old, now version) {
 		}
 		if old.sinceFifth() {
 			d.useFifth(market)
+		}
+		if old.sinceSixth() {
+			d.useSixth(ledger)
 		}
 		d.radial("stack", "delete", "settings", "--yes")
 		d.kubectl("delete", "-n", "team", "deployment/site", "recipe/cache")
@@ -212,6 +220,9 @@ func storedData(t *testing.T, release, client version, url string) map[string]st
 	}
 	if release.sinceFifth() {
 		maps.Copy(responses, storedFifth(t, client, url))
+	}
+	if release.sinceSixth() {
+		maps.Copy(responses, storedSixth(t, client, url))
 	}
 	return responses
 }

@@ -7,6 +7,14 @@
 #   critical  marks a note on data that can be lost, on a restart, or on a secret to rotate.
 #   text      is Markdown. Links are relative to docs/.
 
+- commit: "2bba977b"
+  name: "0.6.0"
+  notes:
+    - topic: templates
+      text: >-
+        A template or a recipe that makes a string from a secret property now fails, where it deployed empty text. Read the secret with
+        [`listSecrets()`](reference/secrets.md).
+
 - commit: "0cceae87"
   name: "0.5.0"
   notes:

@@ -119,6 +119,7 @@ func TestServerIsRecognizedByItsReleaseOrElseByItsRoutes(t *testing.T) {
 		{"", "permissions plans recovery", "02c46e28"},
 		{"0.4.0", "", "02c46e28"},
 		{"0.5.0", "permissions plans recovery", "0cceae87"},
+		{"0.6.0", "permissions plans recovery", "2bba977b"},
 		{"99.0.0", "permissions plans recovery", ""},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
