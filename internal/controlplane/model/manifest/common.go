@@ -13,6 +13,8 @@ const (
 	// capabilitySynchronous makes writes of a type complete immediately: PUT returns 200 and starts no
 	// operation.
 	capabilitySynchronous = "SynchronousProvisioning"
+	// capabilityRecipes is how Radius' older manifests ask for what is now the default. It is accepted, and not stored.
+	capabilityRecipes = "SupportsRecipes"
 )
 
 var capabilities = []string{capabilityManual, capabilitySynchronous}

@@ -10,6 +10,7 @@ package manifest
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"runtime"
 	"slices"
@@ -167,6 +168,12 @@ func (p *parser) stringField(path string, m map[string]any, key string) string {
 
 func (p *parser) manifest(doc any) *Manifest {
 	m := &Manifest{Types: map[string]*Type{}}
+	if o, ok := doc.(map[string]any); ok && o["name"] != nil && o["namespace"] == nil {
+		p.errorf("name", "is now called namespace: rename the key")
+		o["namespace"] = o["name"]
+		delete(o, "name")
+	}
+
 	o := p.object("", doc, "namespace", "description", "location", "types")
 	if o == nil {
 		return m
@@ -367,13 +374,17 @@ func (p *parser) capabilities(path string, v any) []string {
 			p.errorf(index(path, i), "%q is listed twice", c)
 		case slices.Contains(capabilities, c):
 			out = append(out, c)
-		default:
-			similar := core.Nearest(c, capabilities)
-			if len(similar) == 0 {
-				similar = capabilities
-			}
-			p.errorf(index(path, i), "unknown capability %q: did you mean %s?", c, strings.Join(similar, " or "))
+		case !strings.EqualFold(c, capabilityRecipes):
+			p.errorf(index(path, i), "unknown capability %q: %s", c, capabilityAdvice(c))
 		}
 	}
 	return out
+}
+
+// capabilityAdvice says what to do about an unknown capability. The known ones turn recipes off, so it suggests one only for a misspelling.
+func capabilityAdvice(unknown string) string {
+	if similar := core.Nearest(unknown, capabilities); len(similar) > 0 {
+		return fmt.Sprintf("did you mean %s?", strings.Join(similar, " or "))
+	}
+	return fmt.Sprintf("a type with a recipe needs none, and a type without one takes %s", strings.Join(capabilities, " or "))
 }

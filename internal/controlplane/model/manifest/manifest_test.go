@@ -98,6 +98,11 @@ types:
 				`types.a1.capabilities[1]: unknown capability "manual"`,
 			},
 		},
+		"unknown capability is not told to turn recipes off": {
+			`{"namespace":"My.Types","types":{"a1":{"capabilities":["Encryption"],"apiVersions":{}}}}`,
+			[]string{`types.a1.capabilities[0]: unknown capability "Encryption": a type with a recipe needs none`},
+		},
+		"older key for the namespace": {`{"name":"My.Types","types":{}}`, []string{`name: is now called namespace`}},
 		"reserved": {
 			withSchema(`{"type":"object","properties":{"status":{"type":"object"},"provisioningState":{"type":"string"},
 				"recipe":{"type":"object"},"environment":{"type":"integer"},"connections":{"type":"string"},
@@ -388,5 +393,24 @@ func TestDocumentationMatchesBehavior(t *testing.T) {
 		if !strings.Contains(string(page), "`"+c+"`") {
 			t.Errorf("the page does not mention the capability %s", c)
 		}
+	}
+}
+
+func TestSupportsRecipesIsAcceptedAndLeavesRecipesOn(t *testing.T) {
+	m, err := Parse([]byte(`{"namespace":"My.Types","types":{
+		"onType":{"capabilities":["SupportsRecipes"],"apiVersions":{"2025-01-01":{}}},
+		"onVersion":{"apiVersions":{"2025-01-01":{"capabilities":["supportsRecipes"]}}}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, name := range []string{"My.Types/onType", "My.Types/onVersion"} {
+		if !NewRegistry(m).Provisioned(name) {
+			t.Errorf("%s runs no recipe", name)
+		}
+	}
+	// Earlier releases refuse a stored manifest that has the capability.
+	if stored, _ := Encode(m); strings.Contains(strings.ToLower(string(stored)), "supportsrecipes") {
+		t.Errorf("the capability is stored: %s", stored)
 	}
 }
