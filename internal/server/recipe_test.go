@@ -80,6 +80,30 @@ func TestSecretsAreRedactedExceptInListSecrets(t *testing.T) {
 	})
 }
 
+func TestResultOfARecipeSetsNoCommonProperty(t *testing.T) {
+	t.Parallel()
+	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {
+		return recipe.Result{
+			Definition: run.Definition,
+			Values:     map[string]any{"application": "billing", "connections": 100, "resourceProvisioning": "manual", "host": "db"},
+			Secrets:    map[string]any{"environment": "needle"},
+		}, nil
+	}}
+	a := start(t, Options{Recipes: engine(d)})
+	a.succeed(a.want(a.send("PUT", provisioned("db"), props(map[string]any{"environment": envID})), 201))
+
+	got := a.want(a.send("GET", provisioned("db"), nil), 200)
+	for _, name := range []string{"application", "connections", "resourceProvisioning"} {
+		if got.prop(name) != nil || got.prop("status", "computedValues", name) == nil {
+			t.Errorf("got %s, want %s only among the computed values", got.raw, name)
+		}
+	}
+	if got.prop("environment") != envID || got.prop("host") != "db" {
+		t.Errorf("got %s, want the environment of the request and the recipe's host", got.raw)
+	}
+	a.succeed(a.want(a.send("PUT", provisioned("db"), got.raw), 201))
+}
+
 func TestRecipeSecretsAreSealedAndSurviveRestart(t *testing.T) {
 	t.Parallel()
 	d := &driver{execute: func(_ context.Context, run recipe.Run) (recipe.Result, error) {

@@ -88,6 +88,11 @@ func mustDecode(text string) map[string]any {
 // sharedCommon returns the decoded commonProperties. They must not be modified.
 var sharedCommon = sync.OnceValue(func() map[string]any { return mustDecode(commonProperties) })
 
+// IsCommon reports whether every type has a property. Only requests and the server set those, never the result of a recipe.
+func IsCommon(property string) bool {
+	return sharedCommon()[property] != nil || reserved[property] != ""
+}
+
 // withCommon returns schema with the common properties merged in, and the errors in its own declarations, keyed
 // by property name. If the schema declares a common property itself, its declaration takes precedence.
 func withCommon(schema, common map[string]any, builtin bool) (map[string]any, map[string]string) {

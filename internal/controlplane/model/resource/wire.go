@@ -51,12 +51,12 @@ func (p *Provider) toWireWithOutputs(
 	computed, sensitive := SplitSensitive(status.ComputedValues, tv)
 	mergeComputed(props, computed, tv)
 	for name := range sensitive {
-		if tv.Schema.Sensitive(name) {
+		if tv.Schema.Sensitive(name) && !manifest.IsCommon(name) {
 			props[name] = nil
 		}
 	}
 	for name := range r.Secrets { // A secret that the schema declares appears as null.
-		if tv != nil && tv.Schema != nil && tv.Schema.Declares(name) {
+		if tv != nil && tv.Schema != nil && tv.Schema.Declares(name) && !manifest.IsCommon(name) {
 			props[name] = nil
 		}
 	}
@@ -205,12 +205,17 @@ func SplitSensitive(computed map[string]any, tv *manifest.TypeVersion) (public, 
 }
 
 // mergeComputed copies computed values into the declared properties that are read-only or that the user did not
-// set. If the schema allows additional properties, undeclared values are copied too.
+// set. If the schema allows additional properties, undeclared values are copied too. A value with the name of a common property
+// appears only in the status.
 func mergeComputed(props map[string]any, values map[string]any, tv *manifest.TypeVersion) {
 	if tv == nil || tv.Schema == nil {
 		return
 	}
 	for name, v := range values {
+		if manifest.IsCommon(name) {
+			continue
+		}
+
 		_, specified := props[name]
 		if (tv.Schema.Declares(name) || tv.Schema.Open()) && (!specified || tv.Schema.ReadOnly(name)) {
 			props[name] = v
