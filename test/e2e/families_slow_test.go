@@ -240,6 +240,11 @@ func TestEveryExampleOfTheCatalogDeploys(t *testing.T) {
 			t.Parallel()
 			e, namespace := decode[arm.Catalog](t, i.mustRun(t, "catalog", offered.Name, "-o", "json")).Example, fmt.Sprint("example-", n)
 			i.kubectl(t, "", "create", "namespace", namespace)
+			for _, note := range e.Notes {
+				if _, command, ok := strings.Cut(note, "Create it with: kubectl "); ok {
+					i.kubectl(t, "", append(strings.Fields(strings.ReplaceAll(command, "VALUE", "a-secret-value")), "-n", namespace)...)
+				}
+			}
 			recipe := strings.Fields(i.kubectl(t, e.Manifest, "apply", "-n", namespace, "-o", "name", "-f", "-"))[0]
 			i.mustRun(t, "wait", recipe, "-n", namespace, "--kubeconfig", i.dir+"/kubeconfig", "--timeout", "90s")
 		})

@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/document"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 const (
@@ -112,6 +113,7 @@ func (s Source) build(ctx context.Context, e *example) (*arm.CatalogExample, err
 	for name, declaration := range description.Required {
 		parameters[name] = sampleParameter(declaration)
 	}
+	parametersFrom := e.takeSecrets(parameters, description)
 	if len(parameters) > 0 {
 		e.note("Replace the example values of %s.", strings.Join(slices.Sorted(maps.Keys(parameters)), ", "))
 	}
@@ -119,6 +121,9 @@ func (s Source) build(ctx context.Context, e *example) (*arm.CatalogExample, err
 	maps.DeleteFunc(spec, func(key string, v any) bool {
 		return key == "parameters" && len(parameters) == 0 || key != "parameters" && (v == "" || v == defaultName)
 	})
+	if parametersFrom != nil {
+		spec["parametersFrom"] = parametersFrom
+	}
 	if e.forTeam {
 		delete(spec, "environment")
 		e.note("The example names no environment, so it fits all of them: each namespace of a team supplies its own.")
@@ -181,12 +186,47 @@ func (s Source) sample(e *example) map[string]any {
 	if err := e.version.Schema.Validate(complete); err != nil {
 		e.note("The example is not valid as it is. %v", err)
 	}
-	for _, name := range slices.Sorted(maps.Keys(sample)) {
-		if e.version.Schema.Sensitive(name) {
-			e.note("Everyone who can read the Recipe sees its sensitive property %s.", name)
-		}
-	}
 	return sample
+}
+
+// takeSecrets removes the secret strings from parameters, and returns the parametersFrom that reads them from a Secret instead.
+func (e *example) takeSecrets(parameters map[string]any, d recipe.Description) []any {
+	keys, flags := map[string]any{}, ""
+	for _, name := range slices.Sorted(maps.Keys(parameters)) {
+		isSecret := e.version.Schema.Sensitive(name)
+		if !e.version.Schema.Declares(name) {
+			isSecret = isSecret || isSecure(d.Required[name])
+		}
+		if !isSecret {
+			continue
+		}
+
+		_, isString := parameters[name].(string)
+		if !isString || !secretKey().MatchString(name) {
+			e.note("Everyone who can read the Recipe sees %s. Move its secret fields into a Secret, and name that in parametersFrom.", name)
+			continue
+		}
+		delete(parameters, name)
+		keys[name] = name
+		flags += fmt.Sprintf(" --from-literal=%s=VALUE", name)
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+
+	secret := e.name + "-parameters"
+	e.note("The Recipe waits for the Secret that its parametersFrom names. Create it with: kubectl create secret generic %s%s", secret, flags)
+	return []any{map[string]any{"secretName": secret, "keys": keys}}
+}
+
+// secretKey matches the names that are valid as the key of a Secret, and that select no field in parametersFrom.
+var secretKey = lazyregexp.New(`^\w[-\w]*$`)
+
+// isSecure reports whether a template or a module declares a parameter as secret.
+func isSecure(raw json.RawMessage) bool {
+	var d declaration
+	_ = document.Unmarshal(raw, &d) // A field of another type stays empty.
+	return d.Secure || strings.HasPrefix(strings.ToLower(d.Type), "secure")
 }
 
 // sampleParameter returns an example value for a parameter of a template or a variable of a module.
