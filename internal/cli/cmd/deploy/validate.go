@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/validation"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
 )
 
@@ -28,7 +29,10 @@ no server, and applies only what radial catalog -o schema has exported.
 
 For a .bicep file, a .bicepparam file or an ARM JSON template, have the control plane check it, and
 list the resources that it would deploy. This is the same as radial deploy --validate-only. To check
-Bicep without a server, use radial bicep lint.`
+Bicep without a server, use radial bicep lint.
+
+A manifest of resource types is checked without a server. Only radial resource-type create checks its
+x-kubernetes-validations, and whether existing resources fit.`
 
 // validateOptions are the flags of radial validate.
 type validateOptions struct {
@@ -67,6 +71,9 @@ func (o validateOptions) run(c *cobra.Command, f *cmdutil.Factory, file string) 
 		}
 	}
 
+	if manifest.IsManifest(o.Text) {
+		return o.checkTypes(c, f.Term, file)
+	}
 	if !validation.IsManifest(o.Text) {
 		if err := refuseFlags(c, "a template", "schema", "namespace"); err != nil {
 			return err

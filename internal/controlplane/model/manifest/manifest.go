@@ -90,6 +90,14 @@ const maxName = 63
 // Target is the problem's path in the manifest.
 func Parse(data []byte) (*Manifest, error) { return (&parser{}).parse(data) }
 
+// IsManifest reports whether a text is meant as a manifest, and not as a Kubernetes object or a template. It may still be invalid.
+func IsManifest(data []byte) bool {
+	doc, _ := decode(data) // Parse reports the errors.
+	o, _ := doc.(map[string]any)
+	_, hasTypes := o["types"]
+	return hasTypes && o["kind"] == nil && o["resources"] == nil
+}
+
 func (p *parser) parse(data []byte) (*Manifest, error) {
 	var doc any
 	if doc, p.errs = decode(data); len(p.errs) > 0 && doc == nil {
