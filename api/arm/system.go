@@ -19,6 +19,8 @@ type ResourceType struct {
 	Capabilities      []string              `json:"capabilities,omitempty"`
 	Description       string                `json:"description,omitempty"`
 	IconHash          string                `json:"iconHash,omitempty"`
+	// ReplacesBuiltin means that a manifest has defined the type in place of a built-in one, which returns when this one is deleted.
+	ReplacesBuiltin bool `json:"replacesBuiltin,omitempty"`
 }
 
 // APIVersion is one version of a [ResourceType].

@@ -100,7 +100,51 @@ func register(ctx context.Context, cp *cmdutil.ControlPlane, m *manifest.Manifes
 	for _, name := range types {
 		names = append(names, m.Namespace+"/"+name)
 	}
+	warnOfReplacements(ctx, cp, m.Namespace, names)
 	return cp.Term.ShowResult(map[string]any{"registered": names}, "Registered: %s.", strings.Join(names, ", "))
+}
+
+// warnOfReplacements names the types of a registration that have taken the place of built-in ones.
+func warnOfReplacements(ctx context.Context, cp *cmdutil.ControlPlane, namespace string, registered []string) {
+	if !manifest.IsBuiltinNamespace(namespace) {
+		return // This spares the download of all its schemas.
+	}
+	p, err := cp.API.Provider(ctx, namespace)
+	if err != nil {
+		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: cannot tell whether this has replaced a built-in type: %v", err)))
+		return
+	}
+
+	for _, t := range resolve.TypesOf(p) {
+		isNew := slices.ContainsFunc(registered, func(name string) bool { return strings.EqualFold(name, t.Name) })
+		if isNew && t.ReplacesBuiltin {
+			cp.Term.PrintLine(fmt.Sprintf("Warning: this replaces the built-in type %s, so Recipes and recipes that were written for that "+
+				"may now fail. To restore it, run: radial resource-type delete %[1]s", t.Name))
+		}
+	}
+}
+
+// Remove deletes a type or a provider whose types are given. Those that replace built-in types are restored instead, and it says so.
+func Remove(ctx context.Context, cp *cmdutil.ControlPlane, r cmdutil.Removal, types ...resolve.Type) error {
+	var restored []string
+	for _, t := range types {
+		if t.ReplacesBuiltin {
+			restored = append(restored, t.Name)
+		}
+	}
+	if len(restored) > 0 {
+		r.What = "custom definition of " + r.What
+	}
+
+	r.Version = setup.GroupVersion
+	r.Dependents = cmdutil.OfTypes(cp.Names, types...)
+	if err := cp.RemoveWith(ctx, r); err != nil {
+		return err
+	}
+	for _, name := range restored {
+		cp.Term.PrintLine("This restores the built-in type " + name + ".")
+	}
+	return nil
 }
 
 // withForceHint mentions --force in the error for a schema that conflicts with stored resources.

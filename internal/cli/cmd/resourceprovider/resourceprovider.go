@@ -13,7 +13,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/typeregistry"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
@@ -86,11 +85,9 @@ fails and lists them. Use --cascade to first delete them and everything that the
 			if err != nil {
 				return err
 			}
-			return cp.RemoveWith(ctx, cmdutil.Removal{
-				ID: resolve.Plane.Resource(typeregistry.ProviderType, p.Name), Version: setup.GroupVersion,
-				What:    fmt.Sprintf("resource provider %q", p.Name),
-				Cascade: cascade, Yes: yes, Dependents: cmdutil.OfTypes(cp.Names, resolve.TypesOf(p)...),
-			})
+			id := resolve.Plane.Resource(typeregistry.ProviderType, p.Name)
+			removal := cmdutil.Removal{ID: id, What: fmt.Sprintf("resource provider %q", p.Name), Cascade: cascade, Yes: yes}
+			return typeregistry.Remove(ctx, cp, removal, resolve.TypesOf(p)...)
 		}),
 	}
 	cmdutil.ConfirmFlag(c, &yes)

@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/typeregistry"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
@@ -63,6 +62,9 @@ func typeShow(f *cmdutil.Factory) *cobra.Command {
 func typeText(t resolve.Type) string {
 	out := ui.Fields("Type", t.Name, "Description", t.Description, "Capabilities", strings.Join(t.Capabilities, ", "),
 		"Default version", t.DefaultAPIVersion)
+	if t.ReplacesBuiltin {
+		out += "\nA manifest has replaced the built-in type. To restore that, run: radial resource-type delete " + t.Name + "\n"
+	}
 	for _, v := range t.Versions() {
 		out += "\nAPI version " + v + "\n"
 		schema, _ := outline.Read(t.APIVersions[v].Schema)
@@ -151,7 +153,7 @@ func typeCreate(f *cmdutil.Factory) *cobra.Command {
 		Use: "create -f MANIFEST [TYPE]", Aliases: []string{"apply"}, Short: "Register resource types from a manifest",
 		Args: cobra.MaximumNArgs(1),
 		Long: `Register all types of a YAML or JSON manifest, or only TYPE. Existing types of the same name are
-replaced. The whole manifest is validated before anything is sent.
+replaced, also built-in ones. The whole manifest is validated before anything is sent.
 
 If existing resources do not conform to a new schema, the command fails and lists them. Use --force
 to replace the schema anyway; the resources must then conform on their next update.`,
@@ -164,7 +166,9 @@ func typeDelete(f *cmdutil.Factory) *cobra.Command {
 		Use: "delete TYPE", Aliases: []string{"rm"}, Short: "Delete a custom resource type", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypes),
 		Long: `Delete a resource type. If resources of the type exist, the command fails and lists them. Use
---cascade to first delete them and everything that their recipes created.`,
+--cascade to first delete them and everything that their recipes created.
+
+Deleting a type that has replaced a built-in one restores the built-in type, and keeps its resources.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			t, err := cp.Names.FindType(ctx, args[0])
 			if err != nil {
@@ -172,10 +176,8 @@ func typeDelete(f *cmdutil.Factory) *cobra.Command {
 			}
 			namespace, short, _ := strings.Cut(t.Name, "/")
 			id := typeregistry.ChildID(resolve.Plane.Resource(typeregistry.ProviderType, namespace), "resourceTypes", short)
-			return cp.RemoveWith(ctx, cmdutil.Removal{
-				ID: id, Version: setup.GroupVersion, What: fmt.Sprintf("resource type %q", t.Name), Cascade: cascade, Yes: yes,
-				Dependents: cmdutil.OfTypes(cp.Names, t),
-			})
+			removal := cmdutil.Removal{ID: id, What: fmt.Sprintf("resource type %q", t.Name), Cascade: cascade, Yes: yes}
+			return typeregistry.Remove(ctx, cp, removal, t)
 		}),
 	}
 	cmdutil.ConfirmFlag(c, &yes)

@@ -3,6 +3,8 @@ package manifest
 import (
 	"embed"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 )
 
@@ -11,6 +13,15 @@ var builtinFiles embed.FS
 
 // Builtin returns the manifests of the built-in types. They are parsed only once, and only the tests check their schemas.
 func Builtin() []*Manifest { return append([]*Manifest(nil), loadBuiltin()...) }
+
+// IsBuiltinNamespace reports whether a namespace has a built-in type, or an alias of one.
+func IsBuiltinNamespace(namespace string) bool {
+	r := NewRegistry(loadBuiltin()...)
+	return slices.ContainsFunc(r.snapshot.Load().namesAndAliases(), func(name string) bool {
+		own, _, _ := strings.Cut(name, "/")
+		return strings.EqualFold(own, namespace)
+	})
+}
 
 var loadBuiltin = sync.OnceValue(func() []*Manifest {
 	entries, err := builtinFiles.ReadDir("builtin")

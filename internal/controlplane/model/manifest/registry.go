@@ -271,3 +271,19 @@ func (r *Registry) Builtin(resourceType string) bool {
 	namespace, _, _ := strings.Cut(key, "/")
 	return r.builtin[namespace].find(key) != nil
 }
+
+// ReplacesBuiltin reports whether a registered type hides a built-in type, or an alias of one.
+func (r *Registry) ReplacesBuiltin(resourceType string) bool {
+	key := strings.ToLower(resourceType)
+	namespace, _, _ := strings.Cut(key, "/")
+	s := r.snapshot.Load()
+	current := s.namespaces[namespace].find(key)
+	if current == nil {
+		return false
+	}
+
+	if builtin := r.builtin[namespace].find(key); builtin != nil {
+		return builtin.Type != current.Type
+	}
+	return s.aliases[key] != nil
+}

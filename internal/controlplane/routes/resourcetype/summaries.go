@@ -15,7 +15,7 @@ import (
 func (s *API) listSummaries(w http.ResponseWriter, _ *armhttp.Request) error {
 	var out []wire.Provider
 	for _, m := range s.Types.Manifests() {
-		out = append(out, summarise(m))
+		out = append(out, s.summarise(m))
 	}
 	// Namespaces that contain only aliases can be fetched but are not listed. Otherwise a client that lists the
 	// resources of every type would see each one twice.
@@ -26,7 +26,7 @@ func (s *API) listSummaries(w http.ResponseWriter, _ *armhttp.Request) error {
 func (s *API) getSummary(w http.ResponseWriter, r *armhttp.Request) error {
 	m, err := s.find(r.Vars["namespace"])
 	if err == nil {
-		return armhttp.WriteJSON(w, http.StatusOK, summarise(m))
+		return armhttp.WriteJSON(w, http.StatusOK, s.summarise(m))
 	}
 	if a := s.aliasSummary(r.Vars["namespace"]); a != nil {
 		return armhttp.WriteJSON(w, http.StatusOK, a)
@@ -34,7 +34,7 @@ func (s *API) getSummary(w http.ResponseWriter, r *armhttp.Request) error {
 	return err
 }
 
-func summarise(m *manifest.Manifest) wire.Provider {
+func (s *API) summarise(m *manifest.Manifest) wire.Provider {
 	out := wire.Provider{Name: m.Namespace, Locations: map[string]map[string]any{}, ResourceTypes: map[string]wire.ResourceType{}}
 	for _, name := range locations(m) {
 		out.Locations[name] = map[string]any{}
@@ -46,7 +46,7 @@ func summarise(m *manifest.Manifest) wire.Provider {
 		}
 		out.ResourceTypes[name] = wire.ResourceType{
 			APIVersions: versions, DefaultAPIVersion: t.Default(), Capabilities: t.Capabilities, Description: t.Description,
-			IconHash: iconHash(t),
+			IconHash: iconHash(t), ReplacesBuiltin: s.Types.ReplacesBuiltin(m.Namespace + "/" + name),
 		}
 	}
 	return out
@@ -69,7 +69,7 @@ func (s *API) aliasSummary(namespace string) *wire.Provider {
 		if out == nil {
 			out = &wire.Provider{Name: ns, Locations: map[string]map[string]any{"global": {}}, ResourceTypes: map[string]wire.ResourceType{}}
 		}
-		out.ResourceTypes[name] = summarise(m).ResourceTypes[canonicalName]
+		out.ResourceTypes[name] = s.summarise(m).ResourceTypes[canonicalName]
 	}
 	return out
 }
