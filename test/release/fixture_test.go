@@ -44,7 +44,7 @@ func newClone(t *testing.T, mode fs.FileMode) *clone {
 	}
 	for _, pattern := range []string{
 		".gitignore", "LICENSE", "charts/radial", "examples/demo", "examples/bicep", "examples/recipe-test", "examples/cloud-provider",
-		"cmd/*/main.go",
+		"examples/golden-chart", "cmd/*/main.go",
 		"providers/*/cmd/*/main.go", "web/package-lock.json", "internal/controlplane/view/dashboard/dist/licenses.txt",
 	} {
 		matches, err := fs.Glob(os.DirFS(root), pattern)
