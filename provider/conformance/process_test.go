@@ -36,6 +36,9 @@ func validEnv() map[string]string {
 
 func TestInvalidSettingsStopProvider(t *testing.T) {
 	for name := range validEnv() {
+		if name == provider.EnvInstallation {
+			continue
+		}
 		env := validEnv()
 		delete(env, name)
 		if code, text := runCommand(t, nil, env); code != 2 || !strings.Contains(text, name) {
@@ -57,6 +60,21 @@ func TestInvalidSettingsStopProvider(t *testing.T) {
 	}
 	if code, text := runCommand(t, []string{"--lie", "nothing"}, env); code == 0 {
 		t.Errorf("unknown --lie: got exit code %d and %q, want a failure", code, text)
+	}
+}
+
+func TestOnlyTheScriptedProviderHasADefaultInstallation(t *testing.T) {
+	env := validEnv()
+	delete(env, provider.EnvInstallation)
+	_, err := provider.LoadSettings("scripted", func(n string) (string, bool) { v, ok := env[n]; return v, ok })
+	if err == nil || !strings.Contains(err.Error(), provider.EnvInstallation) {
+		t.Errorf("LoadSettings: got %v, want an error that names %s", err, provider.EnvInstallation)
+	}
+
+	// The kubeconfig is read only after the settings were accepted.
+	missing := filepath.Join(t.TempDir(), "missing")
+	if _, text := runCommand(t, []string{"--kubeconfig", missing}, env); !strings.Contains(text, "load the Kubernetes client configuration") {
+		t.Errorf("got %q, want the scripted provider to accept its settings", text)
 	}
 }
 
