@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -38,25 +39,26 @@ func setMembershipParameters(
 
 func (m membership) setEnvironment(ctx context.Context) (err error) {
 	p, isDeclared := m.declared["environment"]
-	_, takesApplication := m.declared["application"]
 	given, isSet := m.inputs.get("environment")
 	value, _ := given.(string)
 	isLabel := isSet && !strings.HasPrefix(strings.ToLower(value), "/planes/")
-	forAzure := m.inputs.mentionsAzure && (!isDeclared || isLabel)
-	forApplication := takesApplication && !isDeclared
 
 	switch {
 	case m.environment == "" && (isSet || !isDeclared):
 		return nil
 	case m.environment == "":
 		value, err = m.impliedEnvironment(ctx, p)
-	case !m.Local && (forAzure || forApplication):
-		m.inputs.environment, err = m.choose(ctx, m.environment)
-		return err
 	case !isDeclared:
-		return exit.Usagef("--environment is set, but the template has no parameter of that name")
+		return m.sendEnvironment(ctx)
+	case isLabel && !m.Local && (m.inputs.mentionsAzure || !allows(p, shortName(m.environment))):
+		return m.sendEnvironment(ctx)
 	case isSet:
 		return m.checkGiven(p, value)
+	case !m.Local && !takesID(p):
+		if err := m.sendEnvironment(ctx); err != nil {
+			return err
+		}
+		value, err = m.kept("environment")
 	default:
 		value, err = m.choose(ctx, m.environment)
 	}
@@ -64,6 +66,17 @@ func (m membership) setEnvironment(ctx context.Context) (err error) {
 	if value != "" {
 		m.inputs.set(p.Name, value)
 	}
+	return err
+}
+
+// sendEnvironment gives the request the environment of --environment, for a template that has no parameter for it.
+func (m membership) sendEnvironment(ctx context.Context) (err error) {
+	if m.Local {
+		fmt.Fprintln(m.f.Term.Err, "Warning: --environment has no effect without a server, because the template has no such parameter.")
+		return nil
+	}
+
+	m.inputs.environment, err = m.choose(ctx, m.environment)
 	return err
 }
 
@@ -166,6 +179,25 @@ func defaultOf(p template.Parameter) string {
 	var definition struct{ DefaultValue string }
 	_ = json.Unmarshal(p.Definition, &definition) // Any other default names no environment.
 	return definition.DefaultValue
+}
+
+// takesID reports whether the id of an environment can be the value of a parameter. One that lists labels such as "test" cannot take it.
+func takesID(p template.Parameter) bool {
+	allowed, isText := allowedTexts(p)
+	return isText && (allowed == nil || slices.ContainsFunc(allowed, func(text string) bool { return strings.HasPrefix(text, "/") }))
+}
+
+// allows reports whether a text can be the value of a parameter.
+func allows(p template.Parameter, text string) bool {
+	allowed, isText := allowedTexts(p)
+	return isText && (allowed == nil || slices.ContainsFunc(allowed, func(other string) bool { return strings.EqualFold(other, text) }))
+}
+
+// allowedTexts returns the allowed values of a parameter, or nil if it lists none. isText is false if its type takes no string.
+func allowedTexts(p template.Parameter) (allowed []string, isText bool) {
+	var definition struct{ AllowedValues []string }
+	_ = json.Unmarshal(p.Definition, &definition) // A value of another type is left empty, and so matches no environment.
+	return definition.AllowedValues, slices.Contains([]string{"string", "securestring", "any"}, strings.ToLower(p.Type))
 }
 
 // shortName returns the last segment of an id, and a name unchanged.

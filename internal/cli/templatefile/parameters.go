@@ -55,9 +55,12 @@ func (o *ParameterOptions) AddFlags(c *cobra.Command) {
 
 // AddMembershipFlags adds --environment and --application.
 func (o *ParameterOptions) AddMembershipFlags(f *cmdutil.Factory, c *cobra.Command) {
-	f.EnvironmentFlag(c, &o.environment, "environment to pass as the template's \"environment\" parameter, and to use for Azure")
+	f.EnvironmentFlag(c, &o.environment, "environment to deploy to; it sets the template's \"environment\" parameter if there is one")
 	f.ApplicationFlag(c, &o.application, "application to pass as the template's \"application\" parameter; it is created if it is missing")
 }
+
+// NamesEnvironment reports whether --environment is set.
+func (o *ParameterOptions) NamesEnvironment() bool { return o.environment != "" }
 
 // Inputs are the parameter values and extension configurations of a deployment.
 type Inputs struct {
@@ -70,6 +73,7 @@ type Inputs struct {
 	// newApplication is the application that --application names, if it does not exist yet.
 	newApplication *resolve.Resource
 	// mentionsAzure reports that --environment is set for a template that names a resource type of Azure, or whose inputs name a key vault.
+	// Many such templates use their parameter "environment" for a label, which then need not agree with the flag.
 	mentionsAzure bool
 	// placesResources is the result of [placesResources] for the template.
 	placesResources bool
@@ -106,6 +110,9 @@ func (g *Inputs) Environment() string {
 	text, _ := v.(string)
 	return cmp.Or(g.environment, text)
 }
+
+// SetEnvironment makes a deployment belong to the environment with an id, without setting a parameter.
+func (g *Inputs) SetEnvironment(id string) { g.environment = id }
 
 func (g *Inputs) get(name string) (any, bool) {
 	for k, v := range g.Parameters {

@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"strings"
 
@@ -118,6 +119,16 @@ func (r *run) azureIDOf(q template.Query) string {
 		return ""
 	}
 	return id
+}
+
+// withoutAzureScope says why a run that has no scope in Azure cannot reach a resource there, and what to do.
+func (r *run) withoutAzureScope(title string) string {
+	if r.req.Environment.IsZero() {
+		return title + " is a resource of Azure, which is deployed with the subscription and the identity of an environment: " +
+			azureid.NameAnEnvironment
+	}
+	return fmt.Sprintf("%s is a resource of Azure, but environment %q names no subscription: set its providers.azure, "+
+		"as with `radial env update %[2]s --azure-subscription-id ID --azure-resource-group NAME`", title, r.req.Environment.Name())
 }
 
 // fullReference returns a live resource with the fields that ARM adds for reference(…, 'Full'), if it has an ARM ID.

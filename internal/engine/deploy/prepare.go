@@ -67,14 +67,11 @@ func (n *node) checkDestination() error {
 	ofAzure := hasARMID || template.Azure{Registered: a.Registered}.Has(n.res.Type)
 	switch {
 	case ofAzure && n.r.req.Environment.IsZero():
-		return n.Errorf("%s is a resource of Azure, which is deployed with the subscription and the identity of an environment: %s",
-			n.Title(), azureid.NameAnEnvironment)
+		return n.Errorf("%s", n.r.withoutAzureScope(n.Title()))
 	case hasARMID:
 		return nil
 	case ofAzure && !n.res.Uncertain:
-		return n.Errorf("%s is a resource of Azure, but environment %q names no subscription: set its providers.azure, "+
-			"as with `radial env update %[2]s --azure-subscription-id ID --azure-resource-group NAME`",
-			n.Title(), n.r.req.Environment.Name())
+		return n.Errorf("%s", n.r.withoutAzureScope(n.Title()))
 	case n.r.api == nil:
 		return n.Errorf("%v", applier.NoControlPlaneError(n.Title()))
 	case n.res.ID.IsZero():

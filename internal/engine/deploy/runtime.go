@@ -246,6 +246,9 @@ func (r *run) query(ctx context.Context, api ResourceAPI, q template.Query) (any
 		if err != nil || !id.IsResource() {
 			return nil, core.Errorf(core.CodeInvalidTemplate, "%s(): %q is not the ID of a resource in this control plane", q.Function, q.ID)
 		}
+		if (template.Azure{Registered: r.req.Azure.Registered}).Has(id.Type()) {
+			return nil, core.Errorf(core.CodeInvalidTemplate, "%s(): %s", q.Function, r.withoutAzureScope(id.Type()+" "+id.Name()))
+		}
 		publicID, read = q.ID, []core.ID{id}
 	} else if q.Resource != nil {
 		q.APIVersion = cmp.Or(q.APIVersion, q.Resource.APIVersion)

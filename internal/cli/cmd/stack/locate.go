@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/templatefile"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/stack"
@@ -116,6 +119,73 @@ func (p *placement) use(ctx context.Context, environment string) error {
 	return err
 }
 
+// checkPlacement compares an apply with the stacks that already have its name. It may complete the inputs with the stack's environment.
+func (p remoteStacks) checkPlacement(ctx context.Context, name string, o stackOptions, inputs *templatefile.Inputs) error {
+	if o.Group == "" {
+		p.warnOfNamesake(ctx, name, inputs.Environment())
+	}
+
+	stored, err := p.show(ctx, name)
+	switch {
+	case core.IsCode(err, core.CodeNotFound) && o.Group == "":
+		return p.checkSecondStack(ctx, name, o.deploy.NamesEnvironment(), inputs.Environment())
+	case err != nil, inputs.Environment() != "":
+		return nil // The request reports an error of its stack.
+	}
+	return p.keepEnvironment(ctx, stored, inputs)
+}
+
+// keepEnvironment keeps a stack in the environment of its parameter, and so under that approval, when the template no longer has it.
+func (p remoteStacks) keepEnvironment(ctx context.Context, stored arm.Stack, inputs *templatefile.Inputs) error {
+	id, err := core.ParseID(stack.PlacementOf(stored.Properties.Parameters)["environment"])
+	if err != nil {
+		return nil // The stack had no such parameter, or used it for a label.
+	}
+	if !core.IsEnvironment(id.Type()) {
+		return nil
+	}
+
+	_, err = p.cp.Names.Find(ctx, resolve.Filter{ReadOnly: true}, resolve.RefTo(id), resolve.Environment)
+	if core.IsCode(err, core.CodeNotFound) {
+		return nil
+	}
+	if err != nil && !core.IsCode(err, core.CodeForbidden) {
+		return err
+	}
+	inputs.SetEnvironment(id.String())
+	p.cp.Term.PrintLine(ui.Printable("Keeping environment " + id.Name() + "."))
+	return nil
+}
+
+// checkSecondStack is for a stack that an apply without --group would create. Adding or omitting --environment can select another
+// group, in which the user would get a second stack instead of an update of the first.
+func (p remoteStacks) checkSecondStack(ctx context.Context, name string, hasFlag bool, environment string) error {
+	if !hasFlag && environment != "" {
+		return nil
+	}
+	all, err := remoteStacks{cp: p.cp}.list(ctx)
+	if err != nil && hasFlag && !core.IsCode(err, core.CodeForbidden) { // Without the flag, only a warning is lost.
+		return err
+	}
+
+	own := p.id(name)
+	for _, w := range all {
+		other := resolve.LocateStack(w)
+		if !strings.EqualFold(w.Name, name) || other.ParsedID.Equal(own) {
+			continue
+		}
+
+		if hasFlag && len(other.Environments) == 0 {
+			return exit.Usagef("stack %s exists without an environment in group %s, and this command would create a second one in group %s: "+
+				"to update the existing stack, add -g %[2]s; to create another, add -g %[3]s", name, other.ParsedID.Group(), own.Group())
+		}
+		if !hasFlag && len(other.Environments) > 0 {
+			p.warnOfOther(other, own)
+		}
+	}
+	return nil
+}
+
 // warnOfNamesake warns if the only stack of a name in an environment is in another group than the one that an apply uses. The
 // other commands find that stack without --group, but an apply must not replace what may be the stack of another team.
 func (p remoteStacks) warnOfNamesake(ctx context.Context, name, environment string) {
@@ -124,9 +194,13 @@ func (p remoteStacks) warnOfNamesake(ctx context.Context, name, environment stri
 	}
 	other, err := p.cp.Names.Find(ctx, resolve.Filter{Environment: environment}, resolve.Ref{Name: name}, resolve.Stack)
 	if own := p.id(name); err == nil && !other.ParsedID.Equal(own) {
-		p.cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: environment %s has a stack %s in group %s, but this is another one, in group %s. "+
-			"For the existing one, add -g %[3]s.", other.EnvironmentName(), name, other.ParsedID.Group(), own.Group())))
+		p.warnOfOther(other, own)
 	}
+}
+
+func (p remoteStacks) warnOfOther(other resolve.Resource, own core.ID) {
+	p.cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: environment %s has a stack %s in group %s, but this is another one, in group %s. "+
+		"For the existing one, add -g %[3]s.", other.EnvironmentName(), own.Name(), other.ParsedID.Group(), own.Group())))
 }
 
 // kept returns the environment and the application of the stack's last run. environment is the one that the command has

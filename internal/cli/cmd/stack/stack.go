@@ -246,8 +246,10 @@ func prepareStack(ctx context.Context, f *cmdutil.Factory, name string, o stackO
 	if err != nil {
 		return in, nil, err
 	}
-	if remote, ok := backend.(remoteStacks); ok && o.Group == "" {
-		remote.warnOfNamesake(ctx, name, in.inputs.Environment())
+	if remote, ok := backend.(remoteStacks); ok {
+		if err := remote.checkPlacement(ctx, name, o, &in.inputs); err != nil {
+			return in, nil, err
+		}
 	}
 	printUnmanageAction(f.Term, in.unmanage)
 	return in, backend, nil

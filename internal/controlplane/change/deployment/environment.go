@@ -77,6 +77,22 @@ func (s *Service) place(ctx context.Context, a *request, predicted environments)
 	return err
 }
 
+// checkEnvironmentMove is [stack.Record.CheckMove] for the environment that a request names beside its parameters. The same name with
+// another environment usually means another stack, whose objects would replace those of this one.
+func (a *request) checkEnvironmentMove(record stack.Record, stored azureSpec) error {
+	from, to := stored.Environment, a.spec.Azure.Environment
+	if len(record.Resources) == 0 || from.IsZero() || to.IsZero() || from.Equal(to) {
+		return nil
+	}
+	if stored.Scope != "" && strings.EqualFold(stored.Scope, a.spec.Azure.Scope) && mayUseAzure(a.text) {
+		return nil // The stack reaches the same resources in Azure with another identity.
+	}
+
+	return core.Errorf(core.CodeMoveRefused, "stack %s is in environment %s, and this request would move it to %s, which can delete "+
+		"its objects and their data. To update it, use -e %[2]s. To keep both, use a resource group of its own (-g). "+
+		"To move it, use --move (in the API, ?move=true)", record.ID.Name(), from.Name(), to.Name()).WithTarget(record.ID.String())
+}
+
 // unresolved returns the error for a parameter "environment" that cannot be resolved. It quotes no value, because the parameter may be
 // secure. Controllers retry errors with this code, since the environment may be about to be created.
 func unresolved(problem string) error {

@@ -62,7 +62,11 @@ func (s *Service) checkMoves(ctx context.Context, a *request, stored core.Resour
 			return err
 		}
 		record.Placement = stack.PlacementOf(f.Parameters)
-		if err := cmp.Or(record.CheckMove(stack.PlacementOf(a.spec.Parameters)), checkAzureMove(record, f.Azure, a.spec.Azure)); err != nil {
+		err = cmp.Or(
+			record.CheckMove(stack.PlacementOf(a.spec.Parameters)), checkAzureMove(record, f.Azure, a.spec.Azure),
+			a.checkEnvironmentMove(record, f.Azure),
+		)
+		if err != nil {
 			return err
 		}
 	}
