@@ -280,6 +280,9 @@ func stackApply(f *cmdutil.Factory) *cobra.Command {
 			if err != nil && w.ID == "" {
 				return err
 			}
+			if warning := aksCredentialWarning(in.text, w); warning != "" {
+				f.Term.PrintLine(warning)
+			}
 			if err := f.Term.Show(ui.View{Data: w, Text: appliedText(w), LineColor: ui.DifferenceColor}); err != nil {
 				return err
 			}

@@ -75,3 +75,21 @@ func TestInterruptedLocalStackExplainsHowToResume(t *testing.T) {
 		t.Errorf("hint = %q, want the command to resume and no mention of a server", got)
 	}
 }
+
+func TestKubeConfigFromAzureIsWarnedOf(t *testing.T) {
+	for _, c := range []struct {
+		expression, scope string
+		warns             bool
+	}{
+		{"listClusterAdminCredential('aks', '1')", "UserOwned", true},
+		{"listClusterUserCredential('aks', '1')", "UserOwned", true},
+		{"listClusterAdminCredential('aks', '1')", "AzureResourceManager", false},
+		{"parameters('kubeConfig')", "UserOwned", false},
+	} {
+		var w arm.Stack
+		w.Properties.Resources = []arm.StackResource{{}, {Scope: &arm.Scope{Type: c.scope}}}
+		if got := aksCredentialWarning([]byte(`"[`+c.expression+`]"`), w); strings.Contains(got, "toDeploymentScope") != c.warns {
+			t.Errorf("%s in the scope %s: got %q, want a warning: %t", c.expression, c.scope, got, c.warns)
+		}
+	}
+}

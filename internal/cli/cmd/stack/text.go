@@ -12,7 +12,9 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/stack"
+	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
 // statePhrase returns a verb phrase for a state, such as "was canceled".
@@ -63,6 +65,23 @@ func appliedText(w arm.Stack) string {
 		fmt.Fprintf(&b, "\n%s = %s", ui.Field(name), value)
 	}
 	return b.String()
+}
+
+// listsAKSCredentials matches a call of a function that returns the kubeconfig of an AKS cluster.
+var listsAKSCredentials = lazyregexp.New(`(?i)\blist(Cluster(Admin|User|MonitoringUser))?Credentials?\s*\(`)
+
+// aksCredentialWarning returns the warning for a stack that has reached a cluster with a kubeconfig from Azure, or "". Such a stack
+// has not recorded where that kubeconfig comes from.
+func aksCredentialWarning(template []byte, w arm.Stack) string {
+	hasKubeConfig := slices.ContainsFunc(w.Properties.Resources, func(r arm.StackResource) bool {
+		return r.Scope != nil && r.Scope.Type == extension.ScopeUserOwned
+	})
+	if !hasKubeConfig || !listsAKSCredentials().Match(template) {
+		return ""
+	}
+	return "Warning: the template passes the credentials of an AKS cluster as a kubeConfig, which a stack does not store. " +
+		"radial stack delete will need that kubeconfig, and previews cannot compare the objects. " +
+		"Replace kubeConfig with scope: toDeploymentScope(CLUSTER), and apply again (docs/reference/scopes.md#from-kubeconfig-to-scope)."
 }
 
 // scopeOf returns the scope of a resource, or its extension if it has no scope. It returns "" for the control plane
