@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extensionid"
+	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
 // expand adds the resource that n declares to the expansion, once per iteration if it has a loop.
@@ -184,7 +185,43 @@ func (p *Expansion) inferTypeFromID(e *evaluator, r *Resource) error {
 	if t, v, ok := strings.Cut(r.Type, "@"); ok {
 		r.Type, r.APIVersion = t, v
 	}
+
+	if strings.EqualFold(id.Provider, "Kubernetes") {
+		r.APIVersion = cmp.Or(r.APIVersion, preferredVersion)
+		r.namedBy = id
+	}
 	return nil
+}
+
+// preferredVersion selects the version of a kind that its cluster prefers. An ID has no version.
+const preferredVersion = "preferred"
+
+// completeMetadata gives a Kubernetes object that is declared by its ID the name and the namespace in that ID, unless the template
+// states them elsewhere.
+func (r *Resource) completeMetadata(props map[string]any, unknown *[]string) {
+	if r.namedBy.Provider == "" || props == nil {
+		return
+	}
+	isOpen := func(pointer string) bool {
+		return unknown != nil && slices.ContainsFunc(*unknown, func(u string) bool { return u == "" || u == "/metadata" || u == pointer })
+	}
+	metadata, isObject := props["metadata"].(map[string]any)
+	if !isObject && props["metadata"] != nil {
+		return
+	}
+
+	metadata = jsonvalue.OrEmpty(metadata)
+	if name := r.namedBy.Get(extensionid.KeyName); name != "" && metadata["name"] == nil && !isOpen("/metadata/name") {
+		metadata["name"] = name
+	}
+	inImport := jsonvalue.Lookup(r.Extension.Config, "namespace") != nil || r.Extension.isUnknown("/namespace")
+	isStated := inImport || metadata["namespace"] != nil || isOpen("/metadata/namespace")
+	if namespace := r.namedBy.Get(extensionid.KeyNamespace); namespace != "" && !isStated {
+		metadata["namespace"] = namespace
+	}
+	if len(metadata) > 0 {
+		props["metadata"] = metadata
+	}
 }
 
 // resolveNativeName evaluates the name and ID of a control plane or ARM resource.

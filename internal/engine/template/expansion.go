@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extensionid"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
@@ -188,6 +189,8 @@ type Resource struct {
 	n     *node
 	loops []loop
 	order int
+	// namedBy is the ID of a Kubernetes object that has one in place of a type.
+	namedBy extensionid.ID
 	// azureAt is the scope in Azure of a nested deployment, and otherAt whichever of its two scopes is not At.
 	azureAt, otherAt scopeID
 	// charged is the memory of the last evaluation of each kind, see Expansion.beginEvaluation.
@@ -382,6 +385,7 @@ func (p *Expansion) properties(e *evaluator, r *Resource) (map[string]any, error
 	e.resource, e.states = r, map[*Resource]any{}
 	props, err := p.object(e, r.n.get("properties"))
 	omitNulls(r, props, e.unknown)
+	r.completeMetadata(props, e.unknown)
 	return props, p.publicError(err)
 }
 

@@ -252,7 +252,7 @@ func TestInvalidTemplatesReportCauseAndPosition(t *testing.T) {
 		"version":                 {`{"contentVersion":"1","languageVersion":"9","resources":{}}`, `the language version "9" is not supported`},
 		"array in 2.0":            {`{"contentVersion":"1","languageVersion":"2.0","resources":[]}`, "must be an object"},
 		"object in classic":       {`{"contentVersion":"1","resources":{}}`, `need "languageVersion": "2.0"`},
-		"imports in classic":      {`{"contentVersion":"1","imports":{},"resources":[]}`, `imports need "languageVersion": "2.0"`},
+		"imports in classic":      {`{"languageVersion":"1.0","imports":{},"resources":[]}`, `imports need "languageVersion": "2.0"`},
 		"unknown import":          {symbolic(`"resources":{"a":{"import":"x","type":"t"}}`), `no import has the alias "x" (k)`},
 		"import and extension":    {symbolic(`"resources":{"a":{"import":"k","extension":"k","type":"t"}}`), "import or extension, not both"},
 		"nested deployment": {symbolic(`"resources":{"a":{"name":"n","type":"Microsoft.Resources/deployments"}}`),

@@ -147,15 +147,16 @@ func (t *Template) readTop(root *node) error {
 			return m.errorf("a template has no field %q%s", m.key, didYouMean(m.key, topLevelFields))
 		}
 	}
-	for _, name := range []string{"contentVersion", "resources"} {
-		if root.get(name) == nil {
-			return root.errorf("the field %q is missing", name)
+	if root.get("resources") == nil {
+		return root.errorf(`the field "resources" is missing`)
+	}
+	t.version = defaultContentVersion
+	if v := root.get("contentVersion"); v != nil {
+		if err := v.expectKind("contentVersion", kindString); err != nil {
+			return err
 		}
+		t.version = v.text
 	}
-	if err := root.get("contentVersion").expectKind("contentVersion", kindString); err != nil {
-		return err
-	}
-	t.version = root.get("contentVersion").text
 	t.level = LevelGroup
 	if s := root.get("$schema"); s != nil {
 		if err := s.expectKind("$schema", kindString); err != nil {
@@ -169,7 +170,7 @@ func (t *Template) readTop(root *node) error {
 		}
 		t.level = level
 	}
-	version := ""
+	version := impliedLanguageVersion(root)
 	if v := root.get("languageVersion"); v != nil {
 		if err := v.expectKind("languageVersion", kindString); err != nil {
 			return err
@@ -183,6 +184,18 @@ func (t *Template) readTop(root *node) error {
 	}
 	t.symbolic = symbolic
 	return nil
+}
+
+// defaultContentVersion is the version of a template that states none.
+const defaultContentVersion = "1.0.0.0"
+
+// impliedLanguageVersion returns the language version of a template that states none.
+func impliedLanguageVersion(root *node) string {
+	hasImports := root.get("imports") != nil || root.get("extensions") != nil
+	if hasImports || (root.get("deletedResources") != nil && root.get("resources").kind == kindObject) {
+		return "2.0"
+	}
+	return ""
 }
 
 func (t *Template) readDefinitions(root *node) error {
@@ -364,7 +377,7 @@ func (t *Template) bind(n *node) error {
 			}
 			m.keyExpr = e
 		}
-		if strings.EqualFold(m.key, "metadata") && (n.resource || n.isOutput()) {
+		if strings.EqualFold(m.key, "metadata") && (n.resource || t.isOutput(n)) {
 			continue // Metadata is documentation and is never evaluated.
 		}
 		if err := t.bind(m); err != nil {
@@ -388,8 +401,11 @@ func (t *Template) bind(n *node) error {
 }
 
 // isOutput reports whether n declares an output of a template, and is not merely inside a value named "outputs".
-func (n *node) isOutput() bool {
-	return n.parent != nil && n.parent.key == "outputs" && n.parent.parent.get("contentVersion") != nil
+func (t *Template) isOutput(n *node) bool {
+	if n.parent == nil || n.parent.key != "outputs" {
+		return false
+	}
+	return n.parent.parent == t.root || n.parent.parent.get("contentVersion") != nil
 }
 
 // compile parses an expression, binds its functions and checks its variable names.

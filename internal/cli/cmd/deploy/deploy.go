@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/template"
 )
 
 // deployOptions are the flags of radial deploy.
@@ -125,7 +126,7 @@ func runDeploy(ctx context.Context, f *cmdutil.Factory, file string, o deployOpt
 	id := resolve.GroupOrDefault(group).Resource("Microsoft.Resources/deployments", cmp.Or(o.name, templatefile.DeploymentName(file)))
 	switch {
 	case o.validate:
-		return validateDeployment(ctx, cp, id, body, o)
+		return validateDeployment(ctx, cp, id, text, body, o)
 	case o.preview:
 		return previewDeployment(ctx, cp, id, body, o)
 	}
@@ -197,13 +198,25 @@ func showDeployment(term *ui.Terminal, d *arm.Deployment) error {
 	return term.Show(ui.View{Data: d, Table: t})
 }
 
-func validateDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, body json.RawMessage, o deployOptions) error {
+// validateDeployment has the server check a request. text is its template with the original lines, which the request lacks.
+func validateDeployment(
+	ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, text []byte, body json.RawMessage, o deployOptions,
+) error {
 	stop := cp.Term.StartSpinner("checking " + id.Name())
 	d, err := cp.API.ValidateDeployment(ctx, id, body, o.write)
 	stop()
 	if err != nil {
 		return err
 	}
+
+	parsed, err := template.Parse(text)
+	if err != nil {
+		return err
+	}
+	for _, message := range parsed.AzureRefusals() {
+		d.Properties.Diagnostics = append(d.Properties.Diagnostics, arm.Diagnostic{Level: "Info", Code: "RefusedByAzure", Message: message})
+	}
+
 	t := ui.Table{Columns: []string{"RESOURCE", "SCOPE"}, Empty: "The deployment is valid and creates no resources."}
 	for _, r := range d.Properties.ValidatedResources {
 		t.Add(ui.Describe(r.ID, id.Group()), preview.ScopeText(r.Scope))
@@ -215,6 +228,7 @@ func validateDeployment(ctx context.Context, cp *cmdutil.ControlPlane, id core.I
 			verdict = "This deployment would fail."
 		}
 	}
+	t.Empty = t.Footer + t.Empty // A table without rows has no footer.
 	t.Footer += verdict
 	return cp.Term.Show(ui.View{Data: d, Table: t})
 }
