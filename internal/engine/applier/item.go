@@ -254,6 +254,7 @@ func (it *Item) applyOnce(ctx context.Context) error {
 	it.created = completed && it.entry.out.State == core.OutputCreated
 	r.mu.Unlock()
 
+	it.warn(before.BodyWarning)
 	if before.Error != nil && before.Run == r.req.Run && r.req.Run != "" {
 		return before.Error // An earlier attempt failed; report its error without retrying.
 	}
@@ -287,6 +288,15 @@ func (it *Item) settle(ctx context.Context, err error) {
 	h.Warning = it.written.Note
 	if err != nil {
 		h.Error = core.AsError(redact.From(ctx).Error(err))
+	}
+}
+
+// SetBodyWarning journals a warning about the body that was just sent, so that the later attempts of the run report it. It ignores "".
+func (it *Item) SetBodyWarning(warning string) {
+	it.r.mu.Lock()
+	defer it.r.mu.Unlock()
+	if warning != "" && it.entry != nil {
+		it.entry.handle.BodyWarning = warning
 	}
 }
 

@@ -31,6 +31,8 @@ type Handle struct {
 	Error *core.Error `json:"error,omitempty"`
 	// Warning is the one that a control plane resource showed after this run had deployed it.
 	Warning string `json:"warning,omitempty"`
+	// BodyWarning is about the body that this run has sent, which its later attempts do not evaluate again.
+	BodyWarning string `json:"bodyWarning,omitempty"`
 	// Operation is the control plane operation that this run started.
 	Operation string `json:"operation,omitempty"`
 	// ReadBy identifies the last run that read the resource without declaring it.
@@ -155,6 +157,7 @@ func (r *Run) planEntry(id core.ID, localID string, h Handle, relations extensio
 		w.handle.Done = old.Done
 		w.handle.Error = old.Error
 		w.handle.Operation = old.Operation
+		w.handle.BodyWarning = old.BodyWarning
 		w.handle.Warning, w.resumedAt = old.Warning, before.LocalID
 		if relations.Repeatable { // Another declaration of the resource may have been the last.
 			w.handle.Ref.APIVersion = old.Ref.APIVersion

@@ -112,6 +112,7 @@ func (r *run) source() applier.Source {
 // work applies the resources of the template, and then carries out its deletedResources.
 func (r *run) work(ctx context.Context) error {
 	err := r.root.run(ctx)
+	r.warnOfRedacted()
 	if err == nil {
 		err = r.CloseItems(ctx)
 	}

@@ -280,6 +280,15 @@ func (p fakeControlPlane) Get(ctx context.Context, id core.ID, _ string) (map[st
 	return maps.Clone(r), nil
 }
 
+// Redacted treats each null whose name has "secret" in it as one, and gives each resource the secret "token" without a property.
+func (p fakeControlPlane) Redacted(_ context.Context, id core.ID) ([]string, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	properties, _ := p.resources[id.Key()]["properties"].(map[string]any)
+	isPublic := func(pointer string) bool { return !strings.Contains(pointer, "secret") }
+	return append(slices.DeleteFunc(extension.NullPointers(properties), isPublic), "/token"), nil
+}
+
 func (p fakeControlPlane) Preview(ctx context.Context, id core.ID, _ string, body map[string]any) (map[string]any, error) {
 	return body, nil
 }

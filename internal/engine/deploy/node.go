@@ -111,8 +111,11 @@ func (n *node) Deploy(ctx context.Context) error {
 		}
 		state, err = n.Write(ctx, options.OnlyIfNotExists)
 	}
+	n.SetBodyWarning(n.bodyWarning())
 	if state != nil {
-		n.cacheState(fullReference(n.PublicID, state.Properties, n.res.APIVersion), false)
+		if readable, err := n.readable(ctx, *state); err == nil { // Otherwise an expression that needs the state reads it again.
+			n.cacheState(readable, false)
+		}
 	}
 	if err != nil || !options.WaitUntil || n.r.mode != applier.Write {
 		return err

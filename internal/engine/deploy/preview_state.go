@@ -129,8 +129,9 @@ func (n *node) predictOutputs() (func() any, error) {
 	public, _ := template.OutputsValue(outputs)
 	all := map[string]any{}
 	for _, o := range outputs {
-		if all[o.Name] = o.Value; o.Secure {
-			all[o.Name] = template.Secret{Value: o.Value}
+		all[o.Name] = o.ForParent()
+		if o.Secure {
+			all[o.Name] = template.Secret{Value: o.ForParent()}
 		}
 	}
 	state := template.Incomplete{"id": n.res.ResourceID, "name": n.res.Name, "type": n.res.Type, secureOutputs: all,
@@ -155,6 +156,9 @@ func (n *node) resourceState(ctx context.Context) any {
 		return nil
 	}
 	full, err := api.Get(ctx, id, n.res.APIVersion)
+	if err == nil && known {
+		full, err = markRedacted(ctx, extension.ControlPlane{API: api}, id, full)
+	}
 	switch {
 	case err == nil && known && n.res.Extension != nil:
 		return extension.Flat(full)
@@ -164,8 +168,10 @@ func (n *node) resourceState(ctx context.Context) any {
 		return nil
 	}
 	properties, state := template.Incomplete{}, template.Incomplete{}
-	for name := range fieldsOf(p.Stated["properties"]) {
-		if value, ok := fieldsOf(p.After["properties"])[name]; ok {
+	stated, after := fieldsOf(p.Stated["properties"]), fieldsOf(p.After["properties"])
+	after = markSecrets(after, extension.RedactedPointers(after, stated), id)
+	for name := range stated {
+		if value, ok := after[name]; ok {
 			properties[name] = value
 		}
 	}

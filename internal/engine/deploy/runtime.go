@@ -166,9 +166,9 @@ func (rt *runtime) Query(q template.Query) (any, error) {
 		}
 		all := map[string]any{}
 		for _, o := range n.child.outputs {
-			all[o.Name] = o.Value
+			all[o.Name] = o.ForParent()
 			if o.Secure {
-				all[o.Name] = template.Secret{Value: o.Value}
+				all[o.Name] = template.Secret{Value: o.ForParent()}
 			}
 		}
 		return all, nil
@@ -266,6 +266,9 @@ func (r *run) query(ctx context.Context, api ResourceAPI, q template.Query) (any
 		return p.Target.Invoke(ctx, ref, q.Function, args)
 	}
 	s, err := p.Target.Get(ctx, ref)
+	if err == nil {
+		s.Properties, err = markRedacted(ctx, p.Target, id, s.Properties)
+	}
 	if err != nil || q.Full {
 		return fullReference(publicID, s.Properties, q.APIVersion), err
 	}
@@ -335,7 +338,12 @@ func (n *node) getLive(ctx context.Context) (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fullReference(n.PublicID, s.Properties, n.res.APIVersion), nil
+	return n.readable(ctx, s)
+}
+
+// readable returns a state of the resource as expressions read it.
+func (n *node) readable(ctx context.Context, s extension.State) (map[string]any, error) {
+	return markRedacted(ctx, n.Dest.Target, s.Ref.ID, fullReference(n.PublicID, s.Properties, n.res.APIVersion))
 }
 
 // cacheState caches a live state for reference() if it fits within the run's limit. force ignores the limit,

@@ -11,6 +11,9 @@ import (
 type ResourceAPI interface {
 	// Get returns the API representation of a resource, or a NotFound error.
 	Get(ctx context.Context, id core.ID, apiVersion string) (map[string]any, error)
+	// Redacted returns the JSON pointers, within its properties, of the secrets that the representation of a resource shows as null or
+	// leaves out. A missing resource has none.
+	Redacted(ctx context.Context, id core.ID) ([]string, error)
 	// Preview validates a write and returns the resource that it would produce, without storing it.
 	Preview(ctx context.Context, id core.ID, apiVersion string, body map[string]any) (map[string]any, error)
 	// Put creates or replaces a resource, or merges into it if patch is set. It returns the operation to wait

@@ -84,6 +84,9 @@ func (r *Request) withheld(def Definition) map[string][]string {
 	return r.SecretProperties
 }
 
+// Withheld returns the names of the secret properties that the recipe does not get, by connection.
+func (r Run) Withheld() map[string][]string { return r.Request.withheld(r.Definition) }
+
 // connect adds the connections of a request to a recipe's context.
 func (c *ContextResource) connect(r Request, def Definition) {
 	if def.ConnectionSecrets {
@@ -108,7 +111,7 @@ func (c *ContextResource) connect(r Request, def Definition) {
 // withheldNote says which secret values a run does not get, and how it would. It is empty if there are none.
 func (r Run) withheldNote() string {
 	var lists []string
-	withheld := r.Request.withheld(r.Definition)
+	withheld := r.Withheld()
 	for _, name := range slices.Sorted(maps.Keys(withheld)) {
 		lists = append(lists, fmt.Sprintf("%s of connection %s", strings.Join(withheld[name], ", "), name))
 	}
@@ -128,7 +131,7 @@ func hasWord(text, word string) bool {
 // grantPlaceholders lets placeholders read the withheld values that they name, since a registration asks for those by naming them.
 // The resource's own parameters are no placeholders.
 func (r Run) grantPlaceholders() {
-	withheld := r.Request.withheld(r.Definition)
+	withheld := r.Withheld()
 	if len(withheld) == 0 {
 		return
 	}
@@ -147,13 +150,13 @@ func (r Run) grantPlaceholders() {
 // explain adds [Run.withheldNote] to the error of a driver that may have missed a withheld value. Not every such error names the value,
 // so only the failures of objects are left alone if they do not.
 func (r Run) explain(err error) error {
-	if err == nil || len(r.Request.withheld(r.Definition)) == 0 {
+	if err == nil || len(r.Withheld()) == 0 {
 		return err
 	}
 	e := core.AsError(err)
 	ofRecipe := []core.Code{core.CodeRecipeInvalid, core.CodeRecipeDeployment, core.CodeRecipeOutputs}
 	missed := e.Code != core.CodeRecipeDeployment || strings.Contains(err.Error(), "no such property")
-	for _, names := range r.Request.withheld(r.Definition) {
+	for _, names := range r.Withheld() {
 		missed = missed || slices.ContainsFunc(names, func(name string) bool { return hasWord(err.Error(), name) })
 	}
 	if !slices.Contains(ofRecipe, e.Code) || !missed {

@@ -139,7 +139,8 @@ func (e *evaluator) result(n *node, pointer string) (any, error) {
 }
 
 // chargeExpanded raises what was charged since start to the size that v has when
-// it is written as JSON, where shared parts are repeated.
+// it is written as JSON, where shared parts are repeated. v is about to leave the evaluator, so this also warns of its secrets that
+// read as null.
 func (e *evaluator) chargeExpanded(start int, v any) (size, error) {
 	s, err := e.measure(v)
 	if missing := s.bytes - (e.p.charged - start); err == nil && missing > 0 {
@@ -148,6 +149,9 @@ func (e *evaluator) chargeExpanded(start int, v any) (size, error) {
 	if limit := 2 * e.p.t.limits.TextBytes; err == nil && s.text > limit {
 		err = core.Errorf(core.CodeInvalidTemplate,
 			"the template produces more than %d bytes of values for one resource, parameter or output: make it smaller", limit)
+	}
+	if err == nil && s.redacted {
+		e.warnOfRedacted(v)
 	}
 	return s, err
 }
@@ -161,6 +165,8 @@ type size struct {
 	text    int  // the part of bytes that is strings and keys, escaped for JSON
 	secret  bool // some object has a secret field
 	tooDeep bool
+	// redacted is set if the value has a secret that reads as null, or an object that omits one.
+	redacted bool
 }
 
 // measure returns the size of v. It stops counting once limit is exceeded.
@@ -193,6 +199,8 @@ func (s *size) add(v any, limit, depth int) {
 		s.addString(v)
 	case json.Number:
 		s.addString(string(v))
+	case redactedValue:
+		s.redacted = true
 	case []any:
 		s.bytes += elementBytes * (1 + len(v))
 		for i := 0; i < len(v) && s.bytes <= limit; i++ {
@@ -201,6 +209,7 @@ func (s *size) add(v any, limit, depth int) {
 	case *orderedMap:
 		s.bytes += objectBytes + fieldBytes*len(v.keys)
 		s.secret = s.secret || v.secret != nil
+		s.redacted = s.redacted || v.omitted != nil
 		for i := 0; i < len(v.keys) && s.bytes <= limit; i++ {
 			s.addString(v.keys[i])
 			s.add(v.values[v.keys[i]], limit, depth+1)
@@ -271,6 +280,7 @@ func deepCopy(v any) any {
 	case *orderedMap:
 		o := newOrderedMap()
 		o.secret, o.partial, o.incomplete = v.secret, v.partial, v.incomplete
+		o.omitted = v.omitted
 		for _, k := range v.keys {
 			o.Set(strings.Clone(k), deepCopy(v.values[k]))
 		}

@@ -80,7 +80,12 @@ func (e *evaluator) callBuiltin(c *call) (v any, err error) {
 		if args, err = e.arguments(c); err != nil {
 			return nil, err
 		}
-		v, err = c.fn.eval(e, args)
+		if c.fn.makesText {
+			err = e.checkText(c.fn.name, args)
+		}
+		if err == nil {
+			v, err = c.fn.eval(e, args)
+		}
 	}
 	if err != nil {
 		return nil, wrapCallError(err, c)

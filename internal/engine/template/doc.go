@@ -23,6 +23,7 @@
 //     exceeds a limit is rejected with an error that states the limit.
 //   - Computed values are never evaluated as expressions.
 //   - An output computed from a secret is marked [Output.Secure].
+//   - A secret that reads as null never becomes part of a string; see [MarkRedacted].
 //   - Every error is a [core.Error] with the code InvalidTemplate, or
 //     RecipeValidationFailed for an invalid parameter value. Its Target is the JSON
 //     path, and its message includes the line and column.

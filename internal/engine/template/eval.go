@@ -1,6 +1,7 @@
 package template
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -413,6 +414,9 @@ func (e *evaluator) operation(x expression) (any, error) {
 const maxNamesShown = 20
 
 func (e *evaluator) property(base any, name string, off int) (any, error) {
+	if secret, isRedacted := base.(redactedValue); isRedacted {
+		return nil, &exprError{off: off, msg: secret.reason()}
+	}
 	o, ok := base.(*orderedMap)
 	if !ok {
 		return nil, exprErrorf(off, "a value of type %s has no property %q", typeName(base), name)
@@ -421,6 +425,9 @@ func (e *evaluator) property(base any, name string, off int) (any, error) {
 		return nil, err
 	}
 	e.p.noteSecret(o.isSecret(name))
+	if secret, isOmitted := omittedSecret(o, name); isOmitted {
+		return nil, cmp.Or(checkNotSealed(o, name, off), error(&exprError{off: off, msg: secret.name + " is not shown: " + secret.advice}))
+	}
 	v, ok := o.Get(name)
 	if !ok && o.partial {
 		return nil, &runtimeError{"reference"}
@@ -442,7 +449,7 @@ func (e *evaluator) property(base any, name string, off int) (any, error) {
 			redacted: "the object has no such property",
 		}
 	}
-	return v, nil
+	return selected(v), nil
 }
 
 func (e *evaluator) index(base, index any, off int) (any, error) {
@@ -457,7 +464,7 @@ func (e *evaluator) index(base, index any, off int) (any, error) {
 		if i < 0 || i >= int64(len(a)) {
 			return nil, exprErrorf(off, "the index %d is out of range: the array has %d elements", i, len(a))
 		}
-		return a[i], nil
+		return selected(a[i]), nil
 	}
 	return nil, exprErrorf(off, "an index must be an integer or a string, got %s", typeName(index))
 }

@@ -128,6 +128,8 @@ type Expansion struct {
 	charged, chargedOutputs, chargedAsserts int
 	// secretReads counts how often an evaluation has read a secret.
 	secretReads int
+	// passedOn holds the secrets that [Expansion.Warnings] names.
+	passedOn map[*Resource][]redactedValue
 	// deploymentObject caches the result of deployment().
 	deploymentObject *orderedMap
 	// assumed is set by [Expansion.Assume].
@@ -314,7 +316,10 @@ func (p *Expansion) readParameters(values map[string]any) error {
 			if err != nil {
 				return core.Errorf(core.CodeRecipeInvalid, "parameter %q: %w", q.name, err)
 			}
-			if v == nil && q.def.get("defaultValue") != nil && !q.nullable {
+			if isNull(v) && q.def.get("defaultValue") != nil && !q.nullable {
+				if err := checkDefault(q, v); err != nil {
+					return err
+				}
 				break // A null value selects the default.
 			}
 			cell.state, cell.value, cell.supplied = cellDone, v, true

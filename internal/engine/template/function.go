@@ -19,7 +19,9 @@ type function struct {
 	first func(e *evaluator, x expression) (any, error)
 	// nullable is set if the arguments of eval are [evaluator.optional].
 	nullable bool
-	cost     cost
+	// makesText is set if eval accepts a null in its arguments as text; see [evaluator.checkText].
+	makesText bool
+	cost      cost
 }
 
 type (

@@ -75,7 +75,7 @@ func lengthOf(_ *evaluator, args []any) (any, error) {
 
 func isEmpty(_ *evaluator, args []any) (any, error) {
 	switch v := args[0].(type) {
-	case nil:
+	case nil, redactedValue:
 		return true, nil
 	case string:
 		return v == "", nil
@@ -145,10 +145,14 @@ func shallowMerge(_ *evaluator, list []any) (any, error) {
 func tryGet(e *evaluator, args []any) (any, error) {
 	v := args[0]
 	for _, key := range args[1:] {
-		if v == nil {
-			return nil, nil
+		if isNull(v) {
+			return selected(v), nil
 		}
-		next, err := e.index(v, e.resolveKey(v, key), 0)
+		key = e.resolveKey(v, key)
+		if secret, isOmitted := omittedSecret(v, key); isOmitted {
+			return secret, nil
+		}
+		next, err := e.index(v, key, 0)
 		if NeedsRuntime(err) {
 			return nil, err
 		}
@@ -216,7 +220,7 @@ func firstOrLast(pick func(n int) int) evalFunc {
 			if len(v) == 0 {
 				return nil, nil
 			}
-			return v[pick(len(v))], nil
+			return selected(v[pick(len(v))]), nil
 		}
 		return nil, wrongType(args, 0, "a string or an array")
 	}
@@ -284,7 +288,7 @@ func indexFromEnd(a []any, i int64) (any, error) {
 	if i < 1 || i > int64(len(a)) {
 		return nil, failf("the index is out of range")
 	}
-	return a[int64(len(a))-i], nil
+	return selected(a[int64(len(a))-i]), nil
 }
 
 // tryIndexFromEnd is tryGet with a first key that counts from the end.
@@ -292,6 +296,9 @@ func tryIndexFromEnd(e *evaluator, args []any) (any, error) {
 	i, err := arg[int64](args, 1)
 	if err != nil {
 		return nil, err
+	}
+	if isNull(args[0]) {
+		return selected(args[0]), nil
 	}
 	a, _ := args[0].([]any)
 	return tryGet(e, append([]any{a, int64(len(a)) - i}, args[2:]...))
@@ -360,8 +367,8 @@ func (e *evaluator) merge(a, b *orderedMap) (*orderedMap, error) {
 	}
 	for _, k := range b.Keys() {
 		v := b.values[k]
-		if v == nil {
-			v = a.values[k]
+		if earlier := a.values[k]; isNull(v) && earlier != nil {
+			v = earlier
 		} else if x, ok := a.values[k].(*orderedMap); ok {
 			if y, ok := v.(*orderedMap); ok {
 				inner, err := e.merge(x, y)

@@ -30,7 +30,7 @@ func encodingFunctions() []function {
 		{name: "uri", min: 2, max: 2, eval: twoArgs(resolveURI)},
 		{name: "parseUri", min: 1, max: 1, eval: oneArg(parseURI)},
 		{name: "buildUri", min: 1, max: 1, eval: oneArg(buildURI)},
-		{name: "dataUri", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
+		{name: "dataUri", min: 1, max: 1, makesText: true, eval: func(e *evaluator, args []any) (any, error) {
 			mediaType := "application/json"
 			if _, isString := args[0].(string); isString || args[0] == nil {
 				mediaType = "text/plain"

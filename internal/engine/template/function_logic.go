@@ -30,15 +30,7 @@ func logicFunctions() []function {
 			return !b, err
 		}},
 		{name: "bool", min: 1, max: 1, eval: toBool},
-		{name: "coalesce", min: 1, max: -1, lazy: func(e *evaluator, c *call) (any, error) {
-			for _, a := range c.args {
-				v, err := e.optional(a)
-				if err != nil || v != nil {
-					return v, err
-				}
-			}
-			return nil, nil
-		}},
+		{name: "coalesce", min: 1, max: -1, lazy: coalesce},
 		{name: "equals", min: 2, max: 2, nullable: true, eval: func(e *evaluator, args []any) (any, error) {
 			return equal(args[0], args[1]), nil
 		}},
@@ -47,6 +39,22 @@ func logicFunctions() []function {
 		{name: "greater", min: 2, max: 2, eval: ordering(func(c int) bool { return c > 0 })},
 		{name: "greaterOrEquals", min: 2, max: 2, eval: ordering(func(c int) bool { return c >= 0 })},
 	}
+}
+
+// coalesce returns the first argument that is not null. If there is none, the result is a secret that reads as null if any argument is.
+func coalesce(e *evaluator, c *call) (any, error) {
+	var null any
+	for _, a := range c.args {
+		v, err := e.optional(a)
+		if err != nil {
+			return nil, err
+		}
+		if !isNull(v) {
+			return v, nil
+		}
+		null = cmp.Or(null, v)
+	}
+	return null, nil
 }
 
 // branch returns the argument of a call of if that its condition selects.

@@ -11,18 +11,18 @@ import (
 
 func stringFunctions() []function {
 	return []function{
-		{name: "string", min: 1, max: 1, eval: func(e *evaluator, args []any) (any, error) {
+		{name: "string", min: 1, max: 1, makesText: true, eval: func(e *evaluator, args []any) (any, error) {
 			return toString(args[0]), nil
 		}},
-		{name: "concat", min: 1, max: -1, eval: concat},
-		{name: "format", min: 1, max: -1, eval: format},
+		{name: "concat", min: 1, max: -1, makesText: true, eval: concat},
+		{name: "format", min: 1, max: -1, makesText: true, eval: format},
 		{name: "toLower", min: 1, max: 1, eval: onString(toLower)},
 		{name: "toUpper", min: 1, max: 1, eval: onString(toUpper)},
 		{name: "trim", min: 1, max: 1, eval: onString(strings.TrimSpace)},
 		{name: "substring", min: 2, max: 3, eval: substring},
 		{name: "replace", min: 3, max: 3, eval: replace},
 		{name: "split", min: 2, max: 2, eval: split},
-		{name: "join", min: 2, max: 2, eval: twoArgs(join)},
+		{name: "join", min: 2, max: 2, makesText: true, eval: twoArgs(join)},
 		{name: "startsWith", min: 2, max: 2, eval: stringPredicate(hasPrefixFold)},
 		{name: "endsWith", min: 2, max: 2, eval: stringPredicate(hasSuffixFold)},
 		{name: "like", min: 2, max: 2, eval: stringPredicate(like)},

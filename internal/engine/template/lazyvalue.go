@@ -77,7 +77,7 @@ func (p *Expansion) fillCell(cell *lazyValue, evaluate func() (any, error)) (any
 
 // readCell returns a cached value. An optional secret that is unset does not count as a secret.
 func (p *Expansion) readCell(cell *lazyValue) any {
-	p.noteSecret(cell.secret && cell.value != nil && cell.value != "")
+	p.noteSecret(cell.secret && !isNull(cell.value) && cell.value != "")
 	return cell.value
 }
 

@@ -140,8 +140,8 @@ func (e *evaluator) setData(n *node, v any, secret bool) error {
 		}
 	case string:
 		n.kind, n.text = kindString, v
-	case nil:
-		n.kind = kindNull
+	case nil, redactedValue:
+		n.kind, n.value = kindNull, v
 	case bool:
 		n.kind, n.value = kindBool, v
 	default:

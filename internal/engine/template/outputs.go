@@ -75,6 +75,16 @@ type Output struct {
 	SecretFields []string `json:"-"`
 	// IsNull distinguishes a plain output that is null from one whose value was removed before it was stored.
 	IsNull bool `json:",omitempty"`
+	// Marked is Value with the marks of its secrets that read as null. It is nil if it has none.
+	Marked any `json:"-"`
+}
+
+// ForParent returns the value for the expressions of the parent deployment.
+func (o Output) ForParent() any {
+	if o.Marked != nil {
+		return o.Marked
+	}
+	return o.Value
 }
 
 // OutputsValue converts outputs to the form that reference() returns for a nested deployment. public is {name:
@@ -85,12 +95,12 @@ func OutputsValue(outs []Output) (public, secure map[string]any) {
 	for _, o := range outs {
 		entry := map[string]any{"type": o.Type}
 		if o.Secure {
-			secure[o.Name] = o.Value
+			secure[o.Name] = o.ForParent()
 		} else {
-			entry["value"] = o.Value
+			entry["value"] = o.ForParent()
 		}
 		if o.Derived {
-			entry["value"] = Secret{o.Value}
+			entry["value"] = Secret{o.ForParent()}
 		}
 		public[o.Name] = entry
 	}
@@ -152,10 +162,14 @@ func (p *Expansion) outputs(e *evaluator) (outs []Output, unknown []string, err 
 		if typeErr := p.checkValue(n, v, "output "+strconv.Quote(n.key), secure); typeErr != nil {
 			return nil, nil, n.errorf("%s", typeErr.Message)
 		}
-		outs = append(outs, Output{
-			Name: n.key, Type: p.t.declaredType(n), Value: Export(v), Secure: secure, Derived: secure && !declared, IsNull: v == nil && !secure,
+		out := Output{
+			Name: n.key, Type: p.t.declaredType(n), Value: Export(v), Secure: secure, Derived: secure && !declared, IsNull: isNull(v) && !secure,
 			SecretFields: secretFields(v),
-		})
+		}
+		if s.redacted && p.t.depth > 0 {
+			out.Marked = exportMarked(v)
+		}
+		outs = append(outs, out)
 	}
 	return outs, unknown, nil
 }

@@ -285,11 +285,11 @@ func (c typeCheck) check(def *node, v any, where string, depth int) *core.Error 
 	if t.resolveType(def) == nil {
 		return mismatch(where, "has a type that the template does not define")
 	}
-	if v == nil && t.isNullable(def) {
+	if isNull(v) && t.isNullable(def) {
 		return nil
 	}
-	if v == nil && t.declaredType(def) != "any" {
-		return mismatch(where, "is null")
+	if isNull(v) && t.declaredType(def) != "any" {
+		return mismatch(where, "is %s", typeName(v))
 	}
 	for d := range t.typeChain(def) {
 		if err := c.checkConstraints(d, v, where, depth); err != nil {

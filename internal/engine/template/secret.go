@@ -83,6 +83,7 @@ func markKnownSecrets(name string, v any, known func(name string, v any) bool) b
 					v.markSecret("") // The object is secret for a function that reads its keys, and its fields are not.
 				}
 			}
+		case redactedValue:
 		default:
 			return known(name, v)
 		}
@@ -123,6 +124,7 @@ func (e *evaluator) noteOrigin(name string, n *node, v any, secret bool) {
 					note(key, v.values[key])
 				}
 			}
+		case redactedValue:
 		default:
 			if secret {
 				e.p.options.Run.Dependent(name, v)

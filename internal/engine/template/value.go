@@ -15,7 +15,7 @@ import (
 
 // Values are nil, bool, int64, float64, string, []any and *orderedMap. They are immutable once built, so they
 // can be shared. An integer that does not fit in 64 bits is a json.Number, which preserves its digits but does
-// not support arithmetic.
+// not support arithmetic. A secret that reads as null is a redactedValue.
 
 // orderedMap is a JSON object with ordered fields and case-insensitive lookup, as the template language
 // requires.
@@ -24,6 +24,8 @@ type orderedMap struct {
 	values map[string]any
 	// secret holds the case-folded names of the fields that are secrets.
 	secret map[string]bool
+	// omitted holds the secrets of a resource that have no field, by their case-folded names.
+	omitted map[string]redactedValue
 	// partial is set in a prediction if the deployed object may have more fields.
 	partial bool
 	// incomplete is set if the deployed object is known to have more fields; see [Incomplete].
@@ -140,7 +142,7 @@ func toJSON(v any) string {
 // value. Map keys are sorted.
 func importValue(v any) (any, error) {
 	switch v := v.(type) {
-	case nil, bool, int64, string, *orderedMap:
+	case nil, bool, int64, string, *orderedMap, redactedValue:
 		return v, nil
 	case float64:
 		if v == math.Trunc(v) && math.Abs(v) < 1<<53 {
@@ -189,9 +191,16 @@ func importValue(v any) (any, error) {
 func importMap(v map[string]any) (any, error) {
 	keys := slices.AppendSeq(slices.Grow([]string(nil), len(v)), maps.Keys(v))
 	slices.Sort(keys)
-	o := &orderedMap{keys: keys, values: make(map[string]any, len(v))}
+	o := &orderedMap{keys: keys[:0], values: make(map[string]any, len(v))}
 	for _, k := range keys {
 		field := v[k]
+		if r, ok := field.(redactedValue); ok && r.omitted {
+			if o.omitted == nil {
+				o.omitted = map[string]redactedValue{}
+			}
+			o.omitted[foldCase(k)] = r
+			continue
+		}
 		if s, ok := field.(Secret); ok {
 			field = s.Value
 			o.markSecret(k)
@@ -200,7 +209,7 @@ func importMap(v map[string]any) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		o.values[k] = x
+		o.keys, o.values[k] = append(o.keys, k), x
 	}
 	return o, nil
 }
@@ -221,15 +230,20 @@ func Export(v any) any {
 			a[i] = Export(e)
 		}
 		return a
+	case redactedValue:
+		return nil
 	}
 	return v
 }
 
-// typeName returns the template language's name for the type of v.
+// typeName returns the template language's name for the type of v. For a secret that reads as null, it adds the reason, which the
+// error about a wrong type would otherwise hide.
 func typeName(v any) string {
-	switch v.(type) {
+	switch v := v.(type) {
 	case nil:
 		return "null"
+	case redactedValue:
+		return "null (" + v.reason() + ")"
 	case bool:
 		return "bool"
 	case int64:
@@ -250,6 +264,8 @@ func typeName(v any) string {
 // equal reports whether two values are deeply equal. Strings are case-sensitive.
 func equal(a, b any) bool {
 	switch a := a.(type) {
+	case nil, redactedValue:
+		return isNull(b)
 	case *orderedMap:
 		o, ok := b.(*orderedMap)
 		return ok && maps.EqualFunc(a.values, o.values, equal)
@@ -271,7 +287,7 @@ func equal(a, b any) bool {
 // toString converts a value to a string as string(), concat() and format() do.
 func toString(v any) string {
 	switch v := v.(type) {
-	case nil:
+	case nil, redactedValue:
 		return ""
 	case string:
 		return v

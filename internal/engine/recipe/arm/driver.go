@@ -206,9 +206,10 @@ func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
 		return recipe.ExpandParameters(params, run.Context, run.Supplied...)
 	}
 	params, err := recipe.ExpandValid(params, run.Context, run.Supplied...)
-	if err == nil {
-		params[contextParameter] = run.Context
+	if err != nil {
+		return nil, err
 	}
+	params[contextParameter], err = contextValue(run)
 	return params, err
 }
 

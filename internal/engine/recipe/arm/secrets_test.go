@@ -71,12 +71,16 @@ func TestRunSucceedsWithAWarningIfItsManagedSecretCannotBeCreated(t *testing.T) 
 
 func TestRecipeThatMissesASecretValueIsToldTheSetting(t *testing.T) {
 	b := newFixture(t)
-	r := b.offering(`{"secrets":{"url":"[parameters('context').resource.connections.db.properties.password]"}}`)
-	r.Environment.Status = []byte(`{"connectionSecrets":{}}`)
-	r.Connections = map[string]core.Resource{"db": {ID: r.Resource.ID, Properties: []byte(`{"host":"h","password":"first-secret"}`)}}
-	r.SecretProperties, r.PublicProperties = map[string][]string{"db": {"password"}}, map[string]json.RawMessage{"db": []byte(`{"host":"h"}`)}
-	ctx, _ := redact.With(t.Context())
-	if _, err := b.engine.Execute(ctx, r); err == nil || !strings.Contains(err.Error(), "password of connection db: if it needs them") {
-		t.Errorf("got the error %v, want one that names the value and the setting", err)
+	const properties = "parameters('context').resource.connections.db.properties"
+	for _, expression := range []string{properties + ".password", "format('u:{0}@h', tryGet(" + properties + ", 'password'))"} {
+		r := b.offering(`{"secrets":{"url":"[` + expression + `]"}}`)
+		r.Environment.Status = []byte(`{"connectionSecrets":{}}`)
+		r.Connections = map[string]core.Resource{"db": {ID: r.Resource.ID, Properties: []byte(`{"host":"h","password":"first-secret"}`)}}
+		r.SecretProperties, r.PublicProperties = map[string][]string{"db": {"password"}}, map[string]json.RawMessage{"db": []byte(`{"host":"h"}`)}
+
+		ctx, _ := redact.With(t.Context())
+		if _, err := b.engine.Execute(ctx, r); err == nil || !strings.Contains(err.Error(), "password of connection db: if it needs them") {
+			t.Errorf("%s: got the error %v, want one that names the value and the setting", expression, err)
+		}
 	}
 }
