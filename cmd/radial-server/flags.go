@@ -268,7 +268,7 @@ func (c *options) validate() error {
 	if err := c.addresses.parse(c.developerMode); err != nil {
 		return err
 	}
-	if err := cmp.Or(c.terraform.check(), c.helm.check(), c.clouds.check()); err != nil {
+	if err := cmp.Or(c.terraform.check(), c.helm.check(), c.clouds.check(), c.clouds.loadAzureRoots()); err != nil {
 		return err
 	}
 	if err := c.images.validate(); err != nil {

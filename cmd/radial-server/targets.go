@@ -55,6 +55,7 @@ func newTargetResolver(c options, resources store.Reader) (*scope.Resolver, erro
 	}})
 	o := azure.Options{
 		Cloud: azure.Endpoint(c.azureEndpoint, ""), EnvironmentsOnly: len(c.azureScopes) == 0, Kubernetes: userSupplied, Tune: configureClient,
+		Roots: c.clouds.azureRoots,
 	}
 	if !o.EnvironmentsOnly {
 		if !slices.Contains(c.azureScopes, "*") {

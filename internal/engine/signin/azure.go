@@ -58,7 +58,7 @@ func (s *Session) GetToken(ctx context.Context, options policy.TokenRequestOptio
 // azureCredential returns the SDK's credential. Instance discovery is off, because the operator has named the authority.
 func (s *Session) azureCredential() (azcore.TokenCredential, error) {
 	c := s.credential
-	o := policy.ClientOptions{Cloud: s.client.o.Azure, Transport: s.recording(s.client.services), Retry: s.client.o.AzureRetry}
+	o := policy.ClientOptions{Cloud: s.client.o.Azure, Transport: s.recording(s.client.entra), Retry: s.client.o.AzureRetry}
 	if c.Federated() {
 		return azidentity.NewClientAssertionCredential(c.TenantID, c.ClientID, s.assertion,
 			&azidentity.ClientAssertionCredentialOptions{ClientOptions: o, DisableInstanceDiscovery: true})

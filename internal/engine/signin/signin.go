@@ -5,6 +5,7 @@ package signin
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -30,6 +31,8 @@ const maxResourceManagerResponse = 16 << 20
 type Options struct {
 	// Azure has the endpoints of Azure Resource Manager and of Entra ID.
 	Azure cloud.Configuration
+	// AzureRoots verify the endpoints in Azure; nil means the system's certificate authorities.
+	AzureRoots *x509.CertPool
 	// AzureRetry configures the retries of requests to Entra ID.
 	AzureRetry policy.RetryOptions
 	// STS and ECR replace the regional endpoints of these services of AWS.
@@ -46,7 +49,7 @@ type Options struct {
 type Client struct {
 	o Options
 	// named reaches the hosts that users name.
-	services, named, resourceManager *http.Client
+	services, named, entra, resourceManager *http.Client
 }
 
 // New returns a Client.
@@ -58,7 +61,8 @@ func New(o Options) *Client {
 	client := func(options httpclient.Options) *http.Client { return cmp.Or(o.HTTP, httpclient.New(options)) }
 	return &Client{
 		o: o, services: client(httpclient.Options{}), named: client(httpclient.Options{Addresses: o.Addresses}),
-		resourceManager: client(httpclient.Options{MaxBytes: maxResourceManagerResponse, Timeout: time.Minute}),
+		entra:           client(httpclient.Options{Roots: o.AzureRoots}),
+		resourceManager: client(httpclient.Options{Roots: o.AzureRoots, MaxBytes: maxResourceManagerResponse, Timeout: time.Minute}),
 	}
 }
 

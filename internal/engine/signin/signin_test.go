@@ -14,6 +14,7 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"pgregory.net/rapid"
 
 	"github.com/radial-project/radial/api/arm"
@@ -123,6 +124,25 @@ func TestEveryKindOfCredentialSignsInToItsRegistryOrSaysWhyNot(t *testing.T) {
 			t.Errorf("%s: got %q (%s), want %q", name, got, core.CodeOf(err), c.want)
 		}
 	}
+}
+
+func TestAzureRootsVerifyEntraAndResourceManager(t *testing.T) {
+	azure, roots := armtest.Start(t), x509.NewCertPool()
+	roots.AppendCertsFromPEM(azure.Certificate())
+	session := New(Options{Azure: azure.Cloud(), AzureRoots: roots}).Session(cloudauth.Credential{
+		Cloud: cloudauth.InAzure, Kind: arm.CredentialServicePrincipal,
+		TenantID: armtest.Tenant, ClientID: armtest.Application, Key: armtest.Password,
+	}, subject)
+
+	if _, err := session.GetToken(t.Context(), policy.TokenRequestOptions{Scopes: []string{azure.URL + "/.default"}}); err != nil {
+		t.Errorf("cannot sign in: %v", err)
+	}
+
+	response, err := session.client.resourceManager.Get(azure.URL)
+	if err != nil {
+		t.Fatalf("cannot reach Azure Resource Manager: %v", err)
+	}
+	response.Body.Close()
 }
 
 func TestRegistryOfAWSMustBeInTheDomainOfItsRegion(t *testing.T) {

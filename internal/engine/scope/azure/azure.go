@@ -8,6 +8,7 @@ package azure
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"slices"
 	"strings"
 	"sync"
@@ -43,6 +44,8 @@ type Options struct {
 	Cloud cloud.Configuration
 	// Transport sends the requests. It defaults to a client from package httpclient.
 	Transport policy.Transporter
+	// Roots verify Azure's endpoints for the default Transport; nil means the system's certificate authorities.
+	Roots *x509.CertPool
 	// Retry configures retries after 429 and 5xx responses. The default is three retries, honoring a
 	// Retry-After of up to a minute.
 	Retry policy.RetryOptions
@@ -74,7 +77,7 @@ var _ scope.Finder = (*Finder)(nil)
 
 // New returns a finder for managed clusters (AKS) and fleet hubs.
 func New(o Options) *Finder {
-	o.Transport = orDefault(o.Transport)
+	o.Transport = orDefault(o.Transport, o.Roots)
 	f := &Finder{o: o, signIn: o, sources: map[string]namedSource{}}
 	f.o.Retry.MaxRetries = cmp.Or(o.Retry.MaxRetries, 3)
 	f.o.Retry.MaxRetryDelay = cmp.Or(o.Retry.MaxRetryDelay, time.Minute)

@@ -3,6 +3,7 @@ package azure
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -42,16 +43,16 @@ type Client struct {
 
 // orDefault returns t, or a client for Azure's endpoints if t is nil. The operator
 // configures those, so their addresses are not restricted.
-func orDefault(t policy.Transporter) policy.Transporter {
+func orDefault(t policy.Transporter, roots *x509.CertPool) policy.Transporter {
 	if t != nil {
 		return t
 	}
-	return httpclient.New(httpclient.Options{Timeout: time.Minute, MaxBytes: 4 << 20})
+	return httpclient.New(httpclient.Options{Roots: roots, Timeout: time.Minute, MaxBytes: 4 << 20})
 }
 
 func newClient(as identity, retry policy.RetryOptions, scopeID string) (*Client, error) {
 	options := policy.ClientOptions{
-		Cloud: as.Cloud, Transport: orDefault(as.Transport), Retry: retry,
+		Cloud: as.Cloud, Transport: orDefault(as.Transport, nil), Retry: retry,
 		Telemetry: policy.TelemetryOptions{ApplicationID: "radial/" + core.Version},
 	}
 	if len(as.Cloud.Services) == 0 {
