@@ -44,6 +44,8 @@ type Options struct {
 	Port int
 	// Node is "fake" (pods become Ready, no process runs in them) or "real".
 	Node string
+	// MockAKS replaces the server's Azure with a mock that presents the development cluster as an AKS cluster.
+	MockAKS bool
 	// RegistryMirrors are the registry mirrors of the real node, each as REGISTRY=URL.
 	RegistryMirrors []string
 	// Example applies the example application once everything else is ready.
@@ -181,7 +183,7 @@ func (s *supervisor) startProgram(ctx context.Context, spec process.Spec, timeou
 
 // serverSettings begin the variables that reach the server. Otherwise the programs are configured by flags, because the variables in the
 // user's shell are meant for clients.
-var serverSettings = []string{"RADIAL_TERRAFORM_", "RADIAL_BICEP_", "RADIAL_AZURE_", "RADIAL_AWS_"}
+var serverSettings = []string{"RADIAL_TERRAFORM_", "RADIAL_BICEP_", "RADIAL_AZURE_", "RADIAL_AWS_", "RADIAL_BUILD_CONTEXTS="}
 
 // inherited returns those of the user's variables that a program gets.
 func inherited(variables []string, isServer bool) []string {
@@ -279,12 +281,19 @@ func (s *supervisor) startServer(ctx, backgroundCtx context.Context) (string, er
 		},
 	}
 	if s.Services {
-		spec.Env = serviceSettings
+		spec.Env = slices.Clone(serviceSettings)
+	}
+	result := s.url()
+	if s.MockAKS {
+		if err := s.useMockAKS(backgroundCtx, &spec); err != nil {
+			return "", fmt.Errorf("cannot start the mock of AKS: %w", err)
+		}
+		result += ", with a mock of AKS in place of Azure"
 	}
 	if err := s.startProgram(ctx, spec, serverTimeout); err != nil {
 		return "", err
 	}
-	return s.url(), atomicfile.Write(s.dir.URLFile(), []byte(s.url()+"\n"), 0o644)
+	return result, atomicfile.Write(s.dir.URLFile(), []byte(s.url()+"\n"), 0o644)
 }
 
 // ensureDefaults creates the default group and environment and registers the local recipes. Each recipe is

@@ -99,6 +99,7 @@ account. Later starts in the same directory run them too, unless you pass --serv
 	f.CompleteFlag(c, "node", cmdutil.OneOf(dev.NodeFake, dev.NodeReal))
 	c.Flags().StringArrayVar(&o.RegistryMirrors, "registry-mirror", nil,
 		"mirror from which the real node pulls a registry's images, as `REGISTRY=URL` (may be repeated)")
+	c.Flags().BoolVar(&o.MockAKS, "mock-aks", false, "replace Azure with a mock that presents the cluster as an AKS cluster, to try scopes")
 	c.Flags().BoolVar(&detached, "detached", false, "")
 	if err := c.Flags().MarkHidden("detached"); err != nil {
 		panic(err)
@@ -194,6 +195,9 @@ func startDetached(ctx context.Context, o dev.Options, printEvent func(dev.Event
 	cmd := exec.Command(exe, "dev", "start", "--detached", "--dir", string(dir), "--port", strconv.Itoa(o.Port), "--node", o.Node)
 	for _, mirror := range o.RegistryMirrors {
 		cmd.Args = append(cmd.Args, "--registry-mirror", mirror)
+	}
+	if o.MockAKS {
+		cmd.Args = append(cmd.Args, "--mock-aks")
 	}
 	if o.Example {
 		cmd.Args = append(cmd.Args, "--example")
