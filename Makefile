@@ -48,7 +48,7 @@ NODEJS  ?= 22.22.3
 HAS_NODE = tools/node.sh $(BIN)/node $(NODEJS)
 export PATH := $(BIN)/node/bin:$(PATH)
 
-# `make test-all` runs BuildKit and a real node where that is possible. CONTAINERS=0 leaves them out.
+# `make demo` runs BuildKit where that is possible, and `make test-all` also a real node. CONTAINERS=0 leaves them out.
 ifndef CONTAINERS
 CONTAINERS := $(shell tools/can-run-containers.sh >/dev/null && echo 1)
 endif
@@ -376,6 +376,7 @@ REAL_DEMO := $(filter real,$(NODE))
 
 .PHONY: demo
 demo: $(if $(REAL_DEMO),real-demo-notice core-programs $(BIN)/helm realnode,demo-programs)
+demo: $(if $(filter 1,$(CONTAINERS)),image-demo-notice buildkit $(BIN)/registry)
 demo: ## Run the demo on a local cluster; KEEP=1 leaves it running, NODE=real runs real pods
 	@RADIAL_BIN=$(BIN)$(if $(REAL_DEMO),,/demo) KEEP=$(KEEP) NODE=$(NODE) go run ./test/demo
 
@@ -384,6 +385,11 @@ demo: ## Run the demo on a local cluster; KEEP=1 leaves it running, NODE=real ru
 demo-programs: ## Put Radial, Kubernetes, kubectl and Helm into bin/demo, ready-made where possible (COMPILE=1, MIRROR)
 	@[ -e $(BIN)/radial ] || echo "Preparing the programs in bin/demo. Compiling Radial takes about five minutes on two cores, once."
 	@GOGC=400 GOMEMLIMIT=2GiB go run ./tools/demobin -bin=$(BIN) -mirror='$(MIRROR)' $(if $(filter-out 0,$(COMPILE)),-compile) $(CORE_PROGRAMS)
+
+.PHONY: image-demo-notice
+image-demo-notice:
+	@[ -e $(BIN)/buildkit/buildkitd ] || \
+	  echo "This machine can show an image build, so BuildKit is compiled and a missing runc installed. CONTAINERS=0 leaves that out."
 
 .PHONY: real-demo-notice
 real-demo-notice:

@@ -1,9 +1,10 @@
 // Command demo starts Radial in developer mode and shows each of its systems in a part of its own, on one cluster.
 // It checks each step, and exits with an error if a check fails.
 //
-//	make demo            run the demo and clean up; in a terminal, open the dashboard and pause for it
-//	make demo KEEP=1     leave Radial running, with the results of all parts
-//	make demo NODE=real  run real pods from locally built programs (needs root; see docs/development/cluster.md)
+//	make demo               run the demo and clean up; in a terminal, open the dashboard and pause for it
+//	make demo KEEP=1        leave Radial running, with the results of all parts
+//	make demo CONTAINERS=0  leave out the image build, which runs only for root on Linux
+//	make demo NODE=real     run real pods from locally built programs (needs root; see docs/development/cluster.md)
 package main
 
 import (
@@ -33,6 +34,8 @@ type demo struct {
 	root, bin, dir string
 	node           string
 	keep, attended bool
+	// builder is nil if the demo builds no image.
+	builder *walkthrough.Builder
 }
 
 func main() {
@@ -70,7 +73,15 @@ func newDemo() (d demo, err error) {
 func (d demo) charts() string { return filepath.Join(d.root, "examples", "demo") }
 
 func (d demo) run(ctx context.Context) error {
-	w := &walkthrough.Walk{Bin: d.bin, Dir: d.dir, Charts: d.charts(), Namespace: namespace, Reporter: printer{}}
+	if os.Getenv("CONTAINERS") == "1" { // The Makefile has found that BuildKit can run, and has built it.
+		var err error
+		if d.builder, err = walkthrough.NewBuilder(d.root); err != nil {
+			return err
+		}
+		defer d.builder.Close()
+	}
+
+	w := &walkthrough.Walk{Bin: d.bin, Dir: d.dir, Charts: d.charts(), Namespace: namespace, Builder: d.builder, Reporter: printer{}}
 	err := d.tell(ctx, w)
 	if err != nil || !d.keep {
 		err = d.cleanUp(ctx, err)
@@ -146,6 +157,9 @@ func stateDir(root string, keep bool) (string, error) {
 func (d demo) radial(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(d.bin, "radial"), append(args, "--dir", d.dir)...)
 	cmd.Env = append(os.Environ(), "RADIAL_SERVER=", "RADIAL_CONTEXT=")
+	if d.builder != nil {
+		cmd.Env = append(cmd.Env, d.builder.Env()...)
+	}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = time.Minute
 	out, err := cmd.CombinedOutput()

@@ -73,7 +73,7 @@ func TestArchiveRunsTheExampleAndTheWalkthroughOnAnEmptyMachine(t *testing.T) {
 	t.Setenv("BROWSER", browser)
 
 	defer radial("dev", "stop")
-	started := radial("dev", "start", "--detach", "--example", "--open")
+	started := radial(append([]string{"dev", "start", "--detach", "--example", "--open"}, walkthrough.DemoFlags...)...)
 	dashboard := strings.TrimSpace(string(read(t, state, "server.url"))) + "/dashboard/"
 	wantText(t, "the output of dev start", started, "Dashboard: "+dashboard, `PATH="$PATH":'`+folder+`'`)
 
@@ -96,4 +96,7 @@ func TestArchiveRunsTheExampleAndTheWalkthroughOnAnEmptyMachine(t *testing.T) {
 		Bin: folder, Dir: state, Charts: filepath.Join(folder, "examples", "demo"), Namespace: "demo", Reporter: walkthrough.Log(t.Log),
 	}
 	check(t, w.Run(ctx, walkthrough.Steps(), func(n int, s walkthrough.Step) { t.Logf("step %d: %s", n, s.Title) }))
+
+	demo := &walkthrough.Walk{Bin: folder, Dir: state, Charts: w.Charts, Namespace: "shop", Reporter: w.Reporter}
+	check(t, demo.RunDemo(ctx, walkthrough.Log(t.Log)))
 }

@@ -46,6 +46,7 @@ func newClone(t *testing.T, mode fs.FileMode) *clone {
 		".gitignore", "LICENSE", "charts/radial", "examples/demo", "examples/bicep", "examples/recipe-test", "examples/cloud-provider",
 		"examples/golden-chart", "cmd/*/main.go",
 		"providers/*/cmd/*/main.go", "web/package-lock.json", "internal/controlplane/view/dashboard/dist/licenses.txt",
+		"examples/resource-type", "examples/stack",
 	} {
 		matches, err := fs.Glob(os.DirFS(root), pattern)
 		check(t, err)

@@ -24,7 +24,10 @@ import (
 var archiveReadme []byte
 
 // exampleDirs are the examples that need no compiler.
-var exampleDirs = []string{"examples/demo", "examples/bicep", "examples/recipe-test", "examples/cloud-provider", "examples/golden-chart"}
+var exampleDirs = []string{
+	"examples/demo", "examples/bicep", "examples/recipe-test", "examples/resource-type", "examples/stack", "examples/cloud-provider",
+	"examples/golden-chart",
+}
 
 // entry is a file in an archive. Its content is in the file at path, or in content if path is empty.
 type entry struct {

@@ -18,12 +18,14 @@ type Part struct {
 }
 
 // DemoFlags are the flags of radial dev start that the parts need.
-var DemoFlags = []string{"--services"}
+var DemoFlags = []string{"--mock-aks", "--services"}
 
 // Parts returns the parts of the demo in order.
 func (w *Walk) Parts() []Part {
 	return []Part{
 		w.adoptionPart(),
+		w.resourceTypePart(),
+		w.stackPart(),
 		w.providerPart(),
 	}
 }

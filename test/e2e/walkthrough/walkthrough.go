@@ -6,10 +6,12 @@ package walkthrough
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,6 +48,8 @@ type Walk struct {
 	Image string
 	// RealPods indicates that pods run real processes, so their logs are checked too.
 	RealPods bool
+	// Builder lets the demo build an image. Without one, that step is left out.
+	Builder *Builder
 	// Reporter receives the walkthrough's progress.
 	Reporter Reporter
 
@@ -190,25 +194,37 @@ func (w *Walk) command(ctx context.Context, name string, args ...string) (string
 	if name == "devcluster" {
 		display = args
 	}
-	w.Reporter.Do(w.shortenPaths(strings.Join(display, " ")))
+	w.Reporter.Do(w.asTyped(display))
 	cmd := exec.CommandContext(ctx, filepath.Join(w.Bin, name), args...)
 	cmd.Env = append(os.Environ(), "RADIAL_DIR="+w.Dir, "RADIAL_SERVER=", "KUBECONFIG="+w.kubeconfig(),
 		"HELM_CACHE_HOME="+filepath.Join(w.Dir, "helm"), "HELM_CONFIG_HOME="+filepath.Join(w.Dir, "helm"),
 		"HELM_DATA_HOME="+filepath.Join(w.Dir, "helm"))
-	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
-	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("%s: %w: %s", strings.Join(display, " "), err, strings.TrimSpace(errs.String()+out.String()))
+	out, err := cmd.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return string(out), fmt.Errorf("%s: %w: %s", strings.Join(display, " "), err, bytes.TrimSpace(slices.Concat(exit.Stderr, out)))
 	}
-	return out.String(), nil
+	return string(out), err
 }
 
-// shortenPaths makes the paths in a command relative to the repository root.
-func (w *Walk) shortenPaths(command string) string {
-	if root := filepath.Dir(filepath.Dir(w.Charts)); root != "" {
-		command = strings.ReplaceAll(command, root+string(filepath.Separator), "")
+// quietly returns a walk that reports nothing, for the commands of a check.
+func (w *Walk) quietly() *Walk {
+	quiet := *w
+	quiet.Reporter = Log(func(...any) {})
+	return &quiet
+}
+
+// asTyped returns a command as a user would type it in the repository's root.
+func (w *Walk) asTyped(args []string) string {
+	root := filepath.Dir(filepath.Dir(w.Charts)) + string(filepath.Separator)
+	var words []string
+	for _, arg := range args {
+		word := strings.TrimPrefix(arg, root)
+		if strings.ContainsAny(word, ` "{`) {
+			word = "'" + word + "'"
+		}
+		words = append(words, word)
 	}
-	return command
+	return strings.Join(words, " ")
 }
 
 // checkFailed returns the error for a failed check.

@@ -1,0 +1,16 @@
+param aks resource 'Microsoft.ContainerService/managedClusters@2022-04-01'
+
+import kubernetes as k8s {
+  scope: toDeploymentScope(aks)
+  namespace: 'default'
+}
+
+resource settings 'core/ConfigMap@v1' = {
+  metadata: { name: 'settings' }
+  data: { currency: 'EUR' }
+}
+
+resource banner 'core/ConfigMap@v1' = {
+  metadata: { name: 'banner' }
+  data: { text: 'The sale ends on Sunday.' }
+}
