@@ -14,7 +14,7 @@ import (
 
 // TestTutorials runs each tutorial as it is printed, in one shell, and compares the standard output of its commands with the page.
 func TestTutorials(t *testing.T) {
-	for _, page := range []string{"adopt-a-chart", "first-recipe", "first-bicep-application", "first-cloud-resources"} {
+	for _, page := range []string{"adopt-a-chart", "first-recipe", "first-stack", "first-bicep-application", "first-cloud-resources"} {
 		t.Run(page, func(t *testing.T) {
 			raw, err := os.ReadFile("../../docs/start/" + page + ".md")
 			if err != nil {
@@ -51,7 +51,11 @@ diff() { command diff "$@" || [ $? = 1 ]; }
 kubectl() { devcluster kubectl "$@"; }
 `, examples)
 	for _, s := range steps {
-		script += fmt.Sprintf("%s\nprintf %q\n", s.Command, separator)
+		command := s.Command
+		if strings.HasPrefix(strings.ToLower(s.Shown), "error") { // The command must fail, and its message is compared too.
+			command = fmt.Sprintf("if {\n%s\n} 2>&1; then exit 1; fi", command)
+		}
+		script += fmt.Sprintf("%s\nprintf %q\n", command, separator)
 	}
 	a := execute(t, "bash", []string{"HOME=" + dir, "RADIAL_DIR=", "RADIAL_SERVER=", "KUBECONFIG=", "PATH=" + bin + ":" + os.Getenv("PATH")},
 		"-c", script)
