@@ -27,7 +27,7 @@ import (
 //	status.json             the running installation, written when everything is ready (see Status)
 //	port                    the control plane's port, saved so that the URL is stable
 //	radial.db  key          the control plane's store and the key that seals it
-//	mock-aks.crt            the certificate of the mock of AKS; rewritten at every start with it
+//	mock-aks.crt            the certificate of the mock of AKS, if the last start had it
 //	recipes/                templates of the local recipes; rewritten at every start
 //	offered.json            local recipes that were registered before and are not registered again
 //	identities/             kubeconfig and token of each program's ServiceAccount

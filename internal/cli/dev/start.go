@@ -289,6 +289,8 @@ func (s *supervisor) startServer(ctx, backgroundCtx context.Context) (string, er
 			return "", fmt.Errorf("cannot start the mock of AKS: %w", err)
 		}
 		result += ", with a mock of AKS in place of Azure"
+	} else if err := removeIfExists(s.dir.mockAKSCertificate()); err != nil {
+		return "", err
 	}
 	if err := s.startProgram(ctx, spec, serverTimeout); err != nil {
 		return "", err

@@ -75,6 +75,9 @@ account. Later starts in the same directory run them too, unless you pass --serv
 			if !c.Flags().Changed("services") {
 				o.Services = dev.Dir(o.Dir).HasServices()
 			}
+			if !c.Flags().Changed("mock-aks") {
+				o.MockAKS = dev.Dir(o.Dir).HasMockAKS()
+			}
 			switch {
 			case detached:
 				return runDetached(c.Context(), f, o)
@@ -99,7 +102,8 @@ account. Later starts in the same directory run them too, unless you pass --serv
 	f.CompleteFlag(c, "node", cmdutil.OneOf(dev.NodeFake, dev.NodeReal))
 	c.Flags().StringArrayVar(&o.RegistryMirrors, "registry-mirror", nil,
 		"mirror from which the real node pulls a registry's images, as `REGISTRY=URL` (may be repeated)")
-	c.Flags().BoolVar(&o.MockAKS, "mock-aks", false, "replace Azure with a mock that presents the cluster as an AKS cluster, to try scopes")
+	c.Flags().BoolVar(&o.MockAKS, "mock-aks", false,
+		"replace Azure with a mock that presents the cluster as an AKS cluster, to try scopes (default: as at the last start)")
 	c.Flags().BoolVar(&detached, "detached", false, "")
 	if err := c.Flags().MarkHidden("detached"); err != nil {
 		panic(err)
@@ -196,13 +200,10 @@ func startDetached(ctx context.Context, o dev.Options, printEvent func(dev.Event
 	for _, mirror := range o.RegistryMirrors {
 		cmd.Args = append(cmd.Args, "--registry-mirror", mirror)
 	}
-	if o.MockAKS {
-		cmd.Args = append(cmd.Args, "--mock-aks")
-	}
 	if o.Example {
 		cmd.Args = append(cmd.Args, "--example")
 	}
-	cmd.Args = append(cmd.Args, "--services="+strconv.FormatBool(o.Services))
+	cmd.Args = append(cmd.Args, "--services="+strconv.FormatBool(o.Services), "--mock-aks="+strconv.FormatBool(o.MockAKS))
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{w}
 	cmd.Dir = string(dir)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

@@ -88,7 +88,7 @@ func (s *Server) signIn(w http.ResponseWriter, r *http.Request) {
 	if !equal(r.PostFormValue("client_secret"), s.clientSecret) {
 		reply(w, http.StatusUnauthorized, object{
 			"error":             "invalid_client",
-			"error_description": "The mock of AKS accepts only the server's own identity. To reach Azure, start Radial without --mock-aks.",
+			"error_description": "The mock of AKS accepts only the server's own identity. To reach Azure, start Radial with --mock-aks=false.",
 		})
 		return
 	}
@@ -107,7 +107,7 @@ func (s *Server) listCredentials(w http.ResponseWriter, r *http.Request) {
 	listsCredentials := strings.EqualFold(action, "listClusterAdminCredential") || strings.EqualFold(action, "listClusterUserCredential")
 	if r.Method != http.MethodPost || !listsCredentials || !strings.EqualFold(path.Dir(r.URL.Path), ClusterID) {
 		fail(w, http.StatusUnprocessableEntity, "NotEmulated",
-			fmt.Sprintf("The mock of AKS only lists the credentials of %s. To reach Azure, start Radial without --mock-aks.", ClusterID))
+			fmt.Sprintf("The mock of AKS only lists the credentials of %s. To reach Azure, start Radial with --mock-aks=false.", ClusterID))
 		return
 	}
 

@@ -28,8 +28,8 @@ func TestOnlyTheServerGetsTheCredentialAndNothingIsReportedAsGone(t *testing.T) 
 		body                      string
 	}{
 		"the server signs in":        {"POST", signIn, "", "client_secret=" + s.clientSecret, 200, s.accessToken},
-		"another client does not":    {"POST", signIn, "", "client_secret=other", 401, "without --mock-aks"},
-		"nor one without a secret":   {"POST", signIn, "", "", 401, "without --mock-aks"},
+		"another client does not":    {"POST", signIn, "", "client_secret=other", 401, "with --mock-aks=false"},
+		"nor one without a secret":   {"POST", signIn, "", "", 401, "with --mock-aks=false"},
 		"the cluster's credential":   {"POST", ClusterID + list, s.accessToken, "", 200, credential},
 		"an id in another case":      {"POST", strings.ToLower(ClusterID) + list, s.accessToken, "", 200, credential},
 		"a request without a token":  {"POST", ClusterID + list, "", "", 401, "InvalidAuthenticationToken"},
