@@ -21,7 +21,8 @@ func TestOnlyTheServerGetsTheCredentialAndNothingIsReportedAsGone(t *testing.T) 
 	}
 	client := httpclient.New(httpclient.Options{Roots: roots})
 
-	const signIn, list, credential = "/tenant/oauth2/v2.0/token", "/listClusterAdminCredential", `"value":"a2V5"`
+	const signIn, list = "/tenant/oauth2/v2.0/token", "/listClusterAdminCredential"
+	const credential = `"value":"a2V5"`
 	for name, c := range map[string]struct {
 		method, path, token, form string
 		status                    int
