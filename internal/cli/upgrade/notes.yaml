@@ -12,8 +12,17 @@
   notes:
     - topic: templates
       text: >-
-        A template or a recipe that makes a string from a secret property now fails, where it deployed empty text. Read the secret with
-        [`listSecrets()`](reference/secrets.md).
+        A template or a Bicep recipe that [makes a string from a secret property](reference/template-language.md#secret-properties) now
+        fails, where it deployed empty text. Read the secret with `listSecrets()`, register the recipe with `--connection-secrets`, or
+        write `?? ''` if you want the empty text.
+    - topic: stacks
+      text: >-
+        Giving a stack another environment with `-e` [needs `--move`](guides/deployments.md), unless both environments have the same scope
+        in Azure. Creating a stack with `-e` needs `-g` if another group has a stack of that name without an environment.
+    - topic: scripts
+      text: >-
+        The Recipe that `radial catalog` prints reads each required secret from a Secret, where it had an example value. A script that
+        applies it must create that Secret.
 
 - commit: "0cceae87"
   name: "0.5.0"
