@@ -216,6 +216,8 @@ type GraphResource struct {
 	Health string `json:"health,omitempty"`
 	// HealthReason explains any health other than HealthProvisioned.
 	HealthReason string `json:"healthReason,omitempty"`
+	// Incomplete says why the resource may lack connections of the kind [EdgeFound]. It is set only with [FoundParameter].
+	Incomplete string `json:"incomplete,omitempty"`
 }
 
 // These are the values of [GraphResource.Health]. It equals [TopologyNode.OverallHealth], except that a graph writes
@@ -235,6 +237,8 @@ type GraphConnection struct {
 	Direction string `json:"direction"`
 	Kind      string `json:"kind,omitempty"`
 	Name      string `json:"name,omitempty"`
+	// FoundIn says where the address of a connection of the kind [EdgeFound] is, as in "variable DB_HOST".
+	FoundIn string `json:"foundIn,omitempty"`
 }
 
 // GraphOutput is an output resource.

@@ -11,6 +11,9 @@ type Explanation struct {
 	// Chain begins with the subject of the question and ends with the root cause. If the subject is ready, it is the
 	// only entry.
 	Chain []Cause `json:"chain"`
+	// PossibleCauses are the failed targets of the informing edges of a workload that has failed by itself, such as those of the
+	// kind [EdgeFound].
+	PossibleCauses []Cause `json:"possibleCauses,omitempty"`
 	// NextStep is the one thing to do about the root cause.
 	NextStep string `json:"nextStep,omitempty"`
 	// Operation is the latest operation that matters to the chain, if there is one.

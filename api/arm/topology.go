@@ -54,6 +54,8 @@ type TopologyNode struct {
 	Backups *BackupStatus `json:"backups,omitempty"`
 	// Edges lead to the nodes that this one uses or has created. A target may be absent from the topology.
 	Edges []TopologyEdge `json:"edges,omitempty"`
+	// Incomplete says why the node may lack edges of the kind [EdgeFound]. It is set only with [FoundParameter].
+	Incomplete string `json:"incomplete,omitempty"`
 	// Revision changes whenever the node's resource, object or events do, so that clients can read its details again.
 	Revision string `json:"revision,omitempty"`
 }
@@ -88,10 +90,12 @@ const (
 // TopologyEdge is an edge from a [TopologyNode] to the node with the id To.
 type TopologyEdge struct {
 	To string `json:"to"`
-	// Kind is Connection, Dependency or Reference, as in a [GraphConnection], or EdgeRecipe or EdgeOutput.
+	// Kind is Connection, Dependency or Reference, as in a [GraphConnection], or EdgeFound, EdgeRecipe or EdgeOutput.
 	Kind string `json:"kind"`
 	// Name is the name of a connection.
 	Name string `json:"name,omitempty"`
+	// FoundIn says where the address of an edge of the kind [EdgeFound] is.
+	FoundIn string `json:"foundIn,omitempty"`
 }
 
 // EdgeRecipe leads from a resource to the recipe that provisioned it, and EdgeOutput to an object that it consists of.

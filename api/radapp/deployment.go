@@ -31,8 +31,8 @@ const (
 	//
 	//radial:annotation on ServiceAccounts; by the controller
 	AnnotationIdentityOf = "radapp.io/identity-of"
-	// AnnotationUses adds a connection to the graph and injects nothing. Its value is a Recipe or workload:name, and the
-	// rest of the key is the name of the connection.
+	// AnnotationUses adds a connection to the graph and injects nothing. Its value is a Recipe, workload:name or
+	// workload:namespace/name, and the rest of the key is the name of the connection.
 	//
 	//radial:annotation on workloads and Recipes; by users
 	AnnotationUses = "radapp.io/uses-"

@@ -4,12 +4,8 @@
 // A proposal never changes a pod template, so applying it restarts nothing. Secret values are read to recognize
 // addresses, but a proposal only refers to them by the Secret's name and key.
 //
-// It looks for addresses in env, envFrom, commands, arguments, and the files of mounted ConfigMaps and Secrets:
-//
-//   - A host without a scheme or a port counts only under a name such as DB_HOST or --upstream, or in a command such as "nc -z db 5432".
-//   - DB_PORT, DB_NAME, DB_USER and DB_PASSWORD complete an address. So do the port and the database in the same block of a file, and the
-//     arguments of clients such as psql. A note says so if a file leaves open which address a database belongs to.
-//   - Addresses under names such as NO_PROXY and ALLOWED_ORIGINS, and Services that select the workload itself, are not connections.
+// Package address finds the addresses. A note says so if a file leaves open which address a database belongs to. A Service that
+// selects the workload itself is not a connection.
 //
 // A new Recipe gets a type of Radius.* where one fits. A database or a user that was not found is the empty string, so that a connection
 // does not pass the type's default. Where a template may render several workloads, the annotations are conditional on the name.
@@ -27,6 +23,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -34,6 +31,11 @@ import (
 const (
 	annotationRelease  = "meta.helm.sh/release-name"
 	defaultEnvironment = "default"
+
+	kindSecret    = address.KindSecret
+	kindConfigMap = address.KindConfigMap
+	kindRecipe    = "Recipe"
+	kindService   = "Service"
 )
 
 // Namespace contains the objects that could be read in a namespace.
@@ -50,13 +52,10 @@ type Namespace struct {
 }
 
 // Object names an object in the namespace.
-type Object struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
-}
+type Object = address.Object
 
-// String returns the kind and the name.
-func (o Object) String() string { return o.Kind + " " + o.Name }
+func recipeObject(name string) Object  { return Object{Kind: kindRecipe, Name: name} }
+func serviceObject(name string) Object { return Object{Kind: kindService, Name: name} }
 
 // Workload is an object of one of [workload.Kinds].
 type Workload struct {
@@ -75,7 +74,19 @@ func WorkloadOf(w *workload.Workload) Workload {
 	}}
 }
 
-func (w Workload) object() Object { return Object{w.Kind, w.Name} }
+func (w Workload) object() Object { return Object{Kind: w.Kind, Name: w.Name} }
+
+func (w Workload) settings() address.Workload {
+	return address.Workload{Namespace: w.Namespace, Name: w.Name, Pod: &w.Template.Spec}
+}
+
+// References returns the Secrets and ConfigMaps whose content [Propose] needs for the workload.
+func (w Workload) References() []Object {
+	if w.skipReason() != "" {
+		return nil
+	}
+	return w.settings().Sources()
+}
 
 // Release returns the name of the Helm release that installed the workload, if any.
 func (w Workload) Release() string { return w.Annotations[annotationRelease] }
@@ -205,7 +216,7 @@ func Propose(ns Namespace, o Options) *Proposal {
 
 func (p *Proposal) markUsed(service *corev1.Service, backends []Workload) {
 	if service != nil {
-		p.used[Object{kindService, service.Name}] = true
+		p.used[serviceObject(service.Name)] = true
 	}
 	for _, w := range backends {
 		p.used[w.object()] = true
@@ -221,7 +232,7 @@ func (p *Proposal) unusedServices(ns Namespace, o Options) []string {
 		if len(backends) == 0 {
 			unused = o.Selects(Workload{ObjectMeta: s.ObjectMeta}) && s.Labels["provider"] != "kubernetes"
 		}
-		if unused && !p.used[Object{kindService, s.Name}] && s.Annotations[radapp.AnnotationOwner] == "" {
+		if unused && !p.used[serviceObject(s.Name)] && s.Annotations[radapp.AnnotationOwner] == "" {
 			names = append(names, s.Name)
 		}
 	}
@@ -308,11 +319,7 @@ func (a *Adoption) connect(to Object, reason string) {
 }
 
 // toName turns text into a name of lowercase letters, digits and hyphens.
-func toName(text string) string { return strings.Join(words(text), "-") }
-
-func words(text string) []string {
-	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
-}
+func toName(text string) string { return strings.Join(address.Words(text), "-") }
 
 // maxName leaves space for a number and the prefix "connection-" in the 63 characters of an annotation's name.
 const maxName = 47

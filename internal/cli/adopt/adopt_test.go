@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -33,11 +32,15 @@ func shop(t testing.TB, container string) Namespace {
 		Name:      "shop",
 		Workloads: []Workload{deployment(t, "web", container), deployment(t, "api", "image: api"), deployment(t, "cache", "image: 'a/redis:7'")},
 		Data: map[Object]map[string]string{
-			{kindSecret, "db"}:        {"DB_URL": "postgres://s3cret:s3cret@s3cret.example/s3cret", "pw": "s3cret", "h": "s3cret.example"},
-			{kindSecret, "file"}:      {"a.ini": "a=redis://s3cret:s3cret@cache/s3cret\nb=postgres://s3cret.example\nc=s3cret.example:5432"},
-			{kindSecret, "absent"}:    nil,
-			{kindConfigMap, "config"}: {"HOST": "api"},
-			{kindConfigMap, "files"}:  {"proxy.conf": "# redis://cache\nproxy_pass http://api:80;"},
+			{Kind: kindSecret, Name: "db"}: {
+				"DB_URL": "postgres://s3cret:s3cret@s3cret.example/s3cret", "pw": "s3cret", "h": "s3cret.example",
+			},
+			{Kind: kindSecret, Name: "file"}: {
+				"a.ini": "a=redis://s3cret:s3cret@cache/s3cret\nb=postgres://s3cret.example\nc=s3cret.example:5432",
+			},
+			{Kind: kindSecret, Name: "absent"}:    nil,
+			{Kind: kindConfigMap, Name: "config"}: {"HOST": "api"},
+			{Kind: kindConfigMap, Name: "files"}:  {"proxy.conf": "# redis://cache\nproxy_pass http://api:80;"},
 		},
 	}
 	for _, w := range ns.Workloads {
@@ -216,30 +219,4 @@ func TestMetadataChoosesTheApplicationOrSkipsTheWorkload(t *testing.T) {
 			t.Errorf("with %s, got %s, want %s", fields, got, want)
 		}
 	}
-}
-
-func checkPasswordIsNoAddress(t *testing.T, password string) {
-	for _, form := range []string{"postgres://user:%s@db/shop", "postgres://db/shop?password=%s", "user:%s@tcp(db:1)/shop"} {
-		text := fmt.Sprintf(form, password)
-		if a := parseAddress(text); a.host != "" && (a.host != "db" || a.database != "shop") {
-			t.Fatalf("%q gives %+v, want db and shop, or no host", text, a)
-		}
-	}
-}
-
-func TestPasswordsAreNeverParsedAsAddresses(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	parts := []string{"a", "1", "@", "/", ":", "?", "#", ";", ",", " ", "\n", "host=", "@tcp(", ")"}
-	for range 5000 {
-		password := ""
-		for range random.IntN(8) {
-			password += parts[random.IntN(len(parts))]
-		}
-		checkPasswordIsNoAddress(t, password)
-	}
-}
-
-func FuzzParseAddress(f *testing.F) {
-	f.Add("1/a@b")
-	f.Fuzz(checkPasswordIsNoAddress)
 }

@@ -47,7 +47,7 @@ func ReleaseSources(record string) map[Object]string {
 	for text := range strings.SplitSeq(release.Manifest, "\n---") {
 		var o metav1.PartialObjectMetadata
 		if m := sourceComment().FindStringSubmatch(text); m != nil && new(document.KubernetesYAML).Unmarshal([]byte(text), &o) == nil {
-			sources[Object{o.Kind, o.Name}] = m[1]
+			sources[Object{Kind: o.Kind, Name: o.Name}] = m[1]
 		}
 	}
 	return sources
@@ -108,7 +108,7 @@ func (c Chart) Edit(p *Proposal) (changed map[string]string, problems []string) 
 // belongsWith reports whether the Recipe can be part of the release of a workload that uses it.
 func (r *Recipe) belongsWith(a *Adoption) bool {
 	return r.origin != "" && r.release == a.workload.Release() &&
-		slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.Object == Object{kindRecipe, r.Name} })
+		slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.Object == recipeObject(r.Name) })
 }
 
 // addRecipe adds a template for a Recipe unless the chart has one.

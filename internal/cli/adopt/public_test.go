@@ -28,7 +28,7 @@ func namespaceOf(t *testing.T, manifests []byte) Namespace {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		switch text, object := string(marshal(o.Object)), (Object{o.GetKind(), o.GetName()}); object.Kind {
+		switch text, object := string(marshal(o.Object)), (Object{Kind: o.GetKind(), Name: o.GetName()}); object.Kind {
 		case kindService:
 			ns.Services = append(ns.Services, parse[corev1.Service](t, text))
 		case kindConfigMap:
@@ -56,7 +56,7 @@ func namespaceOf(t *testing.T, manifests []byte) Namespace {
 func connectionsOf(p *Proposal) (all []string) {
 	for _, a := range p.Workloads {
 		for _, c := range a.Connections {
-			i := slices.IndexFunc(p.Recipes, func(r *Recipe) bool { return c.Object == Object{kindRecipe, r.Name} && len(r.servers) > 0 })
+			i := slices.IndexFunc(p.Recipes, func(r *Recipe) bool { return c.Object == recipeObject(r.Name) && len(r.servers) > 0 })
 			if i < 0 {
 				all = append(all, a.Name+">"+c.Name)
 				continue

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
@@ -66,7 +67,7 @@ func (p *Proposal) addRecipes(ns Namespace, all []dependency) {
 			p.Recipes = append(p.Recipes, r)
 		}
 		for _, d := range group {
-			d.user.connect(Object{kindRecipe, r.Name}, d.reason())
+			d.user.connect(recipeObject(r.Name), d.reason())
 		}
 	}
 }
@@ -79,13 +80,13 @@ func (d dependency) groupIn(groups [][]dependency, namespace string) int {
 		if g[0].user.environment() != d.user.environment() || g[0].server(namespace) != d.server(namespace) {
 			continue
 		}
-		if d.databaseName() == g[0].databaseName() ||
-			d.databaseName() == "" && slices.ContainsFunc(g, func(other dependency) bool { return other.user == d.user }) {
+		if d.DatabaseName() == g[0].DatabaseName() ||
+			(d.DatabaseName() == "" && slices.ContainsFunc(g, func(other dependency) bool { return other.user == d.user })) {
 			return i
 		}
 		onServer = append(onServer, i)
 	}
-	if len(onServer) == 1 && d.databaseName() == "" {
+	if len(onServer) == 1 && d.DatabaseName() == "" {
 		return onServer[0]
 	}
 	return -1
@@ -97,11 +98,11 @@ func (p *Proposal) hasRecipe(name string) bool {
 
 // completeness ranks a dependency by whether it names a database, and then by its number of values.
 func (d dependency) completeness() int {
-	n := len(d.related)
-	if d.setting.secret() {
+	n := len(d.Related)
+	if d.Setting.Secret() {
 		n += 4
 	}
-	if d.databaseName() != "" {
+	if d.DatabaseName() != "" {
 		n += 10
 	}
 	return n
@@ -119,7 +120,7 @@ func (p *Proposal) recipeFor(ns Namespace, group []dependency) *Recipe {
 	}
 	r := &Recipe{
 		Spec: spec, proposed: spec, origin: d.origin(ns.Name), release: d.user.workload.Release(),
-		Reason: fmt.Sprintf("%s uses %s, recognized by %s", d.user.Object, d.technology.title, d.evidence), servers: map[string]string{},
+		Reason: fmt.Sprintf("%s uses %s, recognized by %s", d.user.Object, d.Technology.Title, d.Evidence), servers: map[string]string{},
 	}
 	for _, w := range d.backends {
 		name := freeName(w.Name, func(name string) bool { return r.servers[radapp.AnnotationUses+name] != "" })
@@ -142,9 +143,9 @@ func (p *Proposal) recipeFor(ns Namespace, group []dependency) *Recipe {
 		}
 		return r
 	}
-	base := d.technology.names[0]
-	if d.service != nil {
-		base = d.service.Name
+	base := d.Technology.Names[0]
+	if d.Service != nil {
+		base = d.Service.Name
 	}
 	r.Name = freeName(base, func(name string) bool {
 		return p.hasRecipe(name) || slices.ContainsFunc(ns.Recipes, func(old radapp.Recipe) bool { return old.Name == name }) ||
@@ -152,7 +153,7 @@ func (p *Proposal) recipeFor(ns Namespace, group []dependency) *Recipe {
 	})
 	for _, s := range omitted {
 		p.note("Recipe %s omits the credentials or value in %s of %s; before you inject its data, "+
-			"put its secret values into one Secret and name that in spec.valuesFrom", r.Name, s.place, d.user.Object)
+			"put its secret values into one Secret and name that in spec.valuesFrom", r.Name, s.Place, d.user.Object)
 	}
 	return r
 }
@@ -162,7 +163,7 @@ func (ns Namespace) existingRecipe(group []dependency) *radapp.Recipe {
 	for _, proposed := range []bool{true, false} {
 		for _, d := range group {
 			for i, r := range ns.Recipes {
-				if d.databaseName() == group[0].databaseName() && cmp.Or(r.Spec.Environment, defaultEnvironment) == d.user.environment() &&
+				if d.DatabaseName() == group[0].DatabaseName() && cmp.Or(r.Spec.Environment, defaultEnvironment) == d.user.environment() &&
 					(r.Annotations[annotationOrigin] == d.origin(ns.Name) || !proposed && d.representedBy(r, ns)) {
 					return &ns.Recipes[i]
 				}
@@ -186,15 +187,15 @@ func (ns Namespace) awaitsRecipe(name string) bool {
 
 // origin identifies a dependency across runs. It contains no secret value.
 func (d dependency) origin(namespace string) string {
-	reference := func(s setting) string { return "secret/" + s.from.Name + "/" + s.key }
+	reference := func(s address.Setting) string { return "secret/" + s.From.Name + "/" + s.Key }
 	values, _, _ := d.values()
-	origin := shortHost(d.host, namespace)
-	if d.setting.secret() {
-		origin = reference(d.setting)
-	} else if port := values["port"]; port != nil && port != d.technology.port {
+	origin := shortHost(d.Host, namespace)
+	if d.Setting.Secret() {
+		origin = reference(d.Setting)
+	} else if port := values["port"]; port != nil && port != d.Technology.Port {
 		origin += fmt.Sprint(":", port)
 	}
-	if s := d.related["database"]; s.secret() {
+	if s := d.Related["database"]; s.Secret() {
 		origin += "/" + reference(s)
 	} else if database, ok := values["database"].(string); ok {
 		origin += "/" + database
@@ -208,73 +209,75 @@ func (d dependency) representedBy(r radapp.Recipe, ns Namespace) bool {
 		Host, Database string
 		Port           json.Number
 	}
-	if r.Spec.Values != nil && json.Unmarshal(r.Spec.Values.Raw, &values) != nil ||
-		values.Database != "" && d.databaseName() != "" && values.Database != d.databaseName() {
+	if (r.Spec.Values != nil && json.Unmarshal(r.Spec.Values.Raw, &values) != nil) ||
+		(values.Database != "" && d.DatabaseName() != "" && values.Database != d.DatabaseName()) {
 		return false
 	}
-	if from := r.Spec.ValuesFrom; from != nil && d.setting.from == (Object{kindSecret, from.SecretName}) {
-		if t := d.technology.resourceType; len(from.Keys) == 0 && (r.Spec.Type == t || r.Spec.Type == formerType(t)) ||
-			slices.ContainsFunc(slices.Sorted(maps.Keys(from.Keys)), func(name string) bool { return from.Keys[name] == d.setting.key }) {
+	if from := r.Spec.ValuesFrom; from != nil && d.Setting.From == (Object{Kind: kindSecret, Name: from.SecretName}) {
+		if t := d.recipeType().name; (len(from.Keys) == 0 && (r.Spec.Type == t || r.Spec.Type == formerType(t))) ||
+			slices.ContainsFunc(slices.Sorted(maps.Keys(from.Keys)), func(name string) bool { return from.Keys[name] == d.Setting.Key }) {
 			return true
 		}
 	}
-	other := dependency{address: address{host: values.Host, port: parsePort(values.Port.String())}, technology: d.technology}
+	other := dependency{Reference: &address.Reference{
+		Address: address.Address{Host: values.Host, Port: address.ParsePort(values.Port.String())}, Technology: d.Technology,
+	}}
 	_, other.backends = ns.resolve(values.Host)
 	return values.Host != "" && other.server(ns.Name) == d.server(ns.Name)
 }
 
 // values divides the connection data into public values, references to one Secret, and the settings that fit neither.
 // This is the only function that copies values into a proposal.
-func (d dependency) values() (public map[string]any, from *radapp.ValuesSource, omitted []setting) {
+func (d dependency) values() (public map[string]any, from *radapp.ValuesSource, omitted []address.Setting) {
 	public = map[string]any{}
-	refer := func(property string, s setting) {
+	refer := func(property string, s address.Setting) {
 		if from == nil {
-			from = &radapp.ValuesSource{SecretName: s.from.Name, Keys: map[string]string{}}
+			from = &radapp.ValuesSource{SecretName: s.From.Name, Keys: map[string]string{}}
 		}
-		if from.SecretName == s.from.Name {
-			from.Keys[property] = s.key
+		if from.SecretName == s.From.Name {
+			from.Keys[property] = s.Key
 		} else {
 			omitted = append(omitted, s)
 		}
 	}
 	switch {
-	case d.setting.secret() && d.bare:
-		refer("host", d.setting)
-	case d.setting.secret():
-		refer(d.technology.urlProperty, d.setting)
+	case d.Setting.Secret() && d.Bare:
+		refer("host", d.Setting)
+	case d.Setting.Secret():
+		refer(d.recipeType().urlProperty, d.Setting)
 	default:
-		public["host"] = d.host
-		if !d.related["port"].secret() {
-			public["port"] = cmp.Or(d.effectivePort(), d.technology.port)
+		public["host"] = d.Host
+		if !d.Related["port"].Secret() {
+			public["port"] = cmp.Or(d.EffectivePort(), d.Technology.Port)
 		}
-		if d.database != "" && d.databaseName() != "" {
-			public["database"] = d.database
+		if d.Database != "" && d.DatabaseName() != "" {
+			public["database"] = d.Database
 		}
-		if d.credentials && !d.related["password"].secret() {
-			omitted = append(omitted, d.setting)
+		if d.Credentials && !d.Related["password"].Secret() {
+			omitted = append(omitted, d.Setting)
 		}
 	}
 	for _, property := range []string{"password", "username", "database", "port"} {
-		switch s := d.related[property]; {
-		case s.secret():
+		switch s := d.Related[property]; {
+		case s.Secret():
 			refer(property, s)
-		case s.value == "" || public[property] != nil:
-		case property == "password" || !plainValue().MatchString(s.value):
+		case s.Value == "" || public[property] != nil:
+		case property == "password" || !address.IsPlain(s.Value):
 			omitted = append(omitted, s)
 		case property == "port":
-			public[property] = cmp.Or(parsePort(s.value), d.technology.port)
+			public[property] = cmp.Or(address.ParsePort(s.Value), d.Technology.Port)
 		default:
-			public[property] = s.value
+			public[property] = s.Value
 		}
 	}
 	return public, from, omitted
 }
 
 // spec always has values or valuesFrom, so that nothing is provisioned.
-func (d dependency) spec() (radapp.RecipeSpec, []setting) {
+func (d dependency) spec() (radapp.RecipeSpec, []address.Setting) {
 	public, from, omitted := d.values()
 	spec := radapp.RecipeSpec{
-		Type: d.technology.resourceType, ValuesFrom: from,
+		Type: d.recipeType().name, ValuesFrom: from,
 		Application: d.user.Annotations[radapp.AnnotationApplication], Environment: d.user.Annotations[radapp.AnnotationEnvironment],
 	}
 	isSecret := func(name string) bool { return from != nil && from.Keys[name] != "" }

@@ -5,12 +5,14 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/radial-project/radial/internal/core/address"
 )
 
 // mounting returns a namespace whose first workload mounts a file from a ConfigMap or a Secret.
 func mounting(t testing.TB, kind, text string) Namespace {
 	ns := shop(t, "image: a}], volumes: [{projected: {sources: [{"+strings.ToLower(kind[:1])+kind[1:]+": {name: a}}]}")
-	ns.Data[Object{kind, "a"}] = map[string]string{"a": text}
+	ns.Data[Object{Kind: kind, Name: "a"}] = map[string]string{"a": text}
 	return ns
 }
 
@@ -54,7 +56,8 @@ func checkSecretFileIsNotCopied(t *testing.T, text string) {
 		values := parse[map[string]any](t, string(r.Spec.Values.Raw))
 		maps.DeleteFunc(values, func(_ string, v any) bool { return v == "" }) // These only override the defaults of the type.
 		port, _ := values["port"].(float64)
-		if host := values["host"]; len(values) != 2 || host != "api" && host != "cache" || port != 80 && technologyOnPort(int(port)) == nil {
+		if host := values["host"]; len(values) != 2 || (host != "api" && host != "cache") ||
+			(port != 80 && address.TechnologyOnPort(int(port)) == nil) {
 			t.Fatalf("%q gives the values %v, want only the name and the port of a Service", text, values)
 		}
 	}

@@ -49,8 +49,8 @@ func AddValues(body *arm.Put, recipe *radapp.Recipe, t client.Type) error {
 func addServers(properties map[string]any, recipe *radapp.Recipe) {
 	connections := map[string]any{}
 	for _, c := range workload.ParseIntent(recipe.Annotations).Uses {
-		if name, ok := strings.CutPrefix(c.Recipe, workload.UsesWorkload); ok {
-			connections[c.Name] = map[string]any{"source": "http://" + name}
+		if url := c.WorkloadURL(); url != "" {
+			connections[c.Name] = map[string]any{"source": url}
 		}
 	}
 	declared, isMap := properties["connections"].(map[string]any)

@@ -2,10 +2,8 @@ package adoption
 
 import (
 	"context"
-	"strings"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // findUses resolves the connections that provide no data. A problem with one of them is only a warning.
@@ -15,9 +13,8 @@ func (p *pass) findUses(ctx context.Context) error {
 		p.uses[c.Name] = map[string]any{"source": c.Recipe}
 	}
 	for _, c := range p.intent.Uses {
-		if name, ok := strings.CutPrefix(c.Recipe, workload.UsesWorkload); ok {
-			// The graph resolves a URL by the container's name. Unlike an id, it allows cycles and any order of creation.
-			p.uses[c.Name] = map[string]any{"source": "http://" + name}
+		if url := c.WorkloadURL(); url != "" {
+			p.uses[c.Name] = map[string]any{"source": url}
 			continue
 		}
 		v, err := p.r.findRecipe(ctx, p.key.Namespace, c)

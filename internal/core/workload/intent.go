@@ -45,6 +45,22 @@ func (c Connection) Key(from string) types.NamespacedName {
 	return types.NamespacedName{Namespace: from, Name: c.Recipe}
 }
 
+// URLScheme is the scheme of the source of a connection to a workload of a given namespace: workload://NAME.NAMESPACE.
+const URLScheme = "workload"
+
+// WorkloadURL returns the source under which a connection to a workload is stored, or "" for any other connection. The graph resolves
+// a URL by the workload's name. Unlike an id, it allows cycles and any order of creation.
+func (c Connection) WorkloadURL() string {
+	target, ok := strings.CutPrefix(c.Recipe, UsesWorkload)
+	if !ok {
+		return ""
+	}
+	if namespace, name, qualified := strings.Cut(target, "/"); qualified {
+		return URLScheme + "://" + name + "." + namespace
+	}
+	return "http://" + target
+}
+
 // Valid reports whether the connection names something that can be a Recipe. An invalid value must not be shown,
 // because a likely mistake is a URL with a password.
 func (c Connection) Valid() bool {
@@ -169,13 +185,13 @@ func (in *Intent) addRoles(annotation string, annotations map[string]string) {
 // addUse parses an annotation that starts with radapp.AnnotationUses.
 func (in *Intent) addUse(annotation, value string) {
 	target := strings.TrimSpace(value)
-	parts := strings.SplitN(target, "/", 2)
-	if workload, ok := strings.CutPrefix(target, UsesWorkload); ok {
-		parts = []string{workload}
-	}
-	if slices.ContainsFunc(parts, func(part string) bool { return len(validation.IsDNS1123Subdomain(part)) > 0 }) {
+	name, isWorkload := strings.CutPrefix(target, UsesWorkload)
+	parts := strings.SplitN(name, "/", 2)
+	invalid := slices.ContainsFunc(parts, func(part string) bool { return len(validation.IsDNS1123Subdomain(part)) > 0 })
+	if invalid || (isWorkload && len(parts) == 2 && len(validation.IsDNS1123Label(parts[0])) > 0) {
 		// The value is not quoted, because a likely mistake is a URL with a password.
-		in.addProblem(annotation, "%s must be the name of a Recipe, <namespace>/<recipe> or %s<name>", annotation, UsesWorkload)
+		in.addProblem(annotation, "%s must be the name of a Recipe, <namespace>/<recipe>, %s<name> or %[2]s<namespace>/<name>",
+			annotation, UsesWorkload)
 		return
 	}
 	in.Uses = append(in.Uses, Connection{Name: strings.TrimPrefix(annotation, radapp.AnnotationUses), Recipe: target})

@@ -82,10 +82,19 @@ func TestParseIntentReadsAndValidatesAnnotations(t *testing.T) {
 }
 
 func TestInvalidUsesAnnotationIsReportedWithoutItsValue(t *testing.T) {
-	for _, value := range []string{"", "workload:", "workload:a/b", "a/b/c", "redis://:s3cret@db"} {
+	for _, value := range []string{"", "workload:", "workload:a/b/c", "workload:a.b/c", "workload:/a", "a/b/c", "redis://:s3cret@db"} {
 		in := ParseIntent(map[string]string{"radapp.io/uses-db": value})
 		if len(in.Uses) != 0 || len(in.Problems) != 1 || strings.Contains(in.Problems[0].Message, "s3cret") {
 			t.Errorf("%q gives %+v, want only a problem", value, in)
+		}
+	}
+}
+
+func TestUsesAnnotationOfAWorkloadIsStoredAsAURL(t *testing.T) {
+	for value, want := range map[string]string{"workload:api": "http://api", "workload:billing/api.v2": "workload://api.v2.billing", "db": ""} {
+		in := ParseIntent(map[string]string{"radapp.io/uses-a": value})
+		if len(in.Uses) != 1 || in.Uses[0].WorkloadURL() != want {
+			t.Errorf("%q gives %+v, want a connection with the URL %q", value, in, want)
 		}
 	}
 }

@@ -25,6 +25,9 @@ func (q *inquiry) examineUses(ctx context.Context, p path, o *object, uses []wor
 	return firstFailing(each(q, afford(q, uses), func(c workload.Connection) *link {
 		var candidates []core.ID
 		if name, ok := strings.CutPrefix(c.Recipe, workload.UsesWorkload); ok {
+			if strings.Contains(name, "/") { // A workload that is named with its namespace only informs.
+				return nil
+			}
 			for _, k := range workload.Kinds {
 				candidates = append(candidates, o.sibling(k.Group, k.Name, name))
 			}

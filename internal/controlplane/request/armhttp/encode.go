@@ -53,6 +53,9 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 		if c.Name != "" {
 			b = document.AppendString(append(b, `,"name":`...), c.Name)
 		}
+		if c.FoundIn != "" {
+			b = document.AppendString(append(b, `,"foundIn":`...), c.FoundIn)
+		}
 		return append(b, '}')
 	})
 	b = document.AppendList(append(b, `,"outputResources":`...), n.OutputResources, func(b []byte, o *wire.GraphOutput) []byte {
@@ -69,6 +72,9 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 	}
 	if n.HealthReason != "" {
 		b = document.AppendString(append(b, `,"healthReason":`...), n.HealthReason)
+	}
+	if n.Incomplete != "" {
+		b = document.AppendString(append(b, `,"incomplete":`...), n.Incomplete)
 	}
 	return append(b, '}')
 }

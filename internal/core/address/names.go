@@ -1,4 +1,4 @@
-package adopt
+package address
 
 import (
 	"slices"
@@ -41,44 +41,43 @@ var (
 
 // mayNameService reports whether a name suggests that its value is a host, if a Service has that name.
 func mayNameService(name string) bool {
-	all := words(name)
+	all := Words(name)
 	return len(all) > 0 && !sensitiveName().MatchString(name) && !detailName().MatchString(name) &&
-		(serviceName().MatchString(name) || technologyNamed(all[len(all)-1]) != nil)
+		(serviceName().MatchString(name) || TechnologyNamed(all[len(all)-1]) != nil)
 }
 
-// isInbound reports whether the workload does not connect to the address. A word of the Service's own name proves nothing.
-func (d dependency) isInbound() bool {
-	m := inboundName().FindStringSubmatch(d.setting.name)
-	return m != nil && (d.service == nil || !slices.Contains(words(d.service.Name), strings.ToLower(m[1])))
+// namesHost reports whether the key of a value in a text suggests that the value is a host.
+func namesHost(key string) bool {
+	return (addressName().MatchString(key) && !strings.HasSuffix(strings.ToLower(key), "service")) || mayNameService(key)
 }
 
 // namesDriver reports whether the value is a word that only chooses a kind of server, because another setting has the host.
 // DB_CONNECTION=mysql is no address if DB_HOST is set, and neither is QUEUE_CONNECTION=redis if REDIS_HOST is.
-func (d dependency) namesDriver(group []setting) bool {
-	m := driverName().FindStringSubmatch(d.setting.name)
-	if m == nil || !d.bare || strings.Contains(d.host, ".") {
+func (r *Reference) namesDriver() bool {
+	m := driverName().FindStringSubmatch(r.Setting.Name)
+	if m == nil || !r.Bare || strings.Contains(r.Host, ".") {
 		return false
 	}
 	// APP_BACKEND=api is an address even beside APP_URL.
-	if technologyNamed(d.host) == nil && (subject(m[1]) == "" || !strings.EqualFold(m[2], "connection")) {
+	if TechnologyNamed(r.Host) == nil && (subject(m[1]) == "" || !strings.EqualFold(m[2], "connection")) {
 		return false
 	}
-	return slices.ContainsFunc(group, func(s setting) bool {
-		other := hostName().FindStringSubmatch(s.name)
-		return other != nil && (s.value != "" || s.unread) && s.value != "0.0.0.0" && !strings.HasPrefix(s.value, "http") &&
-			slices.Contains([]string{subject(m[1]), subject(d.setting.name), subject(d.host)}, subject(other[1]))
+	return slices.ContainsFunc(r.beside(), func(s Setting) bool {
+		other := hostName().FindStringSubmatch(s.Name)
+		return other != nil && (s.Value != "" || s.Unread) && s.Value != "0.0.0.0" && !strings.HasPrefix(s.Value, "http") &&
+			slices.Contains([]string{subject(m[1]), subject(r.Setting.Name), subject(r.Host)}, subject(other[1]))
 	})
 }
 
 // driver returns the technology that a setting such as DB_DRIVER chooses for the address, or nil.
-func (d dependency) driver(group []setting) *technology {
-	host := hostName().FindStringSubmatch(d.setting.name)
+func (r *Reference) driver(group []Setting) *Technology {
+	host := hostName().FindStringSubmatch(r.Setting.Name)
 	for _, s := range group {
-		m := driverName().FindStringSubmatch(s.name)
-		if m == nil || host == nil || subject(m[1]) != subject(host[1]) || subject(m[1]) == "" && !d.setting.embedded {
+		m := driverName().FindStringSubmatch(s.Name)
+		if m == nil || host == nil || subject(m[1]) != subject(host[1]) || (subject(m[1]) == "" && !r.Setting.Embedded) {
 			continue
 		}
-		if t := technologyNamed(strings.ToLower(s.value)); t != nil {
+		if t := TechnologyNamed(strings.ToLower(s.Value)); t != nil {
 			return t
 		}
 	}
@@ -87,58 +86,58 @@ func (d dependency) driver(group []setting) *technology {
 
 // subject returns a prefix in a form that is the same for DB_ and database.
 func subject(prefix string) string {
-	return strings.ReplaceAll(strings.Join(words(prefix), ""), "database", "db")
+	return strings.ReplaceAll(strings.Join(Words(prefix), ""), "database", "db")
 }
 
 // addRelated finds the settings whose names have the same prefix as that of the address.
-func (d *dependency) addRelated(prefix string, group []setting) {
+func (r *Reference) addRelated(prefix string, group []Setting) {
 	for _, other := range group {
-		rest, ok := strings.CutPrefix(other.name, prefix)
+		rest, ok := strings.CutPrefix(other.Name, prefix)
 		property := relatedProperties[toName(rest)]
-		if _, known := d.related[property]; known && d.setting.embedded && toName(rest) == "name" {
+		if _, known := r.Related[property]; known && r.Setting.Embedded && toName(rest) == "name" {
 			continue // A key such as database says more.
 		}
-		if ok && property != "" && (prefix != "" || d.setting.embedded) {
-			d.related[property] = other
+		if ok && property != "" && (prefix != "" || r.Setting.Embedded) {
+			r.Related[property] = other
 		}
 	}
 }
 
 // addDatabaseDetails completes the address of a database by settings whose prefixes differ from its own only in a word
 // such as DB or POSTGRES, unless they are closer to another address.
-func (d *dependency) addDatabaseDetails(group []setting) {
-	if !d.technology.hasDatabases() || d.database != "" {
+func (r *Reference) addDatabaseDetails(group []Setting) {
+	if !r.Technology.HasDatabases() || r.Database != "" {
 		return
 	}
-	prefix := d.setting.name
+	prefix := r.Setting.Name
 	if named := addressName().FindStringSubmatch(prefix); named != nil {
 		prefix = named[1]
 	}
 	for _, other := range group {
-		m := databaseDetail().FindStringSubmatch(other.name)
-		if m == nil || other.name == d.setting.name || technologyNamed(toName(other.name)) != nil || d.stem(m[1]) != d.stem(prefix) {
+		m := databaseDetail().FindStringSubmatch(other.Name)
+		if m == nil || other.Name == r.Setting.Name || TechnologyNamed(toName(other.Name)) != nil || r.stem(m[1]) != r.stem(prefix) {
 			continue
 		}
-		closer := slices.ContainsFunc(group, func(s setting) bool {
-			return addressName().MatchString(s.name) && commonPrefix(s.name, other.name) > commonPrefix(d.setting.name, other.name)
+		closer := slices.ContainsFunc(group, func(s Setting) bool {
+			return addressName().MatchString(s.Name) && commonPrefix(s.Name, other.Name) > commonPrefix(r.Setting.Name, other.Name)
 		})
 		property := relatedProperties[strings.ToLower(m[2])]
 		if m[2] == "" {
 			property = "database"
 		}
-		if _, known := d.related[property]; !known && !closer {
-			d.related[property] = other
+		if _, known := r.Related[property]; !known && !closer {
+			r.Related[property] = other
 		}
 	}
-	if _, known := d.related["database"]; d.setting.embedded && !known {
-		d.addSharedDatabase(group)
+	if _, known := r.Related["database"]; r.Setting.Embedded && !known {
+		r.addSharedDatabase(group)
 	}
 }
 
 // databasePrefix returns the prefix of a key in a text that names a database. In a section about a database, that includes name.
 func databasePrefix(key string) (prefix string, ok bool) {
 	if m := databaseDetail().FindStringSubmatch(key); m != nil {
-		return m[1], (m[2] == "" || strings.EqualFold(m[2], "name")) && technologyNamed(toName(key)) == nil
+		return m[1], (m[2] == "" || strings.EqualFold(m[2], "name")) && TechnologyNamed(toName(key)) == nil
 	}
 	return "", strings.EqualFold(key, "name")
 }
@@ -150,28 +149,28 @@ func isDatabaseKey(key string) bool {
 
 // addSharedDatabase completes an address in a text by a database whose prefix is shorter than its own, as databaseName completes
 // connectAddr. The longest prefix wins, unless another address has exactly that one. A number is the database of a cache.
-func (d *dependency) addSharedDatabase(group []setting) {
+func (r *Reference) addSharedDatabase(group []Setting) {
 	longest := -1
 	for _, other := range group {
-		prefix, ok := databasePrefix(other.name)
-		if !ok || other.name == d.setting.name || !strings.HasPrefix(d.setting.name, prefix) ||
-			other.value != "" && !databaseWord().MatchString(other.value) {
+		prefix, ok := databasePrefix(other.Name)
+		if !ok || other.Name == r.Setting.Name || !strings.HasPrefix(r.Setting.Name, prefix) ||
+			(other.Value != "" && !databaseWord().MatchString(other.Value)) {
 			continue
 		}
-		taken := slices.ContainsFunc(group, func(s setting) bool {
-			m := hostName().FindStringSubmatch(s.name)
-			return m != nil && s.name != d.setting.name && d.stem(m[1]) == d.stem(prefix) && !strings.HasPrefix(s.value, "http")
+		taken := slices.ContainsFunc(group, func(s Setting) bool {
+			m := hostName().FindStringSubmatch(s.Name)
+			return m != nil && s.Name != r.Setting.Name && r.stem(m[1]) == r.stem(prefix) && !strings.HasPrefix(s.Value, "http")
 		})
-		if !taken && (len(prefix) > longest || len(prefix) == longest && !strings.EqualFold(other.name, "name")) {
-			d.related["database"], longest = other, len(prefix)
+		if !taken && (len(prefix) > longest || (len(prefix) == longest && !strings.EqualFold(other.Name, "name"))) {
+			r.Related["database"], longest = other, len(prefix)
 		}
 	}
 }
 
 // stem returns the letters and digits of a prefix, without the words at its end that only say that it is about a database.
-func (d dependency) stem(prefix string) string {
-	stem := strings.Join(words(prefix), "")
-	for _, word := range slices.Concat([]string{"database", "db"}, d.technology.names, []string{"maria"}) {
+func (r *Reference) stem(prefix string) string {
+	stem := strings.Join(Words(prefix), "")
+	for _, word := range slices.Concat([]string{"database", "db"}, r.Technology.Names, []string{"maria"}) {
 		stem = strings.TrimSuffix(stem, word)
 	}
 	return stem
@@ -182,4 +181,12 @@ func commonPrefix(a, b string) (n int) {
 		n++
 	}
 	return n
+}
+
+// toName turns text into a name of lowercase letters, digits and hyphens.
+func toName(text string) string { return strings.Join(Words(text), "-") }
+
+// Words returns the runs of letters and digits in a text, in lower case.
+func Words(text string) []string {
+	return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
 }

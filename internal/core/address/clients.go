@@ -1,4 +1,4 @@
-package adopt
+package address
 
 import (
 	"path"
@@ -56,7 +56,7 @@ func clientCalls(script string) (all []mention) {
 				continue
 			}
 			end := slices.IndexFunc(append(args, ";"), func(arg string) bool { return strings.Contains(";|&<>()", arg) })
-			if m := clients[path.Base(args[0])].read(args[1:end]); m.value != "" {
+			if m := clients[path.Base(args[0])].read(args[1:end]); m.Value != "" {
 				all = append(all, m)
 			}
 			args = args[end-1:]
@@ -91,12 +91,12 @@ func (c client) read(args []string) mention {
 			values["database"] = value
 		}
 	}
-	m := mention{setting: setting{name: "host", value: values["host"]}, beside: []setting{{name: "driver", value: c.driver}}}
-	if parsePort(values["port"]) != 0 {
-		m.beside = append(m.beside, setting{name: "port", value: values["port"]})
+	beside := []Setting{{Name: "driver", Value: c.driver}}
+	if ParsePort(values["port"]) != 0 {
+		beside = append(beside, Setting{Name: "port", Value: values["port"]})
 	}
 	if databaseWord().MatchString(values["database"]) {
-		m.beside = append(m.beside, setting{name: "database", value: values["database"]})
+		beside = append(beside, Setting{Name: "database", Value: values["database"]})
 	}
-	return m
+	return mention{Setting: Setting{Name: "host", Value: values["host"]}, beside: func() []Setting { return beside }}
 }

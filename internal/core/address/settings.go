@@ -1,4 +1,4 @@
-package adopt
+package address
 
 import (
 	"maps"
@@ -12,14 +12,14 @@ import (
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
+// These are the kinds of [Object] from which a pod takes settings.
 const (
-	kindSecret    = "Secret"
-	kindConfigMap = "ConfigMap"
-	kindRecipe    = "Recipe"
-	kindService   = "Service"
-	// maxValue is the length in bytes above which a value is not taken for an address.
-	maxValue = 4096
+	KindSecret    = "Secret"
+	KindConfigMap = "ConfigMap"
 )
+
+// maxValue is the length in bytes above which a value is not taken for an address.
+const maxValue = 4096
 
 var (
 	variableUse  = lazyregexp.New(`\$\([\w.-]+\)`)
@@ -28,42 +28,60 @@ var (
 	flagArgument = lazyregexp.New(`^(--?[a-zA-Z][\w.-]*)(?:=(.*))?$`)
 )
 
-// setting is a value that a container is configured with.
-type setting struct {
-	// name is that of a variable or a flag. It is empty for a whole command line or file.
-	name, value string
-	// place describes the setting to the user.
-	place string
-	// from and key locate a value in a Secret or a ConfigMap. unread is set if that object could not be read.
-	from   Object
-	key    string
-	unread bool
-	// embedded is set for a part of a longer text, and confined if only the name of a Service may be taken from it.
-	embedded, confined bool
+// Object names an object in the namespace of a workload.
+type Object struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
 }
 
-func (s setting) secret() bool { return s.from.Kind == kindSecret }
+// String returns the kind and the name.
+func (o Object) String() string { return o.Kind + " " + o.Name }
 
-// dataReader returns the content of a Secret or a ConfigMap, and whether it is known.
-type dataReader func(Object) (map[string]string, bool)
+// Setting is a value that a container is configured with.
+type Setting struct {
+	// Name is that of a variable or a flag. It is empty for a whole command line or file.
+	Name, Value string
+	// Place describes the setting to the user. It never contains a value.
+	Place string
+	// From and Key locate a value in a Secret or a ConfigMap. Unread is set if that object could not be read.
+	From   Object
+	Key    string
+	Unread bool
+	// Embedded is set for a part of a longer text, and Confined if only the name of a Service may be taken from it.
+	Embedded, Confined bool
+}
 
-// References returns the Secrets and ConfigMaps whose content [Propose] needs for the workload.
-func (w Workload) References() (objects []Object) {
-	if w.skipReason() == "" {
-		w.settings(func(o Object) (map[string]string, bool) {
+// Secret reports whether the value comes from a Secret.
+func (s Setting) Secret() bool { return s.From.Kind == KindSecret }
+
+// Reader returns the content of a Secret or a ConfigMap, and whether it is known.
+type Reader func(Object) (map[string]string, bool)
+
+// Workload is the part of a workload that has its settings.
+type Workload struct {
+	Namespace, Name string
+	Pod             *corev1.PodSpec
+}
+
+// Sources returns the Secrets and ConfigMaps that the workload names, each once.
+func (w Workload) Sources() (objects []Object) {
+	seen := map[Object]bool{}
+	w.Settings(func(o Object) (map[string]string, bool) {
+		if !seen[o] {
+			seen[o] = true
 			objects = append(objects, o)
-			return nil, false
-		})
-	}
+		}
+		return nil, false
+	})
 	return objects
 }
 
-// settings returns the settings of each container, followed by the files of the mounted ConfigMaps and Secrets.
-func (w Workload) settings(read dataReader) (groups [][]setting) {
-	pod := w.Template.Spec
+// Settings returns a group with the settings of each container, followed by one for each file of the mounted ConfigMaps and Secrets.
+func (w Workload) Settings(read Reader) (groups [][]Setting) {
+	pod := w.Pod
 	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
 		variables := w.variables(c, read)
-		var all []setting
+		var all []Setting
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			all = append(all, variables[name])
 		}
@@ -74,21 +92,21 @@ func (w Workload) settings(read dataReader) (groups [][]setting) {
 			files, _ := read(from)
 			for _, key := range slices.Sorted(maps.Keys(files)) {
 				if len(items) == 0 || slices.ContainsFunc(items, func(i corev1.KeyToPath) bool { return i.Key == key }) {
-					groups = append(groups, []setting{{value: files[key], place: "file " + key + " of " + from.String(), from: from, key: key}})
+					groups = append(groups, []Setting{{Value: files[key], Place: "file " + key + " of " + from.String(), From: from, Key: key}})
 				}
 			}
 		}
 		switch {
 		case v.ConfigMap != nil:
-			mount(Object{kindConfigMap, v.ConfigMap.Name}, v.ConfigMap.Items)
+			mount(Object{KindConfigMap, v.ConfigMap.Name}, v.ConfigMap.Items)
 		case v.Secret != nil:
-			mount(Object{kindSecret, v.Secret.SecretName}, v.Secret.Items)
+			mount(Object{KindSecret, v.Secret.SecretName}, v.Secret.Items)
 		case v.Projected != nil:
 			for _, part := range v.Projected.Sources {
 				if part.ConfigMap != nil {
-					mount(Object{kindConfigMap, part.ConfigMap.Name}, part.ConfigMap.Items)
+					mount(Object{KindConfigMap, part.ConfigMap.Name}, part.ConfigMap.Items)
 				} else if part.Secret != nil {
-					mount(Object{kindSecret, part.Secret.Name}, part.Secret.Items)
+					mount(Object{KindSecret, part.Secret.Name}, part.Secret.Items)
 				}
 			}
 		}
@@ -97,21 +115,21 @@ func (w Workload) settings(read dataReader) (groups [][]setting) {
 }
 
 // variables resolves a container's environment with the precedence of Kubernetes, without what Radial injected.
-func (w Workload) variables(c corev1.Container, read dataReader) map[string]setting {
-	all := map[string]setting{}
+func (w Workload) variables(c corev1.Container, read Reader) map[string]Setting {
+	all := map[string]Setting{}
 	add := func(name string, from Object, key string) {
 		data, known := read(from)
 		if value, ok := data[key]; ok || !known {
-			all[name] = setting{name: name, value: value, place: "variable " + name + " from " + from.String(), from: from, key: key, unread: !known}
+			all[name] = Setting{Name: name, Value: value, Place: "variable " + name + " from " + from.String(), From: from, Key: key, Unread: !known}
 		}
 	}
 	for _, e := range c.EnvFrom {
 		var from Object
 		switch {
 		case e.ConfigMapRef != nil:
-			from = Object{kindConfigMap, e.ConfigMapRef.Name}
+			from = Object{KindConfigMap, e.ConfigMapRef.Name}
 		case e.SecretRef != nil && !strings.HasSuffix(e.SecretRef.Name, ".connections.radapp.io"):
-			from = Object{kindSecret, e.SecretRef.Name}
+			from = Object{KindSecret, e.SecretRef.Name}
 		default:
 			continue
 		}
@@ -123,13 +141,13 @@ func (w Workload) variables(c corev1.Container, read dataReader) map[string]sett
 	for _, e := range c.Env {
 		switch from := e.ValueFrom; {
 		case from == nil:
-			all[e.Name] = setting{name: e.Name, value: expand(e.Value, variableUse(), all), place: "variable " + e.Name}
+			all[e.Name] = Setting{Name: e.Name, Value: expand(e.Value, variableUse(), all), Place: "variable " + e.Name}
 		case from.ConfigMapKeyRef != nil:
-			add(e.Name, Object{kindConfigMap, from.ConfigMapKeyRef.Name}, from.ConfigMapKeyRef.Key)
+			add(e.Name, Object{KindConfigMap, from.ConfigMapKeyRef.Name}, from.ConfigMapKeyRef.Key)
 		case from.SecretKeyRef != nil && !connection.IsSecretName(w.Name, from.SecretKeyRef.Name):
-			add(e.Name, Object{kindSecret, from.SecretKeyRef.Name}, from.SecretKeyRef.Key)
+			add(e.Name, Object{KindSecret, from.SecretKeyRef.Name}, from.SecretKeyRef.Key)
 		case from.FieldRef != nil && from.FieldRef.FieldPath == "metadata.namespace":
-			all[e.Name] = setting{name: e.Name, value: w.Namespace, place: "variable " + e.Name}
+			all[e.Name] = Setting{Name: e.Name, Value: w.Namespace, Place: "variable " + e.Name}
 		default:
 			delete(all, e.Name)
 		}
@@ -139,7 +157,7 @@ func (w Workload) variables(c corev1.Container, read dataReader) map[string]sett
 
 // expand replaces the uses of public variables with their values, so that the result is no more secret than text. It
 // also knows the variables with the host of each Service, which Kubernetes sets.
-func expand(text string, uses *regexp.Regexp, variables map[string]setting) string {
+func expand(text string, uses *regexp.Regexp, variables map[string]Setting) string {
 	if len(text) > maxValue {
 		return text
 	}
@@ -149,15 +167,15 @@ func expand(text string, uses *regexp.Regexp, variables map[string]setting) stri
 		if service, isHost := strings.CutSuffix(name, "_SERVICE_HOST"); isHost && !ok {
 			return toName(service)
 		}
-		if !ok || s.unread || s.secret() || sensitiveName().MatchString(s.name) || len(s.value) > maxValue {
+		if !ok || s.Unread || s.Secret() || sensitiveName().MatchString(s.Name) || len(s.Value) > maxValue {
 			return use
 		}
-		return s.value
+		return s.Value
 	})
 }
 
 // arguments returns the flags of a container's command line, followed by the whole line.
-func arguments(c corev1.Container, variables map[string]setting) (all []setting) {
+func arguments(c corev1.Container, variables map[string]Setting) (all []Setting) {
 	args := slices.Concat(c.Command, c.Args)
 	// A flag's name is not shown, because it may contain a value, as in -pPASSWORD.
 	place := "an argument of container " + c.Name
@@ -165,7 +183,7 @@ func arguments(c corev1.Container, variables map[string]setting) (all []setting)
 		args[i] = expand(arg, shellUse(), variables)
 	}
 	if len(args) > 0 && isClient(args[0]) { // Its flags are read from the whole line.
-		return []setting{{value: commandLine(args), place: place}}
+		return []Setting{{Value: commandLine(args), Place: place}}
 	}
 	for i := 0; i < len(args); i++ {
 		m := flagArgument().FindStringSubmatch(args[i])
@@ -176,9 +194,9 @@ func arguments(c corev1.Container, variables map[string]setting) (all []setting)
 			i++
 			m[2] = args[i]
 		}
-		all = append(all, setting{name: m[1], value: m[2], place: place})
+		all = append(all, Setting{Name: m[1], Value: m[2], Place: place})
 	}
-	return append(all, setting{value: commandLine(args), place: place})
+	return append(all, Setting{Value: commandLine(args), Place: place})
 }
 
 // commandLine joins arguments. Those of a database client are quoted if they would otherwise become several words.

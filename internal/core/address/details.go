@@ -1,4 +1,4 @@
-package adopt
+package address
 
 import (
 	"slices"
@@ -32,8 +32,8 @@ func indent(line string) int {
 }
 
 func isDatabaseSection(name string) bool {
-	return slices.ContainsFunc(words(name), func(word string) bool {
-		return word == "db" || word == "database" || word == "databases" || technologyNamed(word).hasDatabases()
+	return slices.ContainsFunc(Words(name), func(word string) bool {
+		return word == "db" || word == "database" || word == "databases" || TechnologyNamed(word).HasDatabases()
 	})
 }
 
@@ -45,7 +45,8 @@ func inDatabaseSection(lines []string, at int) bool {
 			return isDatabaseSection(m[1])
 		}
 		if m := parentKey().FindStringSubmatch(line); m != nil && indent(line) < depth {
-			if depth = indent(line); isDatabaseSection(m[1]) {
+			depth = indent(line)
+			if isDatabaseSection(m[1]) {
 				return true
 			}
 		}
@@ -79,10 +80,11 @@ func siblings(lines []string, at int) (all []string) {
 				continue
 			}
 			item := strings.HasPrefix(text, "- ")
-			if indent(lines[i]) < depth || text == "---" || strings.HasPrefix(text, "[") || item && step > 0 {
+			if indent(lines[i]) < depth || text == "---" || strings.HasPrefix(text, "[") || (item && step > 0) {
 				break
 			}
-			if all = append(all, text); item {
+			all = append(all, text)
+			if item {
 				break
 			}
 		}
@@ -119,36 +121,36 @@ func inlineObject(line string, column int) (key, text string) {
 
 // details returns the ports, databases, drivers and hosts beside the address that starts at a column. The nearest value of a key counts:
 // that in the same object or line, then that in the lines around it, and then that of a sibling.
-func details(lines []string, at, column int, address setting) []setting {
+func details(lines []string, at, column int, address Setting) []Setting {
 	section := inDatabaseSection(lines, at)
 	if key, text := inlineObject(lines[at], column); text != "" {
-		return detailsIn([]string{text}, address.value, section || isDatabaseSection(key))
+		return detailsIn([]string{text}, address.Value, section || isDatabaseSection(key))
 	}
-	var all []setting
-	if addressName().MatchString(address.name) {
-		all = detailsIn(siblings(lines, at), address.value, false)
-		if slices.Contains(all, setting{name: address.name}) { // The key is repeated, so the siblings describe several servers.
+	var all []Setting
+	if addressName().MatchString(address.Name) {
+		all = detailsIn(siblings(lines, at), address.Value, false)
+		if slices.Contains(all, Setting{Name: address.Name}) { // The key is repeated, so the siblings describe several servers.
 			all = nil
 		}
 		// A distant port or driver is too likely to be that of something else.
-		all = slices.DeleteFunc(all, func(s setting) bool { return !isDatabaseKey(s.name) && !hostName().MatchString(s.name) })
+		all = slices.DeleteFunc(all, func(s Setting) bool { return !isDatabaseKey(s.Name) && !hostName().MatchString(s.Name) })
 	}
 	for _, around := range [][]string{block(lines, at, section), lines[at : at+1]} {
-		nearer := detailsIn(around, address.value, section)
-		all = append(slices.DeleteFunc(all, func(s setting) bool { return slices.ContainsFunc(nearer, s.sameName) }), nearer...)
+		nearer := detailsIn(around, address.Value, section)
+		all = append(slices.DeleteFunc(all, func(s Setting) bool { return slices.ContainsFunc(nearer, s.sameName) }), nearer...)
 	}
 	return all
 }
 
-func (s setting) sameName(other setting) bool { return s.name == other.name }
+func (s Setting) sameName(other Setting) bool { return s.Name == other.Name }
 
 // detailsIn returns the details in some lines. A key that has several values gets none, because they belong to several addresses.
-func detailsIn(lines []string, address string, section bool) (all []setting) {
-	add := func(s setting) {
+func detailsIn(lines []string, address string, section bool) (all []Setting) {
+	add := func(s Setting) {
 		if i := slices.IndexFunc(all, s.sameName); i < 0 {
 			all = append(all, s)
-		} else if all[i].value != s.value {
-			all[i].value = ""
+		} else if all[i].Value != s.Value {
+			all[i].Value = ""
 		}
 	}
 	for _, line := range lines {
@@ -156,14 +158,14 @@ func detailsIn(lines []string, address string, section bool) (all []setting) {
 			continue
 		}
 		for _, m := range pairInText().FindAllStringSubmatch(line, -1) {
-			if section && strings.EqualFold(m[1], "name") || driverName().MatchString(m[1]) || hostName().MatchString(m[1]) {
-				add(setting{name: m[1], value: m[2]})
+			if (section && strings.EqualFold(m[1], "name")) || driverName().MatchString(m[1]) || hostName().MatchString(m[1]) {
+				add(Setting{Name: m[1], Value: m[2]})
 			}
 		}
 		for _, m := range detailInText().FindAllStringSubmatch(line, -1) {
 			// In db:5432, db is the host and not a key.
 			if (strings.TrimSpace(m[2]) != "" || strings.HasPrefix(m[1], "-")) && !strings.HasSuffix(address, m[0]) {
-				add(setting{name: m[1], value: m[3]})
+				add(Setting{Name: m[1], Value: m[3]})
 			}
 		}
 	}

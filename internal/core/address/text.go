@@ -1,0 +1,214 @@
+package address
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/radial-project/radial/internal/text/lazyregexp"
+)
+
+// This file finds addresses inside a text of any syntax: a command line, a script, a configuration file or a list.
+
+// maxContext is the number of bytes before an address in which its key is looked for.
+const maxContext = 300
+
+// hostCommands are the programs whose first operand is a host.
+const hostCommands = `nslookup|dig|ping|curl|wget|nc|telnet`
+
+var (
+	urlInText = lazyregexp.New(`\b[a-z][a-z0-9+]*://[^\s"'<>]+`)
+	// hostInText matches a word with an optional port. The prefix is that of a DNS record of type SRV.
+	hostInText = lazyregexp.New(`(?:_[\w-]+\._(?:tcp|udp)\.)?([\w.-]+)(?::(\d{1,5})\b)?`)
+	// schemeBefore matches the part of a URL before its host, and userAfter the rest of what only looks like a host.
+	schemeBefore = lazyregexp.New(`([a-z][a-z0-9]*)(?:\+\w+)?:///?(?:[^\s/]*@)?$`)
+	userAfter    = lazyregexp.New(`^(:[^\s/"',]*)?@`)
+	portAfter    = lazyregexp.New(`^\s+(\d{2,5})\b`)
+	// keyBefore matches a key, its separator and the earlier items of a list, and itemsBefore such items alone.
+	keyBefore   = lazyregexp.New(`([\w.-]+)["']?(\s*[:=]\s*|\s+)[\s"'\[]*(?:[\w.:/-]+["']?\s*,[\s"']*)*$`)
+	itemsBefore = lazyregexp.New(`^\s*(?:- )?[\s"'\[]*(?:[\w.:/-]+["']?\s*,[\s"']*)*$`)
+	listStart   = lazyregexp.New(`([\w.-]+)["']?\s*[:=][\s\[]*$`)
+	// commandBefore matches a command whose first operand is a host.
+	commandBefore = lazyregexp.New(`(?:^|[\s;(|&])(?:getent hosts|` + hostCommands + `)(?: +-[\w-]+(?: \d+)?)* +["']?$`)
+	hostCommand   = lazyregexp.New(`^(?:` + hostCommands + `)$`)
+	serviceWord   = lazyregexp.New(`^[a-z0-9-]*[a-z][a-z0-9-]*$`)
+	xmlComment    = lazyregexp.New(`(?s)<!--.*?-->`)
+	xmlElement    = lazyregexp.New(`<([\w.:-]+)([^<>]*)>\s*([^<>\s]+)\s*</[\w.:-]+>`)
+	xmlProperty   = lazyregexp.New(`\b(?:name|key)="([\w.:-]+)"\s+value=`)
+	unescaper     = strings.NewReplacer(`\:`, ":", `\=`, "=", `\/`, "/")
+)
+
+// mention is a possible address in a setting or a text.
+type mention struct {
+	Setting
+	// beside returns the settings beside it. Few mentions need them, and they are costly to find in a text.
+	beside func() []Setting
+	// serviceOnly means that it is an address only if it names a Service, which must then also meet need.
+	serviceOnly bool
+	need        need
+	// portGuessed means that the port is only a number that follows the host.
+	portGuessed bool
+}
+
+// mentions returns the possible addresses inside the value of a setting, except for those in comment lines.
+func mentions(s Setting) (all []mention) {
+	whole := Parse(s.Value)
+	if s.Name != "" && whole.Bare && !strings.Contains(whole.Host, ".") {
+		return nil // A single word has no parts.
+	}
+
+	// The parts of a secret count only if they name a Service. So do those of an address, which may contain a password.
+	isAddress := s.Name != "" && (whole.Scheme != "" || whole.Host != "")
+	confined := s.Secret() || sensitiveName().MatchString(s.Name) || isAddress
+
+	t := &textScan{lines: strings.Split(plainText(s.Value), "\n"), listKey: s.Name, hints: map[string]bool{}}
+	for i, line := range t.lines {
+		if !isComment(line) {
+			t.scanLine(i)
+		}
+	}
+
+	all = append(clientCalls(s.Value), t.found...)
+	for i := range all {
+		all[i].Place = s.Place
+		all[i].Embedded, all[i].Confined = true, confined
+	}
+	return all
+}
+
+// textScan is the search of one text.
+type textScan struct {
+	lines []string
+	// listKey is the key of the list that the current line may be an item of.
+	listKey string
+	// hints caches the results of isHint.
+	hints map[string]bool
+	found []mention
+	// hosts are the mentions with a key such as REDIS_HOST, which means the same anywhere in the text.
+	hosts []Setting
+}
+
+func (t *textScan) scanLine(i int) {
+	line := t.lines[i]
+	for _, at := range urlInText().FindAllStringIndex(line, -1) {
+		key, _ := keyOf(line[:at[0]], t.listKey)
+		t.add(mention{Setting: Setting{Name: key, Value: strings.TrimRight(line[at[0]:at[1]], `,;)]}\`)}}, i, at[0])
+	}
+
+	hintedUntil := -1
+	for _, at := range hostInText().FindAllStringSubmatchIndex(line, -1) {
+		if mayBeHost(line, at, at[0] <= hintedUntil || t.isHint(t.listKey)) {
+			if m := hostAt(line, at, t.listKey); m.Value != "" {
+				t.add(m, i, at[0])
+			}
+		}
+		if t.isHint(line[at[2]:at[3]]) {
+			hintedUntil = at[1] + maxContext
+		}
+	}
+
+	if m := listStart().FindStringSubmatch(line[max(len(line)-maxContext, 0):]); m != nil {
+		t.listKey = m[1]
+	}
+}
+
+func (t *textScan) add(m mention, line, column int) {
+	s := m.Setting
+	m.beside = sync.OnceValue(func() []Setting {
+		beside := details(t.lines, line, column, s)
+		if driverName().MatchString(s.Name) {
+			beside = append(beside, t.hosts...)
+		}
+		return beside
+	})
+	t.found = append(t.found, m)
+
+	if host := hostName().FindStringSubmatch(s.Name); host != nil && subject(host[1]) != "" {
+		t.hosts = append(t.hosts, s)
+	}
+}
+
+// isHint reports whether a word is a key or a command that can make a later word a host.
+func (t *textScan) isHint(word string) bool {
+	hint, known := t.hints[word]
+	if !known {
+		hint = namesHost(word) || hostCommand().MatchString(word)
+		t.hints[word] = hint
+	}
+	return hint
+}
+
+// mayBeHost spares most words of a text the costly patterns of [hostAt]. hinted says whether a hint precedes the word.
+func mayBeHost(line string, at []int, hinted bool) bool {
+	host := line[at[2]:at[3]]
+	if !strings.Contains(host, ".") && !serviceWord().MatchString(host) {
+		return false
+	}
+
+	inURL := at[0] > 0 && (line[at[0]-1] == '/' || line[at[0]-1] == '@')
+	return hinted || inURL || at[4] >= 0 || strings.Contains(host, ".svc") || portAfter().MatchString(line[at[1]:])
+}
+
+// plainText removes the escapes of Java's properties and of JSON, and rewrites the elements of XML as key="value".
+func plainText(text string) string {
+	if strings.Contains(text, "</") || strings.Contains(text, "/>") {
+		text = xmlElement().ReplaceAllString(xmlComment().ReplaceAllString(text, ""), `${1}="${3}"${2} `)
+		text = xmlProperty().ReplaceAllString(text, "${1}=")
+	}
+	return unescaper.Replace(text)
+}
+
+func isComment(line string) bool {
+	line = strings.TrimSpace(line)
+	return strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") || strings.HasPrefix(line, ";")
+}
+
+// keyOf returns the key of the value that follows a text, and whether an equals sign or a colon assigns the value to it.
+func keyOf(before, listKey string) (key string, assigned bool) {
+	before = strings.TrimSuffix(before[max(len(before)-maxContext, 0):], "jdbc:")
+	if itemsBefore().MatchString(before) {
+		return listKey, true
+	}
+	if m := keyBefore().FindStringSubmatch(before); m != nil {
+		return m[1], strings.TrimSpace(m[2]) != ""
+	}
+	return "", false
+}
+
+// hostAt returns a match of hostInText as a mention. It has no value if its surroundings do not make it an address.
+func hostAt(line string, at []int, listKey string) mention {
+	before, after := line[max(at[0]-maxContext, 0):at[0]], line[at[1]:min(at[1]+maxValue, len(line))]
+	host, value := line[at[2]:at[3]], line[at[2]:at[1]]
+	if userAfter().MatchString(after) || strings.HasPrefix(after, "://") {
+		return mention{}
+	}
+	if m := schemeBefore().FindStringSubmatch(before); m != nil { // A variable may make the whole URL invalid.
+		key, _ := keyOf(strings.TrimSuffix(before, m[0]), listKey)
+		return mention{Setting: Setting{Name: key, Value: m[1] + "://" + value}, serviceOnly: true}
+	}
+
+	// A word in a path or an image is no host, and one in a URL may be a part of its password.
+	word := before[strings.LastIndexAny(before, " \t")+1:]
+	if strings.HasSuffix(word, "/") {
+		return mention{}
+	}
+
+	key, assigned := keyOf(before, listKey)
+	named, hasPort := namesHost(key), at[4] >= 0
+	m := mention{Setting: Setting{Name: key, Value: value}, serviceOnly: true}
+	if hasPort || (assigned && named && !strings.HasPrefix(after, ":")) {
+		m.serviceOnly = !strings.Contains(host, ".") || strings.Contains(word, "://")
+		return m
+	}
+
+	directive := strings.TrimSpace(before) == key && strings.HasSuffix(strings.TrimSpace(after), ";")
+	isHost := strings.Contains(host, ".svc") || commandBefore().MatchString(before) || (named && (strings.HasPrefix(key, "-") || directive))
+	switch port := portAfter().FindStringSubmatch(after); {
+	case port != nil && isHost:
+		m.Value, m.portGuessed = value+":"+port[1], true
+	case port != nil:
+		m.Value, m.need = value+":"+port[1], needsPort
+	case !isHost:
+		return mention{}
+	}
+	return m
+}
