@@ -94,6 +94,49 @@ func TestTeamOperatesOnlyWhatIsItsOwn(t *testing.T) {
 	c.prints("role assign user:dan Contributor -g production-shop", `Warning: .* other users: money\.`)
 }
 
+func TestTeamOperatesTheApplicationThatItsChartNames(t *testing.T) {
+	c := newCompany(t, "ann", "bob", "cyd")
+	c.run(createTeam("orders", "ann"))
+	c.run(createTeam("shop", "bob"))
+	const chart = `{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, ` +
+		`spec: {type: Radius.Data/postgreSqlDatabases, application: blog}}`
+	install := func(namespace, member string) {
+		c.mustKubectl("root", chart, "apply -f - -n "+namespace)
+		c.run("wait recipe/db --kubeconfig root -n " + namespace)
+		c.run("wait app/blog -e production --settle 1s --context " + member)
+	}
+	uninstall := func(namespace, member string) (entry string) {
+		c.mustKubectl("root", chart, "delete -f - -n "+namespace)
+		wait.Until(t, "the member can recover the database", func() bool {
+			entry = strings.TrimSpace(c.run("recovery list -o name --context " + member))
+			return entry != ""
+		})
+		return entry
+	}
+
+	install("orders", "ann")
+	c.prints("show db -e production --context ann", `Team: +orders`)
+	c.run("drift check app/blog -e production --context ann")
+	c.refuses(4, "show db -e production --context bob", "does not exist")
+	entry := uninstall("orders", "ann")
+	c.run("recovery undelete " + entry + " --yes --context ann")
+	install("orders", "ann")
+	entry = uninstall("orders", "ann")
+
+	// The other team takes the name of the application, so that its database gets the same id.
+	install("shop", "bob")
+	if got := c.run("recovery list -o name --context bob"); got != "" {
+		t.Errorf("the other team sees the entries %s", got)
+	}
+	c.refuses(4, "recovery undelete "+entry+" --yes --context bob", entry)
+	c.refuses(4, "recovery purge "+entry+" --yes --context bob", entry)
+	c.refuses(1, "recovery undelete "+entry+" --yes --context ann", "")
+
+	c.run("team delete orders --yes --kubeconfig root")
+	c.run(createTeam("orders", "cyd"))
+	c.refuses(4, "recovery undelete "+entry+" --yes --context cyd", entry)
+}
+
 func TestTeamsAndEnvironmentsAreKeptInFiles(t *testing.T) {
 	c := newCompany(t, "ann", "bob")
 	const applyEnvironment = "stack apply environments -f production.bicep -g default"

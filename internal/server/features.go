@@ -27,11 +27,26 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/routes/resourceapi"
 	"github.com/radial-project/radial/internal/controlplane/routes/resourcetype"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/services/project"
 )
 
 // This file connects the features, which do not import each other.
+
+// newTeams returns the approved teams, and hands them to the authorizer. In developer mode, every team is approved.
+func (s *Server) newTeams() *auth.Teams {
+	approval := func(context.Context, team.Team) (bool, error) { return s.o.Auth == nil, nil }
+	if policy := s.o.Deployments.Confine; policy != nil {
+		approval = policy.IsApproved
+	}
+
+	teams := auth.NewTeams(s.o.Store, s.o.Feed, approval, s.o.Log)
+	if s.o.Auth != nil {
+		s.o.Auth.UseTeams(teams)
+	}
+	return teams
+}
 
 func (s *Server) newPlans() *plan.Service {
 	o := plan.Options{

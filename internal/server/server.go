@@ -304,7 +304,7 @@ func (s *Server) createServices() (err error) {
 	s.resources.Deferrer, s.resources.RecordedSets = s.recovery.Deferrer, s.recovery.RecordedSets
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
-		Log: o.Log, Stopping: s.stopping, Memory: s.memory,
+		Log: o.Log, Stopping: s.stopping, Memory: s.memory, Teams: s.newTeams(),
 	})
 	return nil
 }

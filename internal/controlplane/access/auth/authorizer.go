@@ -37,7 +37,10 @@ type Options struct {
 
 // Authorizer admits requests and authorizes work that continues after its request, such as a deployment. Such
 // work runs as its caller, with the roles that the caller has at the time of each step.
-type Authorizer struct{ opts Options }
+type Authorizer struct {
+	opts  Options
+	teams *Teams
+}
 
 // NewAuthorizer returns an authorizer.
 func NewAuthorizer(o Options) *Authorizer {
@@ -80,6 +83,9 @@ func (h *Authorizer) decideByRoles(ctx context.Context, grants *Grants, identity
 	d := grants.Decide(identity, w.Access)
 	if !d.Allowed && w.orTeams && grants.hasTeamIn(identity, w.ID) {
 		return grants.Decide(identity, Access{Read, w.ID}), nil
+	}
+	if !d.Allowed {
+		return h.decideByNamespace(ctx, grants, identity, w.Access, d)
 	}
 	if d.Allowed && d.Clusters != nil && (w.Verb == Read || w.Verb == Secrets) {
 		return h.decideForNamespaces(ctx, identity, w.Access, d)

@@ -10,6 +10,8 @@
 // cluster's SubjectAccessReview only decides whether a caller is root, so that somebody can create the first
 // assignment.
 //
+// The members of an approved team also reach each resource that the objects of its namespace have asked for; see [Teams].
+//
 // The server passes every request to [Authorizer.Admit] with the [Permission] that its endpoint requires.
 // Handlers do not deal with roles, except to filter lists and streams with [Viewer].
 //

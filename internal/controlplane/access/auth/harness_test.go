@@ -24,6 +24,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/access/auth/aggregation"
+	"github.com/radial-project/radial/internal/controlplane/access/confine"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/controlplane/request/audit"
@@ -155,6 +156,7 @@ func startWithRecipes(
 	})
 	s, err := server.New(ctx, server.Options{
 		Store: db, Feed: broker, Sealer: sealer, Types: types, Log: log, Auth: authorizer, ExtraRoutes: aggregation.Routes(), Recipes: recipes,
+		Deployments: server.DeploymentOptions{Confine: &confine.Policy{Store: db, May: authorizer.May, Cluster: "local"}},
 	})
 	must(err)
 	f.server = s

@@ -62,10 +62,15 @@ func Watcher(ctx context.Context, batch []store.Change) func(store.Change) bool 
 		if err != nil {
 			return false
 		}
+		current := grants
 		if len(deletedAt) > 0 && change.Seq <= deletedAt[change.ID.Scope().Key()] {
 			grants = grants.ofPlanes
 		}
 		d := grants.Decide(c.Identity, Access{Read, change.ID})
+		if !d.Allowed { // A change for which no decision can be made stays hidden.
+			op := core.Operation{ResourceID: change.ID, Owner: change.Owner}
+			d, _ = c.authorizer.decideOperationByNamespace(ctx, current, c.Identity, Read, op, d)
+		}
 		return d.Allowed && (d.Clusters == nil || slices.ContainsFunc(actingNamespaces(c.Identity, d), func(n core.Namespace) bool {
 			if n.IsLocal() {
 				return true
@@ -105,7 +110,7 @@ func Concerns(ctx context.Context) func(store.Change) bool {
 
 // decideOperation decides a verb on an operation by the caller's roles.
 func (h *Authorizer) decideOperation(ctx context.Context, grants *Grants, identity Identity, v Verb, op core.Operation) (Decision, error) {
-	a := Access{v, op.ResourceID}
+	a, current := Access{v, op.ResourceID}, grants
 	d := grants.Decide(identity, a)
 	if d.Allowed && (d.Clusters != nil || !grants.ofPlanes.Decide(identity, a).allowsOutright()) && !op.Ended.IsZero() {
 		group, _, err := h.opts.Store.Get(ctx, op.ResourceID.Scope())
@@ -117,7 +122,10 @@ func (h *Authorizer) decideOperation(ctx context.Context, grants *Grants, identi
 			d = grants.Decide(identity, a)
 		}
 	}
-	if !d.Allowed || d.Clusters == nil {
+	if !d.Allowed {
+		return h.decideOperationByNamespace(ctx, current, identity, v, op, d)
+	}
+	if d.Clusters == nil {
 		return d, nil
 	}
 	for _, n := range actingNamespaces(identity, d) {

@@ -18,6 +18,8 @@ const (
 	Discover Verb = "discover"
 	// Read allows reading resources, operations and graphs.
 	Read Verb = "read"
+	// ReadGraph allows seeing the names, the teams, the edges and the health of all resources, without the reasons for the health.
+	ReadGraph Verb = "readGraph"
 	// Secrets allows reading the sensitive values of a resource, through listSecrets or a connection.
 	Secrets Verb = "secrets"
 	// Inspect allows reading the logs of a resource's pods and the YAML of its objects, in the namespaces that are granted.
@@ -50,6 +52,8 @@ const (
 	Operator Role = "Operator"
 	// Approver reads, and decides about plans. It changes nothing itself.
 	Approver Role = "Approver"
+	// GraphReader sees the graph of the whole installation, and reads no resource. It can be assigned only at the plane.
+	GraphReader Role = "GraphReader"
 	// Controller is for the controller of one cluster. It reads, writes and deletes on behalf of that cluster's
 	// objects, within the permissions of their namespaces.
 	Controller Role = "Controller"
@@ -65,6 +69,7 @@ var roleVerbs = map[Role][]Verb{
 	Contributor: {Discover, Read, Operate, Secrets, Inspect, Write, Delete},
 	Owner:       {Discover, Read, Operate, Secrets, Inspect, Write, Delete, Govern, Approve},
 	Approver:    {Discover, Read, Approve},
+	GraphReader: {Discover, ReadGraph},
 	Controller:  {Discover, Read, Operate, Secrets, Write, Delete},
 
 	organizationMember: {Discover, Read, Inspect},
@@ -192,7 +197,12 @@ type Decision struct {
 	// notFound is the store's error if a controller was allowed an access only because the resource does not
 	// exist.
 	notFound error
+	// byNamespace is true if no role allows the access, but the namespace of the caller's team has asked for the resource.
+	byNamespace bool
 }
+
+// ByNamespace reports whether the access is allowed only to the resource that has the id now, and not to earlier or later ones.
+func (d Decision) ByNamespace() bool { return d.byNamespace }
 
 // allowsOutright reports whether the access is allowed without a further check for a controller's namespaces.
 func (d Decision) allowsOutright() bool { return d.Allowed && d.Clusters == nil }

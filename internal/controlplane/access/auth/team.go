@@ -108,7 +108,9 @@ func (c *Caller) InspectingTeams(ctx context.Context, id core.ID) (teams []team.
 			}
 		}
 	}
-	return teams, byRole, nil
+
+	held, err := c.authorizer.holdingOf(ctx, grants, c.Identity, id)
+	return append(teams, held.teams...), byRole, err
 }
 
 // teamNamespaces returns the namespaces of the teams whose Recipes belong in a group.
@@ -132,8 +134,8 @@ func (g *Grants) onlyShares(identity Identity) bool {
 		!slices.ContainsFunc(all, func(as grant) bool { return as.Role.Allows(Write) })
 }
 
-// TeamFor returns the oldest team through which the caller has an access. It returns nil if the caller lacks the access, or has it
-// without a team.
+// TeamFor returns the oldest team whose roles give the caller an access. It returns nil if the caller's roles do not allow the access, or
+// allow it without a team.
 func (c *Caller) TeamFor(ctx context.Context, a Access) (oldest *team.Team, _ error) {
 	grants, err := c.authorizer.opts.Assignments.Grants(ctx)
 	if err != nil {

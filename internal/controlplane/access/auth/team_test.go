@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/radial-project/radial/api/arm"
 )
 
 func TestPrefixCountsOnlyForItsNamespacesInItsEnvironment(t *testing.T) {
@@ -13,7 +11,6 @@ func TestPrefixCountsOnlyForItsNamespacesInItsEnvironment(t *testing.T) {
 	f, root, east, west := startWithControllers(t)
 	root.want(200, "PUT", bank, `{}`)
 	root.want(200, "PUT", bank+env+"e", envBody)
-	const teams = "/providers/" + arm.TeamType + "/"
 	give := func(status int, group, name, prefix string) {
 		t.Helper()
 		root.want(status, "PUT", group+teams+name,
@@ -34,7 +31,7 @@ func TestPrefixCountsOnlyForItsNamespacesInItsEnvironment(t *testing.T) {
 		{east, "east", "prod", "prod", 403},
 		{west, "west", "pr-1", "pr-1", 403},
 		{east, "east", "other", "pr-2", 403},
-		{east, "east", "pr-3", "other", 403},
+		{east, "east", "pr-3", "other", 200},
 	} {
 		at := groupOf(c.cluster, c.application) + extenders + "db"
 		body := strings.Replace(recipeBody(c.cluster, c.application, "1", manual), `"namespace":"`+c.application, `"namespace":"`+c.namespace, 1)

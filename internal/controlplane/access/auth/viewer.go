@@ -24,6 +24,7 @@ func May(ctx context.Context, verb Verb) func(core.ID) bool {
 		}
 	}
 	readsPlane := c.planeHolder(ctx, verb)
+	var teamsErr error // A failed read of the teams is not repeated for each id.
 	return func(id core.ID) bool {
 		if readsPlane(id) {
 			return true
@@ -35,9 +36,24 @@ func May(ctx context.Context, verb Verb) func(core.ID) bool {
 		d := grants.Decide(c.Identity, Access{verb, id})
 		if d.Allowed && d.Clusters != nil {
 			d, err = c.authorizer.decideForNamespaces(ctx, c.Identity, Access{verb, id}, d)
+		} else if !d.Allowed && teamsErr == nil {
+			d, teamsErr = c.authorizer.decideByNamespace(ctx, grants, c.Identity, Access{verb, id}, d)
 		}
 		return err == nil && d.Allowed && d.notFound == nil
 	}
+}
+
+// ReadsGraph reports whether the caller has the role [GraphReader].
+func (c *Caller) ReadsGraph(ctx context.Context) bool {
+	grants, err := c.authorizer.opts.Assignments.Grants(ctx)
+	return err == nil && grants.Decide(c.Identity, Access{ReadGraph, memberPlane}).Allowed
+}
+
+// IsSharedWith reports whether the owner of a resource allows the connections of an object in another namespace. Both ends of such a
+// connection see of each other what a [GraphReader] sees.
+func IsSharedWith(r core.Resource, client core.Owner) bool {
+	n := client.ClusterNamespace()
+	return n.Name != "" && !n.Contains(r.Owner.ClusterNamespace()) && r.AllowsNamespace(n)
 }
 
 // planeReader returns a function that reports whether the caller may read everything in the plane of an id, as root and the

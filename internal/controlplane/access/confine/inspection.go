@@ -44,14 +44,16 @@ func (p *Policy) ForObjects(ctx context.Context, caller *auth.Caller, verb auth.
 func (p *Policy) withTeams(ctx context.Context, granted extension.Guard, stored core.Resource, teams []team.Team) (extension.Guard, error) {
 	home := namespaceIn(stored.Owner.Cluster, stored.Owner.Namespace)
 	for _, t := range teams {
-		if !t.Uses(stored.Environment, home) {
+		inOwnEnvironment := t.Uses(stored.Environment, home)
+		inDefault := t.Has(home) && team.IsDefaultEnvironment(stored.Environment)
+		if !inOwnEnvironment && !inDefault {
 			continue
 		}
 		approved, err := p.IsApproved(ctx, t)
 		if err != nil {
 			return nil, err
 		}
-		if approved || t.IsPrefix() {
+		if approved || (t.IsPrefix() && inOwnEnvironment) {
 			return &either{granted, &guard{policy: p, group: stored.ID.Scope(), approved: []core.Namespace{home}}}, nil
 		}
 	}

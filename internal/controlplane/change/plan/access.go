@@ -11,10 +11,13 @@ import (
 	"github.com/radial-project/radial/internal/store"
 )
 
-// visibleTo returns a function that reports whether the caller may read a plan: its author and the readers of its target may.
+// visibleTo returns a function that reports whether the caller may read a plan. Its author may, the readers of its target, and the team
+// whose object has asked for it.
 func visibleTo(ctx context.Context) func(*record) bool {
 	author, visible := authorOf(ctx, ""), auth.RecordViewer(ctx)
-	return func(r *record) bool { return !r.Deleted && (r.Author == author || visible(r.owner())) }
+	return func(r *record) bool {
+		return !r.Deleted && (r.Author == author || visible(r.owner()) || auth.FromOwnNamespace(ctx, r.owner()))
+	}
 }
 
 // viewer returns a function that reports whether the caller may read what a plan says about a resource. Its group may have had another
@@ -25,6 +28,9 @@ func (r *record) viewer(ctx context.Context) func(core.ID) bool {
 	}
 	visible, owner := auth.RecordViewer(ctx), r.owner()
 	return func(id core.ID) bool {
+		if id.Equal(owner.Resource) && auth.FromOwnNamespace(ctx, owner) {
+			return true
+		}
 		return visible(store.RecordOwner{Resource: id, Time: owner.Time, Namespace: owner.Namespace})
 	}
 }

@@ -8,7 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/extension"
 )
 
@@ -19,17 +21,56 @@ type rights struct {
 	governs bool
 	// verbs are those that another caller has at the data.
 	verbs []auth.Verb
+	// byNamespace is true if the caller has them because the data is that of its team's namespace.
+	byNamespace bool
 }
 
 // may reports whether the request's caller is allowed a verb at an id, other than through the role Controller. Without authentication,
 // everything is allowed.
 func may(ctx context.Context, verb auth.Verb, id core.ID) bool {
+	d := decide(ctx, verb, id)
+	return d.Allowed && d.Clusters == nil
+}
+
+// hasRole is like may, but disregards that the caller's team has the resource that has the id now. Earlier data may be another team's.
+func hasRole(ctx context.Context, verb auth.Verb, id core.ID) bool {
+	d := decide(ctx, verb, id)
+	return d.Allowed && d.Clusters == nil && !d.ByNamespace()
+}
+
+func decide(ctx context.Context, verb auth.Verb, id core.ID) auth.Decision {
 	caller := auth.From(ctx)
 	if caller == nil {
-		return true
+		return auth.Decision{Allowed: true}
 	}
 	d, err := caller.May(ctx, auth.Access{Verb: verb, ID: id})
-	return err == nil && d.Allowed && d.Clusters == nil
+	if err != nil {
+		return auth.Decision{}
+	}
+	return d
+}
+
+// origin returns the namespace that has asked for the data of a record. For a resource that a recipe has created, that is the namespace of
+// its data.
+func (r *record) origin() auth.Origin {
+	o := auth.Origin{Namespace: r.Owner.ClusterNamespace(), Environment: r.Environment.ID}
+	if r.Owner.IsZero() && !r.Parent.IsZero() && len(r.Sites) == 1 {
+		o.Namespace = core.Namespace{Cluster: r.Sites[0].Cluster, Name: r.Sites[0].Namespace}
+	}
+	return o
+}
+
+// teamAt returns the caller's team that has the namespace of an origin, or nil.
+func teamAt(ctx context.Context, o auth.Origin) (*team.Team, error) {
+	if caller := auth.From(ctx); caller != nil {
+		return caller.TeamAt(ctx, o)
+	}
+	return nil, nil
+}
+
+// mayRecreate reports whether the caller may write the request of a record again without a role at its id, if no resource has that id.
+func (s rights) mayRecreate(r *record) bool {
+	return s.byNamespace && !r.Owner.IsZero() && !deployment.IsStack(r.Resource.ID)
 }
 
 // allows reports whether the caller may apply a verb to the data of a record. A role at its id counts only while the team, the group and
@@ -47,7 +88,14 @@ func (s *Service) rightsOf(ctx context.Context, cs *clusters, r *record) (st rig
 			return st, err
 		}
 	}
-	if st.governs || !may(ctx, auth.Read, r.Resource.ID) { // The rest would cost requests, and change nothing.
+	if st.governs {
+		return st, nil
+	}
+	own, err := teamAt(ctx, r.origin())
+	if err != nil {
+		return st, err
+	}
+	if own == nil && !hasRole(ctx, auth.Read, r.Resource.ID) { // The rest would cost requests, and change nothing.
 		return st, nil
 	}
 
@@ -57,23 +105,62 @@ func (s *Service) rightsOf(ctx context.Context, cs *clusters, r *record) (st rig
 		}
 	}
 	for _, verb := range []auth.Verb{auth.Read, auth.Operate} {
-		if reaches, err := s.roleReaches(ctx, cs, verb, r); !reaches {
+		reaches, err := s.roleReaches(ctx, cs, verb, r)
+		if err != nil {
 			return st, err
+		}
+		if !reaches {
+			break
 		}
 		st.verbs = append(st.verbs, verb)
 	}
-	return st, nil
+	if own == nil || st.allows(auth.Operate) {
+		return st, nil
+	}
+
+	if st.byNamespace, err = s.namespaceReaches(ctx, cs, own, r); st.byNamespace {
+		st.verbs = []auth.Verb{auth.Read, auth.Operate}
+	}
+	return st, err
+}
+
+// namespaceReaches reports whether the data of a record is that of a team, which has the record's namespace now.
+func (s *Service) namespaceReaches(ctx context.Context, cs *clusters, t *team.Team, r *record) (bool, error) {
+	if home, known := r.siteAt(namespaceOf(r.Owner)); known {
+		if same, _, err := cs.isSame(ctx, home); !same {
+			return false, err
+		}
+	}
+	if inherited, err := cs.isSince(ctx, t, r); !inherited {
+		return false, err
+	}
+	_, same, err := s.present(ctx, r.Environment)
+	return same, err
+}
+
+// isSince reports whether the data of a record was still in use when a team was created, or the team inherits older data.
+func (cs *clusters) isSince(ctx context.Context, t *team.Team, r *record) (bool, error) {
+	if !t.Since.After(r.Written) {
+		return true, nil
+	}
+	volumes, err := cs.volumesOf(ctx, r.name, r.clusterNames())
+	if err != nil {
+		return false, err
+	}
+	return r.Deferred == nil && !lostBefore(volumes, t.Since), nil
 }
 
 // roleReaches reports whether the caller has a verb at the id of a record, through a role that reaches back to its data.
 func (s *Service) roleReaches(ctx context.Context, cs *clusters, verb auth.Verb, r *record) (bool, error) {
 	t, err := auth.From(ctx).TeamFor(ctx, auth.Access{Verb: verb, ID: r.Resource.ID})
-	if err != nil || !may(ctx, verb, r.Resource.ID) {
+	if err != nil {
 		return false, err
 	}
-	if t != nil && t.Since.After(r.Written) {
-		volumes, err := cs.volumesOf(ctx, r.name, r.clusterNames())
-		if err != nil || r.Deferred != nil || lostBefore(volumes, t.Since) {
+	if !hasRole(ctx, verb, r.Resource.ID) {
+		return false, nil
+	}
+	if t != nil {
+		if inherited, err := cs.isSince(ctx, t, r); !inherited {
 			return false, err
 		}
 	}
@@ -108,7 +195,7 @@ func (s *Service) visible(ctx context.Context, cs *clusters, st rights, r *recor
 		return st.governs || r != nil, nil
 	}
 	caller := auth.From(ctx)
-	if caller.For.IsZero() || !auth.Viewer(ctx)(r.Resource.ID) {
+	if caller.For.IsZero() || !auth.Viewer(ctx)(r.Resource.ID) || decide(ctx, auth.Read, r.Resource.ID).ByNamespace() {
 		return false, nil
 	}
 	for _, at := range r.Sites {

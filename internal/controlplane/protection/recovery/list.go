@@ -85,12 +85,16 @@ func (s *Service) clustersOf(ctx context.Context, selected func(*record) bool) (
 	records, err := s.records.Get(ctx)
 	names := map[string]bool{}
 	reads, governs := auth.Viewer(ctx), auth.May(ctx, auth.Govern)
+	isOfTeam := func(r *record) bool {
+		t, _ := teamAt(ctx, r.origin()) // There is no team after an error.
+		return t != nil
+	}
 	if selected(nil) {
 		names[s.o.Cluster] = true
 	}
 	for _, r := range records {
 		for _, at := range r.Sites {
-			if !names[at.Cluster] && selected(r) && (reads(r.Resource.ID) || governs(r.Environment.ID)) {
+			if !names[at.Cluster] && selected(r) && (reads(r.Resource.ID) || governs(r.Environment.ID) || isOfTeam(r)) {
 				names[at.Cluster] = true
 			}
 		}
@@ -150,7 +154,8 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		if chosen.obstacle != "" && cs.primariesHaveReturned(ctx, r, volumes) {
 			e.CannotUndelete = "its primary has already returned, and only the outdated volumes of its replicas are left"
 		}
-		if !st.allows(auth.Operate) || !may(ctx, auth.Operate, r.Resource.ID) {
+		mayWrite := may(ctx, auth.Operate, r.Resource.ID) || (!e.Exists && st.mayRecreate(r))
+		if !st.allows(auth.Operate) || !mayWrite {
 			e.CannotUndelete = "it needs the role Operator in resource group " + r.Group.ID.Name()
 		}
 	}

@@ -27,6 +27,8 @@ type orphan struct {
 	Application core.ID          `json:"application,omitzero"`
 	Environment identity         `json:"environment"`
 	Move        abandonment.Move `json:"move"`
+	// Namespace is that of the resource's owner. Releases before 0.7.0 did not record it.
+	Namespace core.Namespace `json:"namespace,omitzero"`
 }
 
 // holder returns the resource that has the data if it returns.
@@ -46,7 +48,8 @@ func (p *protection) keepMoves(ctx context.Context) error {
 		}
 		row := p.orphanTable.NewRow(m.Name(r.ID), store.RecordOwner{Resource: r.ID, Namespace: r.Owner.ClusterNamespace(), Time: m.Time})
 		row.ETag = "*"
-		if _, err := p.orphanTable.Put(admission.WithoutQuota(ctx), row, orphan{r.ID, r.Application, identityOf(p.environment), m}); err != nil {
+		o := orphan{r.ID, r.Application, identityOf(p.environment), m, r.Owner.ClusterNamespace()}
+		if _, err := p.orphanTable.Put(admission.WithoutQuota(ctx), row, o); err != nil {
 			return err
 		}
 	}
@@ -117,8 +120,16 @@ func (s *Service) mayReach(ctx context.Context, verb auth.Verb, o orphan) bool {
 	if may(ctx, auth.Govern, o.Environment.ID) {
 		return true
 	}
+	own, _ := teamAt(ctx, auth.Origin{Namespace: o.Namespace, Environment: o.Environment.ID}) // There is no team after an error.
+	if own != nil && !own.Since.After(o.Move.Time) {
+		return true
+	}
+
 	t, err := auth.From(ctx).TeamFor(ctx, auth.Access{Verb: verb, ID: o.Resource})
-	if err != nil || !may(ctx, verb, o.Resource) {
+	if err != nil {
+		return false
+	}
+	if !hasRole(ctx, verb, o.Resource) {
 		return false
 	}
 	if t != nil {

@@ -127,7 +127,7 @@ func (s *Service) checkApproval(ctx context.Context, st rights, r *record) error
 // serveUndelete starts the operation that brings an entry back. It has the rights of the caller, as if she had written the resource.
 func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error {
 	ctx, cs := r.Context(), s.newClusters()
-	from, _, err := s.authorize(r, cs, auth.Operate)
+	from, st, err := s.authorize(r, cs, auth.Operate)
 	if err != nil {
 		return err
 	} else if from == nil {
@@ -147,7 +147,7 @@ func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error
 	var operation string
 	switch id := from.Resource.ID; {
 	case !deployment.IsStack(id):
-		operation, err = s.undeleteResource(r, from, c.Request, stored, u)
+		operation, err = s.undeleteResource(r, from, st, c.Request, stored, u)
 	case stored.ID.IsZero() && c.StackRequest != nil:
 		if err := s.allow(ctx, auth.Write, id); err != nil { // The stack runs with the rights of the caller.
 			return err
@@ -233,7 +233,7 @@ func (s *Service) allowRequest(ctx context.Context, from *record, saved *request
 
 // undeleteResource writes the recorded request. A resource that a Recipe, a stack or a recipe declares keeps its own, and runs again.
 func (s *Service) undeleteResource(
-	r *armhttp.Request, from *record, saved *request, stored core.Resource, u admission.Undeletion,
+	r *armhttp.Request, from *record, st rights, saved *request, stored core.Resource, u admission.Undeletion,
 ) (operation string, _ error) {
 	ctx := plan.WithSource(context.WithoutCancel(r.Context()), plan.Source{HTTP: r})
 	q := resource.Request{ID: from.Resource.ID, SystemData: r.SystemData(), Rerun: true, Retry: true, Undeletion: u, Visible: auth.Viewer(ctx)}
@@ -249,12 +249,26 @@ func (s *Service) undeleteResource(
 		}
 	case saved == nil:
 		err = refused("the request of %s could not be recorded: request the resource again first", q.ID.Name())
+	case stored.ID.IsZero() && st.mayRecreate(from):
+		q.APIVersion = saved.APIVersion
+		response, err = s.recreate(ctx, q, from, saved)
 	default:
 		if q.APIVersion, err = saved.APIVersion, s.allowRequest(ctx, from, saved); err == nil {
 			response, err = s.o.Provider.Put(ctx, q, s.bodyOf(ctx, from, saved, stored))
 		}
 	}
 	return response.Operation, err
+}
+
+// recreate writes a recorded request with the permissions of its owner's namespace. Its application may be another namespace's by now.
+func (s *Service) recreate(ctx context.Context, q resource.Request, from *record, saved *request) (resource.Response, error) {
+	if err := s.o.Auth.CheckCreation(ctx, from.Owner.ClusterNamespace(), q.ID, saved.Properties); err != nil {
+		return resource.Response{}, core.Errorf(core.CodeOf(err), "namespace %s can no longer request %s, so it cannot be undeleted: %w",
+			from.Owner.Namespace, q.ID.Name(), err)
+	}
+	body := s.bodyOf(ctx, from, saved, core.Resource{})
+	body.ImplicitParents = true
+	return s.o.Provider.Put(ctx, q, body)
 }
 
 // bodyOf returns the body that writes a recorded request. The resource of a Recipe returns as retained, for a Recipe to take over.

@@ -10,8 +10,8 @@
 // # Guarantees
 //
 //   - A snapshot and the changes after it add up to the snapshot that a new viewer would get.
-//   - A viewer gets only the nodes of resources that it may read. It gets the state of a Kubernetes object only if it
-//     may read the whole plane, or a resource that the object verifiably belongs to.
+//   - A viewer gets only the nodes of resources that it may read, and the outlines that outline.go describes. It gets the state of a
+//     Kubernetes object only if it may read the whole plane, or a resource that the object verifiably belongs to.
 //   - The health that a viewer gets depends only on the nodes that it may see, and not on the view that it asks for.
 //   - A watch across a cluster changes no node. It keeps only what the watches of the namespaces in use would have.
 //   - Secrets are never read, and nodes contain no properties.
@@ -28,6 +28,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/runtime/budget"
@@ -49,6 +50,8 @@ type Options struct {
 	Feed  *changefeed.Broker
 	// Outline returns the edges of a resource, and whether a recipe provisions it.
 	Outline func(core.Resource) (edges []core.Edge, usesRecipe bool)
+	// Teams gives the nodes the names of their teams. If it is nil, they have none.
+	Teams *auth.Teams
 	// Resolver connects to clusters. If it is nil, none can be reached.
 	Resolver extension.Resolver
 	// Cluster is the name of the server's own cluster.
