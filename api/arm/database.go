@@ -15,7 +15,7 @@ type Database struct {
 	Disks   []Disk `json:"disks,omitempty"`
 	// LastRotation is when a rotation last ended an old password. Releases before 0.6.0 did not record it.
 	LastRotation time.Time `json:"lastRotation,omitzero"`
-	// Clients are the resources that are connected to it. HiddenClients counts those that the caller may not read.
+	// Clients are the resources that are connected to it. HiddenClients counts those that the caller may not see.
 	Clients       []DatabaseClient `json:"clients,omitempty"`
 	HiddenClients int              `json:"hiddenClients,omitempty"`
 	// KeptBecause is a clause that says why a deletion would leave the data in place. If it is empty, the [DeletionOutlook] applies.

@@ -38,6 +38,11 @@ type TopologyNode struct {
 	Namespace string `json:"namespace,omitempty"`
 	// Owner is the Kubernetes object that a resource represents, as in "Deployment/web".
 	Owner string `json:"owner,omitempty"`
+	// Team is the name of the approved team that a resource, a workload or an application belongs to.
+	Team string `json:"team,omitempty"`
+	// Outline is true for a resource that the caller may not read, but sees through the role GraphReader or through a connection that
+	// its owner has allowed. Such a node has only names, a team, edges and the overall health, which is also in Health.
+	Outline bool `json:"outline,omitempty"`
 	// OverallHealth is the health to show: HealthReady, HealthUnknown, HealthProgressing, HealthDegraded or HealthFailed.
 	// It covers the nodes that this one uses or contains, as far as the caller may see them. OverallReason explains any
 	// value other than HealthReady.

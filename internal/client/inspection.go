@@ -65,6 +65,18 @@ func (c *Client) Database(ctx context.Context, id core.ID) (d arm.Database, err 
 	return d, err
 }
 
+// Clients returns a resource with its direct and indirect clients. The list is empty if the caller may not see the resource.
+func (c *Client) Clients(ctx context.Context, id core.ID) (list arm.ClientList, err error) {
+	err = c.CallJSON(ctx, http.MethodGet, arm.ClientsPath, url.Values{"id": {id.String()}}, nil, &list)
+	return list, err
+}
+
+// ClientsByName is like [Client.Clients] for all resources with a name.
+func (c *Client) ClientsByName(ctx context.Context, name string) (list arm.ClientList, err error) {
+	err = c.CallJSON(ctx, http.MethodGet, arm.ClientsPath, url.Values{"name": {name}}, nil, &list)
+	return list, err
+}
+
 // Explain returns the server's explanation of a resource or a Kubernetes object.
 func (c *Client) Explain(ctx context.Context, id core.ID) (e arm.Explanation, err error) {
 	err = c.CallJSON(ctx, http.MethodGet, arm.ExplanationPath, url.Values{"id": {id.String()}}, nil, &e)

@@ -100,6 +100,27 @@ export interface Change {
   reset?: boolean;
 }
 
+export interface Client {
+  id: string;
+  name: string;
+  type: string;
+  team?: string;
+  application?: string;
+  environment?: string;
+  cluster?: string;
+  namespace?: string;
+  owner?: string;
+  health: string;
+  through?: string;
+  kind: string;
+}
+
+export interface ClientList {
+  value: ResourceClients[];
+  partial?: boolean;
+  skipped?: string[];
+}
+
 export interface Cluster {
   name: string;
   state: string;
@@ -564,6 +585,21 @@ export interface ResourceBackups {
   status: BackupStatus;
 }
 
+export interface ResourceClients {
+  id: string;
+  name: string;
+  type: string;
+  team?: string;
+  application?: string;
+  environment?: string;
+  cluster?: string;
+  namespace?: string;
+  owner?: string;
+  health: string;
+  outline?: boolean;
+  clients?: Client[];
+}
+
 export interface ResourceExtension {
   name: string;
   version?: string;
@@ -834,6 +870,8 @@ export interface TopologyNode {
   cluster?: string;
   namespace?: string;
   owner?: string;
+  team?: string;
+  outline?: boolean;
   overallHealth?: string;
   overallReason?: string;
   health: string;

@@ -24,6 +24,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Long: `A role assignment grants a role to a user, group or ServiceAccount. It applies to a scope and
 everything below it: the installation, a resource group (-g) or a single resource.
 
+  GraphReader  can see the names, teams, edges and health of the whole installation, and nothing else
   Reader       can view resources, operations and graphs
   Approver     a Reader who can approve and reject plans
   Operator     a Reader who can undelete, purge, check, repair, rotate and rerun existing resources
@@ -35,7 +36,7 @@ everything below it: the installation, a resource group (-g) or a single resourc
 	return c
 }
 
-var roleNames = []string{"Reader", "Approver", "Operator", "Contributor", "Owner", "Controller"}
+var roleNames = []string{"GraphReader", "Reader", "Approver", "Operator", "Contributor", "Owner", "Controller"}
 
 func roleList(f *cmdutil.Factory) *cobra.Command {
 	var group string
@@ -106,7 +107,7 @@ that namespace.`,
 				return err
 			}
 			grant := access.Grant{Kind: kind, Principal: principal, Role: role, Cluster: cluster, Scope: scopeID}
-			if group == "" && scope == "" && role != "Controller" {
+			if group == "" && scope == "" && role != "Controller" && role != "GraphReader" {
 				f.Term.PrintLine("Warning: without --group or --scope, the role applies to the whole installation, with the resources of every team.")
 			}
 			warnOfOpenedNamespaces(ctx, cp, grant)

@@ -3,7 +3,6 @@ package show
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -65,7 +64,7 @@ func (s summary) databaseFields() []string {
 	return []string{
 		"Product", strings.TrimSpace(d.Product + " " + d.Version), "Image", image, "Disk", d.disksText(),
 		"Last backup", cmp.Or(lastBackup, "none is known"), "Last verified", cmp.Or(lastProof, "none is known"), "Last rotation", lastRotation,
-		"Clients", d.clientsText(), "Deletion", d.deletionText(),
+		"Deletion", d.deletionText(),
 	}
 }
 
@@ -90,17 +89,6 @@ func (d database) disksText() string {
 		return "unknown, because Radial sees no pod of it"
 	}
 	return "no persistent volume"
-}
-
-func (d database) clientsText() string {
-	var lines []string
-	for _, c := range d.Clients {
-		lines = append(lines, cmp.Or(ui.OwnerText(c.Owner), ui.NameAndType(c.ID)))
-	}
-	if d.HiddenClients > 0 {
-		lines = append(lines, fmt.Sprintf("%d that you may not read", d.HiddenClients))
-	}
-	return cmp.Or(strings.Join(lines, "\n"), "no workload declares a connection to it")
 }
 
 func (d database) deletionText() string {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,6 +35,10 @@ type summary struct {
 	Application string `json:"application,omitempty"`
 	Environment string `json:"environment,omitempty"`
 	Owner       string `json:"owner,omitempty"`
+	Team        string `json:"team,omitempty"`
+	// Clients are the direct and the indirect ones. PartialClients is as Partial in [arm.ClientList].
+	Clients        []arm.Client `json:"clients,omitempty"`
+	PartialClients bool         `json:"partialClients,omitempty"`
 	// Pending and Skipped are as in [arm.HealthList] and [arm.ObjectList].
 	Pending []string            `json:"pending,omitempty"`
 	Objects []arm.ClusterObject `json:"objects,omitempty"`
@@ -50,10 +55,11 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	c := &cobra.Command{
 		Use: "show " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Show the health, members and pods of an application, a workload or a resource",
-		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its members
-and pods. For a database, it adds the product and its version, the disks, the last backup, verification
-and rotation, the clients, and what a deletion would do. It measures the use of a disk by running df in
-the database's pod, with your own permissions in the cluster of --kubeconfig and --kube-context.
+		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its team, its
+members and pods, and its direct and indirect clients with their teams. For a database, it adds the
+product and its version, the disks, the last backup, verification and rotation, and what a deletion would
+do. It measures the use of a disk by running df in the database's pod, with your own permissions in the
+cluster of --kubeconfig and --kube-context.
 
 ` + subject.Help + `
 
@@ -61,11 +67,10 @@ An object without a resource is Ready or NotReady, as radial why finds it. The e
 depend on the health. radial resource show prints the properties of a resource.`,
 		Example: "  radial show shop -e production\n  radial show db -e production\n  radial show deployment/web -n shop -o json",
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := o.Find(c.Context(), f, args...)
-			if err != nil {
-				return err
+			s, err := find(c.Context(), f, &o, args)
+			if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) {
+				s, err = ofOutline(c.Context(), f, o.Filter, args, err)
 			}
-			s, err := summarize(c.Context(), f, &o.Cluster, id)
 			if err != nil {
 				return err
 			}
@@ -77,6 +82,14 @@ depend on the health. radial resource show prints the properties of a resource.`
 	}
 	o.AddFlags(f, c, "p")
 	return c
+}
+
+func find(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, args []string) (summary, error) {
+	id, err := o.Find(ctx, f, args...)
+	if err != nil {
+		return summary{}, err
+	}
+	return summarize(ctx, f, &o.Cluster, id)
 }
 
 func summarize(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, id core.ID) (summary, error) {
@@ -151,6 +164,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	if err := s.addBackups(ctx, cp.API, r.Resource); err != nil {
 		s.Skipped = append(s.Skipped, "its backups: "+err.Error())
 	}
+	s.addClients(ctx, cp.API, id)
 	if !core.IsApplication(r.Type) {
 		s.addDatabase(ctx, cp.API, id)
 	}
@@ -160,9 +174,9 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 func (s summary) text() string {
 	fields := []string{
 		"Name", s.Name, "Type", s.Type, "Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
-		"Group", s.Group, "Owner", s.Owner, "Health", s.Health, "Reason", s.Reason,
+		"Group", s.Group, "Team", s.Team, "Owner", s.Owner, "Health", s.Health, "Reason", s.Reason,
 	}
-	text := ui.Fields(append(fields, s.databaseFields()...)...) + s.backupsText()
+	text := ui.Fields(slices.Concat(fields, s.databaseFields(), s.clientFields())...) + s.backupsText()
 	members, podTable := ui.NewTable("MEMBER", "TYPE", "HEALTH", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
 	for _, m := range s.Members {
 		members.Add(m.Name, m.Type, m.Health, ui.OneLine(cmp.Or(m.Reason, m.Detail)))

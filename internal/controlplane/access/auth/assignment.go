@@ -36,7 +36,7 @@ func parseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 	}
 	a := Assignment{ID: id, Principal: p.Principal, Role: p.Role, Scope: id.Scope(), Cluster: p.Cluster}
 	if _, ok := roleVerbs[p.Role]; !ok || p.Role == organizationMember || p.Role == teamMember {
-		return invalid("role", "is %q: it must be Reader, Approver, Operator, Contributor, Owner or Controller", p.Role)
+		return invalid("role", "is %q: it must be GraphReader, Reader, Approver, Operator, Contributor, Owner or Controller", p.Role)
 	}
 	switch p.Principal.Kind {
 	case KindUser, KindGroup:
@@ -72,6 +72,10 @@ func parseAssignment(id core.ID, properties json.RawMessage) (Assignment, error)
 			return invalid("scope", "is %s: an assignment in %s can only grant roles at or below that scope", p.Scope, id.Scope())
 		}
 		a.Scope = scope
+	}
+	if p.Role == GraphReader && (len(id.Scopes) > 0 || !a.Scope.Equal(id.Scope())) {
+		return invalid("role", "is GraphReader, which shows the graph of the whole installation, so only an Owner of the installation can "+
+			"assign it: create the assignment at the installation's scope, without a group or properties.scope")
 	}
 	if (p.Role == Controller) != (p.Cluster != "") {
 		return invalid("cluster", "must be the name of the controller's cluster for the role Controller, and empty for other roles")

@@ -23,7 +23,7 @@ const (
 	shopWriters   = planeWriters + " owner contributor"
 	shopReaders   = shopWriters + " plane-reader reader"
 	shopListers   = shopReaders + " controller"
-	withAnyRole   = shopListers + " neighbour"
+	withAnyRole   = shopListers + " neighbour graph-reader"
 	authenticated = withAnyRole + " nobody"
 	anybody       = authenticated + " anonymous"
 )
@@ -70,8 +70,9 @@ func routeCases(operation string) []routeCase {
 	add("GET", shopReaders, "/watch/graph?root="+shop+apps+"missing")
 	add("GET", withAnyRole, system+"/catalog/schema")
 	add("POST", withAnyRole, plane+"/getGraph", system+"/catalog/validate")
-	add("POST", withAnyRole, system+"/batch")      // Each of its reads has the permission of its own route.
-	add("GET", withAnyRole, system+"/explanation") // Its handler authorizes the subject.
+	add("POST", withAnyRole, system+"/batch")                          // Each of its reads has the permission of its own route.
+	add("GET", withAnyRole, system+"/explanation")                     // Its handler authorizes the subject.
+	add("GET", withAnyRole, system+"/clients?id="+shop+extenders+"db") // Its handler filters the resources.
 	add("GET", withAnyRole, system+"/health", system+"/drift")
 	add("GET", shopReaders, system+"/drift?id="+shop+extenders+"db")
 	add("POST", shopWriters, system+"/drift/check?id="+shop+extenders+"db", system+"/drift/repair?id="+shop+extenders+"db")
@@ -119,7 +120,7 @@ func routeCases(operation string) []routeCase {
 
 	resource, deployment, stack := shop+extenders+"db", shop+deployments+"/d", shop+stacks+"/s"
 	alias := shop + "/providers/Applications.Link/redisCaches/c"
-	add("GET", shopListers, shop+"/resources", shop+deployments, shop+stacks, shop+"/providers/Applications.Core/extenders")
+	add("GET", shopListers+" graph-reader", shop+"/resources", shop+deployments, shop+stacks, shop+"/providers/Applications.Core/extenders")
 	add("GET HEAD", shopReaders, shop, resource, alias, deployment, stack, shop+roles+"x", deployment+"/operations",
 		deployment+"/operations/1")
 	add("PUT DELETE", shopWriters, shop, deployment)
@@ -191,6 +192,7 @@ func TestEveryRouteAuthorizesEverySpellingAlike(t *testing.T) {
 		root.assignRole(shop, role, "user:u-"+strings.ToLower(role), role)
 		root.assignRole(plane, role, "user:u-plane-"+strings.ToLower(role), role)
 	}
+	root.assignRole(plane, "graph", "user:u-graph-reader", "GraphReader")
 	root.assignRole(bank, "neighbour", "user:u-neighbour", "Owner")
 	root.assignRole(plane, "controller", "user:u-controller", "Controller", "cluster", "east")
 	callers := map[string]*caller{"anonymous": f.caller()}

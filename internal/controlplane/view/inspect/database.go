@@ -87,7 +87,7 @@ func (s *Service) Database(ctx context.Context, id core.ID) (d arm.Database, _ e
 	if d.KeptBecause == "" && slices.ContainsFunc(outputs, staysOnSharedServer) {
 		d.KeptBecause = "the recipe of its shared server does not set deleteData"
 	}
-	if err := s.addClients(ctx, &d, id); err != nil {
+	if err := s.addClients(ctx, &d, stored); err != nil {
 		return d, err
 	}
 
@@ -112,8 +112,8 @@ func isDatabase(id core.ID, outputs []core.Output) bool {
 	return title != "" || len(backupstate.Find(ids).IDs()) > 0
 }
 
-func (s *Service) addClients(ctx context.Context, d *arm.Database, id core.ID) error {
-	users, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: id, Limit: maxObjects})
+func (s *Service) addClients(ctx context.Context, d *arm.Database, database core.Resource) error {
+	users, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: database.ID, Limit: maxObjects})
 	if err != nil {
 		return err
 	}
@@ -121,17 +121,21 @@ func (s *Service) addClients(ctx context.Context, d *arm.Database, id core.ID) e
 		d.Skipped = append(d.Skipped, "some clients, because there are too many")
 	}
 
-	visible := auth.Viewer(ctx)
+	visible, caller := auth.Viewer(ctx), auth.From(ctx)
 	for _, user := range users.IDs {
-		if !visible(user) {
-			d.HiddenClients++
-			continue
-		}
 		stored, _, err := s.Store.Get(ctx, user)
 		if core.IsCode(err, core.CodeNotFound) {
 			continue
 		} else if err != nil {
 			return err
+		}
+
+		if !visible(user) {
+			if !auth.IsSharedWith(database, stored.Owner) && !caller.ReadsGraph(ctx) {
+				d.HiddenClients++
+				continue
+			}
+			stored.Owner.UID = "" // The caller may see only names.
 		}
 
 		client := arm.DatabaseClient{ID: stored.ID.String()}

@@ -27,12 +27,13 @@ type API struct {
 	Types *manifest.Registry
 }
 
-// Routes adds the routes of health, objects, databases and logs.
+// Routes adds the routes of health, objects, databases, clients and logs.
 func (api API) Routes(add auth.AddRoute) {
 	inspects := auth.AtQuery("resource", auth.Inspect)
 	add(armhttp.SystemPattern+"/health", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(api.health).As(quota.LongPolls)})
 	add(armhttp.SystemPattern+"/objects", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.objects)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/database", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.database)).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/clients", auth.Methods{"GET": auth.AnyRole.To(inspection(api.clients)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/objectyaml", auth.Methods{"GET": inspects.To(inspection(api.yaml)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/podlog", auth.Methods{"GET": inspects.To(inspection(api.log)).As(quota.Lists)})
 }
@@ -103,6 +104,17 @@ func (api API) database(ctx context.Context, r *armhttp.Request) (wire.Database,
 		return wire.Database{}, core.Errorf(core.CodeNotFound, "%s does not exist", id)
 	}
 	return api.Database(ctx, id)
+}
+
+func (api API) clients(ctx context.Context, r *armhttp.Request) (wire.ClientList, error) {
+	if r.Query("id") == "" && r.Query("name") != "" {
+		return api.Topology.Clients(ctx, core.ID{}, r.Query("name"))
+	}
+	id, err := api.id(r, "id")
+	if err != nil {
+		return wire.ClientList{}, err
+	}
+	return api.Topology.Clients(ctx, id, "")
 }
 
 func (api API) subject(r *armhttp.Request) (resource, object core.ID, _ error) {

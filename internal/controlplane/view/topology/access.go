@@ -19,6 +19,8 @@ type rights struct {
 	// plane is true for a reader of the whole plane. mayRead is set for all other callers.
 	plane   bool
 	mayRead func(core.ID) bool
+	// graph is true for a GraphReader, who sees the outlines of all resources.
+	graph bool
 }
 
 // rightsOf returns the rights of a request's caller, or an error if it no longer has any.
@@ -38,11 +40,20 @@ func rightsOf(ctx context.Context) (rights, error) {
 	if d, err = caller.May(ctx, auth.Access{Verb: auth.Discover}); err == nil && !d.Allowed {
 		err = core.Errorf(core.CodeForbidden, "%s", d.Reason)
 	}
-	return rights{mayRead: auth.Viewer(ctx)}, err
+	return rights{mayRead: auth.Viewer(ctx), graph: caller.ReadsGraph(ctx)}, err
 }
 
 // viewOf returns the form in which the caller sees a node, or nil if it may not see it or n is nil.
 func (r rights) viewOf(n *node) *view {
+	v := r.readableView(n)
+	if v == nil && r.seesOutline(n) {
+		return r.outlineView(n)
+	}
+	return v
+}
+
+// readableView is like viewOf, but returns no outline.
+func (r rights) readableView(n *node) *view {
 	switch {
 	case n == nil:
 		return nil
@@ -59,8 +70,11 @@ func (r rights) viewOf(n *node) *view {
 
 // subjectOf is like viewOf for the rules of health.
 func (r rights) subjectOf(n *node) *subject {
-	if v := r.viewOf(n); v != nil {
+	if v := r.readableView(n); v != nil {
 		return v.subject
+	}
+	if r.seesOutline(n) {
+		return n.outlineSubject()
 	}
 	return nil
 }

@@ -59,7 +59,8 @@ func setRevision(n *arm.TopologyNode, versions ...string) {
 func (b builder) resource(r *record) *node {
 	n := partOf(r, r.id.String(), r.id.Name(), r.id.Type(), r.layer)
 	b.node.record, n.Edges = r, slices.Clone(r.edges)
-	n.Backups = r.backups
+	b.node.team, b.node.peers = b.m.teamOf(r), b.m.peersOf(r)
+	n.Backups, n.Team = r.backups, b.node.team
 	state := liveState{health: ready}
 	if r.ownerKey != "" {
 		n.Cluster, n.Namespace, n.Owner = r.owner.Cluster, r.owner.Namespace, r.owner.Kind+"/"+r.owner.Name
@@ -115,7 +116,7 @@ func (b builder) ownerState(r *record) liveState {
 // placeholder builds the node of a resource that exceeds the limit. The topology omits it and watches nothing for it,
 // but graphs still have it.
 func (m *model) placeholder(r *record) *node {
-	n := &node{key: r.key, record: r, omitted: true}
+	n := &node{key: r.key, record: r, omitted: true, team: m.teamOf(r), peers: m.peersOf(r)}
 	described := partOf(r, r.id.String(), r.id.Name(), r.id.Type(), r.layer)
 	described.Edges = r.edges
 	n.finish(described, resourceHealth(r, ready), "")

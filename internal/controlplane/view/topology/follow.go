@@ -69,6 +69,10 @@ func (m *model) followStore(ctx context.Context, feed *changefeed.Subscription) 
 func (m *model) readAll(ctx context.Context) error {
 	m.reading.Lock()
 	defer m.reading.Unlock()
+	if err := m.readTeams(ctx); err != nil {
+		return err
+	}
+
 	stored := map[string]bool{}
 	for page, err := range store.Pages(ctx, m.o.Store, store.Query{Limit: pageSize}) {
 		if err != nil {
@@ -105,6 +109,10 @@ func (m *model) readChanged(ctx context.Context, changes []store.Change) error {
 	}
 	m.reading.Lock()
 	defer m.reading.Unlock()
+	if err := m.readTeams(ctx); err != nil {
+		return err
+	}
+
 	// Resources can be large, so few are in memory at a time.
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(ids)), 16) {
 		var resources []core.Resource

@@ -116,7 +116,7 @@ func (g *graphEncoder) set(u update, stale keySet) {
 }
 
 func recordOf(seen sight) *record {
-	if seen.node == nil {
+	if seen.node == nil || seen.view.subject.own.outline {
 		return nil
 	}
 	return seen.node.record

@@ -58,6 +58,8 @@ type surroundings struct {
 func overallHealth(s *subject, around surroundings) Health {
 	h := Health{s.own.value, s.own.reason}
 	switch c := around.cause; {
+	case c != nil && c.own.outline:
+		h = Health{arm.HealthDegraded, fmt.Sprintf("It uses %s (%s), which is %s. Its team can see why.", c.name, c.kind, c.own.value)}
 	case c != nil:
 		h = Health{arm.HealthDegraded, fmt.Sprintf("It uses %s (%s), which has failed: %s", c.name, c.kind, c.own.reason)}
 	case s.own.dangling:
@@ -115,6 +117,17 @@ type health struct {
 	dangling bool
 	// run is true for one of the many Jobs of a scheduler, unless something keeps it from being connected.
 	run bool
+	// outline is true if value is the overall health of a node whose details the viewer may not see. broken is then true if that node has
+	// failed, or uses one that has.
+	outline, broken bool
+}
+
+// degradesUsers reports whether the nodes that use a node with this health are degraded.
+func (h health) degradesUsers() bool {
+	if h.outline {
+		return h.broken
+	}
+	return h.value == arm.HealthFailed
 }
 
 var (

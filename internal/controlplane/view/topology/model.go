@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/runtime/share"
 )
@@ -41,9 +42,12 @@ type model struct {
 	records map[string]*record
 	// owned, linked and hosts index the keys of records by their owner, their links and their host name.
 	owned, linked, hosts index
-	storeFailed          bool
-	rolesChanged         bool
-	progress             progress
+	// clients indexes the keys of the records with an owner by the resources that they need.
+	clients      index
+	roster       *auth.Roster
+	storeFailed  bool
+	rolesChanged bool
+	progress     progress
 
 	watches map[watchKey]*watch
 	// watchesChanged is true if a watch may have to be started or stopped.
@@ -103,7 +107,7 @@ func newModel(o Options) *model {
 		watches: map[watchKey]*watch{}, events: map[string]string{},
 		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: map[string]string{}, selections: map[filter]*selection{},
 		shown: share.NewUsage("nodes of the topology", share.SizeFor(o.MaxNodes)), objectBytes: newObjectUsage(),
-		tracker: newTracker(), progress: newProgress(),
+		tracker: newTracker(), progress: newProgress(), clients: index{}, roster: auth.NewRoster(),
 	}
 	m.pause.Store(int64(maxReadPause))
 	for _, s := range ownerWatchKeys(o.Cluster, "") {
@@ -166,6 +170,7 @@ func (m *model) indexRecord(r *record, present bool) {
 	for _, l := range r.links {
 		set(m.linked, l.key)
 	}
+	m.indexClient(r, present)
 }
 
 // claim is a link from a resource to an object, seen from the object: which resource has the link, and in what relation.

@@ -19,6 +19,9 @@ type node struct {
 	// record is set for the node of a resource. omitted is true if only graphs show it.
 	record  *record
 	omitted bool
+	// team is the name of the resource's team. The readers of its peers see its outline.
+	team  string
+	peers []core.ID
 	// unregistered is set for a workload or a Recipe without a resource.
 	unregistered *registration
 	// overall is the health that the readers of the plane see.
@@ -118,7 +121,8 @@ func (n *node) finish(full arm.TopologyNode, h health, warning string) *node {
 
 // equal reports whether every viewer sees two nodes alike, apart from their overall health.
 func (n *node) equal(other *node) bool {
-	return n.record == other.record && n.full.equal(other.full) && slices.EqualFunc(n.views, other.views, view.equal)
+	return n.record == other.record && n.team == other.team && slices.EqualFunc(n.peers, other.peers, core.ID.Equal) &&
+		n.full.equal(other.full) && slices.EqualFunc(n.views, other.views, view.equal)
 }
 
 // isCounted reports whether a node, which may be nil, counts against the limit of the topology.

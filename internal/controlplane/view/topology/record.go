@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/identity"
@@ -39,6 +40,9 @@ type record struct {
 	state                    core.State
 	status                   health
 	owner                    core.Owner
+	// origin is the namespace that has asked for the resource, and allowedNamespaces the value of [core.TagAllowedNamespaces].
+	origin            core.Namespace
+	allowedNamespaces string
 	// ownerKey is the key of the owner's id, or "" if there is no owner.
 	ownerKey string
 	// declared and outputs are all edges and the ids of all outputs, as the graph shows them. edges are those that the
@@ -109,6 +113,7 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 		id: r.ID, key: r.ID.Key(), apiVersion: r.APIVersion, etag: r.ETag, owner: r.Owner, tenant: unique.Make(tenantOf(r)),
 		application: unique.Make(r.Application.String()), environment: unique.Make(r.Environment.String()),
 		layer: layerOf(r), state: r.State, status: storedHealth(r),
+		origin: auth.OriginOf(r).Namespace, allowedNamespaces: r.Tags[core.TagAllowedNamespaces],
 	}
 	rec.declare(outputs, edges)
 	if isSummary(rec.layer) {

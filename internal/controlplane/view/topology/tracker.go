@@ -64,7 +64,7 @@ func (t *tracker) index(s *subject, present bool) {
 	for _, used := range s.uses {
 		t.users.set(used, s.key, present)
 	}
-	if delete(t.failed, s.key); present && s.own.value == arm.HealthFailed {
+	if delete(t.failed, s.key); present && s.own.degradesUsers() {
 		t.failed[s.key] = struct{}{}
 	}
 	t.indexMember(s, present)

@@ -19,7 +19,7 @@ types:
                   maxLength: 512
                   description: A user or group name, namespace/name for a ServiceAccount, or [cluster/]name for a namespace.
               required: [kind, name]
-            role: {type: string, enum: [Reader, Approver, Operator, Contributor, Owner, Controller]}
+            role: {type: string, enum: [GraphReader, Reader, Approver, Operator, Contributor, Owner, Controller]}
             scope:
               type: string
               description: >-

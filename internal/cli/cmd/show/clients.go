@@ -1,0 +1,147 @@
+package show
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// partialNote tells a user with a team's view why a list of clients may be short.
+const partialNote = "other teams may have further clients, which the role GraphReader shows"
+
+// addClients adds the team and the clients of a resource.
+func (s *summary) addClients(ctx context.Context, api *client.Client, id core.ID) {
+	list, err := api.Clients(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) { // An earlier release lacks the route.
+		return
+	}
+	if err != nil {
+		s.Skipped = append(s.Skipped, "its clients: "+err.Error())
+		return
+	}
+	if len(list.Value) > 0 {
+		s.setClients(list.Value[0], list)
+	}
+}
+
+func (s *summary) setClients(r arm.ResourceClients, list arm.ClientList) {
+	s.Team, s.Clients, s.PartialClients = r.Team, r.Clients, list.Partial
+	for _, skipped := range list.Skipped {
+		if !slices.Contains(s.Skipped, skipped) {
+			s.Skipped = append(s.Skipped, skipped)
+		}
+	}
+}
+
+// ofOutline describes a resource that the user may see but not read. It returns cause, the error of the lookup, if there is none.
+func ofOutline(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, args []string, cause error) (summary, error) {
+	ref, err := resolve.Parse(args...)
+	if err != nil {
+		return summary{}, cause
+	}
+	cp, err := f.Connect()
+	if err != nil {
+		return summary{}, cause
+	}
+	list, err := cp.API.ClientsByName(ctx, ref.Name)
+	if err != nil {
+		return summary{}, cause
+	}
+
+	found := slices.DeleteFunc(list.Value, func(r arm.ResourceClients) bool { return !r.Outline || !selects(filter, ref, r.ResourceOutline) })
+	if slices.ContainsFunc(found, isApplication) { // As for a readable name, an application comes before its members.
+		found = slices.DeleteFunc(found, func(r arm.ResourceClients) bool { return !isApplication(r) })
+	}
+	if len(found) == 0 {
+		return summary{}, cause
+	}
+	if len(found) > 1 {
+		var ids []string
+		for _, r := range found {
+			ids = append(ids, r.ID)
+		}
+		return summary{}, exit.Usagef("%q is ambiguous: specify --environment or --namespace, or use one of these ids:\n  %s",
+			ref.Name, strings.Join(ids, "\n  "))
+	}
+
+	r := found[0]
+	s := summary{
+		HealthReport: arm.HealthReport{ID: r.ID, Health: r.Health}, Name: r.Name, Type: r.Type, Group: ui.GroupFromID(r.ID),
+		Application: r.Application, Environment: r.Environment, Owner: ui.OwnerText(ownerOf(r.ResourceOutline)),
+		Skipped: []string{"its details and the reason for its health, which need the role Reader or membership of its team"},
+	}
+	s.setClients(r, list)
+	return s, nil
+}
+
+func isApplication(r arm.ResourceClients) bool { return core.IsApplication(r.Type) }
+
+// selects reports whether a name and the flags of the command select a resource.
+func selects(f resolve.Filter, ref resolve.Ref, r arm.ResourceOutline) bool {
+	names := func(flag, id string) bool {
+		return flag == "" || strings.EqualFold(flag, id) || strings.EqualFold(flag, ui.NameFromID(id))
+	}
+	inGroup := f.Group == resolve.AnyGroup || strings.EqualFold(f.Group, ui.GroupFromID(r.ID))
+	inNamespace := f.Namespace == "" || f.Namespace == r.Namespace
+	return ref.Matches(r.ID) && inGroup && inNamespace && names(f.Environment, r.Environment) && names(f.Application, r.Application)
+}
+
+// ownerOf returns the Kubernetes object that a resource represents, or nil.
+func ownerOf(r arm.ResourceOutline) *arm.Owner {
+	if r.Owner == "" {
+		return nil
+	}
+	return &arm.Owner{Cluster: r.Cluster, Namespace: r.Namespace, Kind: path.Dir(r.Owner), Name: path.Base(r.Owner)}
+}
+
+// clientFields returns the labels and the values that list the direct and the indirect clients.
+func (s summary) clientFields() []string {
+	var direct, indirect []string
+	for _, c := range s.Clients {
+		if c.Through == "" {
+			direct = append(direct, clientText(c))
+		} else {
+			indirect = append(indirect, clientText(c))
+		}
+	}
+
+	if d := s.Database; d != nil {
+		for _, c := range d.Clients { // The list of an earlier release is the only one.
+			if !slices.ContainsFunc(s.Clients, func(known arm.Client) bool { return strings.EqualFold(known.ID, c.ID) }) {
+				direct = append(direct, cmp.Or(ui.OwnerText(c.Owner), ui.NameAndType(c.ID)))
+			}
+		}
+		if d.HiddenClients > 0 {
+			direct = append(direct, fmt.Sprintf("%d that you may not read", d.HiddenClients))
+		}
+		if len(direct) == 0 {
+			direct = []string{"none is known"}
+		}
+	}
+	if s.PartialClients && len(direct) > 0 {
+		direct = append(direct, "("+partialNote+")")
+	}
+	return []string{"Clients", strings.Join(direct, "\n"), "Indirect clients", strings.Join(indirect, "\n")}
+}
+
+func clientText(c arm.Client) string {
+	parts := []string{cmp.Or(ui.OwnerText(ownerOf(c.ResourceOutline)), ui.NameAndType(c.ID))}
+	if c.Team != "" {
+		parts = append(parts, "team "+c.Team)
+	}
+	if c.Through != "" {
+		parts = append(parts, "through "+ui.NameFromID(c.Through))
+	}
+	return strings.Join(append(parts, c.Health), ", ")
+}

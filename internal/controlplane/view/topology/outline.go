@@ -1,0 +1,128 @@
+package topology
+
+// An outline is a resource as those see it who may not read it: its names, its team, its edges and its health, without the reason. The role
+// GraphReader shows the outlines of all resources. Both ends of a connection that its owner has allowed see each other's.
+
+import (
+	"slices"
+	"strings"
+	"unique"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// sharesWith reports whether the owner of a resource has allowed the connections of a client in another namespace.
+func (r *record) sharesWith(client *record) bool {
+	target := core.Resource{Owner: r.owner, Tags: map[string]string{core.TagAllowedNamespaces: r.allowedNamespaces}}
+	return auth.IsSharedWith(target, client.owner)
+}
+
+// isShared reports whether a record, which may be nil, allows other namespaces.
+func (r *record) isShared() bool { return r != nil && r.allowedNamespaces != "" }
+
+// indexClient adds a record to the clients of the resources that it needs, or removes it. It marks the peers of the record as dirty.
+func (m *model) indexClient(r *record, present bool) {
+	if r.owner.IsZero() {
+		return
+	}
+	for _, id := range r.needs {
+		key := strings.ToLower(id)
+		m.clients.set(key, r.key, present)
+		if m.records[key].isShared() {
+			m.dirty[key] = struct{}{}
+		}
+	}
+
+	if r.isShared() {
+		for _, key := range m.clients[r.key] {
+			m.dirty[key] = struct{}{}
+		}
+	}
+}
+
+// peersOf returns the resources at the other ends of a resource's allowed connections, in either direction.
+func (m *model) peersOf(r *record) (peers []core.ID) {
+	for _, id := range r.needs {
+		if target := m.records[strings.ToLower(id)]; target.isShared() && target.sharesWith(r) {
+			peers = append(peers, target.id)
+		}
+	}
+	if !r.isShared() {
+		return peers
+	}
+
+	for _, key := range m.clients[r.key] {
+		if client := m.records[key]; r.sharesWith(client) {
+			peers = append(peers, client.id)
+		}
+	}
+	return peers
+}
+
+// seesOutline reports whether the caller may see the outline of a node, which may be nil.
+func (r rights) seesOutline(n *node) bool {
+	return n != nil && n.record != nil && (r.graph || slices.ContainsFunc(n.peers, r.mayRead))
+}
+
+// outlineSubject returns an outline for the rules of health. Its health is the one that the readers of the plane see, because the viewer
+// does not see what that follows from. It counts for no application.
+func (n *node) outlineSubject() *subject {
+	full := n.full.subject
+	isDegradedByFailure := n.overall.Value == arm.HealthDegraded && !full.own.dangling
+	return &subject{
+		key: n.key, name: full.name, kind: full.kind, layer: full.layer, memberOf: unique.Make(filter{}),
+		own: health{
+			value: n.overall.Value, outline: true,
+			broken: !isSummary(full.layer) && (n.overall.Value == arm.HealthFailed || isDegradedByFailure),
+		},
+	}
+}
+
+// outlineView returns the outline of a node with the edges that the caller may see.
+func (r rights) outlineView(n *node) *view {
+	v := &view{subject: n.outlineSubject()}
+	if n.omitted {
+		return v
+	}
+
+	o := n.outline(n.overall)
+	v.head, v.tail = encode(arm.TopologyNode{
+		ID: o.ID, Name: o.Name, Type: o.Type, Layer: n.record.layer, Team: o.Team, Application: o.Application, Environment: o.Environment,
+		Group: n.record.id.Group(), Cluster: o.Cluster, Namespace: o.Namespace, Owner: o.Owner,
+		Health: o.Health, Outline: true, Edges: r.outlineEdges(n),
+	})
+	return v
+}
+
+// outline returns the names and the team of a resource's node, with a health.
+func (n *node) outline(h Health) arm.ResourceOutline {
+	r := n.record
+	o := arm.ResourceOutline{
+		ID: r.id.String(), Name: r.id.Name(), Type: r.id.Type(), Team: n.team,
+		Application: r.application.Value(), Environment: r.environment.Value(), Health: h.Value,
+	}
+	if r.ownerKey != "" {
+		o.Cluster, o.Namespace, o.Owner = r.owner.Cluster, r.owner.Namespace, r.owner.Kind+"/"+r.owner.Name
+	}
+	return o
+}
+
+// outlineEdges returns the edges of an outline, without their names. The other end of a connection sees only those to its own resources,
+// because the rest would name the resources of third parties.
+func (r rights) outlineEdges(n *node) (edges []arm.TopologyEdge) {
+	for _, e := range n.describe(r).Edges {
+		to, err := core.ParseID(e.To)
+		if err != nil || !isResource(to) || !isShown(to) || e.Kind == arm.EdgeRecipe {
+			continue
+		}
+
+		edge := arm.TopologyEdge{To: e.To, Kind: e.Kind}
+		isOwnPeer := slices.ContainsFunc(n.peers, to.Equal) && r.mayRead(to)
+		if (r.graph || isOwnPeer) && !slices.Contains(edges, edge) {
+			edges = append(edges, edge)
+		}
+	}
+	return edges
+}
