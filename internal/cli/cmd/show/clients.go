@@ -36,7 +36,8 @@ func (s *summary) addClients(ctx context.Context, api *client.Client, id core.ID
 }
 
 func (s *summary) setClients(r arm.ResourceClients, list arm.ClientList) {
-	s.Team, s.Clients, s.PartialClients = r.Team, r.Clients, list.Partial
+	s.Team = r.Team
+	s.Clients, s.PartialClients = r.Clients, list.Partial
 	for _, skipped := range list.Skipped {
 		if !slices.Contains(s.Skipped, skipped) {
 			s.Skipped = append(s.Skipped, skipped)

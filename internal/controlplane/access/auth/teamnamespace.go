@@ -143,7 +143,8 @@ func (h *Authorizer) teamRecalling(ctx context.Context, g *Grants, identity Iden
 			continue
 		}
 		for _, environment := range []core.ID{t.Environment, defaultEnvironment} {
-			counts := slices.ContainsFunc(roster.teamsAt(Origin{trace.Namespace, environment}), func(at *team.Team) bool { return at.ID.Equal(t.ID) })
+			teams := roster.teamsAt(Origin{trace.Namespace, environment})
+			counts := slices.ContainsFunc(teams, func(at *team.Team) bool { return at.ID.Equal(t.ID) })
 			if counts && isDerivedGroup(trace.Resource.Group(), trace.Namespace.Cluster, environment.Name()) {
 				return &t, nil
 			}

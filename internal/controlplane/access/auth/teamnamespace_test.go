@@ -68,7 +68,11 @@ func (c company) apply(o object) object {
 	body := fmt.Sprintf(`{"implicitParents":true,"owner":{"cluster":%q,"namespace":%q,"kind":"Recipe","name":%q,"uid":%q}%s,`+
 		`"properties":{"environment":%q,"application":%q,%s%s}}`,
 		cluster, namespace, o.name, o.namespace+o.name, o.more, o.environment, o.applicationID(), manual, o.properties)
-	c.controllers[cluster].awaitOperation(c.controllers[cluster].want(201, "PUT", o.id(), body))
+	answer := c.controllers[cluster].send("PUT", o.id(), body)
+	if answer.status != 200 {
+		c.check(answer, 201, "PUT "+o.id())
+	}
+	c.controllers[cluster].awaitOperation(answer)
 	return o
 }
 

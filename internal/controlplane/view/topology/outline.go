@@ -104,7 +104,8 @@ func (n *node) outline(h Health) arm.ResourceOutline {
 		Application: r.application.Value(), Environment: r.environment.Value(), Health: h.Value,
 	}
 	if r.ownerKey != "" {
-		o.Cluster, o.Namespace, o.Owner = r.owner.Cluster, r.owner.Namespace, r.owner.Kind+"/"+r.owner.Name
+		o.Cluster, o.Namespace = r.owner.Cluster, r.owner.Namespace
+		o.Owner = r.owner.Kind + "/" + r.owner.Name
 	}
 	return o
 }

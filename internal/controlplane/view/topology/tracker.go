@@ -64,7 +64,8 @@ func (t *tracker) index(s *subject, present bool) {
 	for _, used := range s.uses {
 		t.users.set(used, s.key, present)
 	}
-	if delete(t.failed, s.key); present && s.own.degradesUsers() {
+	delete(t.failed, s.key)
+	if present && s.own.degradesUsers() {
 		t.failed[s.key] = struct{}{}
 	}
 	t.indexMember(s, present)
