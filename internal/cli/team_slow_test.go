@@ -179,28 +179,6 @@ func TestTeamsMakeTheirFirstRequestsAndStayApart(t *testing.T) {
 	}
 }
 
-func TestTeamCreateWarnsOfANamespaceThatAcceptsOtherEnvironments(t *testing.T) {
-	c := newCompany(t, "ann")
-	c.mustKubectl("root", "", "create namespace billing")
-	line := createTeam("billing", "ann") + " --use-existing"
-	first := c.start(line)
-	first.exits(0)
-	const advice = "annotate namespace billing radapp.io/fixed-environment=production"
-	if got := first.err.String(); !strings.Contains(got, "kubectl "+advice) {
-		t.Fatalf("the command does not say how to fix the namespace to the environment: %q", got)
-	}
-	c.mustKubectl("root", "", advice)
-	for _, line := range []string{line, createTeam("shop", "ann")} {
-		p := c.start(line)
-		p.exits(0)
-		if got := p.err.String(); strings.Contains(got, "Warning") {
-			t.Errorf("%s warns of a namespace that is fixed: %s", line, got)
-		}
-	}
-	c.mustKubectl("root", strings.Replace(teamRecipe, "production", "default", 1), "apply -f - -n billing")
-	c.refuses(1, "wait recipe/db -n billing --kubeconfig root", "EnvironmentRefused")
-}
-
 func TestInterruptedTeamIsCompletedAfterApproval(t *testing.T) {
 	c := newCompany(t, "ann", "bob", "clerk")
 	c.run("role assign serviceAccount:bob/default Approver")

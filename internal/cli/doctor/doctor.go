@@ -23,6 +23,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/cli/move"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
@@ -88,10 +89,11 @@ type examination struct {
 	recipes                                  []*radapp.Recipe
 
 	checks   sync.WaitGroup
-	mu       sync.Mutex // guards the lists in report, literals and bypasses
+	mu       sync.Mutex // guards the lists in report, literals, bypasses and adopted
 	report   Report
 	literals []literals
 	bypasses []bypass
+	adopted  []move.Object
 }
 
 // Run examines a cluster and its control plane. It fails only if ctx is done.

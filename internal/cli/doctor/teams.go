@@ -13,10 +13,13 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/access"
+	"github.com/radial-project/radial/internal/cli/move"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // checkTeams warns of those who have left a team, but still have its roles in Kubernetes, and of namespaces without annotations.
@@ -31,6 +34,7 @@ func (e *examination) checkTeams(ctx context.Context) error {
 	if err := e.checkTeamNamespaces(ctx, teams); err != nil {
 		return err
 	}
+	e.checkTeamObjects(teams)
 
 	for _, name := range []string{access.KindsBinding, access.EditBinding} {
 		list, err := e.kube.RbacV1().RoleBindings(e.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
@@ -77,6 +81,58 @@ func (e *examination) checkTeamNamespaces(ctx context.Context, teams []team.Team
 		}
 	}
 	return nil
+}
+
+func (e *examination) collectAdopted(w *workload.Workload) {
+	if o, ok := move.OfWorkload(w); ok {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.adopted = append(e.adopted, o)
+	}
+}
+
+// checkTeamObjects warns of the Recipes and workloads that are in none of the environments of their namespace's team.
+func (e *examination) checkTeamObjects(all []team.Team) {
+	objects := slices.Clone(e.adopted)
+	for _, r := range e.recipes {
+		objects = append(objects, move.OfRecipe(r))
+	}
+
+	checked := map[string]bool{}
+	for _, t := range all {
+		name := t.Namespace.Name
+		if t.IsPrefix() || checked[name] || !core.SameCluster(t.Namespace.Cluster, e.member) {
+			continue
+		}
+		checked[name] = true
+
+		others := slices.DeleteFunc(e.teamsIn(name, all), func(other team.Team) bool { return other.Environment.Equal(t.Environment) })
+		for _, o := range move.Outside(t.Environment, name, objects) {
+			if !slices.ContainsFunc(others, func(other team.Team) bool { return o.IsIn(other.Environment) }) {
+				e.add(outsideFinding(o, t, len(others) == 0))
+			}
+		}
+	}
+}
+
+// outsideFinding describes an object outside its team's environment. radial team create moves nothing unless that is the only one.
+func outsideFinding(o move.Object, t team.Team, isOnly bool) Finding {
+	environment := team.EnvironmentReference(t.Environment)
+	f := Finding{
+		Severity: Warning, Reason: "OutsideTeamEnvironment", Object: Object{Kind: o.Kind, Namespace: o.Namespace, Name: o.Name},
+		Cause:    fmt.Sprintf("it is in environment %q, but team %s uses %q", ui.NameFromID(o.Environment), t.ID.Name(), environment),
+		NextStep: "ask an administrator to run `" + team.SetupCommand(t.ID.Name(), t.Environment, o.Namespace) + "`, which restarts no pod",
+	}
+	if o.IsIn(t.Environment) {
+		f.Cause = fmt.Sprintf("its move to environment %q is unfinished", environment)
+	}
+	if o.Obstacle != "" {
+		f.Cause += ", and radial team create leaves it there because " + o.Obstacle
+	}
+	if o.Obstacle != "" || !isOnly {
+		f.NextStep = "leave it there, or move it as docs/guides/second-team.md#what-stays describes"
+	}
+	return f
 }
 
 // teamsIn returns the teams of a namespace. Not every cluster tells its name, so that only decides between namesakes.

@@ -58,6 +58,7 @@ func (e *examination) checkWorkload(ctx context.Context, w *workload.Workload) {
 	e.addWarnings(w, a)
 	e.noteLiterals(w)
 	e.collectBypass(w)
+	e.collectAdopted(w)
 	if a.Stage == workload.InAdoption {
 		f := e.adoptionProblem(w, a)
 		f.Cause = diagnose.HeldPrefix(w) + f.Cause

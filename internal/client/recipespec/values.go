@@ -17,6 +17,14 @@ import (
 // HasValues reports whether a Recipe represents something that already exists, and so runs no recipe.
 func HasValues(spec radapp.RecipeSpec) bool { return spec.Values != nil || spec.ValuesFrom != nil }
 
+// OnlyHasValues reports whether a resource represents something that already exists, and has no object that a recipe has created.
+func OnlyHasValues(r *arm.Resource) bool {
+	status, _ := r.Properties["status"].(map[string]any)
+	outputs, _ := status["outputResources"].([]any)
+	replaced, _ := status["replacedOutputs"].([]any)
+	return r.Properties["resourceProvisioning"] == "manual" && len(outputs)+len(replaced) == 0
+}
+
 // AddValues makes a request represent something that already exists, if the Recipe has values.
 func AddValues(body *arm.Put, recipe *radapp.Recipe, t client.Type) error {
 	spec := recipe.Spec

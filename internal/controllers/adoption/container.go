@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/text/document"
 )
 
@@ -36,7 +37,13 @@ func (p *pass) resolveDefaults(ctx context.Context) error {
 		at.Environment = parseStatus(p.current).Environment
 	}
 
-	defaults, _, err := p.namespace.Defaults(ctx, p.reference(), at)
+	var defaults radapp.NamespaceDefaults
+	var err error
+	if to := p.current.Annotations[workload.AnnotationMoveTo]; to != "" && p.intent.Environment == "" && !p.intent.Connected() {
+		defaults, err = p.namespace.DefaultsIn(ctx, p.reference(), to)
+	} else {
+		defaults, _, err = p.namespace.Defaults(ctx, p.reference(), at)
+	}
 	if err == nil {
 		p.session.defaults = defaults
 	}

@@ -21,7 +21,7 @@ func (p *pass) findUses(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !v.id.IsZero() {
+		if !v.id.IsZero() && !p.precedesResource(v) {
 			p.uses[c.Name] = map[string]any{"source": v.id.String()}
 		}
 		if v.recipe == nil {
@@ -33,4 +33,11 @@ func (p *pass) findUses(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// precedesResource reports whether a Recipe names a resource in another group that it has not been able to write yet, as while its move
+// waits for approval. The server refuses such an id, which would hold the workload's rollouts.
+func (p *pass) precedesResource(v recipeView) bool {
+	written := v.recipe.Status.Pairing != nil && v.recipe.Status.Pairing.AppliedHash != ""
+	return v.cause != "" && !written && !v.id.Scope().Equal(p.containerID().Scope())
 }

@@ -68,6 +68,23 @@ func (n *Namespace) Defaults(ctx context.Context, r Reference, at Position) (_ r
 	return r.Defaults, false, nil
 }
 
+// DefaultsIn returns the defaults that move an object to an environment. It keeps an application that the namespace has supplied for that
+// environment, and otherwise gets the one that a new object would.
+func (n *Namespace) DefaultsIn(ctx context.Context, r Reference, environment string) (radapp.NamespaceDefaults, error) {
+	kept := r.Defaults.In(n.Name)
+	if kept.Environment == environment {
+		return kept, nil
+	}
+	if err := n.read(ctx); err != nil {
+		return kept, err
+	}
+
+	if r.Application != "" {
+		return n.supply(environment, ""), nil
+	}
+	return n.supply(environment, n.annotation(radapp.AnnotationDefaultApplication)), nil
+}
+
 // supply returns defaults, which are zero if they change nothing.
 func (n *Namespace) supply(environment, application string) radapp.NamespaceDefaults {
 	if cmp.Or(environment, defaultEnvironment) == defaultEnvironment && application == "" {

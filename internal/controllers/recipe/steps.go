@@ -37,6 +37,8 @@ type pass struct {
 	parents   pairing.Parents
 	desired   pairing.Desired
 	outcome   pairing.Outcome
+	// moves means that the Recipe follows the annotation radapp.io/move-to, and leaves no data behind.
+	moves bool
 	// successor waits for the resource of a deleted Recipe. It is nil if there is none.
 	successor *radapp.Recipe
 	// predecessorReturns means that the continued resource is deleted, and that writing it brings its data back.
@@ -235,7 +237,7 @@ func (p *pass) checkFixedEnvironment(ctx context.Context, parents pairing.Parent
 	if strings.EqualFold(s.Environment, parents.Environment.String()) && strings.EqualFold(s.Application, parents.Application.String()) {
 		return nil
 	}
-	if s.Environment == "" { // A status that has lost its parents does not show a move.
+	if s.Environment == "" || p.moves { // A status that has lost its parents does not show a move.
 		from = ""
 	}
 	return p.namespace.CheckFixedEnvironment(ctx, parents, from)

@@ -17,6 +17,12 @@ import (
 // UsesWorkload starts the value of a [radapp.AnnotationUses] annotation that names a workload instead of a Recipe.
 const UsesWorkload = "workload:"
 
+// AnnotationMoveTo holds the environment that replaces the one which the namespace has supplied. It applies only to a workload without
+// connections, and to a Recipe whose resource holds no data. The command removes it once the object has moved.
+//
+//radial:annotation on workloads and Recipes; by `radial team create`
+const AnnotationMoveTo = "radapp.io/move-to"
+
 // Settings are the annotations with a fixed name that a user sets on a workload. Callers must not change the list.
 var Settings = []string{radapp.AnnotationEnabled, radapp.AnnotationApplication, radapp.AnnotationEnvironment, radapp.AnnotationContainers}
 
@@ -25,7 +31,7 @@ var Settings = []string{radapp.AnnotationEnabled, radapp.AnnotationApplication, 
 var ignoredAnnotations = []string{
 	"radapp.io/identity", "radapp.io/protect", "radapp.io/configuration-hash", radapp.AnnotationOwner, radapp.AnnotationReadyTimeout,
 	"radapp.io/former-owner", "radapp.io/recovery-paused", "radapp.io/claim-size",
-	radapp.AnnotationAcknowledgeAbandoned,
+	radapp.AnnotationAcknowledgeAbandoned, AnnotationMoveTo,
 }
 
 // Connection is one declared connection.

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/move"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
@@ -35,6 +36,11 @@ The command acts with your own permissions in Radial and in the cluster of your 
 again to add members, or to complete an interrupted run: it creates what is missing, and never
 removes a permission.
 
+In a namespace that exists, the command moves to the environment what needs no restart: workloads
+without connections, and Recipes with values that nothing connects to, if they name no environment.
+It lists them first, and asks at a terminal. It names what stays, and pins the namespace to the
+environment unless a Recipe or its data stays in another.
+
 Each further environment needs another run with a --namespace of its own. With the same
 --application in each, one chart is one application in all of them. For a team that exists, the
 command needs no --member, and sets up its namespace again, such as in a rebuilt cluster.`
@@ -44,7 +50,7 @@ type options struct {
 	environment, application string
 	members, kubeMembers     []string
 	own, useExisting         bool
-	dryRun                   bool
+	dryRun, yes              bool
 	cluster                  cmdutil.KubernetesFlags
 }
 
@@ -69,6 +75,7 @@ func teamCreate(f *cmdutil.Factory) *cobra.Command {
 	flags.BoolVar(&o.own, "own-environment", false, "give the team a copy of the environment, in which it may deploy templates")
 	flags.BoolVar(&o.useExisting, "use-existing", false, "accept a namespace, a group or a copy that was made for this team in another way")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show the steps and change nothing")
+	cmdutil.ConfirmFlag(create, &o.yes)
 	o.cluster.AddNamespace(f, create, "namespace of the team (default: NAME, or with --own-environment NAME-ENVIRONMENT)")
 	o.cluster.Add(f, create)
 	return create
@@ -107,15 +114,21 @@ func (o *options) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.Contr
 		return fmt.Errorf("cannot set up team %q, and nothing was changed: %w", name, err)
 	}
 	t := p.team
+	for _, line := range p.describeMoves() {
+		f.Term.PrintLine(ui.Printable(line))
+	}
 	for _, warning := range warnings {
 		f.Term.PrintLine(ui.Printable("Warning: " + warning))
 	}
 	r := result{
 		Team: name, Environment: t.environment.String(), Group: t.group.Name(), Namespace: t.namespace.String(), Cluster: p.host,
-		DryRun: o.dryRun, Steps: steps,
+		DryRun: o.dryRun, Steps: steps, Staying: p.staying,
 	}
 	if !o.dryRun {
-		if err := p.confirmProject(); err != nil {
+		if err := p.confirmProject(o.yes); err != nil {
+			return err
+		}
+		if err := p.confirmMoves(o.yes); err != nil {
 			return err
 		}
 		err = runSteps(ctx, steps)
@@ -275,6 +288,8 @@ type result struct {
 	Cluster string `json:"cluster"`
 	DryRun  bool   `json:"dryRun"`
 	Steps   []step `json:"steps"`
+	// Staying lists the objects of the namespace that stay in another environment.
+	Staying []move.Object `json:"staying,omitempty"`
 }
 
 func (r result) view(t team, failure error) ui.View {

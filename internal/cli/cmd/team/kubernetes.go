@@ -30,16 +30,13 @@ func orNil[T any](object *T, err error) (*T, error) {
 }
 
 // namespaceStep creates the namespace, or labels an existing one. Only a new one is granted to the team's groups, because that could
-// stop what already runs there. [planner.decideFixing] decides whether an existing one is fixed to the environment.
+// stop what already runs there. [planner.contentSteps] pin an existing one to the environment.
 func (p *planner) namespaceStep() step {
 	namespaces, s := p.cluster.CoreV1().Namespaces(), step{What: "namespace " + p.namespace.Name, Action: create}
 	if stored := p.storedNamespace; stored != nil {
 		next := stored.DeepCopy()
 		next.Labels = p.marked(next.Labels)
 		p.supplyApplication(next)
-		if p.fixes {
-			metav1.SetMetaDataAnnotation(&next.ObjectMeta, radapp.AnnotationFixedEnvironment, teams.EnvironmentReference(p.environment))
-		}
 		s.Action, s.run = change, func(ctx context.Context) error {
 			_, err := namespaces.Update(ctx, next, metav1.UpdateOptions{})
 			return err
@@ -121,16 +118,6 @@ func (t *team) supplyApplication(n *corev1.Namespace) {
 // fixedEnvironment returns the environment to which a namespace is fixed, or "".
 func fixedEnvironment(n *corev1.Namespace) string {
 	return strings.TrimSpace(n.Annotations[radapp.AnnotationFixedEnvironment])
-}
-
-// namespaceWarnings warns of an existing namespace that is not fixed to an environment, because namespaceStep leaves it so.
-func (p *planner) namespaceWarnings() []string {
-	if stored := p.storedNamespace; stored == nil || p.fixes || fixedEnvironment(stored) != "" {
-		return nil
-	}
-	return []string{fmt.Sprintf("namespace %s is not pinned to environment %q, so its Recipes must name it, and can join others. "+
-		"If none needs another, run: kubectl annotate namespace %s %s=%s",
-		p.namespace, p.environment.Name(), p.namespace.Name, radapp.AnnotationFixedEnvironment, teams.EnvironmentReference(p.environment))}
 }
 
 // rbacSteps let the members edit the namespace. Kubernetes refuses a role or a binding with rights that the caller lacks.

@@ -68,9 +68,9 @@ func (p *planner) checkProjectOwner(ctx context.Context, name string) error {
 }
 
 // confirmProject asks at a terminal before a team first gets the namespace of a project.
-func (p *planner) confirmProject() error {
+func (p *planner) confirmProject(yes bool) error {
 	if p.project() == "" || p.storedNamespace == nil || p.storedNamespace.Labels[access.TeamKey] == p.name {
 		return nil
 	}
-	return p.cp.Term.Confirm(!p.cp.Term.Interactive, fmt.Sprintf("Let team %q read the Secrets of project %s?", p.name, p.project()))
+	return p.cp.Term.Confirm(yes || !p.cp.Term.Interactive, fmt.Sprintf("Let team %q read the Secrets of project %s?", p.name, p.project()))
 }

@@ -28,6 +28,7 @@ const (
 	change  = "change"
 	replace = "replace"
 	resume  = "resume"
+	moveTo  = "move"
 )
 
 // step is one write, or one that is not needed.
@@ -72,20 +73,18 @@ func runSteps(ctx context.Context, steps []step) error {
 type planner struct {
 	team
 	existing
+	contents
 	cp *cmdutil.ControlPlane
 	// clients and cluster reach the cluster at host. A team with a prefix needs none.
 	clients *kube.Clients
 	cluster kubernetes.Interface
 	host    string
-	// fixes means that the existing namespace gets fixed to the environment. waiting names its Recipes that have none yet.
-	fixes   bool
-	waiting []string
 }
 
 // steps reads what exists, checks it, and returns the steps. It writes nothing.
 //
-// The namespace and the group come first, because creating them reserves their names for the team. Roles come last, so nobody has
-// a right before the environment has admitted the team.
+// The namespace and the group come first, because creating them reserves their names for the team. Roles come later, so nobody has
+// a right before the environment has admitted the team. Moves come last, so that the team has its roles while they wait.
 func (p *planner) steps(ctx context.Context, source resolve.Resource) (_ []step, warnings []string, err error) {
 	if err := p.read(ctx); err != nil {
 		return nil, nil, err
@@ -97,7 +96,7 @@ func (p *planner) steps(ctx context.Context, source resolve.Resource) (_ []step,
 	if err := p.checkOwnership(p.existing); err != nil {
 		return nil, nil, err
 	}
-	if err := p.decideFixing(ctx); err != nil {
+	if err := p.readContents(ctx); err != nil {
 		return nil, nil, err
 	}
 
@@ -111,15 +110,11 @@ func (p *planner) steps(ctx context.Context, source resolve.Resource) (_ []step,
 	if err != nil {
 		return nil, nil, err
 	}
-	warnings = slices.Concat(warnings, p.namespaceWarnings(), p.applicationWarnings(p.existing), exposed, ofProject)
+	warnings = slices.Concat(warnings, p.contentWarnings(), p.applicationWarnings(p.existing), exposed, ofProject)
 	roles := p.roleSteps()
 	rbac, err := p.rbacSteps(ctx)
 
-	steps := slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, roles, rbac)
-	if p.fixes && len(p.waiting) > 0 {
-		steps = append(steps, step{What: "waiting Recipes", Action: resume, run: p.wakeRecipes})
-	}
-	return steps, warnings, err
+	return slices.Concat([]step{p.namespaceStep(), p.groupStep(), access}, roles, rbac, p.contentSteps(after)), warnings, err
 }
 
 // readNamespace reads a namespace and the team's RoleBinding in it.
@@ -171,7 +166,7 @@ func (p *planner) allowStep(shared resolve.Resource) (step, arm.Resource) {
 	s := step{What: "access to environment " + shared.Name, Action: none}
 	after := arm.Resource{ID: shared.ID, Name: shared.Name, Properties: jsonvalue.Clone(shared.Properties)}
 	if allow(&after, p.namespace) {
-		s.Action, s.NeedsApproval = create, core.StringAt(shared.Properties, "approval") == arm.ApprovalAll
+		s.Action, s.NeedsApproval = create, demandsApproval(*shared.Resource, arm.ApprovalAll)
 	}
 	s.run = func(ctx context.Context) error {
 		return setup.UpdateEnvironment(ctx, p.cp.API, p.environment, shared.APIVersion, func(e *arm.Resource) bool {

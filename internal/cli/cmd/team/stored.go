@@ -2,27 +2,18 @@ package team
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/client"
-	"github.com/radial-project/radial/internal/core"
 	teams "github.com/radial-project/radial/internal/core/team"
 )
 
 // This file sets up the namespace of a team that the server already has, from a file or from before the cluster was rebuilt.
-
-var recipeResource = radapp.GroupVersion.WithResource("recipes")
 
 // continueStored takes what the command line leaves out from the stored team of this name, environment and namespace.
 func (p *planner) continueStored() error {
@@ -76,66 +67,6 @@ func (p *planner) takeMembers(members []string) {
 		kind, name, _ := strings.Cut(principal, ":")
 		p.subjects = append(p.subjects, subjectOf(kind, name))
 	}
-}
-
-// decideFixing fixes an existing namespace to the environment if it is a project's or a stored team's, and that cannot stop anything.
-// Adding a member to a namespace that was left open does not fix it.
-func (p *planner) decideFixing(ctx context.Context) error {
-	stored := p.storedNamespace
-	if stored == nil || fixedEnvironment(stored) != "" {
-		return nil
-	}
-	isNew := stored.Labels[access.TeamKey] == "" && (slices.ContainsFunc(p.teams, p.is) || p.project() != "")
-	hasOther := slices.ContainsFunc(p.teams, func(t teams.Team) bool {
-		return t.Namespace.Contains(p.namespace) && !t.Environment.Equal(p.environment)
-	})
-	if hasOther || (!isNew && !p.completes) {
-		return nil
-	}
-
-	known, err := p.cp.API.NamespaceTeam(client.WithNamespace(ctx, p.namespace))
-	if err != nil || (known != nil && known.UsesDefault) {
-		return err
-	}
-	dynamic, err := p.clients.Dynamic()
-	if err != nil {
-		return err
-	}
-	recipes, err := dynamic.Resource(recipeResource).Namespace(stored.Name).List(ctx, metav1.ListOptions{})
-	if apierrors.IsNotFound(err) { // The cluster has no controller yet.
-		p.fixes = true
-		return nil
-	} else if err != nil {
-		return err
-	}
-
-	for _, r := range recipes.Items {
-		environment := cmp.Or(core.StringAt(r.Object, "status", "environment"), core.StringAt(r.Object, "spec", "environment"))
-		if environment == "" {
-			p.waiting = append(p.waiting, r.GetName())
-		} else if !hasNameOrID(p.environment, environment) {
-			return nil
-		}
-	}
-	p.fixes = true
-	return nil
-}
-
-// wakeRecipes makes the controller look at the Recipes that have waited for the namespace, which it does not watch.
-func (p *planner) wakeRecipes(ctx context.Context) error {
-	dynamic, err := p.clients.Dynamic()
-	if err != nil {
-		return err
-	}
-
-	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true"}}}`, radapp.AnnotationPing)
-	recipes := dynamic.Resource(recipeResource).Namespace(p.namespace.Name)
-	for _, name := range p.waiting {
-		if _, err := orNil(recipes.Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{})); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // applicationWarnings warns of a new team whose chart would be another application than it is in the team's other namespaces.
