@@ -5,7 +5,7 @@
 // addresses, but a proposal only refers to them by the Secret's name and key.
 //
 // Package address finds the addresses. A note says so if a file leaves open which address a database belongs to. A Service that
-// selects the workload itself is not a connection.
+// selects the workload itself is not a connection. One between workloads gets an annotation only if the server cannot find it.
 //
 // A new Recipe gets a type of Radius.* where one fits. A database or a user that was not found is the empty string, so that a connection
 // does not pass the type's default. Where a template may render several workloads, the annotations are conditional on the name.
@@ -23,6 +23,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -30,6 +31,7 @@ import (
 
 const (
 	annotationRelease  = "meta.helm.sh/release-name"
+	annotationOrigin   = recipespec.AnnotationAdoptedFrom
 	defaultEnvironment = "default"
 
 	kindSecret    = address.KindSecret
@@ -43,12 +45,21 @@ type Namespace struct {
 	Name string
 	// TeamApplication is set for the namespace of a team, whose members see no other application.
 	TeamApplication string
-	Workloads       []Workload
-	Services        []corev1.Service
-	Recipes         []radapp.Recipe
+	// PinnedEnvironment is that of the objects that name none, if it is set.
+	PinnedEnvironment string
+	Workloads         []Workload
+	Services          []corev1.Service
+	Recipes           []radapp.Recipe
 	// Data has the content of Secrets and ConfigMaps. An object that is missing here could not be read, and one
 	// that does not exist has no keys.
 	Data map[Object]map[string]string
+	// Incomplete means that some workloads or the Services could not be listed.
+	Incomplete bool
+
+	// Neighbors has the namespaces that addresses may lead to, without their Data. NeighborsUnknown means that their Services could not be
+	// listed.
+	Neighbors        map[string]Namespace
+	NeighborsUnknown bool
 }
 
 // Object names an object in the namespace.
@@ -78,6 +89,10 @@ func (w Workload) object() Object { return Object{Kind: w.Kind, Name: w.Name} }
 
 func (w Workload) settings() address.Workload {
 	return address.Workload{Namespace: w.Namespace, Name: w.Name, Pod: &w.Template.Spec}
+}
+
+func (w Workload) isSelectedBy(s *corev1.Service) bool {
+	return address.Selects(s, workload.KindNamed(w.Kind), w.Template.Labels)
 }
 
 // References returns the Secrets and ConfigMaps whose content [Propose] needs for the workload.
@@ -121,6 +136,8 @@ func (w Workload) skipReason() string {
 // Options select workloads and override what is proposed for those that are not adopted yet.
 type Options struct {
 	Application, Environment string
+	// ByNamespace ignores labels and Helm releases in the choice of an application, because several namespaces may have the same.
+	ByNamespace bool
 	// Release and Selector limit the proposal to a Helm release and to workloads with matching labels.
 	Release  string
 	Selector labels.Selector
@@ -140,11 +157,29 @@ type Proposal struct {
 	Notes []string `json:"notes"`
 	// UnusedServices names the Services of the selected workloads that nothing was seen to use.
 	UnusedServices []string `json:"unusedServices"`
+	// Obsolete lists what the namespace has, and what would no longer be proposed.
+	Obsolete []Obsolete `json:"obsolete"`
 
+	source Namespace
 	// all also has the workloads of the release that are skipped or not selected.
 	all []Object
 	// used has the Services that an address names, and the workloads behind them.
 	used map[Object]bool
+}
+
+// Changes returns the number of objects that the proposal creates or annotates.
+func (p *Proposal) Changes() (n int) {
+	for _, r := range p.Recipes {
+		if !r.Exists || len(r.Missing) > 0 {
+			n++
+		}
+	}
+	for _, a := range p.Workloads {
+		if len(a.Missing) > 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // Disconnect withdraws the missing annotations for a Recipe that could not be created.
@@ -167,22 +202,37 @@ type Adoption struct {
 	// Reason explains the choice of the application.
 	Reason      string       `json:"reason"`
 	Connections []Connection `json:"connections"`
+	// ExternalHosts are the addresses outside the cluster, apart from those in Secrets.
+	ExternalHosts []string `json:"externalHosts,omitempty"`
 	// Annotations are the proposed annotations, and Missing those that the workload does not have yet.
 	Annotations map[string]string `json:"annotations"`
 	Missing     map[string]string `json:"missingAnnotations"`
 
 	workload Workload
+	// defaultEnvironment is the one that the namespace supplies.
+	defaultEnvironment string
+	dependencies       []dependency
+	// foundServices are the Services to which the server finds an edge by itself.
+	foundServices []*corev1.Service
+	// represented names the Recipes that stand for one of the dependencies.
+	represented []string
 }
 
 // Connection is a workload's dependency on a Recipe or on another workload.
 type Connection struct {
 	Object
-	Reason string `json:"reason"`
+	// Namespace is empty for the workload's own.
+	Namespace string `json:"namespace,omitempty"`
+	Reason    string `json:"reason"`
+	// Found means that the server finds the connection by itself, so that it gets no annotation.
+	Found bool `json:"found,omitempty"`
 }
 
 // Propose returns the proposal for a namespace. It only adds: existing annotations and the specs of Recipes are never changed.
 func Propose(ns Namespace, o Options) *Proposal {
 	p := &Proposal{Namespace: ns.Name, Workloads: []*Adoption{}, Recipes: []*Recipe{}, Notes: []string{}, used: map[Object]bool{}}
+	p.source = ns
+	p.source.Data = nil
 	owners := map[[3]string]Object{}
 	for _, w := range ns.Workloads {
 		if o.Release == "" || o.Release == w.Release() {
@@ -210,7 +260,7 @@ func Propose(ns Namespace, o Options) *Proposal {
 		dependencies = append(dependencies, p.discover(ns, a)...)
 	}
 	p.addRecipes(ns, dependencies)
-	p.UnusedServices = p.unusedServices(ns, o)
+	p.UnusedServices, p.Obsolete = p.unusedServices(ns, o), p.findObsolete(ns, o)
 	return p
 }
 
@@ -227,7 +277,7 @@ func (p *Proposal) markUsed(service *corev1.Service, backends []Workload) {
 func (p *Proposal) unusedServices(ns Namespace, o Options) []string {
 	names := []string{}
 	for _, s := range ns.Services {
-		_, backends := ns.resolve(s.Name)
+		backends := ns.resolve(s.Name).backends
 		unused := slices.ContainsFunc(backends, func(w Workload) bool { return o.Selects(w) && !p.used[w.object()] })
 		if len(backends) == 0 {
 			unused = o.Selects(Workload{ObjectMeta: s.ObjectMeta}) && s.Labels["provider"] != "kubernetes"
@@ -242,6 +292,7 @@ func (p *Proposal) unusedServices(ns Namespace, o Options) []string {
 func newAdoption(ns Namespace, w Workload, o Options) *Adoption {
 	a := &Adoption{
 		Object: w.object(), Connections: []Connection{}, Annotations: map[string]string{}, Missing: map[string]string{}, workload: w,
+		defaultEnvironment: cmp.Or(ns.PinnedEnvironment, defaultEnvironment),
 	}
 	a.Application, a.Reason = chooseApplication(ns, w, o)
 	enabled, application, environment := "true", a.Application, o.Environment
@@ -261,23 +312,28 @@ func chooseApplication(ns Namespace, w Workload, o Options) (name, reason string
 	if w.adopted() {
 		return cmp.Or(w.Annotations[radapp.AnnotationApplication], ns.TeamApplication, ns.Name), "it is already adopted"
 	}
-	for _, choice := range [][2]string{
-		{w.Annotations[radapp.AnnotationApplication], "named by its annotation " + radapp.AnnotationApplication},
+	const byNamespace = "named after the namespace"
+	choices := [][2]string{{w.Annotations[radapp.AnnotationApplication], "named by its annotation " + radapp.AnnotationApplication}}
+	if o.ByNamespace {
+		choices = append(choices, [2]string{cmp.Or(o.Application, ns.TeamApplication), "that of the namespace's team"})
+		choices = append(choices, [2]string{ns.Name, byNamespace})
+	}
+	for _, choice := range append(choices, [][2]string{
 		{o.Application, "named by --application"},
 		{ns.TeamApplication, "that of the namespace's team"},
 		{toName(w.Labels["app.kubernetes.io/part-of"]), "named by its label app.kubernetes.io/part-of"},
 		{toName(w.Release()), "named after its Helm release"},
 		{toName(w.Labels["app.kubernetes.io/instance"]), "named by its label app.kubernetes.io/instance"},
-	} {
+	}...) {
 		if choice[0] != "" {
 			return choice[0], choice[1]
 		}
 	}
-	return ns.Name, "named after the namespace"
+	return ns.Name, byNamespace
 }
 
 func (a *Adoption) environment() string {
-	return cmp.Or(a.Annotations[radapp.AnnotationEnvironment], defaultEnvironment)
+	return cmp.Or(a.Annotations[radapp.AnnotationEnvironment], a.defaultEnvironment)
 }
 
 // resource identifies the container resource, which only one workload can own.
@@ -292,19 +348,20 @@ func (a *Adoption) annotate(key, value string) {
 	}
 }
 
-// connect proposes a connection, and an annotation for it unless the workload has one under any name.
-func (a *Adoption) connect(to Object, reason string) {
-	if slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.Object == to }) {
+// connect proposes a connection, and an annotation for it unless the server finds it, or the workload has one under any name.
+func (a *Adoption) connect(to Connection) {
+	if slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.Object == to.Object && c.Namespace == to.Namespace }) {
 		return
 	}
-	a.Connections = append(a.Connections, Connection{to, reason})
-	target, existing := to.Name, a.workload.Annotations
-	if to.Kind != kindRecipe {
-		target = workload.UsesWorkload + target
+	a.Connections = append(a.Connections, to)
+	if to.Found {
+		return
 	}
+
+	target, existing := to.target(), a.workload.Annotations
 	for _, key := range slices.Sorted(maps.Keys(existing)) {
 		switch {
-		case existing[key] != target:
+		case !to.isNamedBy(existing[key], a.workload.Namespace):
 		case strings.HasPrefix(key, radapp.AnnotationConnection):
 			return
 		case strings.HasPrefix(key, radapp.AnnotationUses):

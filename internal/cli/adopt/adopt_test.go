@@ -73,7 +73,7 @@ func targets(a *Adoption) string {
 
 func TestConnectionsAreFoundOnceAndWithoutSecretValues(t *testing.T) {
 	for name, c := range map[string]struct{ container, targets, contains string }{
-		"URL of a Service":    {env("X=http://api.shop.svc.cluster.local/v1"), "api", `"radapp.io/uses-api":"workload:api"`},
+		"URL of a Service":    {env("X=http://api.shop.svc.cluster.local/v1"), "api", `"found":true`},
 		"expanded variable":   {env("A=api", "B=$(A).shop:80"), "api", "variable B points to Service api"},
 		"envFrom with prefix": {"envFrom: [{prefix: API_, configMapRef: {name: config}}]", "api", "API_HOST from ConfigMap config"},
 		"overridden envFrom":  {"envFrom: [{configMapRef: {name: config}}], " + env("HOST=0.0.0.0"), "", ""},
@@ -91,7 +91,7 @@ func TestConnectionsAreFoundOnceAndWithoutSecretValues(t *testing.T) {
 		"password in a URL":          {env("X=mongodb://a:s3cret@a.example:1,b.example/shop?w=1"), "mongodb", `"host":"a.example","port":1`},
 		"ambiguous password":         {env("X=redis://s3cret:1/s3cret@a.example"), "", "not recognized"},
 		"keywords":                   {env("X=Server=tcp:a.example,1433;Database=shop;Password=s3cret"), "sqlserver", `"database":"shop"`},
-		"driver syntax":              {env("DSN=a:s3cret@tcp(a.example:3306)/shop"), "mysql", typeSQL},
+		"driver syntax":              {env("DSN=a:s3cret@tcp(a.example:3306)/shop"), "mysql", typeMySQL},
 		"one server":                 {env("A=redis://cache.shop:6379/1", "B_HOST=cache"), "cache", ""},
 		"two databases":              {env("A=postgres://a.example/a", "B=jdbc:postgresql://a.example/b"), "postgres postgres-2", ""},
 		"unreadable Secret":          {env("REDIS_URL<other/url", "REDIS_TOKEN<other/token"), "redis", "its name only"},

@@ -108,7 +108,7 @@ func (c Chart) Edit(p *Proposal) (changed map[string]string, problems []string) 
 // belongsWith reports whether the Recipe can be part of the release of a workload that uses it.
 func (r *Recipe) belongsWith(a *Adoption) bool {
 	return r.origin != "" && r.release == a.workload.Release() &&
-		slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.Object == recipeObject(r.Name) })
+		slices.ContainsFunc(a.Connections, func(c Connection) bool { return c.target() == r.Name })
 }
 
 // addRecipe adds a template for a Recipe unless the chart has one.

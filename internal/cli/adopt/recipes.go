@@ -15,11 +15,6 @@ import (
 	"github.com/radial-project/radial/internal/core/workload"
 )
 
-// annotationOrigin records what a Recipe was proposed for, so that a later run finds it after its spec was edited.
-//
-//radial:annotation on proposed Recipes; by `radial adopt`
-const annotationOrigin = "radapp.io/adopted-from"
-
 // Recipe is a proposed Recipe that represents an existing server.
 type Recipe struct {
 	Name   string `json:"name"`
@@ -67,7 +62,8 @@ func (p *Proposal) addRecipes(ns Namespace, all []dependency) {
 			p.Recipes = append(p.Recipes, r)
 		}
 		for _, d := range group {
-			d.user.connect(recipeObject(r.Name), d.reason())
+			d.user.connect(Connection{Object: recipeObject(r.Name), Reason: d.reason()})
+			d.user.represented = append(d.user.represented, r.Name)
 		}
 	}
 }
@@ -132,6 +128,7 @@ func (p *Proposal) recipeFor(ns Namespace, group []dependency) *Recipe {
 			return old.Spec.Values == nil && old.Spec.ValuesFrom == nil || old.Annotations[key] != "" ||
 				slices.Contains(slices.Collect(maps.Values(old.Annotations)), value)
 		})
+		p.noteFormerType(d, old)
 		r.Name, r.Exists, r.Spec = old.Name, true, radapp.RecipeSpec{Type: old.Spec.Type}
 		r.origin, r.release = old.Annotations[annotationOrigin], old.Annotations[annotationRelease]
 		switch former := d.formerSpec(spec); string(marshal(old.Spec)) {
@@ -163,7 +160,7 @@ func (ns Namespace) existingRecipe(group []dependency) *radapp.Recipe {
 	for _, proposed := range []bool{true, false} {
 		for _, d := range group {
 			for i, r := range ns.Recipes {
-				if d.DatabaseName() == group[0].DatabaseName() && cmp.Or(r.Spec.Environment, defaultEnvironment) == d.user.environment() &&
+				if d.DatabaseName() == group[0].DatabaseName() && cmp.Or(r.Spec.Environment, d.user.defaultEnvironment) == d.user.environment() &&
 					(r.Annotations[annotationOrigin] == d.origin(ns.Name) || !proposed && d.representedBy(r, ns)) {
 					return &ns.Recipes[i]
 				}
@@ -171,6 +168,11 @@ func (ns Namespace) existingRecipe(group []dependency) *radapp.Recipe {
 		}
 	}
 	return nil
+}
+
+// allows reports whether the workloads of another namespace may refer to a Recipe.
+func allows(r *radapp.Recipe, namespace string) bool {
+	return slices.Contains(r.Spec.AllowedNamespaces, "*") || slices.Contains(r.Spec.AllowedNamespaces, namespace)
 }
 
 // awaitsRecipe reports whether a connection names a Recipe. Creating that Recipe would start a rollout.
@@ -222,7 +224,7 @@ func (d dependency) representedBy(r radapp.Recipe, ns Namespace) bool {
 	other := dependency{Reference: &address.Reference{
 		Address: address.Address{Host: values.Host, Port: address.ParsePort(values.Port.String())}, Technology: d.Technology,
 	}}
-	_, other.backends = ns.resolve(values.Host)
+	other.destination = ns.resolve(values.Host)
 	return values.Host != "" && other.server(ns.Name) == d.server(ns.Name)
 }
 
@@ -281,9 +283,8 @@ func (d dependency) spec() (radapp.RecipeSpec, []address.Setting) {
 		Application: d.user.Annotations[radapp.AnnotationApplication], Environment: d.user.Annotations[radapp.AnnotationEnvironment],
 	}
 	isSecret := func(name string) bool { return from != nil && from.Keys[name] != "" }
-	if (spec.Type == typeMySQL || spec.Type == typeSQLServer) && (public["username"] == nil || !isSecret("password")) ||
-		spec.Type == typeSQLServer && isSecret("database") {
-		spec.Type = typeSQL // These types require a password and a public user name, and SQL Server's also a public database.
+	if spec.Type == typeSQLServer && (!d.hasLogin() || isSecret("database")) {
+		spec.Type = typeSQL // The other type requires a password, a public user name and a public database.
 	}
 	for _, name := range defaultedNames(spec.Type) {
 		if public[name] == nil && !isSecret(name) {
@@ -294,10 +295,19 @@ func (d dependency) spec() (radapp.RecipeSpec, []address.Setting) {
 	return spec, omitted
 }
 
+// hasLogin reports whether a Recipe gets a public user name and a password.
+func (d dependency) hasLogin() bool {
+	public, from, _ := d.values()
+	return public["username"] != nil && from != nil && from.Keys["password"] != ""
+}
+
 // formerSpec returns what earlier releases proposed in place of a spec.
 func (d dependency) formerSpec(spec radapp.RecipeSpec) radapp.RecipeSpec {
 	public, _, _ := d.values()
 	spec.Type, spec.Values = formerType(spec.Type), rawValues(public)
+	if spec.Type == typeMySQL && !d.hasLogin() {
+		spec.Type = typeSQL
+	}
 	return spec
 }
 

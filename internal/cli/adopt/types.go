@@ -1,6 +1,10 @@
 package adopt
 
-import "github.com/radial-project/radial/internal/core/address"
+import (
+	"strings"
+
+	"github.com/radial-project/radial/internal/core/address"
+)
 
 const (
 	typeRedis     = "Radius.Data/redisCaches"
@@ -40,6 +44,19 @@ func (d dependency) recipeType() recipeType {
 		return recipeType{typeKafka, "connectionString"}
 	}
 	return recipeType{typeExtender, "url"}
+}
+
+// technologyOfType returns the technology of a resource type, or nil.
+func technologyOfType(resourceType string) *address.Technology {
+	for name, t := range map[string]*address.Technology{
+		typeRedis: address.Redis, typePostgres: address.PostgreSQL, typeMySQL: address.MySQL, typeSQLServer: address.SQLServer,
+		typeMongo: address.MongoDB, typeRabbitMQ: address.RabbitMQ, typeKafka: address.Kafka,
+	} {
+		if strings.EqualFold(resourceType, name) || strings.EqualFold(resourceType, formerType(name)) {
+			return t
+		}
+	}
+	return nil
 }
 
 // formerType returns the type that earlier releases proposed in place of one.

@@ -94,8 +94,11 @@ func (p *pass) readSource(
 		values, problem = selectValues(&s, from.Keys)
 	}
 	if problem != "" {
-		return nil, "", &waitingError{reason: radapp.ReasonValuesUnavailable, failed: true,
-			message: fmt.Sprintf("Secret %s %s; provide the values in it, or correct %s", from.SecretName, problem, field)}
+		message := fmt.Sprintf("Secret %s %s; provide the values in it, or correct %s", from.SecretName, problem, field)
+		if p.recipe.Spec.ValuesFrom != nil && p.record.AppliedHash != "" && p.recipe.Annotations[recipespec.AnnotationAdoptedFrom] != "" {
+			message += "; if a release has replaced the server for which radial adopt wrote it, delete the Recipe"
+		}
+		return nil, "", &waitingError{reason: radapp.ReasonValuesUnavailable, failed: true, message: message}
 	}
 	return values, fmt.Sprintln(s.UID, s.ResourceVersion, from.Keys), nil
 }

@@ -3,7 +3,6 @@ package address
 import (
 	"cmp"
 	"iter"
-	"path"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -140,8 +139,7 @@ func (r *Reference) recognize(group []Setting, backends []Backend) (*Technology,
 	}
 
 	for _, b := range backends {
-		image, _, _ := strings.Cut(path.Base(b.Image), ":")
-		if t := TechnologyNamed(strings.TrimSuffix(image, "@sha256")); t != nil {
+		if t := TechnologyOfImage(b.Image); t != nil {
 			if r.Setting.Embedded && r.Port != 0 && r.Port != t.Port && hasPort(r.Service, t.Port) {
 				return nil, "" // It is another port of the server, such as that of its metrics.
 			}

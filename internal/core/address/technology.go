@@ -1,6 +1,10 @@
 package address
 
-import "slices"
+import (
+	"path"
+	"slices"
+	"strings"
+)
 
 // Technology is a kind of server.
 type Technology struct {
@@ -40,6 +44,12 @@ func TechnologyNamed(names ...string) *Technology {
 		}
 	}
 	return nil
+}
+
+// TechnologyOfImage returns the technology that the repository of an image is named after, or nil.
+func TechnologyOfImage(image string) *Technology {
+	name, _, _ := strings.Cut(path.Base(image), ":")
+	return TechnologyNamed(strings.TrimSuffix(name, "@sha256"))
 }
 
 // TechnologyOnPort returns the technology with a default port, or nil.

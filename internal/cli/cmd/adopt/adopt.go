@@ -2,11 +2,13 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -27,42 +29,80 @@ type adoptOptions struct {
 	adopt.Options
 	cluster         cmdutil.KubernetesFlags
 	selector, chart string
-	dryRun          bool
+	all             bool
+	dryRun, yes     bool
 }
 
 // adoptResult is the output of radial adopt.
 type adoptResult struct {
 	*adopt.Proposal
+	outcome
+	Patch string `json:"patch,omitempty"`
+}
+
+// outcome is what has become of a proposal.
+type outcome struct {
 	// Unread describes what could not be read, and Failures what could not be written.
 	Unread   []string `json:"unread"`
 	Failures []string `json:"failures"`
 	DryRun   bool     `json:"dryRun"`
 	// Changed is the number of objects or files that were written.
-	Changed int    `json:"changed"`
-	Patch   string `json:"patch,omitempty"`
+	Changed int `json:"changed"`
 }
+
+// incomplete returns an error if a part of the proposal could not be written.
+func (o outcome) incomplete() error {
+	if len(o.Failures) == 0 {
+		return nil
+	}
+	return errors.New(strings.TrimSpace(bulletSection("the adoption is incomplete; resolve these problems and run it again", o.Failures)))
+}
+
+// unchanged is the summary of a run that has written nothing.
+func (o outcome) unchanged(hasObsolete bool) string {
+	switch {
+	case len(o.Failures) > 0:
+		return "Nothing was changed."
+	case hasObsolete:
+		return "There is nothing to add. Check what would no longer be proposed."
+	}
+	return "Everything is up to date."
+}
+
+const obsoleteTitle = "No longer proposed (this command removes nothing; change your manifests too)"
 
 // NewCommand returns radial adopt.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var o adoptOptions
 	c := &cobra.Command{
 		Use: "adopt", Args: cobra.NoArgs, Annotations: cmdutil.Formats("patch"),
-		Short: "Adopt the workloads of a namespace without restarting them",
+		Short: "Adopt the workloads of a namespace or a cluster without restarting them",
 		Long: `Find the applications, connections and databases in a namespace, and add them to Radial with
 annotations and Recipes. Each proposal is shown with its reason. No pod restarts, nothing is
-provisioned, and secret values are neither printed nor copied. Running it again adds only what is new.
+provisioned, and secret values are neither printed nor copied. Running it again adds only what is new,
+and names what it would no longer propose. A connection between workloads gets no annotation if the
+server finds it by itself.
+
+With -A, it takes all namespaces other than the system's, and asks before it writes. The application
+is that of the namespace's team, or else has the namespace's name. A pinned environment or that of a
+team wins over --environment. It also prints an inventory of the databases and the external hosts,
+for which --dry-run needs no installation of Radial.
 
 With --chart, the chart's templates are edited instead of the cluster. Add -o patch to print the
 edits as a unified diff and change nothing.`,
 		Example: `  radial adopt -n shop --dry-run
   radial adopt -n shop
-  radial adopt -n shop --chart charts/shop`,
+  radial adopt -n shop --chart charts/shop
+  radial adopt -A --dry-run`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := o.complete(f.Term.Output); err != nil {
 				return err
 			}
 			if err := o.useCurrentEnvironment(f); err != nil {
 				return err
+			}
+			if o.all {
+				return o.runAll(c.Context(), f)
 			}
 			result, err := o.run(c.Context())
 			if err != nil {
@@ -74,12 +114,14 @@ edits as a unified diff and change nothing.`,
 	o.cluster.Add(f, c)
 	flags := c.Flags()
 	o.cluster.AddNamespace(f, c, "namespace to adopt (default: the kubeconfig context's namespace)")
+	flags.BoolVarP(&o.all, "all-namespaces", "A", false, "adopt all namespaces other than the system's")
 	flags.StringVarP(&o.selector, "selector", "l", "", "adopt only the workloads that match this label selector")
 	flags.StringVar(&o.Release, "release", "", "adopt only the workloads of this Helm release")
 	f.ApplicationFlag(c, &o.Application, "application of newly adopted workloads (default: from labels or Helm release)")
 	f.EnvironmentFlag(c, &o.Environment, "environment of newly adopted workloads (default: the current one, or \"default\")")
 	flags.StringVar(&o.chart, "chart", "", "directory of a Helm chart to edit instead of the cluster")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show the proposal and change nothing")
+	cmdutil.ConfirmFlag(c, &o.yes)
 	return c
 }
 
@@ -87,6 +129,9 @@ edits as a unified diff and change nothing.`,
 func (o *adoptOptions) complete(output string) (err error) {
 	if output == "patch" && o.chart == "" {
 		return exit.Usagef("--output patch requires --chart")
+	}
+	if o.all && cmp.Or(o.cluster.Namespace, o.Application, o.chart) != "" {
+		return exit.Usagef("--namespace, --application and --chart cannot be used with --all-namespaces")
 	}
 	o.dryRun = o.dryRun || output == "patch"
 	for _, name := range []string{o.Application, o.Environment} {
@@ -123,24 +168,18 @@ func (o *adoptOptions) run(ctx context.Context) (*adoptResult, error) {
 	if err != nil {
 		return nil, err
 	}
-	ns, err := cluster.read(ctx)
-	if err == nil && o.chart != "" {
-		o.Release, err = onlyRelease(ns, o.Options)
-	}
-	if err == nil {
-		err = cluster.readData(ctx, &ns, o.Options)
-	}
+	ns, err := o.readNamespace(ctx, cluster)
 	if err != nil {
 		return nil, err
 	}
-	result := &adoptResult{Proposal: adopt.Propose(ns, o.Options), DryRun: o.dryRun}
-	result.Notes = append(result.Notes, cluster.unsupportedNotes(ctx)...)
+	result := &adoptResult{Proposal: adopt.Propose(ns, o.Options), outcome: outcome{DryRun: o.dryRun}}
+	result.Notes = append(result.Notes, cluster.unsupportedNotes(ctx, ns.Name)[ns.Name]...)
 	switch {
 	case o.chart != "":
 		err = o.editChart(ctx, cluster, result)
 	case o.dryRun:
 	case cluster.notInstalled:
-		err = errors.New("this cluster does not have Radial: install its chart or run radial init, or see the proposal with --dry-run")
+		err = errNotInstalled
 	default:
 		result.Changed, result.Failures = cluster.write(ctx, result.Proposal)
 		err = ctx.Err()
@@ -150,9 +189,34 @@ func (o *adoptOptions) run(ctx context.Context) (*adoptResult, error) {
 	return result, err
 }
 
+// readNamespace reads all that the proposal for the selected namespace needs.
+func (o *adoptOptions) readNamespace(ctx context.Context, cluster *adoptCluster) (ns adopt.Namespace, _ error) {
+	name, err := o.cluster.SelectedNamespace()
+	if err != nil {
+		return ns, err
+	}
+	if ns, err = cluster.read(ctx, name); err != nil {
+		return ns, err
+	}
+	if o.chart != "" {
+		if o.Release, err = onlyRelease(ns, o.Options); err != nil {
+			return ns, err
+		}
+	}
+	if err := cluster.readData(ctx, &ns, o.Options); err != nil {
+		return ns, err
+	}
+	err = cluster.readNeighbors(ctx, &ns, o.Options)
+	return ns, err
+}
+
 // show prints the result, and returns an error if a part of it could not be written.
 func (o *adoptOptions) show(term *ui.Terminal, r *adoptResult) (err error) {
-	remarks := bulletSection("Notes", r.Notes) +
+	var obsolete []string
+	for _, item := range r.Obsolete {
+		obsolete = append(obsolete, item.String())
+	}
+	remarks := bulletSection("Notes", r.Notes) + bulletSection(obsoleteTitle, obsolete) +
 		bulletSection("Services that nothing was seen to use (their clients may be elsewhere, or have the address in their images)",
 			r.UnusedServices) + bulletSection("Could not read", r.Unread)
 	if term.Output == "patch" {
@@ -161,10 +225,7 @@ func (o *adoptOptions) show(term *ui.Terminal, r *adoptResult) (err error) {
 	} else {
 		err = term.Show(ui.View{Data: r, Text: proposalText(r.Proposal) + remarks + copyAdvice(r.Proposal) + r.Patch + o.summary(r)})
 	}
-	if err == nil && len(r.Failures) > 0 {
-		return errors.New(strings.TrimSpace(bulletSection("the adoption is incomplete; resolve these problems and run it again", r.Failures)))
-	}
-	return err
+	return cmp.Or(err, r.incomplete())
 }
 
 func (o *adoptOptions) summary(r *adoptResult) string {
@@ -173,10 +234,8 @@ func (o *adoptOptions) summary(r *adoptResult) string {
 		return "Found no workloads to adopt in namespace " + r.Namespace + "."
 	case r.DryRun:
 		return "Nothing was changed. To write the proposal, run the command without --dry-run."
-	case r.Changed == 0 && len(r.Failures) > 0:
-		return "Nothing was changed."
 	case r.Changed == 0:
-		return "Everything is up to date."
+		return r.unchanged(len(r.Obsolete) > 0)
 	case o.chart != "":
 		return fmt.Sprintf("Wrote %s in %s. Review the changes, then run helm upgrade.", ui.Pluralize(r.Changed, "file"), o.chart)
 	}
@@ -189,7 +248,10 @@ func proposalText(p *adopt.Proposal) string {
 	for _, a := range p.Workloads {
 		fmt.Fprintf(&b, "%s\n  in application %s: %s\n", a.Object, a.Application, a.Reason)
 		for _, c := range a.Connections {
-			fmt.Fprintf(&b, "  uses %s: %s\n", c.Object, c.Reason)
+			fmt.Fprintf(&b, "  uses %s %s: %s\n", c.Kind, path.Join(c.Namespace, c.Name), c.Reason)
+		}
+		for _, host := range a.ExternalHosts {
+			fmt.Fprintf(&b, "  uses the external host %s\n", host)
 		}
 		for _, key := range slices.Sorted(maps.Keys(a.Missing)) {
 			fmt.Fprintf(&b, "  + %s: %s\n", key, a.Missing[key])

@@ -65,7 +65,7 @@ func onlyRelease(ns adopt.Namespace, o adopt.Options) (string, error) {
 func (o *adoptOptions) editChart(ctx context.Context, cluster *adoptCluster, result *adoptResult) error {
 	chart, err := readChartTemplates(o.chart)
 	if err == nil && o.Release != "" {
-		chart.Sources, err = cluster.releaseSources(ctx, o.Release)
+		chart.Sources, err = cluster.releaseSources(ctx, result.Namespace, o.Release)
 	}
 	if err != nil {
 		return err

@@ -35,11 +35,10 @@ const (
 	adoptConcurrency = 8
 )
 
-// adoptCluster reads and writes one namespace with the user's permissions.
+// adoptCluster reads and writes a cluster with the user's permissions.
 type adoptCluster struct {
-	client    dynamic.Interface
-	metadata  metadata.Interface
-	namespace string
+	client   dynamic.Interface
+	metadata metadata.Interface
 	// unread describes what could not be read. notInstalled is set if the cluster does not serve Recipes.
 	unread       []string
 	notInstalled bool
@@ -51,9 +50,6 @@ func newAdoptCluster(k *cmdutil.KubernetesFlags) (*adoptCluster, error) {
 		return nil, err
 	}
 	c := &adoptCluster{}
-	if c.namespace, err = k.SelectedNamespace(); err != nil {
-		return nil, err
-	}
 	if c.metadata, err = clients.Metadata(); err != nil {
 		return nil, err
 	}
@@ -61,7 +57,7 @@ func newAdoptCluster(k *cmdutil.KubernetesFlags) (*adoptCluster, error) {
 	return c, err
 }
 
-func (c *adoptCluster) objects(kind string) dynamic.ResourceInterface {
+func (c *adoptCluster) objects(kind, namespace string) dynamic.ResourceInterface {
 	resource := schema.GroupVersionResource{Version: "v1", Resource: strings.ToLower(kind) + "s"}
 	if k := workload.KindNamed(kind); k != nil {
 		resource = k.GroupVersionResource()
@@ -72,84 +68,169 @@ func (c *adoptCluster) objects(kind string) dynamic.ResourceInterface {
 	case "Namespace":
 		return c.client.Resource(resource)
 	}
-	return c.client.Resource(resource).Namespace(c.namespace)
+	return c.client.Resource(resource).Namespace(namespace)
 }
 
-// listPermitted lists the objects of a kind. If the user may not, it records the consequence and returns none.
-func listPermitted[T any](ctx context.Context, c *adoptCluster, kind, selector, consequence string) ([]T, error) {
-	list, err := c.objects(kind).List(ctx, metav1.ListOptions{LabelSelector: selector})
+// listPermitted lists the objects of a kind in one namespace or in all. If the user may not, it records the consequence and returns nil.
+func listPermitted[T any](ctx context.Context, c *adoptCluster, kind, namespace, selector, consequence string) ([]T, error) {
+	items, err := listAs[T](ctx, c.objects(kind, namespace), selector)
 	if apierrors.IsForbidden(err) {
 		c.unread = append(c.unread, fmt.Sprintf("you may not list %ss, so %s", kind, consequence))
 		return nil, nil
 	} else if err != nil {
-		return nil, fmt.Errorf("cannot list the %ss of namespace %s: %w", kind, c.namespace, err)
+		return nil, fmt.Errorf("cannot list the %ss of %s: %w", kind, describeScope(namespace), err)
+	}
+	return items, nil
+}
+
+func describeScope(namespace string) string {
+	if namespace == metav1.NamespaceAll {
+		return "all namespaces"
+	}
+	return "namespace " + namespace
+}
+
+func listAs[T any](ctx context.Context, objects dynamic.ResourceInterface, selector string) ([]T, error) {
+	list, err := objects.List(ctx, metav1.ListOptions{LabelSelector: selector})
+	if err != nil {
+		return nil, err
 	}
 	items := make([]T, len(list.Items))
 	for i, item := range list.Items {
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &items[i]); err != nil {
-			return nil, fmt.Errorf("cannot decode %s %s: %w", kind, item.GetName(), err)
+			return nil, fmt.Errorf("cannot decode %s %s: %w", item.GetKind(), item.GetName(), err)
 		}
 	}
 	return items, nil
 }
 
-// read returns the workloads, Services and Recipes of the namespace.
-func (c *adoptCluster) read(ctx context.Context) (ns adopt.Namespace, err error) {
-	ns.Name = c.namespace
-	if ns.Workloads, err = c.readWorkloads(ctx); err != nil {
+// read returns the workloads, Services and Recipes of a namespace.
+func (c *adoptCluster) read(ctx context.Context, name string) (adopt.Namespace, error) {
+	ns, err := c.readObjects(ctx, name)
+	if err != nil {
 		return ns, err
 	}
 
-	switch live, err := c.objects("Namespace").Get(ctx, c.namespace, metav1.GetOptions{}); {
+	switch live, err := c.objects("Namespace", "").Get(ctx, name, metav1.GetOptions{}); {
 	case apierrors.IsNotFound(err):
-		return ns, core.Errorf(core.CodeNotFound, "namespace %s does not exist (use -n to select another)", c.namespace)
+		return ns, core.Errorf(core.CodeNotFound, "namespace %s does not exist (use -n to select another)", name)
 	case apierrors.IsForbidden(err): // The members of a team may read their namespace.
 	case err != nil:
-		return ns, fmt.Errorf("cannot read namespace %s: %w", c.namespace, err)
-	case live.GetLabels()[access.TeamKey] != "":
-		ns.TeamApplication = cmp.Or(strings.TrimSpace(live.GetAnnotations()[radapp.AnnotationDefaultApplication]), ns.Name)
+		return ns, fmt.Errorf("cannot read namespace %s: %w", name, err)
+	default:
+		ns.PinnedEnvironment = pinnedEnvironment(live)
+		if live.GetLabels()[access.TeamKey] != "" {
+			ns.TeamApplication = suppliedApplication(live)
+		}
+	}
+	return ns, nil
+}
+
+// readAll returns the cluster's namespaces, sorted by name, and their workloads, Services and Recipes.
+func (c *adoptCluster) readAll(ctx context.Context) ([]corev1.Namespace, map[string]adopt.Namespace, error) {
+	namespaces, err := listAs[corev1.Namespace](ctx, c.objects("Namespace", ""), "")
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot list the namespaces, so select one with -n: %w", err)
+	}
+	slices.SortFunc(namespaces, func(a, b corev1.Namespace) int { return cmp.Compare(a.Name, b.Name) })
+
+	mixed, err := c.readObjects(ctx, metav1.NamespaceAll)
+	return namespaces, byNamespace(mixed), err
+}
+
+// byNamespace divides the objects of several namespaces.
+func byNamespace(mixed adopt.Namespace) map[string]adopt.Namespace {
+	all := map[string]adopt.Namespace{}
+	add := func(name string, change func(*adopt.Namespace)) {
+		ns := all[name]
+		ns.Name, ns.Incomplete = name, mixed.Incomplete
+		change(&ns)
+		all[name] = ns
 	}
 
-	if ns.Services, err = listPermitted[corev1.Service](ctx, c, "Service", "", "connections between workloads are missing"); err != nil {
+	for _, w := range mixed.Workloads {
+		add(w.Namespace, func(ns *adopt.Namespace) { ns.Workloads = append(ns.Workloads, w) })
+	}
+	for _, s := range mixed.Services {
+		add(s.Namespace, func(ns *adopt.Namespace) { ns.Services = append(ns.Services, s) })
+	}
+	for _, r := range mixed.Recipes {
+		add(r.Namespace, func(ns *adopt.Namespace) { ns.Recipes = append(ns.Recipes, r) })
+	}
+	return all
+}
+
+// readObjects returns the objects of one namespace or of all.
+func (c *adoptCluster) readObjects(ctx context.Context, name string) (ns adopt.Namespace, err error) {
+	ns.Name = name
+	for _, kind := range workload.Kinds {
+		items, err := listPermitted[unstructured.Unstructured](ctx, c, kind.Name, name, "", "they are not adopted")
+		if err != nil {
+			return ns, err
+		}
+		for i := range items {
+			ns.Workloads = append(ns.Workloads, adopt.WorkloadOf(workload.Of(&items[i])))
+		}
+	}
+	if len(c.unread) == len(workload.Kinds) {
+		return ns, fmt.Errorf("you may not list any workloads in %s: ask for that permission, or select another with -n", describeScope(name))
+	}
+
+	ns.Services, err = listPermitted[corev1.Service](ctx, c, "Service", name, "", "connections between workloads are missing")
+	if err != nil {
 		return ns, err
 	}
-	ns.Recipes, err = listPermitted[radapp.Recipe](ctx, c, "Recipe", "", "a proposed Recipe may already exist")
+	ns.Incomplete = len(c.unread) > 0
+
+	ns.Recipes, err = listPermitted[radapp.Recipe](ctx, c, "Recipe", name, "", "a proposed Recipe may already exist")
 	if c.notInstalled = apierrors.IsNotFound(err); c.notInstalled {
 		c.unread, err = append(c.unread, "the cluster serves no Recipes; install Radial before you apply the proposal"), nil
 	}
 	return ns, err
 }
 
-func (c *adoptCluster) readWorkloads(ctx context.Context) (all []adopt.Workload, err error) {
-	for _, kind := range workload.Kinds {
-		items, err := listPermitted[unstructured.Unstructured](ctx, c, kind.Name, "", "they are not adopted")
+// readNeighbors reads the Services of all namespaces, and the other objects of those that a namespace's addresses lead to. Most members of
+// a team may read none of them, so a note names only an address that is affected.
+func (c *adoptCluster) readNeighbors(ctx context.Context, ns *adopt.Namespace, o adopt.Options) error {
+	services, err := listAs[corev1.Service](ctx, c.objects("Service", metav1.NamespaceAll), "")
+	if apierrors.IsForbidden(err) {
+		ns.NeighborsUnknown = true
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("cannot list the Services of other namespaces: %w", err)
+	}
+	ns.Neighbors = byNamespace(adopt.Namespace{Services: services})
+	delete(ns.Neighbors, ns.Name)
+
+	for _, name := range ns.Reaches(o) {
+		reader := &adoptCluster{client: c.client}
+		other, err := reader.readObjects(ctx, name)
 		if err != nil {
-			return nil, err
+			c.unread = append(c.unread, "the targets of some addresses are unknown: "+err.Error())
 		}
-		for i := range items {
-			all = append(all, adopt.WorkloadOf(workload.Of(&items[i])))
-		}
+		ns.NeighborsUnknown = ns.NeighborsUnknown || err != nil || other.Incomplete
+		other.Services = ns.Neighbors[name].Services
+		ns.Neighbors[name] = other
 	}
-	if len(c.unread) == len(workload.Kinds) {
-		return nil, fmt.Errorf("you may not list any workloads in namespace %s: ask for that permission, or select another with -n", c.namespace)
-	}
-	return all, nil
+	return ctx.Err()
 }
 
-// unsupportedNotes describes the objects that run pods but cannot be adopted. Failing to read them stops nothing.
-func (c *adoptCluster) unsupportedNotes(ctx context.Context) (notes []string) {
-	found, err := unsupported.Find(ctx, c.metadata, c.namespace)
+// unsupportedNotes describes the objects that run pods but cannot be adopted, by namespace. Failing to read them stops nothing.
+func (c *adoptCluster) unsupportedNotes(ctx context.Context, namespace string) map[string][]string {
+	found, err := unsupported.Find(ctx, c.metadata, namespace)
 	if apierrors.IsForbidden(err) {
 		c.unread = append(c.unread, "you may not list Pods or ReplicaSets, so workloads of unsupported kinds may go unmentioned")
 	} else if err != nil {
 		c.unread = append(c.unread, "workloads of unsupported kinds may go unmentioned: "+err.Error())
 	}
+
+	notes := map[string][]string{}
 	for _, o := range found {
 		note := fmt.Sprintf("%s %s is skipped because Radial does not support the kind %s", o.Kind, o.Name, o.GroupVersionKind().GroupKind())
 		if o.Annotated {
 			note += ", and its radapp.io annotations have no effect; " + o.NextStep()
 		}
-		notes = append(notes, note)
+		notes[o.Namespace] = append(notes[o.Namespace], note)
 	}
 	return notes
 }
@@ -170,17 +251,18 @@ func (c *adoptCluster) readData(ctx context.Context, ns *adopt.Namespace, o adop
 	requests.SetLimit(adoptConcurrency)
 	for object := range wanted {
 		requests.Go(func() error {
-			data, err := c.content(ctx, object)
+			data, err := c.content(ctx, ns.Name, object)
 			mu.Lock()
 			defer mu.Unlock()
 			switch {
 			case apierrors.IsForbidden(err):
-				c.unread = append(c.unread, fmt.Sprintf("you may not get %s, so connections that it configures are guessed or missing", object))
+				c.unread = append(c.unread,
+					fmt.Sprintf("you may not get %s of namespace %s, so connections that it configures are guessed or missing", object, ns.Name))
 				return nil
 			case apierrors.IsNotFound(err):
-				c.unread = append(c.unread, fmt.Sprintf("a workload refers to %s, which does not exist", object))
+				c.unread = append(c.unread, fmt.Sprintf("a workload of namespace %s refers to %s, which does not exist", ns.Name, object))
 			case err != nil:
-				return fmt.Errorf("cannot read %s: %w", object, err)
+				return fmt.Errorf("cannot read %s of namespace %s: %w", object, ns.Name, err)
 			}
 			ns.Data[object] = data
 			return nil
@@ -189,8 +271,8 @@ func (c *adoptCluster) readData(ctx context.Context, ns *adopt.Namespace, o adop
 	return requests.Wait()
 }
 
-func (c *adoptCluster) content(ctx context.Context, o adopt.Object) (map[string]string, error) {
-	u, err := c.objects(o.Kind).Get(ctx, o.Name, metav1.GetOptions{})
+func (c *adoptCluster) content(ctx context.Context, namespace string, o adopt.Object) (map[string]string, error) {
+	u, err := c.objects(o.Kind, namespace).Get(ctx, o.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -207,8 +289,8 @@ func (c *adoptCluster) content(ctx context.Context, o adopt.Object) (map[string]
 }
 
 // releaseSources returns the template of each object of a Helm release, or nil if Helm's record is not available.
-func (c *adoptCluster) releaseSources(ctx context.Context, release string) (map[adopt.Object]string, error) {
-	records, err := listPermitted[corev1.Secret](ctx, c, "Secret", "owner=helm,status=deployed,name="+release,
+func (c *adoptCluster) releaseSources(ctx context.Context, namespace, release string) (map[adopt.Object]string, error) {
+	records, err := listPermitted[corev1.Secret](ctx, c, "Secret", namespace, "owner=helm,status=deployed,name="+release,
 		"templates are matched by name instead of by Helm's release record")
 	if len(records) == 0 {
 		return nil, err
@@ -231,13 +313,13 @@ func (c *adoptCluster) write(ctx context.Context, p *adopt.Proposal) (changed in
 	}
 	for _, r := range p.Recipes {
 		if !r.Exists {
-			object := &unstructured.Unstructured{Object: r.Manifest(c.namespace)}
-			_, err := c.objects("Recipe").Create(ctx, object, metav1.CreateOptions{FieldManager: adoptFieldManager})
+			object := &unstructured.Unstructured{Object: r.Manifest(p.Namespace)}
+			_, err := c.objects("Recipe", p.Namespace).Create(ctx, object, metav1.CreateOptions{FieldManager: adoptFieldManager})
 			if record("create Recipe "+r.Name, err); err != nil {
 				p.Disconnect(r)
 			}
 		} else if object := (adopt.Object{Kind: "Recipe", Name: r.Name}); len(r.Missing) > 0 {
-			record("annotate "+object.String(), c.annotate(ctx, object, r.Missing))
+			record("annotate "+object.String(), c.annotate(ctx, p.Namespace, object, r.Missing))
 		}
 	}
 	var requests errgroup.Group
@@ -245,7 +327,7 @@ func (c *adoptCluster) write(ctx context.Context, p *adopt.Proposal) (changed in
 	for _, a := range p.Workloads {
 		if len(a.Missing) > 0 {
 			requests.Go(func() error {
-				record("annotate "+a.Object.String(), c.annotate(ctx, a.Object, a.Missing))
+				record("annotate "+a.Object.String(), c.annotate(ctx, p.Namespace, a.Object, a.Missing))
 				return nil
 			})
 		}
@@ -255,10 +337,11 @@ func (c *adoptCluster) write(ctx context.Context, p *adopt.Proposal) (changed in
 	return changed, failures
 }
 
-func (c *adoptCluster) annotate(ctx context.Context, o adopt.Object, annotations map[string]string) error {
+func (c *adoptCluster) annotate(ctx context.Context, namespace string, o adopt.Object, annotations map[string]string) error {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": annotations}})
 	if err == nil {
-		_, err = c.objects(o.Kind).Patch(ctx, o.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: adoptFieldManager})
+		options := metav1.PatchOptions{FieldManager: adoptFieldManager}
+		_, err = c.objects(o.Kind, namespace).Patch(ctx, o.Name, types.MergePatchType, patch, options)
 	}
 	return err
 }
