@@ -23,7 +23,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -31,7 +30,7 @@ import (
 
 const (
 	annotationRelease  = "meta.helm.sh/release-name"
-	annotationOrigin   = recipespec.AnnotationAdoptedFrom
+	annotationOrigin   = workload.AnnotationAdoptedFrom
 	defaultEnvironment = "default"
 
 	kindSecret    = address.KindSecret

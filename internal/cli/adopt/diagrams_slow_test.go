@@ -114,7 +114,8 @@ func TestFoundEdgesOfPublicApplicationsMatchTheirDiagrams(t *testing.T) {
 	if dir == "" {
 		t.Skip("APPLICATIONS_CHECKOUT does not name a directory with checkouts; see docs/development/comparisons.md")
 	}
-	diagrams, inManifests, unused := labelsIn(t, "diagrams.yaml"), labelsIn(t, "connections.yaml"), labelsIn(t, "unused.yaml")
+	diagrams := labelsIn(t, "diagrams.yaml")
+	inManifests, unused := labelsIn(t, "connections.yaml"), labelsIn(t, "unused.yaml")
 
 	clusters := publicClusters(t, dir)
 	var drawnInAll, missedInAll, furtherInAll, wrongInAll int

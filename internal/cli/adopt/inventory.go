@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -106,7 +105,7 @@ func (ns Namespace) servers() (all []Server) {
 	}
 
 	for _, r := range ns.Recipes {
-		if s, ok := ns.serverOf(r); ok && !recipespec.HasValues(r.Spec) {
+		if s, ok := ns.serverOf(r); ok && !hasValues(r.Spec) {
 			all = append(all, s)
 		}
 	}

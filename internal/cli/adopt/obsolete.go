@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/radapp"
-	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core/address"
 	"github.com/radial-project/radial/internal/core/workload"
 )
@@ -68,7 +67,7 @@ func (ns Namespace) hasDataOf(w Workload) bool {
 // isObsolete reports whether an earlier run has written a Recipe that nothing needs. One that has been edited to provision its database,
 // or to serve others, is no longer that run's.
 func (p *Proposal) isObsolete(ns Namespace, r radapp.Recipe) bool {
-	isProposal := r.Annotations[annotationOrigin] != "" && recipespec.HasValues(r.Spec) && r.DeletionTimestamp == nil
+	isProposal := r.Annotations[annotationOrigin] != "" && hasValues(r.Spec) && r.DeletionTimestamp == nil
 	servesOthers := r.Spec.SecretName != "" || len(r.Spec.AllowedNamespaces) > 0 || ns.awaitsRecipe(r.Name)
 	return isProposal && !servesOthers && !p.hasRecipe(r.Name)
 }
@@ -113,7 +112,7 @@ func (c Connection) target() string {
 
 // noteFormerType names an existing Recipe that calls a MySQL server by a type of SQL Server.
 func (p *Proposal) noteFormerType(d dependency, old *radapp.Recipe) {
-	if d.Technology == address.MySQL && old.Spec.Type == typeSQL && recipespec.HasValues(old.Spec) {
+	if d.Technology == address.MySQL && old.Spec.Type == typeSQL && hasValues(old.Spec) {
 		p.note("Recipe %s is shown as SQL Server, and would now be proposed with the type %s; "+
 			"to correct it, change its spec.type, which restarts only the workloads with a connection- annotation for it", old.Name, typeMySQL)
 	}

@@ -125,7 +125,7 @@ func (p *Proposal) recipeFor(ns Namespace, group []dependency) *Recipe {
 	r.Missing = maps.Clone(r.servers)
 	if old := ns.existingRecipe(group); old != nil {
 		maps.DeleteFunc(r.Missing, func(key, value string) bool {
-			return old.Spec.Values == nil && old.Spec.ValuesFrom == nil || old.Annotations[key] != "" ||
+			return !hasValues(old.Spec) || old.Annotations[key] != "" ||
 				slices.Contains(slices.Collect(maps.Values(old.Annotations)), value)
 		})
 		p.noteFormerType(d, old)
@@ -169,6 +169,8 @@ func (ns Namespace) existingRecipe(group []dependency) *radapp.Recipe {
 	}
 	return nil
 }
+
+func hasValues(spec radapp.RecipeSpec) bool { return spec.Values != nil || spec.ValuesFrom != nil }
 
 // allows reports whether the workloads of another namespace may refer to a Recipe.
 func allows(r *radapp.Recipe, namespace string) bool {

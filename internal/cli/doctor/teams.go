@@ -31,10 +31,10 @@ func (e *examination) checkTeams(ctx context.Context) error {
 		return err
 	}
 
+	e.checkTeamObjects(teams)
 	if err := e.checkTeamNamespaces(ctx, teams); err != nil {
 		return err
 	}
-	e.checkTeamObjects(teams)
 
 	for _, name := range []string{access.KindsBinding, access.EditBinding} {
 		list, err := e.kube.RbacV1().RoleBindings(e.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})

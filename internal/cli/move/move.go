@@ -38,6 +38,8 @@ type Object struct {
 	Application string `json:"-"`
 	// NamesEnvironment means that the object does not take its environment from the namespace.
 	NamesEnvironment bool `json:"-"`
+	// Retains means that a move leaves the Recipe's earlier resource as a retained one.
+	Retains bool `json:"-"`
 
 	// requested means that an earlier run has asked for the move, and has not seen it end.
 	requested bool
@@ -89,7 +91,7 @@ func OfRecipe(r *radapp.Recipe) Object {
 	o := Object{
 		Kind: KindRecipe, Namespace: r.Namespace, Name: r.Name, Environment: cmp.Or(r.Status.Environment, r.Spec.Environment),
 		Resource: r.Status.Resource, Application: r.Spec.Application, NamesEnvironment: r.Spec.Environment != "",
-		requested: r.Annotations[workload.AnnotationMoveTo] != "",
+		Retains: recipespec.HasPolicyRetain(r) || recipespec.IsProtected(r), requested: r.Annotations[workload.AnnotationMoveTo] != "",
 	}
 
 	isReady := meta.IsStatusConditionTrue(r.Status.Conditions, radapp.ConditionReady) && r.Status.ObservedGeneration == r.Generation

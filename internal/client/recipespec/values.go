@@ -14,11 +14,6 @@ import (
 	"github.com/radial-project/radial/internal/text/document"
 )
 
-// AnnotationAdoptedFrom records what a Recipe was proposed for, so that a later run finds it after its spec was edited.
-//
-//radial:annotation on proposed Recipes; by `radial adopt`
-const AnnotationAdoptedFrom = "radapp.io/adopted-from"
-
 // HasValues reports whether a Recipe represents something that already exists, and so runs no recipe.
 func HasValues(spec radapp.RecipeSpec) bool { return spec.Values != nil || spec.ValuesFrom != nil }
 

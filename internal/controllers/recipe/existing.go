@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/client/recipespec"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 // sourceInterval is how often a Secret in spec.valuesFrom or spec.parametersFrom is checked. A rotation waits for it.
@@ -95,7 +96,7 @@ func (p *pass) readSource(
 	}
 	if problem != "" {
 		message := fmt.Sprintf("Secret %s %s; provide the values in it, or correct %s", from.SecretName, problem, field)
-		if p.recipe.Spec.ValuesFrom != nil && p.record.AppliedHash != "" && p.recipe.Annotations[recipespec.AnnotationAdoptedFrom] != "" {
+		if p.recipe.Spec.ValuesFrom != nil && p.record.AppliedHash != "" && p.recipe.Annotations[workload.AnnotationAdoptedFrom] != "" {
 			message += "; if a release has replaced the server for which radial adopt wrote it, delete the Recipe"
 		}
 		return nil, "", &waitingError{reason: radapp.ReasonValuesUnavailable, failed: true, message: message}

@@ -23,6 +23,11 @@ const UsesWorkload = "workload:"
 //radial:annotation on workloads and Recipes; by `radial team create`
 const AnnotationMoveTo = "radapp.io/move-to"
 
+// AnnotationAdoptedFrom records what a Recipe was proposed for, so that a later run finds it after its spec was edited.
+//
+//radial:annotation on proposed Recipes; by `radial adopt`
+const AnnotationAdoptedFrom = "radapp.io/adopted-from"
+
 // Settings are the annotations with a fixed name that a user sets on a workload. Callers must not change the list.
 var Settings = []string{radapp.AnnotationEnabled, radapp.AnnotationApplication, radapp.AnnotationEnvironment, radapp.AnnotationContainers}
 

@@ -263,16 +263,20 @@ func (p *planner) describeMoves() (lines []string) {
 
 	lines = []string{fmt.Sprintf("These objects of namespace %s move to environment %q. No pod restarts.", p.namespace, p.environment.Name())}
 	for _, o := range p.moving {
-		if o.IsIn(p.environment) {
+		switch from := ui.NameFromID(o.Environment); {
+		case o.IsIn(p.environment):
 			lines = append(lines, fmt.Sprintf("  %s, whose move has begun", o))
-		} else {
-			lines = append(lines, fmt.Sprintf("  %s, from environment %q", o, ui.NameFromID(o.Environment)))
+		case o.Retains:
+			lines = append(lines, fmt.Sprintf("  %s, from environment %q, which retains its record until you run: radial resource delete %s",
+				o, from, o.Resource))
+		default:
+			lines = append(lines, fmt.Sprintf("  %s, from environment %q", o, from))
 		}
 	}
 
 	for _, e := range p.environments {
 		id, _ := core.ParseID(e.ID) // The server wrote it.
-		leaves := func(o move.Object) bool { return o.IsRecipe() && o.IsIn(id) }
+		leaves := func(o move.Object) bool { return o.IsRecipe() && !o.Retains && o.IsIn(id) }
 		switch {
 		case p.isTeamEnvironment(e):
 			if demandsApproval(e, arm.ApprovalAll) {
