@@ -40,7 +40,7 @@ func (p *Proposal) findObsolete(ns Namespace, o Options) []Obsolete {
 		if sawAll && p.isObsolete(ns, r) {
 			found = append(found, Obsolete{
 				Object: recipeObject(r.Name), Command: fmt.Sprintf("kubectl delete recipe %s -n %s", r.Name, ns.Name),
-				Reason: "no workload has the address of its server any more, or that server belongs to another namespace. " +
+				Reason: "no adopted workload has the address of its server any more, or that server belongs to another namespace. " +
 					"Deleting the Recipe leaves the server as it is",
 			})
 		}
