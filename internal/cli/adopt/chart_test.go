@@ -132,8 +132,10 @@ func TestDependencyIsFoundByItsAliasAndName(t *testing.T) {
 	}, Files: map[string]string{
 		"charts/dir/templates/a.yaml": template("{{ .Chart.Name }}", ""), "charts/dir/charts/redis/templates/a.yaml": template("cache", ""),
 	}, Sources: map[Object]string{
-		{Kind: "Deployment", Name: "web"}: "shop/charts/web/templates/a.yaml", {Kind: "Deployment", Name: "api"}: "shop/charts/api/templates/a.yaml",
-		{Kind: "Deployment", Name: "cache"}: "shop/charts/web/charts/cache/templates/a.yaml", {Kind: "Deployment", Name: "packed"}: "shop/charts/b/templates/a.yaml",
+		{Kind: "Deployment", Name: "web"}:    "shop/charts/web/templates/a.yaml",
+		{Kind: "Deployment", Name: "api"}:    "shop/charts/api/templates/a.yaml",
+		{Kind: "Deployment", Name: "cache"}:  "shop/charts/web/charts/cache/templates/a.yaml",
+		{Kind: "Deployment", Name: "packed"}: "shop/charts/b/templates/a.yaml",
 	}}
 	changed, problems := c.Edit(planFor(t, "web", "api", "cache", "packed"))
 	conditions := strings.Count(c.Diff(changed), "{{- if eq")
