@@ -35,24 +35,34 @@ type Candidate struct {
 	external, publicPort bool
 }
 
-// Candidates yields the candidates in the settings of a workload, each once. They share no memory with the settings.
+// Candidates yields the candidates in all settings of a workload.
 func (w Workload) Candidates(read Reader) iter.Seq[Candidate] {
+	return Candidates(w.Settings(read), nil)
+}
+
+// Candidates yields the candidates among the references of [Find], without those that add nothing to an earlier one. They share no
+// memory with the values of the settings.
+func Candidates(groups [][]Setting, skip func(Setting) bool) iter.Seq[Candidate] {
 	return func(yield func(Candidate) bool) {
-		seen := map[Candidate]bool{}
-		for r := range Find(w.Settings(read), nil) {
+		earlier := map[string][]Candidate{}
+		for r := range Find(groups, skip) {
 			c := r.Candidate()
-			c.Place = ""
-			if c.Host == "" || (c.need == needsImpossible && !c.external) || seen[c] {
+			if c.Host == "" || (c.need == needsImpossible && !c.external) || slices.ContainsFunc(earlier[c.Host], c.repeats) {
 				continue
 			}
 
-			seen[c] = true
-			c.Place = r.Setting.Place
+			earlier[c.Host] = append(earlier[c.Host], c)
 			if !yield(c) {
 				return
 			}
 		}
 	}
+}
+
+// repeats reports whether an earlier candidate with the same host leads wherever c does.
+func (c Candidate) repeats(earlier Candidate) bool {
+	return c.Port == earlier.Port && c.need >= earlier.need && (earlier.inbound == "" || c.inbound == earlier.inbound) &&
+		(earlier.external || !c.external)
 }
 
 // Candidate returns the part of the reference that [Resolve] needs.

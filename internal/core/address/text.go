@@ -31,6 +31,8 @@ var (
 	commandBefore = lazyregexp.New(`(?:^|[\s;(|&])(?:getent hosts|` + hostCommands + `)(?: +-[\w-]+(?: \d+)?)* +["']?$`)
 	hostCommand   = lazyregexp.New(`^(?:` + hostCommands + `)$`)
 	serviceWord   = lazyregexp.New(`^[a-z0-9-]*[a-z][a-z0-9-]*$`)
+	// singleAddress matches a word, a host with a port, and a URL with no more than those and a plain path.
+	singleAddress = lazyregexp.New(`^\s*(?:[a-z]+://[a-z0-9.-]+(?::\d+)?(?:/[\w/-]*)?|[a-zA-Z0-9.-]+(?::\d+)?)\s*$`)
 	xmlComment    = lazyregexp.New(`(?s)<!--.*?-->`)
 	xmlElement    = lazyregexp.New(`<([\w.:-]+)([^<>]*)>\s*([^<>\s]+)\s*</[\w.:-]+>`)
 	xmlProperty   = lazyregexp.New(`\b(?:name|key)="([\w.:-]+)"\s+value=`)
@@ -51,10 +53,10 @@ type mention struct {
 
 // mentions returns the possible addresses inside the value of a setting, except for those in comment lines.
 func mentions(s Setting) (all []mention) {
-	whole := Parse(s.Value)
-	if s.Name != "" && whole.Bare && !strings.Contains(whole.Host, ".") {
-		return nil // A single word has no parts.
+	if s.Value == "" || (s.Name != "" && singleAddress().MatchString(s.Value)) {
+		return nil // It has no parts.
 	}
+	whole := Parse(s.Value)
 
 	// The parts of a secret count only if they name a Service. So do those of an address, which may contain a password.
 	isAddress := s.Name != "" && (whole.Scheme != "" || whole.Host != "")
