@@ -59,6 +59,12 @@ func (c *Client) Objects(ctx context.Context, id core.ID) (list arm.ObjectList, 
 	return list, err
 }
 
+// Addresses says where the addresses of an adopted workload, or of those in an application, lead.
+func (c *Client) Addresses(ctx context.Context, id core.ID) (list arm.AddressList, err error) {
+	err = c.CallJSON(ctx, http.MethodGet, arm.AddressesPath, url.Values{"id": {id.String()}}, nil, &list)
+	return list, err
+}
+
 // Database returns the description of a database, which is empty for a resource of another kind.
 func (c *Client) Database(ctx context.Context, id core.ID) (d arm.Database, err error) {
 	err = c.CallJSON(ctx, http.MethodGet, arm.DatabasePath, url.Values{"id": {id.String()}}, nil, &d)

@@ -218,11 +218,12 @@ func (c *Client) Action(ctx context.Context, id core.ID, action, apiVersion stri
 }
 
 // Graph returns the graph of an application, an environment or a plane. With withHealth, it asks for the health of the
-// nodes, for which the server may have to read from clusters.
+// nodes and for the found edges, for which the server may have to read from clusters.
 func (c *Client) Graph(ctx context.Context, root core.ID, apiVersion string, withHealth bool) (g arm.Graph, err error) {
 	query := versionQuery(apiVersion)
 	if withHealth {
 		query.Set("format", "json")
+		query.Set(arm.FoundParameter, "true")
 	}
 	a, err := c.call(ctx, http.MethodPost, root.String()+"/getGraph", query, nil, json.RawMessage("{}"))
 	if err == nil {

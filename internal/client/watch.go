@@ -69,11 +69,14 @@ func (c *Client) watchOnce(ctx context.Context, f func(arm.Change)) (received bo
 }
 
 // WatchGraph passes the events of the graph stream of an application, an environment or a plane to f, until the
-// connection fails or ends. It does not reconnect, and its error is never nil.
-func (c *Client) WatchGraph(ctx context.Context, root core.ID, f func(arm.GraphEvent)) error {
-	var query url.Values
+// connection fails or ends. It does not reconnect, and its error is never nil. found asks for the found edges.
+func (c *Client) WatchGraph(ctx context.Context, root core.ID, found bool, f func(arm.GraphEvent)) error {
+	query := url.Values{}
 	if !root.IsScope() {
-		query = url.Values{"root": {root.String()}}
+		query.Set("root", root.String())
+	}
+	if found {
+		query.Set(arm.FoundParameter, "true")
 	}
 	return readStream(ctx, c, c.requestURL(arm.GraphStreamPath, query), f)
 }

@@ -167,6 +167,9 @@ type Node struct {
 	Properties json.RawMessage
 	// Outputs are the ids in the resource's inventory, in their planned order.
 	Outputs []string
+	// Namespace is that of the resource's owner, and Application the key of its application. Either may be zero.
+	Namespace   core.Namespace
+	Application string
 }
 
 // GraphEdge is an edge between two nodes, which are identified by their indexes in [Graph.Nodes].

@@ -198,6 +198,9 @@ func (p *Declared) graph(members map[string]*declared) ([]arm.GraphResource, err
 			return nil, err
 		}
 		node := store.Node{ID: d.id.String(), State: graph.Planned, Properties: properties}
+		if root := p.Root(); root.IsResource() {
+			node.Application = root.Key()
+		}
 		if d.existing {
 			node.State = graph.Existing
 		}

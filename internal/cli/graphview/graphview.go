@@ -26,7 +26,10 @@ func WithFormats(c *cobra.Command) *cobra.Command {
 
 Select the format with -o text (the default), json, yaml, jsonpath, name, mermaid or dot. Health is
 the same as in the dashboard: it covers a resource's provisioning state, its pods and all that it
-uses. JSON and YAML write Provisioned for Ready.`
+uses. JSON and YAML write Provisioned for Ready.
+
+Wherever the output has health, it also has the connections of the kind Found, which Radial finds in the
+addresses of adopted workloads. They change no health.`
 	return c
 }
 

@@ -12,7 +12,7 @@ type GraphOptions struct {
 	HealthInData bool
 }
 
-// ShowsHealth reports whether the terminal's format includes the health that the server reports.
+// ShowsHealth reports whether the terminal's format includes the health that the server reports, and with it the found edges.
 func (o GraphOptions) ShowsHealth(term *Terminal) bool { return !term.PrintsData() || o.HealthInData }
 
 // View returns the view of a graph's nodes in the terminal's format.

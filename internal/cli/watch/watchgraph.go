@@ -34,7 +34,7 @@ func (g *watchedGraph) apply(e arm.GraphEvent) {
 func (w *watcher) readGraphStream(ctx context.Context) {
 	for failures := 0; ; failures++ {
 		connected := false
-		err := w.cp.API.WatchGraph(ctx, w.graph.Root, func(e arm.GraphEvent) {
+		err := w.cp.API.WatchGraph(ctx, w.graph.Root, w.graph.ShowsHealth(w.cp.Term), func(e arm.GraphEvent) {
 			w.graph.apply(e)
 			if e.Synced {
 				connected, failures = true, 0

@@ -74,6 +74,8 @@ type Sources struct {
 	Health func(ctx context.Context, id core.ID) (health, reason string, err error)
 	// WorstMember, if set, returns the id of the member that decides that health, or "".
 	WorstMember func(ctx context.Context, id core.ID) (string, error)
+	// PossibleCauses returns the failed targets of the informing edges of a workload's resource. Without it, Delegate is asked.
+	PossibleCauses func(ctx context.Context, id core.ID) ([]arm.Cause, error)
 	// ServiceCluster is the name of the cluster that runs services. It defaults to [core.LocalCluster].
 	ServiceCluster string
 }
@@ -99,8 +101,10 @@ type link struct {
 	cause  *link
 	// resource is the subject, or the resource that it is paired with. It may be nil.
 	resource *arm.Resource
-	// drift is what the delegate has returned.
-	drift []arm.Cause
+	// drift and possibleCauses are what the delegate has returned.
+	drift, possibleCauses []arm.Cause
+	// unexplained means that the subject is a workload with a symptom for which no declared connection accounts.
+	unexplained bool
 }
 
 // failing reports whether the link is known not to be ready.
@@ -200,6 +204,7 @@ func Explain(ctx context.Context, s Sources, subject core.ID) (arm.Explanation, 
 	for _, fact := range cloudFacts(first.resource) {
 		out.Cloud = append(out.Cloud, boundCause(fact))
 	}
+	out.PossibleCauses = q.possibleCauses(ctx, first)
 	out.Warnings, out.Backups = q.warnings, q.backups
 	slices.Sort(q.skipped)
 	out.Skipped = q.skipped

@@ -150,6 +150,8 @@ func connection(name string, target *link) *link {
 	return l.because("ConnectionNotReady", "it needs "+Describe(target.Cause), target)
 }
 
+const reasonOwnerNotReady = "OwnerNotReady"
+
 // explainProvisioned explains a resource whose latest operation has succeeded.
 func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 	output, dependency := firstFailing(all.outputs...), firstFailing(all.dependencies...)
@@ -163,11 +165,11 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 		}
 		return l.because("OutputNotReady", "it is provisioned, but one of its objects is not ready", output)
 	case all.owner.failing() && r.Owner.Kind != "Recipe":
-		return l.because("OwnerNotReady", "its "+r.Owner.Kind+" is not ready", all.owner)
+		return l.because(reasonOwnerNotReady, "its "+r.Owner.Kind+" is not ready", all.owner)
 	case dependency != nil:
 		return l.because("DependencyNotReady", "something that it uses is not ready", dependency)
 	case all.owner.failing():
-		return l.because("OwnerNotReady", "its Recipe is not ready", all.owner)
+		return l.because(reasonOwnerNotReady, "its Recipe is not ready", all.owner)
 	}
 	if hasType(id, TypeService, typeProject) && !slices.ContainsFunc(all.outputs, isOperated) {
 		// The resource has a copy of the status that could not be read from the cluster.

@@ -53,6 +53,12 @@ func Text(e arm.Explanation) string {
 			fmt.Fprintf(&b, "  <- %s: %s (%s)\n", Describe(c), c.Message, c.Reason)
 		}
 	}
+	if len(e.PossibleCauses) > 0 {
+		b.WriteString("\nPossible causes:\n")
+	}
+	for _, c := range e.PossibleCauses {
+		fmt.Fprintf(&b, "  - %s: %s\n", Describe(c), c.Message)
+	}
 	if len(e.Abandoned) > 0 {
 		b.WriteString("\nWarning: data was abandoned:\n")
 	}

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/url"
@@ -108,4 +109,53 @@ func (q *inquiry) probe(ctx context.Context, id core.ID) (err error) {
 	}
 	_, err = read(ctx, q, "get "+id.Key(), func(ctx context.Context) (*arm.Resource, error) { return q.Plane.Resource(ctx, id) })
 	return err
+}
+
+// possibleCauses returns the failed targets of the informing edges of the workload in a chain whose failure nothing else explains.
+func (q *inquiry) possibleCauses(ctx context.Context, l *link) (causes []arm.Cause) {
+	var owned *arm.Resource
+	for l != nil && l.possibleCauses == nil && !l.unexplained {
+		owned = nil
+		if l.Reason == reasonOwnerNotReady {
+			owned = l.resource
+		}
+		l = l.cause
+	}
+	if l == nil {
+		return nil
+	}
+	if l.possibleCauses != nil {
+		return l.possibleCauses
+	}
+
+	resource := cmp.Or(l.resource, owned)
+	if resource == nil {
+		return nil
+	}
+
+	found, err := q.askForPossibleCauses(ctx, resource.ID)
+	if err != nil {
+		q.skip("what its addresses lead to: " + err.Error())
+	}
+	for _, c := range found {
+		causes = append(causes, boundCause(c))
+	}
+	return causes
+}
+
+func (q *inquiry) askForPossibleCauses(ctx context.Context, resource string) ([]arm.Cause, error) {
+	id, err := core.ParseID(resource)
+	switch {
+	case err != nil:
+		return nil, err
+	case q.PossibleCauses != nil:
+		return readWithin(ctx, q, 4*q.timeout, "possible causes", func(ctx context.Context) ([]arm.Cause, error) {
+			return q.PossibleCauses(ctx, id)
+		})
+	case q.Delegate == nil:
+		return nil, nil
+	}
+
+	e, err := q.askDelegate(ctx, id)
+	return e.PossibleCauses, err
 }

@@ -71,6 +71,7 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 	if ignored := IgnoredAnnotations(w); len(ignored) > 0 {
 		return l.fails(ignored[0].Reason, ignored[0].Message, ignored[0].NextStep)
 	}
+	rollout.unexplained = rollout.failing()
 	return rollout
 }
 

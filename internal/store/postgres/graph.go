@@ -34,6 +34,7 @@ func (s *Store) readGraph(ctx context.Context, gb *rules.GraphBuilder, keys stri
 	var edges []edge // Edges are added after all nodes.
 	err := s.read(ctx, `WITH RECURSIVE reached (key) AS (`+keys+`)
 		SELECT r.id, r.state, CASE WHEN strpos(r.properties, '://') > 0 THEN r.properties END,
+		r.owner_cluster, r.owner_namespace, COALESCE(r.application_key, ''),
 		ARRAY(SELECT ARRAY[e.to_id, e.kind, e.name] FROM edges e WHERE e.from_key = r.key ORDER BY e.to_key, e.kind, e.name),
 		ARRAY(SELECT u.id FROM outputs u WHERE u.resource_key = r.key ORDER BY u.ordinal)
 		FROM reached JOIN resources r ON r.key = reached.key ORDER BY r.key`, args, func(sc scan) error {
@@ -41,7 +42,7 @@ func (s *Store) readGraph(ctx context.Context, gb *rules.GraphBuilder, keys stri
 		var properties sql.NullString
 		var outgoing [][]string
 		var outputs []string
-		if err := sc(&n.ID, &n.State, &properties, &outgoing, &outputs); err != nil {
+		if err := sc(&n.ID, &n.State, &properties, &n.Namespace.Cluster, &n.Namespace.Name, &n.Application, &outgoing, &outputs); err != nil {
 			return err
 		}
 		n.Properties = rows.DecodeRaw(properties)

@@ -38,7 +38,7 @@ func NewGraphBuilder() *GraphBuilder {
 
 // These estimate the bytes of the parts of a graph without their strings. The budget is asked once for every graphUnit bytes.
 const (
-	nodeBytes, edgeBytes, outputBytes = 128, 96, 32
+	nodeBytes, edgeBytes, outputBytes = 176, 96, 32
 	graphUnit                         = 256 << 10
 )
 
@@ -98,6 +98,8 @@ func (gb *GraphBuilder) AddNode(n store.Node) (index int32, added bool) {
 		}
 	}
 	n.State = core.State(gb.intern(string(n.State)))
+	n.Namespace = core.Namespace{Cluster: gb.intern(n.Namespace.Cluster), Name: gb.intern(n.Namespace.Name)}
+	n.Application = gb.intern(n.Application)
 	gb.g.Nodes = append(gb.g.Nodes, n)
 	gb.count(nodeBytes + len(n.ID) + len(n.Properties))
 	return int32(gb.Len() - 1), true

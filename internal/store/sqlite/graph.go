@@ -18,7 +18,7 @@ import (
 // are large, by row number, and edges and outputs by key. CROSS JOIN forces the join order, from the index on
 // resources to the other table.
 const (
-	graphResource = `r.row, r.id, r.state, r.properties`
+	graphResource = `r.row, r.id, r.state, r.properties, r.owner_cluster, r.owner_namespace, r.application_key`
 	graphEdge     = `r.row, e.to_id, e.kind, e.name`
 	graphOutput   = `r.row, u.ordinal, u.id`
 	joinEdges     = ` CROSS JOIN edges e ON e.from_key = r.key`
@@ -191,13 +191,14 @@ func addNodes(gb *rules.GraphBuilder, read graphQuery) (map[int64]int32, error) 
 	first := gb.Len()
 	var row int64
 	var id, state string
-	var properties sql.NullString
-	resource := []any{&row, &id, &state, &properties}
+	var properties, application sql.NullString
+	var namespace core.Namespace
+	resource := []any{&row, &id, &state, &properties, &namespace.Cluster, &namespace.Name, &application}
 	err := read(func(sc scan) error {
 		if err := sc(resource...); err != nil {
 			return err
 		}
-		n := store.Node{ID: id, State: core.State(state)}
+		n := store.Node{ID: id, State: core.State(state), Namespace: namespace, Application: application.String}
 		if strings.Contains(properties.String, "://") {
 			n.Properties = json.RawMessage(properties.String)
 		}

@@ -276,6 +276,7 @@ var graphCases = map[string]func(*fixture){
 			{From: 1, To: 2, Kind: core.EdgeReference},
 			{From: 2, To: 1, ToID: otherCase, Kind: core.EdgeDependency},
 		}, g.Edges, "edges")
+		f.wantEqual(app("g", "shop").Key(), g.Nodes[0].Application, "application of a node")
 		f.wantEqual([][]string{nil, {out.ID.String()}, nil}, [][]string{g.Nodes[0].Outputs, g.Nodes[1].Outputs, g.Nodes[2].Outputs}, "outputs")
 
 		g, err = f.Graph(f.ctx, env)

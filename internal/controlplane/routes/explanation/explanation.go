@@ -68,6 +68,7 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 	sources.WorstMember = func(ctx context.Context, id core.ID) (string, error) {
 		return s.Topology.WorstMember(ctx, s.Types.CanonicalID(id))
 	}
+	sources.PossibleCauses = s.Topology.PossibleCauses
 	sources.ServiceCluster = s.ServiceCluster
 	explanation, err := diagnose.Explain(ctx, sources, id)
 	if err == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
+	"github.com/radial-project/radial/internal/controlplane/view/topology"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/budget"
 )
@@ -26,11 +27,15 @@ func (s *API) getInstallationGraph(w http.ResponseWriter, r *armhttp.Request) er
 	return s.writeGraph(w, r, plane, cmp.Or(r.Query("format"), "json"))
 }
 
-// getGraph serves the getGraph action of a resource. Without a format, it streams the response that Radius
+// getGraph serves the getGraph action of a resource. Without a format and without found edges, it streams the response that Radius
 // clients expect, which has no health.
 func (s *API) getGraph(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	if format := r.Query("format"); format != "" {
-		return s.writeGraph(w, r, id, format)
+	found, err := topology.AsksForFound(r)
+	if err != nil {
+		return err
+	}
+	if format := r.Query("format"); format != "" || found {
+		return s.writeGraph(w, r, id, cmp.Or(format, "json"))
 	}
 	root, _, err := s.Store.Get(r.Context(), id)
 	if err != nil {
@@ -50,11 +55,15 @@ func (s *API) writeGraph(w http.ResponseWriter, r *armhttp.Request, id core.ID, 
 	if !slices.Contains([]string{"json", "text", "mermaid", "dot"}, format) {
 		return core.Errorf(core.CodeBadRequest, "invalid format %.40q: use json, text, mermaid or dot", format).WithTarget("format")
 	}
+	found, err := topology.AsksForFound(r)
+	if err != nil {
+		return err
+	}
 	root, _, err := s.Store.Get(r.Context(), id)
 	if err != nil {
 		return err
 	}
-	each, err := s.readNodes(r.Context(), root.ID)
+	each, err := s.readNodes(r.Context(), root.ID, found)
 	if err != nil {
 		return err
 	}
@@ -91,7 +100,7 @@ func writeNodes(w http.ResponseWriter, each eachNode) error {
 }
 
 // readNodes reads a graph and returns the nodes that the caller may read, with their health.
-func (s *API) readNodes(ctx context.Context, root core.ID) (eachNode, error) {
+func (s *API) readNodes(ctx context.Context, root core.ID, found bool) (eachNode, error) {
 	installation := root.Equal(armhttp.LocalPlane)
 	if installation {
 		leave, err := budget.Enter(ctx, s.installationGraph)
@@ -100,7 +109,7 @@ func (s *API) readNodes(ctx context.Context, root core.ID) (eachNode, error) {
 		}
 		defer leave()
 	}
-	each, err := s.Topology.Graph(ctx, root)
+	each, err := s.Topology.Graph(ctx, root, found)
 	if err != nil {
 		return nil, err
 	}

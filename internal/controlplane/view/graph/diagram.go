@@ -28,6 +28,8 @@ type box struct {
 type arrow struct {
 	from, to int
 	label    string
+	// dashed marks a found edge.
+	dashed bool
 }
 
 var healthColors = map[string]string{
@@ -74,7 +76,7 @@ func newDiagram(nodes []arm.GraphResource) diagram {
 	for i, n := range nodes {
 		for _, c := range n.Connections {
 			if c.Direction == Outbound {
-				d.arrows = append(d.arrows, arrow{i, add(c.ID, arm.HealthUnknown), c.Name})
+				d.arrows = append(d.arrows, arrow{i, add(c.ID, arm.HealthUnknown), c.Name, c.Kind == arm.EdgeFound})
 			}
 		}
 	}
@@ -102,7 +104,11 @@ func formatMermaid(nodes []arm.GraphResource) string {
 		if a.label != "" {
 			label = `|"` + mermaidText(a.label) + `"|`
 		}
-		fmt.Fprintf(&b, "  n%d -->%s n%d\n", a.from, label, a.to)
+		line := "-->"
+		if a.dashed {
+			line = "-.->"
+		}
+		fmt.Fprintf(&b, "  n%d %s%s n%d\n", a.from, line, label, a.to)
 	}
 	for _, health := range slices.Sorted(maps.Keys(d.colors)) {
 		fmt.Fprintf(&b, "  classDef %s fill:%s,color:#000\n", health, d.colors[health])
@@ -128,7 +134,11 @@ func formatDOT(nodes []arm.GraphResource) string {
 		}
 	}
 	for _, a := range d.arrows {
-		fmt.Fprintf(&b, "  n%d -> n%d [label=\"%s\"]\n", a.from, a.to, dotText(a.label))
+		style := ""
+		if a.dashed {
+			style = ", style=dashed"
+		}
+		fmt.Fprintf(&b, "  n%d -> n%d [label=\"%s\"%s]\n", a.from, a.to, dotText(a.label), style)
 	}
 	return b.String() + "}\n"
 }

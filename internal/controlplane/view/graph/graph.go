@@ -30,16 +30,25 @@ const (
 // If visible is not nil, the nodes that it rejects are omitted. Edges that name them by ID remain at the source,
 // whose properties show the ID anyway, and look like those to a resource that does not exist.
 func Each(g store.Graph, root core.ID, visible func(id string) bool, yield func(arm.GraphResource) error) error {
-	return newView(g, root, visible).each(yield)
+	s := newView(g, root, visible)
+	return s.each(urlEdges(g, s.omitted, locationOf), yield)
+}
+
+// Derived holds the edges that the store does not have, by the ids of their sources. Their targets have the ids that they are stored with,
+// and need not be in the graph.
+type Derived map[string][]arm.TopologyEdge
+
+// EachWith is [Each] with the given edges in place of those that it would derive from the URLs within the snapshot.
+func EachWith(g store.Graph, root core.ID, visible func(id string) bool, derived Derived, yield func(arm.GraphResource) error) error {
+	return newView(g, root, visible).each(derived, yield)
 }
 
 // view is a stored graph as one viewer sees it.
 type view struct {
 	nodes []store.Node
 	// omitted marks the root, whose index is root, and the hidden nodes.
-	omitted []bool
-	root    int32
-	// edges include those that are derived from URLs.
+	omitted           []bool
+	root              int32
 	edges             []store.GraphEdge
 	outbound, inbound edgeIndex
 }
@@ -51,9 +60,6 @@ func newView(g store.Graph, root core.ID, visible func(id string) bool) view {
 			s.root = int32(i)
 		}
 		s.omitted[i] = s.root == int32(i) || visible != nil && !visible(n.ID)
-	}
-	if derived := hostEdges(g, s.omitted, root.IsScope()); len(derived) > 0 {
-		s.edges = append(derived, g.Edges...)
 	}
 	s.outbound, s.inbound = indexEdges(s.edges, len(g.Nodes), true), indexEdges(s.edges, len(g.Nodes), false)
 	return s
@@ -72,11 +78,14 @@ func (s view) targetOf(e store.GraphEdge) (written, stored string) {
 
 // Node returns one node of a graph with its outbound connections, as [Each] yields it. Each edge has a ToID. storedID
 // returns the id with which a target was created, or "" if the viewer does not see it.
-func Node(n store.Node, edges []store.GraphEdge, storedID func(id string) string) (arm.GraphResource, error) {
+func Node(n store.Node, edges []store.GraphEdge, derived []arm.TopologyEdge, storedID func(id string) string) (arm.GraphResource, error) {
 	node := emptyNode()
 	err := reset(&node, n)
 	for _, e := range edges {
 		addOutbound(&node, n, e, storedID(e.ToID))
+	}
+	for _, e := range derived {
+		node.Connections = append(node.Connections, derivedConnection(e.To, Outbound, e))
 	}
 	sortConnections(node.Connections)
 	return node, err
@@ -91,10 +100,24 @@ func addOutbound(node *arm.GraphResource, source store.Node, e store.GraphEdge, 
 // Equal reports whether two nodes are the same.
 func Equal(a, b arm.GraphResource) bool {
 	return a.ID == b.ID && a.ProvisioningState == b.ProvisioningState && a.Health == b.Health && a.HealthReason == b.HealthReason &&
-		slices.Equal(a.Connections, b.Connections) && slices.Equal(a.OutputResources, b.OutputResources)
+		a.Incomplete == b.Incomplete && slices.Equal(a.Connections, b.Connections) && slices.Equal(a.OutputResources, b.OutputResources)
 }
 
-func (s view) each(yield func(arm.GraphResource) error) error {
+// inboundOf returns the inbound ends of derived edges, by the ids of their targets.
+func (s view) inboundOf(derived Derived) map[string][]arm.GraphConnection {
+	inbound := map[string][]arm.GraphConnection{}
+	for i, n := range s.nodes {
+		for _, e := range derived[n.ID] {
+			if !s.omitted[i] {
+				inbound[e.To] = append(inbound[e.To], derivedConnection(n.ID, Inbound, e))
+			}
+		}
+	}
+	return inbound
+}
+
+func (s view) each(derived Derived, yield func(arm.GraphResource) error) error {
+	inbound := s.inboundOf(derived)
 	node := emptyNode() // Its slices are reused for every node.
 	for i, n := range s.nodes {
 		if s.omitted[i] {
@@ -113,6 +136,10 @@ func (s view) each(yield func(arm.GraphResource) error) error {
 				node.Connections = append(node.Connections, connection(s.nodes[e.From].ID, Inbound, e))
 			}
 		}
+		for _, e := range derived[n.ID] {
+			node.Connections = append(node.Connections, derivedConnection(e.To, Outbound, e))
+		}
+		node.Connections = append(node.Connections, inbound[n.ID]...)
 		sortConnections(node.Connections)
 		if err := yield(node); err != nil {
 			return err
@@ -140,6 +167,10 @@ func stateOf(n store.Node) core.State { return cmp.Or(n.State, core.StateSucceed
 
 func connection(id, direction string, e store.GraphEdge) arm.GraphConnection {
 	return arm.GraphConnection{ID: id, Direction: direction, Kind: string(e.Kind), Name: e.Name}
+}
+
+func derivedConnection(id, direction string, e arm.TopologyEdge) arm.GraphConnection {
+	return arm.GraphConnection{ID: id, Direction: direction, Kind: e.Kind, Name: e.Name, FoundIn: e.FoundIn}
 }
 
 func sortConnections(connections []arm.GraphConnection) {

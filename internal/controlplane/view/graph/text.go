@@ -77,6 +77,9 @@ func formatText(nodes []arm.GraphResource, detailed bool) string {
 			fmt.Fprintf(&b, "Health: %s\n", healthOf(r))
 		}
 		b.WriteString(section("Connections", connectionLines(r, detailed)))
+		if r.Incomplete != "" {
+			fmt.Fprintf(&b, "Its connections may be incomplete: %s\n", r.Incomplete)
+		}
 		outputs, grants := outputLines(r)
 		b.WriteString(section("Resources", outputs))
 		if len(grants) > 0 {
@@ -142,12 +145,17 @@ func connectionLines(r arm.GraphResource, withGroups bool) []string {
 	var uses, used []string
 	for _, c := range r.Connections {
 		other := Describe(c.ID)
-		if withGroups {
+		if withGroups || c.Kind == arm.EdgeFound {
 			other += groupSuffix(c.ID, r.ID)
 		}
-		if c.Direction == Inbound {
+		switch {
+		case c.Direction == Inbound && c.Kind == arm.EdgeFound:
+			used = append(used, fmt.Sprintf("%s -> %s, found", other, r.Name))
+		case c.Direction == Inbound:
 			used = append(used, fmt.Sprintf("%s -> %s", other, r.Name))
-		} else {
+		case c.Kind == arm.EdgeFound:
+			uses = append(uses, fmt.Sprintf("%s -> %s, found in %s", r.Name, other, cmp.Or(c.FoundIn, "its settings")))
+		default:
 			uses = append(uses, fmt.Sprintf("%s -> %s", r.Name, other))
 		}
 	}

@@ -27,11 +27,12 @@ type API struct {
 	Types *manifest.Registry
 }
 
-// Routes adds the routes of health, objects, databases, clients and logs.
+// Routes adds the routes of health, objects, addresses, databases, clients and logs.
 func (api API) Routes(add auth.AddRoute) {
 	inspects := auth.AtQuery("resource", auth.Inspect)
 	add(armhttp.SystemPattern+"/health", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(api.health).As(quota.LongPolls)})
 	add(armhttp.SystemPattern+"/objects", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.objects)).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/addresses", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.addresses)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/database", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.database)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/clients", auth.Methods{"GET": auth.AnyRole.To(inspection(api.clients)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/objectyaml", auth.Methods{"GET": inspects.To(inspection(api.yaml)).As(quota.Lists)})
@@ -93,6 +94,14 @@ func (api API) objects(ctx context.Context, r *armhttp.Request) (wire.ObjectList
 		return wire.ObjectList{}, err
 	}
 	return api.List(ctx, id)
+}
+
+func (api API) addresses(ctx context.Context, r *armhttp.Request) (wire.AddressList, error) {
+	id, err := api.id(r, "id")
+	if err != nil {
+		return wire.AddressList{}, err
+	}
+	return api.Addresses(ctx, id)
 }
 
 func (api API) database(ctx context.Context, r *armhttp.Request) (wire.Database, error) {

@@ -80,17 +80,18 @@ func (b builder) resource(r *record) *node {
 	}
 	setRevision(&n, r.etag, state.version)
 	h := resourceHealth(r, state.health)
-	declared := len(n.Edges)
-	n.Edges = append(n.Edges, b.urlEdges(r)...)
 	node := b.node.finish(n, h, state.warning)
-	if len(n.Edges) == declared {
-		node.offer(node.full, &r.id)
-		return node
+	node.named, node.findings = b.namedTargets(r), b.m.findings[r.key]
+	node.owner = stateOfOwner(state)
+
+	// The health of a container must not reveal it to a viewer who may read only this resource.
+	alone := node.full
+	if used := b.usedInGroup(r); len(used) > 0 {
+		node.full.subject = new(*alone.subject)
+		node.full.subject.uses = slices.Concat(alone.subject.uses, used)
+		node.offer(node.full, new(r.id.Scope()))
 	}
-	// A URL must not reveal a container to a viewer who may read only this resource.
-	node.offer(node.full, new(r.id.Scope()))
-	n.Edges = n.Edges[:declared]
-	node.offer(node.newView(n, h, state.warning), &r.id)
+	node.offer(alone, &r.id)
 	return node
 }
 
@@ -110,13 +111,14 @@ func (b builder) ownerState(r *record) liveState {
 	if !state.known || state.object != nil && state.object.uid == r.owner.UID {
 		return state
 	}
-	return liveState{health: missingOwnerHealth(r, s)}
+	return liveState{known: true, health: missingOwnerHealth(r, s)}
 }
 
 // placeholder builds the node of a resource that exceeds the limit. The topology omits it and watches nothing for it,
 // but graphs still have it.
 func (m *model) placeholder(r *record) *node {
 	n := &node{key: r.key, record: r, omitted: true, team: m.teamOf(r), peers: m.peersOf(r)}
+	n.named, n.findings = builder{m, n}.namedTargets(r), m.findings[r.key]
 	described := partOf(r, r.id.String(), r.id.Name(), r.id.Type(), r.layer)
 	described.Edges = r.edges
 	n.finish(described, resourceHealth(r, ready), "")
@@ -141,17 +143,6 @@ func (b builder) addConnections(edges []arm.TopologyEdge, workload *object) []ar
 			to = b.m.records[owned[0]].id
 		}
 		edges = append(edges, arm.TopologyEdge{To: to.String(), Kind: string(core.EdgeConnection), Name: c.name})
-	}
-	return edges
-}
-
-func (b builder) urlEdges(r *record) (edges []arm.TopologyEdge) {
-	for _, c := range r.urls {
-		key := r.hostKey(c.Host)
-		b.read(key)
-		if hosts := b.m.hosts[key]; len(hosts) == 1 && hosts[0] != r.key {
-			edges = append(edges, arm.TopologyEdge{To: b.m.records[hosts[0]].id.String(), Kind: string(core.EdgeConnection), Name: c.Name})
-		}
 	}
 	return edges
 }

@@ -35,6 +35,8 @@ func (h *Hub) Clients(ctx context.Context, id core.ID, name string) (arm.ClientL
 	if err := m.catchUp(ctx, nil); err != nil {
 		return arm.ClientList{}, err
 	}
+	defer m.findEdges()()
+	m.awaitFindings(ctx)
 	m.awaitClusters(ctx, m.withMembers(""))
 
 	m.mu.Lock()
@@ -56,6 +58,9 @@ type clientSearch struct {
 	nodes  []*node
 	// users has the workloads and resources with an edge to each key, whether the caller sees them or not.
 	users map[string][]*node
+	// derived has the derived edges that the caller sees, and incomplete counts the workloads that may lack some.
+	derived    map[*node][]arm.TopologyEdge
+	incomplete int
 	// tracker is nil for a reader of the plane.
 	tracker *tracker
 	// left is the number of clients that the answer may still get. It is negative if some were omitted.
@@ -63,7 +68,7 @@ type clientSearch struct {
 }
 
 func newClientSearch(r rights, nodes []*node) *clientSearch {
-	s := &clientSearch{rights: r, users: map[string][]*node{}, left: maxClients}
+	s := &clientSearch{rights: r, users: map[string][]*node{}, derived: map[*node][]arm.TopologyEdge{}, left: maxClients}
 	if !r.plane {
 		s.tracker = r.track(nodes)
 	}
@@ -74,7 +79,12 @@ func newClientSearch(r rights, nodes []*node) *clientSearch {
 		if isSummary(n.record.layer) {
 			continue
 		}
-		for _, key := range n.full.subject.uses {
+		d := r.derivedEdges(n, true)
+		s.derived[n] = d.edges
+		if d.incomplete != "" {
+			s.incomplete++
+		}
+		for _, key := range slices.Concat(n.full.subject.uses, targetsOf(d.edges)) {
 			s.users[key] = append(s.users[key], n)
 		}
 		for _, l := range n.record.links {
@@ -100,6 +110,10 @@ func (s *clientSearch) answer(selects func(core.ID) bool) arm.ClientList {
 		list.Value = append(list.Value, arm.ResourceClients{ResourceOutline: s.outlineOf(n), Outline: isOutline, Clients: s.clientsOf(n)})
 	}
 
+	if s.incomplete > 0 && len(list.Value) > 0 {
+		list.Skipped = append(list.Skipped,
+			fmt.Sprintf("some addresses of %d of the workloads, so the list of clients may be incomplete (radial graph says why)", s.incomplete))
+	}
 	if s.left < 0 {
 		list.Skipped = append(list.Skipped, fmt.Sprintf("the clients after the first %d", maxClients))
 	}
@@ -160,7 +174,7 @@ func (s *clientSearch) edge(from, to *node) (kind string, visible bool) {
 
 	var shown struct{ Edges []arm.TopologyEdge }
 	_ = json.Unmarshal([]byte(string(v.head)+"}"), &shown) // The head lacks only its closing brace.
-	for _, e := range shown.Edges {
+	for _, e := range slices.Concat(shown.Edges, s.derived[from]) {
 		if strings.EqualFold(e.To, to.key) {
 			return e.Kind, true
 		}

@@ -35,7 +35,7 @@ func (f *fixture) watchGraph(server, root string) *graphViewer {
 	v := &graphViewer{t: f.t, events: make(chan arm.GraphEvent, 1000)}
 	go func() {
 		defer close(v.events)
-		v.ended = client.New(server, client.Options{}).WatchGraph(ctx, core.MustParseID(root), func(e arm.GraphEvent) { v.events <- e })
+		v.ended = client.New(server, client.Options{}).WatchGraph(ctx, core.MustParseID(root), true, func(e arm.GraphEvent) { v.events <- e })
 	}()
 	return v
 }
@@ -63,7 +63,7 @@ func (v *graphViewer) awaitEnd() error {
 func (f *fixture) serveGraphs(o topology.Options) string {
 	hub, _ := f.hub(o)
 	return f.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if err := hub.ServeGraph(r.Context(), w, core.MustParseID(r.URL.Query().Get("root"))); err != nil {
+		if err := hub.ServeGraph(r.Context(), w, core.MustParseID(r.URL.Query().Get("root")), false); err != nil {
 			armhttp.WriteError(w, err)
 		}
 	}))

@@ -16,8 +16,8 @@ import (
 )
 
 // ServeGraph streams the graph of root until the client disconnects or may not read root, root is deleted, or the server
-// stops. The stream is a view of the topology that has only resources.
-func (h *Hub) ServeGraph(ctx context.Context, w http.ResponseWriter, root core.ID) error {
+// stops. The stream is a view of the topology that has only resources. found adds the found edges.
+func (h *Hub) ServeGraph(ctx context.Context, w http.ResponseWriter, root core.ID, found bool) error {
 	stored, _, err := h.o.Store.Get(ctx, root)
 	if err != nil {
 		return err
@@ -29,7 +29,7 @@ func (h *Hub) ServeGraph(ctx context.Context, w http.ResponseWriter, root core.I
 	case arm.LayerEnvironment:
 		f.environment = root.Key()
 	}
-	v, done, err := h.newViewer(ctx, f, root)
+	v, done, err := h.newViewer(ctx, f, root, found)
 	if err != nil {
 		return err
 	}
@@ -43,6 +43,9 @@ func (h *Hub) ServeGraph(ctx context.Context, w http.ResponseWriter, root core.I
 		keys[i] = n.key
 	}
 	v.model.awaitClusters(ctx, keys)
+	if found {
+		v.model.awaitFindings(ctx)
+	}
 	enc := &graphEncoder{hub: h, root: root, rootKey: root.Key(), held: h.graphNodes.holdingFor(ctx)}
 	defer enc.held.set(0)
 	return v.stream(ctx, w, enc)
@@ -56,15 +59,15 @@ type graphEncoder struct {
 	// resources holds what the viewer sees by key, including the root, and sent holds the nodes that it has received.
 	resources map[string]sight
 	sent      map[string]arm.GraphResource
-	// users indexes the keys of resources by the keys of their edges and by the hosts of their URLs. hosts indexes the
-	// keys of containers by their host.
-	users, hosts index
+	// users indexes the keys of resources by the keys of their declared edges.
+	users index
 	// held is the stream's part of [Hub.graphNodes].
 	held *holding
 }
 
 func (g *graphEncoder) snapshot(nodes []sight, n notices) (func(*bufio.Writer), error) {
-	g.resources, g.sent, g.users, g.hosts = map[string]sight{}, map[string]arm.GraphResource{}, index{}, index{}
+	g.resources, g.sent = map[string]sight{}, map[string]arm.GraphResource{}
+	g.users = index{}
 	stale := keySet{}
 	for _, seen := range nodes {
 		g.set(update{after: seen}, stale)
@@ -97,19 +100,10 @@ func (g *graphEncoder) set(u update, stale keySet) {
 		for _, target := range targetsOf(r.declared) {
 			g.users.set(target, r.key, present)
 		}
-		for _, c := range r.urls {
-			g.users.set(g.hostKey(r, c.Host), r.key, present)
-		}
 		if !moved {
 			continue
 		}
-		users := g.users[r.key]
-		if graph.IsContainer(r.id.Type()) {
-			host := g.hostKey(r, r.id.Name())
-			g.hosts.set(host, r.key, present)
-			users = slices.Concat(users, g.users[host])
-		}
-		for _, key := range users {
+		for _, key := range g.users[r.key] {
 			stale[key] = struct{}{}
 		}
 	}
@@ -120,10 +114,6 @@ func recordOf(seen sight) *record {
 		return nil
 	}
 	return seen.node.record
-}
-
-func (g *graphEncoder) hostKey(r *record, host string) string {
-	return graph.HostKey(r.key, host, g.root.IsScope())
 }
 
 // encode adds the nodes that differ from those that were sent to an event.
@@ -163,20 +153,17 @@ func (g *graphEncoder) encode(e arm.GraphEvent, stale keySet, current notices) (
 func (g *graphEncoder) draw(seen sight) (arm.GraphResource, error) {
 	r := seen.node.record
 	var edges []store.GraphEdge
-	for _, c := range r.urls {
-		if hosts := g.hosts[g.hostKey(r, c.Host)]; len(hosts) == 1 && hosts[0] != r.key {
-			edges = append(edges, store.GraphEdge{ToID: hosts[0], Kind: core.EdgeConnection, Name: c.Name})
-		}
-	}
 	for _, e := range r.declared {
 		edges = append(edges, store.GraphEdge{ToID: e.To, Kind: core.EdgeKind(e.Kind), Name: e.Name})
 	}
-	n, err := graph.Node(store.Node{ID: r.id.String(), State: r.state, Outputs: r.outputs}, edges, func(id string) string {
+	stored := store.Node{ID: r.id.String(), State: r.state, Outputs: r.outputs}
+	n, err := graph.Node(stored, edges, seen.derived.edges, func(id string) string {
 		if target := recordOf(g.resources[strings.ToLower(id)]); target != nil {
 			return target.id.String()
 		}
 		return ""
 	})
+	n.Incomplete = seen.derived.incomplete
 	setHealth(&n, *seen.overall)
 	r.setRoles(&n)
 	return n, err

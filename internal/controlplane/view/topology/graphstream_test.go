@@ -129,7 +129,8 @@ func (w *world) draw() []arm.GraphResource {
 	}
 	fresh.publish(fresh.stopped)
 	nodes := []arm.GraphResource{}
-	err := graph.Each(w.read(), w.root, graph.Filter(w.root, r.mayRead), func(n arm.GraphResource) error {
+	g, visible := w.read(), graph.Filter(w.root, r.mayRead)
+	err := graph.EachWith(g, w.root, visible, w.urlEdges(), func(n arm.GraphResource) error {
 		n.Connections, n.OutputResources = slices.Clone(n.Connections), slices.Clone(n.OutputResources)
 		setHealth(&n, fresh.nodes[strings.ToLower(n.ID)].overall)
 		nodes = append(nodes, n)
@@ -139,6 +140,28 @@ func (w *world) draw() []arm.GraphResource {
 		w.t.Fatal(err)
 	}
 	return nodes
+}
+
+// urlEdges returns the edges of URLs in the stored graph of the installation, as the viewer sees it.
+func (w *world) urlEdges() graph.Derived {
+	var g store.Graph
+	for _, s := range w.resources {
+		g.Nodes = append(g.Nodes, store.Node{ID: s.ID.String(), Properties: s.Properties, Application: s.Application.Key()})
+	}
+
+	edges := graph.Derived{}
+	err := graph.Each(g, localPlane, graph.Filter(localPlane, w.viewer.rights.mayRead), func(n arm.GraphResource) error {
+		for _, c := range n.Connections {
+			if c.Direction == graph.Outbound {
+				edges[n.ID] = append(edges[n.ID], arm.TopologyEdge{To: c.ID, Kind: c.Kind, Name: c.Name})
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return edges
 }
 
 // changeAtRandom deletes or replaces one of a few resources.
@@ -203,7 +226,7 @@ func TestGraphStreamEqualsTheGraphDrawnAgainFromWhatItsViewerMayRead(t *testing.
 			}
 		}
 		w.follow()
-		held := len(w.encoder.users) + len(w.encoder.hosts) + len(w.tracker.users) + len(w.tracker.members) + len(w.tracker.overall)
+		held := len(w.encoder.users) + len(w.hosts) + len(w.tracker.users) + len(w.tracker.members) + len(w.tracker.overall)
 		if vertices := len(w.viewer.sub.selection.reach.vertices); held != 0 || vertices != 1 || len(w.nodes) != 1 {
 			t.Errorf("seed %d: %d entries, %d vertices and %d nodes remain, want only the application", seed, held, vertices, len(w.nodes))
 		}

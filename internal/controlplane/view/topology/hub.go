@@ -14,6 +14,7 @@
 //     Kubernetes object only if it may read the whole plane, or a resource that the object verifiably belongs to.
 //   - The health that a viewer gets depends only on the nodes that it may see, and not on the view that it asks for.
 //   - A watch across a cluster changes no node. It keeps only what the watches of the namespaces in use would have.
+//   - Every view has the edges of edges.go. Found edges change no health, and lead only to resources that the viewer sees.
 //   - Secrets are never read, and nodes contain no properties.
 //   - Nodes, watches and watched objects are divided among tenants by the rule of package share.
 //   - A slow viewer delays nobody. It gets a new snapshot instead of the changes that it has missed.

@@ -11,8 +11,10 @@ type liveState struct {
 	// known is false if the objects of the scope are not available. Otherwise object is nil if it does not exist.
 	known  bool
 	object *object
-	health health
-	images []arm.ContainerImage
+	// awaited is true if the first result of the watch is yet to come.
+	awaited bool
+	health  health
+	images  []arm.ContainerImage
 	// version changes with the object and its events.
 	version string
 	warning string
@@ -62,7 +64,7 @@ func (b builder) live(s watchKey, key string, trusted bool) liveState {
 		b.use(s.events(), true)
 	}
 	if w.state != synced {
-		return liveState{health: unreadHealth(w), warning: w.warning()}
+		return liveState{health: unreadHealth(w), warning: w.warning(), awaited: w.state == starting}
 	}
 	state := liveState{known: true, object: w.objects[key]}
 	if state.object == nil && w.mayLack(s.namespace) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/view/discovery"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/runtime/share"
 )
@@ -54,6 +55,11 @@ type model struct {
 	watchesChanged bool
 	// events holds the version of the newest event of the objects that nodes show.
 	events map[string]string
+
+	// search is nil unless edges are being found. newFindings holds the keys of the findings that the nodes do not reflect yet.
+	search      *search
+	findings    map[string]*discovery.Findings
+	newFindings keySet
 
 	nodes map[string]*node
 	// shown counts the nodes that the topology shows, and objectBytes the objects of the watches.
@@ -104,7 +110,7 @@ type notices struct {
 func newModel(o Options) *model {
 	m := &model{
 		o: o, wake: make(chan struct{}, 1), records: map[string]*record{}, owned: index{}, linked: index{}, hosts: index{},
-		watches: map[watchKey]*watch{}, events: map[string]string{},
+		watches: map[watchKey]*watch{}, events: map[string]string{}, findings: map[string]*discovery.Findings{}, newFindings: keySet{},
 		nodes: map[string]*node{}, readers: index{}, dirty: keySet{}, omitted: map[string]string{}, selections: map[filter]*selection{},
 		shown: share.NewUsage("nodes of the topology", share.SizeFor(o.MaxNodes)), objectBytes: newObjectUsage(),
 		tracker: newTracker(), progress: newProgress(), clients: index{}, roster: auth.NewRoster(),
@@ -165,7 +171,9 @@ func (m *model) indexRecord(r *record, present bool) {
 		set(m.owned, r.ownerKey)
 	}
 	if graph.IsContainer(r.id.Type()) {
-		set(m.hosts, r.hostKey(r.id.Name()))
+		for _, key := range r.location().Keys(r.id.Name()) {
+			set(m.hosts, key)
+		}
 	}
 	for _, l := range r.links {
 		set(m.linked, l.key)
@@ -221,7 +229,7 @@ func (m *model) publish(ctx context.Context) (viewers int) {
 			changes = append(changes, c)
 		}
 	}
-	changes = m.updateHealth(changes)
+	changes = m.updateHealth(m.updateFindings(changes))
 	for _, key := range keys {
 		if !m.shows(key) {
 			delete(m.events, key)

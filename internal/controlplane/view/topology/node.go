@@ -8,6 +8,7 @@ import (
 	"unique"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/view/discovery"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -29,6 +30,10 @@ type node struct {
 	// full is for the readers of the plane. Any other viewer gets the first of views that it may read.
 	full  view
 	views []view
+	// named and findings are the sources of the edges that depend on the viewer. owner is the state of an adopted workload.
+	named    []namedTarget
+	findings *discovery.Findings
+	owner    discovery.State
 	// inputs and watches are what the node was built from, apart from its own key.
 	inputs  []string
 	watches []*watch
@@ -84,16 +89,27 @@ func targetsOf(edges []arm.TopologyEdge) []string {
 	return keys
 }
 
+// edgesField begins the last field of a head, if the node has edges. Quotes within strings are escaped, so it occurs nowhere else.
+const edgesField = `,"edges":`
+
 func encode(n arm.TopologyNode) ([]byte, unique.Handle[string]) {
 	// Strings always encode.
 	shared, _ := json.Marshal(sharedFields{n.APIVersion, n.Application, n.Environment, n.Group, n.Cluster, n.Namespace})
 	n.APIVersion, n.Application, n.Environment, n.Group, n.Cluster, n.Namespace = "", "", "", "", "", ""
-	own, _ := json.Marshal(n)
+	edges := n.Edges
+	n.Edges = nil
+	head, _ := json.Marshal(n)
+	head = head[:len(head)-len("}")]
+	if len(edges) > 0 {
+		list, _ := json.Marshal(edges)
+		head = slices.Concat(head, []byte(edgesField), list)
+	}
+
 	tail := "}"
 	if len(shared) > len("{}") {
 		tail = "," + string(shared[1:])
 	}
-	return own[:len(own)-1], unique.Make(tail)
+	return head, unique.Make(tail)
 }
 
 // id returns the id of the node in its original case.
@@ -110,7 +126,7 @@ func (v view) sameText(other view) bool {
 
 func (v view) equal(other view) bool {
 	return v.sameText(other) && v.warning == other.warning && v.subject.own == other.subject.own &&
-		(v.requires == other.requires || v.requires.Equal(*other.requires))
+		slices.Equal(v.subject.uses, other.subject.uses) && (v.requires == other.requires || v.requires.Equal(*other.requires))
 }
 
 // finish sets the form of the node that the readers of the plane see, and returns the node.
@@ -121,6 +137,9 @@ func (n *node) finish(full arm.TopologyNode, h health, warning string) *node {
 
 // equal reports whether every viewer sees two nodes alike, apart from their overall health.
 func (n *node) equal(other *node) bool {
+	if n.findings != other.findings || n.owner != other.owner || !slices.EqualFunc(n.named, other.named, namedTarget.equal) {
+		return false
+	}
 	return n.record == other.record && n.team == other.team && slices.EqualFunc(n.peers, other.peers, core.ID.Equal) &&
 		n.full.equal(other.full) && slices.EqualFunc(n.views, other.views, view.equal)
 }

@@ -24,6 +24,7 @@ import (
 // object is the part of a Kubernetes object that nodes need. It is immutable.
 type object struct {
 	uid, version string
+	generation   int64
 	// tenant is that of the object's namespace.
 	tenant string
 	health health
@@ -62,6 +63,7 @@ type connection struct {
 // summarize returns the compact state of an object of a scope.
 func summarize(s watchKey, u *unstructured.Unstructured) *object {
 	o := &object{uid: string(u.GetUID()), version: u.GetResourceVersion(), tenant: namespaceTenant(s.cluster, u.GetNamespace())}
+	o.generation = u.GetGeneration()
 	o.createdFor = strings.ToLower(text(u, "metadata", "annotations", radapp.AnnotationOwner))
 	id := core.KubernetesID(s.cluster, u.GetNamespace(), s.group, u.GetKind(), u.GetName())
 	if w := workload.Of(u); w != nil {

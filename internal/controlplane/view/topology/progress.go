@@ -47,10 +47,15 @@ func (m *model) catchUp(ctx context.Context, resources []store.Node) error {
 	if err := m.readChanged(ctx, m.differences(resources)); err != nil {
 		return err
 	}
+	m.awaitPublication(ctx)
+	return ctx.Err()
+}
+
+// awaitPublication waits until the nodes reflect the earlier changes of the model.
+func (m *model) awaitPublication(ctx context.Context) {
 	var updates int64
 	m.update(func() { updates = m.progress.updates })
 	m.await(ctx, func() bool { return m.progress.published > updates })
-	return ctx.Err()
 }
 
 // differences returns a change for each resource whose record is missing or has another state.

@@ -18,12 +18,13 @@ import (
 //
 // A resource that the topology lacks, or that the caller may not see, gets the health of the given state.
 func (h *Hub) Health(ctx context.Context, resources ...store.Node) ([]Health, error) {
-	healths, _, err := h.assess(ctx, resources)
+	healths, _, err := h.assess(ctx, resources, false)
 	return healths, err
 }
 
-// assess returns the result of [Hub.Health], and the records of the resources, which are nil where the topology has none.
-func (h *Hub) assess(ctx context.Context, resources []store.Node) ([]Health, []*record, error) {
+// assess returns the result of [Hub.Health], and the nodes of the resources, which are nil where the topology has none. With
+// found, the nodes have their findings.
+func (h *Hub) assess(ctx context.Context, resources []store.Node, found bool) ([]Health, []*node, error) {
 	r, err := rightsOf(ctx)
 	if err != nil || len(resources) == 0 {
 		return nil, nil, err
@@ -40,6 +41,10 @@ func (h *Hub) assess(ctx context.Context, resources []store.Node) ([]Health, []*
 	for i, n := range resources {
 		keys[i] = strings.ToLower(n.ID)
 	}
+	if found && len(m.adoptedAt(keys)) > 0 {
+		defer m.findEdges()()
+		m.awaitFindings(ctx)
+	}
 	if len(keys) == 1 {
 		m.awaitClusters(ctx, m.withMembers(keys[0]))
 	} else {
@@ -51,20 +56,18 @@ func (h *Hub) assess(ctx context.Context, resources []store.Node) ([]Health, []*
 			healths[i] = Health{stored.value, stored.reason}
 		}
 	}
-	return healths, m.recordsAt(keys), ctx.Err()
+	return healths, m.nodesAt(keys), ctx.Err()
 }
 
-// recordsAt returns the records of the nodes with the given keys.
-func (m *model) recordsAt(keys []string) []*record {
+// nodesAt returns the nodes with the given keys, which are nil where there is none.
+func (m *model) nodesAt(keys []string) []*node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	records := make([]*record, len(keys))
+	nodes := make([]*node, len(keys))
 	for i, key := range keys {
-		if n := m.nodes[key]; n != nil {
-			records[i] = n.record
-		}
+		nodes[i] = m.nodes[key]
 	}
-	return records
+	return nodes
 }
 
 // healthOf returns the overall health of nodes, which is zero for those that the caller does not see.
@@ -88,8 +91,8 @@ func (m *model) healthOf(r rights, keys []string) []Health {
 }
 
 // Graph reads the graph of root, and returns the function that yields the nodes that the request's caller may read,
-// with their health. The nodes are as described for [graph.Each].
-func (h *Hub) Graph(ctx context.Context, root core.ID) (each func(yield func(arm.GraphResource) error) error, err error) {
+// with their health. The nodes are as described for [graph.Each]. found adds the found edges.
+func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yield func(arm.GraphResource) error) error, err error) {
 	r, err := rightsOf(ctx)
 	if err != nil {
 		return nil, err
@@ -104,13 +107,38 @@ func (h *Hub) Graph(ctx context.Context, root core.ID) (each func(yield func(arm
 			hidden[n.ID] = true
 		}
 	}
-	complete, err := h.completion(ctx, g, root, hidden)
+	if len(g.Nodes) > h.o.MaxNodes {
+		return storedGraph(g, root, hidden, found)
+	}
+
+	shown := slices.DeleteFunc(slices.Clone(g.Nodes), func(n store.Node) bool { return hidden[n.ID] })
+	healths, nodes, err := h.assess(ctx, shown, found)
+	if err != nil {
+		return nil, err
+	}
+
+	position, edges := make(map[string]int, len(nodes)), graph.Derived{}
+	incomplete := map[string]string{}
+	for i, n := range nodes {
+		position[shown[i].ID] = i
+		if n == nil {
+			continue
+		}
+		if d := r.derivedEdges(n, found); len(d.edges) > 0 || d.incomplete != "" {
+			edges[shown[i].ID], incomplete[shown[i].ID] = d.edges, d.incomplete
+		}
+	}
 	return func(yield func(arm.GraphResource) error) error {
-		return graph.Each(g, root, func(id string) bool { return !hidden[id] }, func(n arm.GraphResource) error {
-			complete(&n)
+		return graph.EachWith(g, root, func(id string) bool { return !hidden[id] }, edges, func(n arm.GraphResource) error {
+			i := position[n.ID]
+			setHealth(&n, healths[i])
+			if nodes[i] != nil {
+				nodes[i].record.setRoles(&n)
+			}
+			n.Incomplete = incomplete[n.ID]
 			return yield(n)
 		})
-	}, err
+	}, nil
 }
 
 // setHealth sets the health of a graph's node. The released form of a graph has another word for Ready.
@@ -120,23 +148,17 @@ func setHealth(n *arm.GraphResource, h Health) {
 	}
 }
 
-// completion returns the function that adds to a graph's node what only the topology knows: its health and its roles.
-func (h *Hub) completion(ctx context.Context, g store.Graph, root core.ID, hidden map[string]bool) (func(*arm.GraphResource), error) {
-	if len(g.Nodes) > h.o.MaxNodes {
-		t, err := trackStored(g, root, hidden)
-		return func(n *arm.GraphResource) { setHealth(n, t.healthOf(n.ID)) }, err
-	}
-	shown := slices.DeleteFunc(slices.Clone(g.Nodes), func(n store.Node) bool { return hidden[n.ID] })
-	healths, records, err := h.assess(ctx, shown)
-	position := make(map[string]int, len(healths))
-	for i := range healths {
-		position[shown[i].ID] = i
-	}
-	return func(n *arm.GraphResource) {
-		if i, ok := position[n.ID]; ok {
-			setHealth(n, healths[i])
-			records[i].setRoles(n)
-		}
+// storedGraph is [Hub.Graph] for a graph that is too large for the model.
+func storedGraph(g store.Graph, root core.ID, hidden map[string]bool, found bool) (func(func(arm.GraphResource) error) error, error) {
+	t, err := trackStored(g, root, hidden)
+	return func(yield func(arm.GraphResource) error) error {
+		return graph.Each(g, root, func(id string) bool { return !hidden[id] }, func(n arm.GraphResource) error {
+			setHealth(&n, t.healthOf(n.ID))
+			if found && graph.IsContainer(n.Type) {
+				n.Incomplete = "The graph is too large for found edges."
+			}
+			return yield(n)
+		})
 	}, err
 }
 
@@ -167,7 +189,8 @@ func trackStored(g store.Graph, root core.ID, hidden map[string]bool) (*tracker,
 	if len(visible) == 0 {
 		return t, nil
 	}
-	err := graph.Each(g, root, func(id string) bool { return visible[id] }, func(n arm.GraphResource) error {
+	isVisible := func(id string) bool { return visible[id] }
+	err := graph.EachWith(g, root, isVisible, graph.EdgesInGroups(g, isVisible), func(n arm.GraphResource) error {
 		s := &subject{
 			key: n.ID, name: n.Name, kind: n.Type, own: stateHealth(core.State(n.ProvisioningState)), needs: needs[n.ID], memberOf: memberOfNothing,
 		}

@@ -135,7 +135,7 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 	}
 	rec.urls = graph.URLConnections(r.Properties)
 	slices.SortFunc(rec.urls, func(a, b graph.URLConnection) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Host, b.Host))
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Namespace, b.Namespace))
 	})
 	rec.urls = limit(slices.Compact(rec.urls), &rec.truncated)
 	rec.addLinks(limit(outputs, &rec.truncated), limit(edges, &rec.truncated))
@@ -230,12 +230,6 @@ func isSummary(layer string) bool {
 
 func isCloudRequest(id core.ID) bool {
 	return strings.EqualFold(id.Type(), v1alpha1.Group+"/"+v1alpha1.CloudResourceKind)
-}
-
-// hostKey returns the key under which the containers with a name are indexed. A URL leads only to a container in the
-// resource group of its source.
-func (r *record) hostKey(name string) string {
-	return strings.ToLower("host:" + r.id.Group() + "/" + name)
 }
 
 // publicPath returns the path of a template without the parts of a URL that can hold a credential.

@@ -43,6 +43,11 @@ func (s API) watchGraph(w http.ResponseWriter, r *armhttp.Request) error {
 		}
 		root = id.WithType(kind)
 	}
+	found, err := AsksForFound(r)
+	if err != nil {
+		return err
+	}
+
 	defer s.Metrics.TrackStream()()
-	return s.Hub.ServeGraph(r.Context(), w, root)
+	return s.Hub.ServeGraph(r.Context(), w, root, found)
 }

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"maps"
@@ -24,16 +25,31 @@ func (h *Hub) Serve(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	summary, err := strconv.ParseBool(cmp.Or(r.Query("summary"), "false"))
+	summary, err := parseSwitch(r, "summary")
 	if err != nil {
-		return core.Errorf(core.CodeBadRequest, "invalid value %.80q for summary: must be true or false", r.Query("summary"))
+		return err
 	}
-	v, done, err := h.newViewer(r.Context(), f, core.ID{})
+	found, err := AsksForFound(r)
+	if err != nil {
+		return err
+	}
+	v, done, err := h.newViewer(r.Context(), f, core.ID{}, found)
 	if err != nil {
 		return err
 	}
 	defer done()
 	return v.stream(r.Context(), w, &topologyEncoder{summary: summary})
+}
+
+// AsksForFound reports whether a request asks for found edges.
+func AsksForFound(r *armhttp.Request) (bool, error) { return parseSwitch(r, arm.FoundParameter) }
+
+func parseSwitch(r *armhttp.Request, name string) (bool, error) {
+	on, err := strconv.ParseBool(cmp.Or(r.Query(name), "false"))
+	if err != nil {
+		return false, core.Errorf(core.CodeBadRequest, "invalid value %.80q for %s: must be true or false", r.Query(name), name)
+	}
+	return on, nil
 }
 
 func parseFilter(r *armhttp.Request) (f filter, err error) {
@@ -90,7 +106,7 @@ func (s *topologyEncoder) update(updates []update, n notices) (func(*bufio.Write
 		s.count(before.view, -1)
 		s.count(after.view, 1)
 		switch was, is := s.includes(before), s.includes(after); {
-		case is && (!was || !before.view.sameText(*after.view) || *before.overall != *after.overall):
+		case is && (!was || !before.view.sameText(*after.view) || *before.overall != *after.overall || !before.derived.equal(after.derived)):
 			e.nodes = append(e.nodes, after)
 		case was && !is:
 			e.removed = append(e.removed, before.view.id())
@@ -178,7 +194,11 @@ func writeEvent(out *bufio.Writer, e event) {
 }
 
 func writeNode(out *bufio.Writer, seen sight) {
-	out.Write(seen.view.head)
+	writeHead(out, seen.view.head, seen.derived.edges)
+	if seen.derived.incomplete != "" {
+		out.WriteString(`,"incomplete":`)
+		out.Write(document.AppendString(out.AvailableBuffer(), seen.derived.incomplete))
+	}
 	out.WriteString(`,"overallHealth":`)
 	out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Value))
 	if seen.overall.Reason != "" {
@@ -186,4 +206,22 @@ func writeNode(out *bufio.Writer, seen sight) {
 		out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Reason))
 	}
 	out.WriteString(seen.view.tail.Value())
+}
+
+// writeHead writes the head of a view, with more edges after its own.
+func writeHead(out *bufio.Writer, head []byte, more []arm.TopologyEdge) {
+	if len(more) == 0 {
+		out.Write(head)
+		return
+	}
+
+	list, _ := json.Marshal(more) // Strings always encode.
+	if bytes.Contains(head, []byte(edgesField)) {
+		out.Write(head[:len(head)-len("]")])
+		list[0] = ','
+	} else {
+		out.Write(head)
+		out.WriteString(edgesField)
+	}
+	out.Write(list)
 }

@@ -16,6 +16,7 @@ type sight struct {
 	node    *node
 	view    *view
 	overall *Health
+	derived derived
 }
 
 // update replaces what a viewer sees of a node. It may change nothing.
@@ -36,6 +37,8 @@ type viewer struct {
 	// root is a resource that the caller must be allowed to read, if it is set.
 	root   core.ID
 	rights rights
+	// found is true if the caller has asked for found edges.
+	found bool
 	// tracker and seen, which holds the selected nodes by key, are nil for a reader of the plane.
 	tracker *tracker
 	seen    map[string]sight
@@ -44,14 +47,19 @@ type viewer struct {
 }
 
 // newViewer subscribes a request's caller to the model, until done is called.
-func (h *Hub) newViewer(ctx context.Context, f filter, root core.ID) (v *viewer, done func(), err error) {
+func (h *Hub) newViewer(ctx context.Context, f filter, root core.ID, found bool) (v *viewer, done func(), err error) {
 	m, release, err := h.acquire(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	sub, unsubscribe := m.subscribe(f)
-	v = &viewer{model: m, sub: sub, root: root, held: h.viewedNodes.holdingFor(ctx)}
+	v = &viewer{model: m, sub: sub, root: root, found: found, held: h.viewedNodes.holdingFor(ctx)}
+	stopFinding := func() {}
+	if found {
+		stopFinding = m.findEdges()
+	}
 	return v, func() {
+		stopFinding()
 		v.held.set(0)
 		unsubscribe()
 		release()
@@ -168,9 +176,9 @@ func (v *viewer) see(key string, n *node) sight {
 		delete(v.seen, key)
 		return sight{}
 	case v.rights.plane:
-		return sight{n, form, &n.overall}
+		return sight{n, form, &n.overall, v.rights.derivedEdges(n, v.found)}
 	default:
-		v.seen[key] = sight{n, form, new(v.tracker.healthOf(key))}
+		v.seen[key] = sight{n, form, new(v.tracker.healthOf(key)), v.rights.derivedEdges(n, v.found)}
 		return v.seen[key]
 	}
 }
