@@ -47,6 +47,7 @@ type summary struct {
 	Backups       *arm.BackupStatus     `json:"backups,omitempty"`
 	MemberBackups []arm.ResourceBackups `json:"memberBackups,omitempty"`
 	Database      *database             `json:"database,omitempty"`
+	addresses
 }
 
 // NewCommand returns radial show.
@@ -62,6 +63,9 @@ do. It measures the use of a disk by running df in the database's pod, with your
 cluster of --kubeconfig and --kube-context.
 
 ` + subject.Help + `
+
+For adopted workloads, it lists the connections that Radial has found in their addresses, and the
+external hosts if you may read the workload's YAML.
 
 An object without a resource is Ready or NotReady, as radial why finds it. The exit code does not
 depend on the health. radial resource show prints the properties of a resource.`,
@@ -168,6 +172,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	if !core.IsApplication(r.Type) {
 		s.addDatabase(ctx, cp.API, id)
 	}
+	s.addAddresses(ctx, cp.API, id)
 	return s, ctx.Err()
 }
 
@@ -192,7 +197,7 @@ func (s summary) text() string {
 			text += "\n" + t.String()
 		}
 	}
-	return text + bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
+	return text + s.addressesText() + bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
 }
 
 // statusOf returns the state of a pod in one word, and the restarts of all its containers.

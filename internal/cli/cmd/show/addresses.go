@@ -1,0 +1,54 @@
+package show
+
+import (
+	"context"
+	"net"
+	"strconv"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// addresses are the fields of a summary that come from an [arm.AddressList].
+type addresses struct {
+	FoundEdges    []arm.FoundEdge    `json:"foundEdges,omitempty"`
+	ExternalHosts []arm.ExternalHost `json:"externalHosts,omitempty"`
+	Incomplete    []string           `json:"incomplete,omitempty"`
+}
+
+// addAddresses adds where the addresses of the adopted workloads of a subject lead.
+func (s *summary) addAddresses(ctx context.Context, api *client.Client, id core.ID) {
+	list, err := api.Addresses(ctx, id)
+	if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeInvalidResourceType) { // A server before 0.7.0 lacks the route.
+		return
+	}
+	if err != nil {
+		s.Incomplete = []string{err.Error()}
+		return
+	}
+	s.addresses = addresses{FoundEdges: list.Edges, ExternalHosts: list.ExternalHosts, Incomplete: list.Incomplete}
+}
+
+func (a addresses) addressesText() (text string) {
+	edges, hosts := ui.NewTable("WORKLOAD", "USES", "GROUP", "FOUND IN"), ui.NewTable("WORKLOAD", "EXTERNAL HOST", "FOUND IN")
+	for _, e := range a.FoundEdges {
+		to, _ := core.ParseID(e.To) // The server has formatted it.
+		edges.Add(ui.NameFromID(e.From), to.Name(), to.Group(), e.FoundIn)
+	}
+	for _, h := range a.ExternalHosts {
+		host := h.Host
+		if h.Port != 0 {
+			host = net.JoinHostPort(h.Host, strconv.Itoa(h.Port))
+		}
+		hosts.Add(ui.NameFromID(h.From), host, h.FoundIn)
+	}
+
+	for _, t := range []ui.Table{edges, hosts} {
+		if len(t.Rows) > 0 {
+			text += "\n" + t.String()
+		}
+	}
+	return text + bullets("The list of found connections and external hosts is incomplete", a.Incomplete)
+}
