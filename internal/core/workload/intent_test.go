@@ -91,7 +91,8 @@ func TestInvalidUsesAnnotationIsReportedWithoutItsValue(t *testing.T) {
 }
 
 func TestUsesAnnotationOfAWorkloadIsStoredAsAURL(t *testing.T) {
-	for value, want := range map[string]string{"workload:api": "http://api", "workload:billing/api.v2": "workload://api.v2.billing", "db": ""} {
+	urls := map[string]string{"workload:api": "http://api", "workload:billing/api.v2": "workload://api.v2.billing", "db": ""}
+	for value, want := range urls {
 		in := ParseIntent(map[string]string{"radapp.io/uses-a": value})
 		if len(in.Uses) != 1 || in.Uses[0].WorkloadURL() != want {
 			t.Errorf("%q gives %+v, want a connection with the URL %q", value, in, want)

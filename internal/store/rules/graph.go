@@ -38,8 +38,10 @@ func NewGraphBuilder() *GraphBuilder {
 
 // These estimate the bytes of the parts of a graph without their strings. The budget is asked once for every graphUnit bytes.
 const (
-	nodeBytes, edgeBytes, outputBytes = 176, 96, 32
-	graphUnit                         = 256 << 10
+	nodeBytes   = 176
+	edgeBytes   = 96
+	outputBytes = 32
+	graphUnit   = 256 << 10
 )
 
 // BuildGraph returns the graph that read adds to a builder, and charges it to the budget of ctx. read stops at [GraphBuilder.Err]. Because

@@ -92,7 +92,8 @@ func TestFoundEdgesFollowTheClusterInEveryViewAndChangeNoHealth(t *testing.T) {
     envFrom: [{configMapRef: {name: settings, optional: true}}, {secretRef: {name: keys, optional: true}}]`,
 		"audit", "workload://audit."+there.namespace)
 
-	plain, v, stream := f.watch(""), f.watch("?found=true"), f.watchGraph(f.URL, shopApp)
+	plain, v := f.watch(""), f.watch("?found=true")
+	stream := f.watchGraph(f.URL, shopApp)
 	api, replica := client.New(f.URL, client.Options{}), graph.Replica{}
 	agree := func(want ...arm.TopologyEdge) {
 		t.Helper()
