@@ -37,15 +37,15 @@ type Candidate struct {
 
 // Candidates yields the candidates in all settings of a workload.
 func (w Workload) Candidates(read Reader) iter.Seq[Candidate] {
-	return Candidates(w.Settings(read), nil)
+	return Candidates(w.Settings(read), unlimited)
 }
 
 // Candidates yields the candidates among the references of [Find], without those that add nothing to an earlier one. They share no
 // memory with the values of the settings.
-func Candidates(groups [][]Setting, skip func(Setting) bool) iter.Seq[Candidate] {
+func Candidates(groups [][]Setting, afford Budget) iter.Seq[Candidate] {
 	return func(yield func(Candidate) bool) {
 		earlier := map[string][]Candidate{}
-		for r := range Find(groups, skip) {
+		for r := range find(groups, nil, afford) {
 			c := r.Candidate()
 			if c.Host == "" || (c.need == needsImpossible && !c.external) || slices.ContainsFunc(earlier[c.Host], c.repeats) {
 				continue

@@ -53,7 +53,7 @@ func namesHost(key string) bool {
 
 // namesDriver reports whether the value is a word that only chooses a kind of server, because another setting has the host.
 // DB_CONNECTION=mysql is no address if DB_HOST is set, and neither is QUEUE_CONNECTION=redis if REDIS_HOST is.
-func (r *Reference) namesDriver() bool {
+func (r *Reference) namesDriver(afford Budget) bool {
 	m := driverName().FindStringSubmatch(r.Setting.Name)
 	if m == nil || !r.Bare || strings.Contains(r.Host, ".") {
 		return false
@@ -62,7 +62,7 @@ func (r *Reference) namesDriver() bool {
 	if TechnologyNamed(r.Host) == nil && (subject(m[1]) == "" || !strings.EqualFold(m[2], "connection")) {
 		return false
 	}
-	return slices.ContainsFunc(r.beside(), func(s Setting) bool {
+	return !afford(besideCost) || slices.ContainsFunc(r.beside(), func(s Setting) bool {
 		other := hostName().FindStringSubmatch(s.Name)
 		return other != nil && (s.Value != "" || s.Unread) && s.Value != "0.0.0.0" && !strings.HasPrefix(s.Value, "http") &&
 			slices.Contains([]string{subject(m[1]), subject(r.Setting.Name), subject(r.Host)}, subject(other[1]))

@@ -27,17 +27,29 @@ type Reference struct {
 // Find yields the references in the result of [Workload.Settings]: first the whole values, and then the addresses inside values.
 // It leaves out the settings for which skip, which may be nil, returns true.
 func Find(groups [][]Setting, skip func(Setting) bool) iter.Seq[Reference] {
+	return find(groups, skip, unlimited)
+}
+
+// Budget is asked before each costly step of a search, with its cost in bytes of plain text. The step is left out if it returns false.
+type Budget func(cost int) bool
+
+func unlimited(int) bool { return true }
+
+// besideCost is the cost of looking at the settings beside an address.
+const besideCost = 16 << 10
+
+func find(groups [][]Setting, skip func(Setting) bool, afford Budget) iter.Seq[Reference] {
 	return func(yield func(Reference) bool) {
 		offer := func(m mention) bool {
 			r := Reference{Address: Parse(m.Value), Setting: m.Setting, mention: m}
 			empty := r.Host == "" && r.Scheme == "" && !m.Unread
-			return empty || r.local() || r.namesDriver() || yield(r)
+			return empty || r.local() || r.namesDriver(afford) || yield(r)
 		}
 
 		var searched []Setting
 		for _, group := range groups {
 			for _, s := range group {
-				if skip != nil && skip(s) {
+				if (skip != nil && skip(s)) || !afford(settingCost+len(s.Value)) {
 					continue
 				}
 				searched = append(searched, s)
@@ -48,7 +60,7 @@ func Find(groups [][]Setting, skip func(Setting) bool) iter.Seq[Reference] {
 		}
 
 		for _, s := range searched {
-			for _, m := range mentions(s) {
+			for _, m := range mentions(s, afford) {
 				if !offer(m) {
 					return
 				}

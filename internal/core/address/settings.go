@@ -21,6 +21,18 @@ const (
 // maxValue is the length in bytes above which a value is not taken for an address.
 const maxValue = 4096
 
+// maxCopied limits the bytes that references add to the settings of one workload, of which each key of a Secret or a ConfigMap takes
+// settingCost. Only a workload that repeats its references thousands of times gets near it.
+const maxCopied, settingCost = 4 << 20, 128
+
+// allowance is the part of maxCopied that is left.
+type allowance int
+
+func (a *allowance) take(n int) bool {
+	*a -= allowance(n)
+	return *a >= 0
+}
+
 var (
 	variableUse  = lazyregexp.New(`\$\([\w.-]+\)`)
 	shellUse     = lazyregexp.New(`\$\([\w.-]+\)|\$\{\w+\}|\$\w+`)
@@ -78,18 +90,21 @@ func (w Workload) Sources() (objects []Object) {
 
 // Settings returns a group with the settings of each container, followed by one for each file of the mounted ConfigMaps and Secrets.
 func (w Workload) Settings(read Reader) (groups [][]Setting) {
-	pod := w.Pod
+	pod, left := w.Pod, new(allowance(maxCopied))
 	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
-		variables := w.variables(c, read)
+		variables := w.variables(c, read, left)
 		var all []Setting
 		for _, name := range slices.Sorted(maps.Keys(variables)) {
 			all = append(all, variables[name])
 		}
-		groups = append(groups, append(all, arguments(c, variables)...))
+		groups = append(groups, append(all, arguments(c, variables, left)...))
 	}
 	for _, v := range pod.Volumes {
 		mount := func(from Object, items []corev1.KeyToPath) {
 			files, _ := read(from)
+			if !left.take(len(files) * (settingCost + len(items))) {
+				return
+			}
 			for _, key := range slices.Sorted(maps.Keys(files)) {
 				if len(items) == 0 || slices.ContainsFunc(items, func(i corev1.KeyToPath) bool { return i.Key == key }) {
 					groups = append(groups, []Setting{{Value: files[key], Place: "file " + key + " of " + from.String(), From: from, Key: key}})
@@ -115,7 +130,7 @@ func (w Workload) Settings(read Reader) (groups [][]Setting) {
 }
 
 // variables resolves a container's environment with the precedence of Kubernetes, without what Radial injected.
-func (w Workload) variables(c corev1.Container, read Reader) map[string]Setting {
+func (w Workload) variables(c corev1.Container, read Reader, left *allowance) map[string]Setting {
 	all := map[string]Setting{}
 	add := func(name string, from Object, key string) {
 		data, known := read(from)
@@ -134,6 +149,9 @@ func (w Workload) variables(c corev1.Container, read Reader) map[string]Setting 
 			continue
 		}
 		data, _ := read(from)
+		if !left.take(len(data) * (settingCost + len(e.Prefix))) {
+			continue
+		}
 		for key := range data {
 			add(e.Prefix+key, from, key)
 		}
@@ -141,7 +159,7 @@ func (w Workload) variables(c corev1.Container, read Reader) map[string]Setting 
 	for _, e := range c.Env {
 		switch from := e.ValueFrom; {
 		case from == nil:
-			all[e.Name] = Setting{Name: e.Name, Value: expand(e.Value, variableUse(), all), Place: "variable " + e.Name}
+			all[e.Name] = Setting{Name: e.Name, Value: expand(e.Value, variableUse(), all, left), Place: "variable " + e.Name}
 		case from.ConfigMapKeyRef != nil:
 			add(e.Name, Object{KindConfigMap, from.ConfigMapKeyRef.Name}, from.ConfigMapKeyRef.Key)
 		case from.SecretKeyRef != nil && !connection.IsSecretName(w.Name, from.SecretKeyRef.Name):
@@ -157,7 +175,7 @@ func (w Workload) variables(c corev1.Container, read Reader) map[string]Setting 
 
 // expand replaces the uses of public variables with their values, so that the result is no more secret than text. It
 // also knows the variables with the host of each Service, which Kubernetes sets.
-func expand(text string, uses *regexp.Regexp, variables map[string]Setting) string {
+func expand(text string, uses *regexp.Regexp, variables map[string]Setting, left *allowance) string {
 	if len(text) > maxValue {
 		return text
 	}
@@ -167,7 +185,7 @@ func expand(text string, uses *regexp.Regexp, variables map[string]Setting) stri
 		if service, isHost := strings.CutSuffix(name, "_SERVICE_HOST"); isHost && !ok {
 			return toName(service)
 		}
-		if !ok || s.Unread || s.Secret() || sensitiveName().MatchString(s.Name) || len(s.Value) > maxValue {
+		if !ok || s.Unread || s.Secret() || sensitiveName().MatchString(s.Name) || len(s.Value) > maxValue || !left.take(len(s.Value)) {
 			return use
 		}
 		return s.Value
@@ -175,12 +193,12 @@ func expand(text string, uses *regexp.Regexp, variables map[string]Setting) stri
 }
 
 // arguments returns the flags of a container's command line, followed by the whole line.
-func arguments(c corev1.Container, variables map[string]Setting) (all []Setting) {
+func arguments(c corev1.Container, variables map[string]Setting, left *allowance) (all []Setting) {
 	args := slices.Concat(c.Command, c.Args)
 	// A flag's name is not shown, because it may contain a value, as in -pPASSWORD.
 	place := "an argument of container " + c.Name
 	for i, arg := range args {
-		args[i] = expand(arg, shellUse(), variables)
+		args[i] = expand(arg, shellUse(), variables, left)
 	}
 	if len(args) > 0 && isClient(args[0]) { // Its flags are read from the whole line.
 		return []Setting{{Value: commandLine(args), Place: place}}

@@ -52,7 +52,7 @@ type mention struct {
 }
 
 // mentions returns the possible addresses inside the value of a setting, except for those in comment lines.
-func mentions(s Setting) (all []mention) {
+func mentions(s Setting, afford Budget) (all []mention) {
 	if s.Value == "" || (s.Name != "" && singleAddress().MatchString(s.Value)) {
 		return nil // It has no parts.
 	}
@@ -62,7 +62,7 @@ func mentions(s Setting) (all []mention) {
 	isAddress := s.Name != "" && (whole.Scheme != "" || whole.Host != "")
 	confined := s.Secret() || sensitiveName().MatchString(s.Name) || isAddress
 
-	t := &textScan{lines: strings.Split(plainText(s.Value), "\n"), listKey: s.Name, hints: map[string]bool{}}
+	t := &textScan{lines: strings.Split(plainText(s.Value), "\n"), listKey: s.Name, hints: map[string]bool{}, afford: afford}
 	for i, line := range t.lines {
 		if !isComment(line) {
 			t.scanLine(i)
@@ -79,7 +79,8 @@ func mentions(s Setting) (all []mention) {
 
 // textScan is the search of one text.
 type textScan struct {
-	lines []string
+	lines  []string
+	afford Budget
 	// listKey is the key of the list that the current line may be an item of.
 	listKey string
 	// hints caches the results of isHint.
@@ -92,13 +93,16 @@ type textScan struct {
 func (t *textScan) scanLine(i int) {
 	line := t.lines[i]
 	for _, at := range urlInText().FindAllStringIndex(line, -1) {
+		if !t.afford(maxContext) {
+			return
+		}
 		key, _ := keyOf(line[:at[0]], t.listKey)
 		t.add(mention{Setting: Setting{Name: key, Value: strings.TrimRight(line[at[0]:at[1]], `,;)]}\`)}}, i, at[0])
 	}
 
 	hintedUntil := -1
 	for _, at := range hostInText().FindAllStringSubmatchIndex(line, -1) {
-		if mayBeHost(line, at, at[0] <= hintedUntil || t.isHint(t.listKey)) {
+		if mayBeHost(line, at, at[0] <= hintedUntil || t.isHint(t.listKey)) && t.afford(maxContext) {
 			if m := hostAt(line, at, t.listKey); m.Value != "" {
 				t.add(m, i, at[0])
 			}

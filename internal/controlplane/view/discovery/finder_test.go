@@ -216,6 +216,22 @@ func TestFindingsSayWhatCouldNotBeRead(t *testing.T) {
 	}
 }
 
+func TestSettingsThatAreTooCostlyToSearchGiveAnIncompleteList(t *testing.T) {
+	repeat := func(item string, n int) string { return "[" + strings.Repeat(item+",", n) + "]" }
+	long := strings.Repeat("a", 4000)
+	for name, container := range map[string]string{
+		"many hints":      "args: [" + strings.Repeat("host a ", 20_000) + "], " + urls("api"),
+		"many expansions": "args: " + repeat("$A", 5000) + ", env: [{name: B, value: 'api:80'}, {name: A, value: " + long + "}]",
+	} {
+		w := &world{t: t}
+		w.workload("shop", "web", container)
+		w.workload("shop", "api", "")
+		if got := describe(w.find()["shop/web"].For(everything)); !strings.HasPrefix(got, "shop/api Its settings are too large") {
+			t.Errorf("%s: got %q, want the edge of the variable and a warning", name, got)
+		}
+	}
+}
+
 func TestGreedyTenantLeavesReadsWatchesAndMemoryForAddresses(t *testing.T) {
 	f := New(Options{})
 	sharetest.Greedy(t, f.reads, func(ctx context.Context) {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxCandidates limits the possible addresses of one workload, and maxText the bytes of settings in which they are looked for.
+	// maxCandidates limits the possible addresses of one workload, and maxText the [address.Budget] of the search for them.
 	maxCandidates = 1000
 	maxText       = 2 << 20
 	// entryOverhead estimates the bytes of a candidate or a label without its strings.
@@ -231,15 +231,15 @@ func (r *reading) scan(w *workload.Workload) *scan {
 	groups := settings.Settings(r.readerFor(s))
 
 	left := maxText
-	isSkipped := func(setting address.Setting) bool {
-		if len(setting.Value) > left {
-			s.gap = "Its settings exceed 2 MiB, so Radial has not searched all of them."
-			return true
+	afford := func(cost int) bool {
+		if cost > left {
+			s.gap = "Its settings are too large, so Radial has not searched all of them."
+			return false
 		}
-		left -= len(setting.Value)
-		return false
+		left -= cost
+		return true
 	}
-	for c := range address.Candidates(groups, isSkipped) {
+	for c := range address.Candidates(groups, afford) {
 		if len(s.candidates) == maxCandidates {
 			s.gap = "Its settings have too many words that may be addresses, so Radial has not resolved all of them."
 			break
