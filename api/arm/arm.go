@@ -218,6 +218,9 @@ type GraphResource struct {
 	HealthReason string `json:"healthReason,omitempty"`
 	// Incomplete says why the resource may lack connections of the kind [EdgeFound]. It is set only with [FoundParameter].
 	Incomplete string `json:"incomplete,omitempty"`
+	// Team and Outline are as in a [TopologyNode], and are set only with [FoundParameter]. An outline has no provisioning state.
+	Team    string `json:"team,omitempty"`
+	Outline bool   `json:"outline,omitempty"`
 }
 
 // These are the values of [GraphResource.Health]. It equals [TopologyNode.OverallHealth], except that a graph writes

@@ -23,7 +23,7 @@ const partialNote = "other teams may have further clients, which the role GraphR
 // addClients adds the team and the clients of a resource.
 func (s *summary) addClients(ctx context.Context, api *client.Client, id core.ID) {
 	list, err := api.Clients(ctx, id)
-	if core.IsCode(err, core.CodeNotFound) { // An earlier release lacks the route.
+	if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeInvalidResourceType) { // An earlier release lacks the route.
 		return
 	}
 	if err != nil {
@@ -64,6 +64,10 @@ func ofOutline(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, a
 	if slices.ContainsFunc(found, isApplication) { // As for a readable name, an application comes before its members.
 		found = slices.DeleteFunc(found, func(r arm.ResourceClients) bool { return !isApplication(r) })
 	}
+	all := slices.Clone(found)
+	found = slices.DeleteFunc(found, func(r arm.ResourceClients) bool {
+		return slices.ContainsFunc(all, func(other arm.ResourceClients) bool { return isRecipeOf(other, r) })
+	})
 	if len(found) == 0 {
 		return summary{}, cause
 	}
@@ -87,6 +91,11 @@ func ofOutline(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, a
 }
 
 func isApplication(r arm.ResourceClients) bool { return core.IsApplication(r.Type) }
+
+// isRecipeOf reports whether a resource is the Recipe that describes an adopted database, whose workload has the same name.
+func isRecipeOf(recipe, workload arm.ResourceClients) bool {
+	return recipe.Owner == "Recipe/"+workload.Name && recipe.Application == workload.Application && path.Dir(workload.Owner) != "Recipe"
+}
 
 // selects reports whether a name and the flags of the command select a resource.
 func selects(f resolve.Filter, ref resolve.Ref, r arm.ResourceOutline) bool {

@@ -34,6 +34,36 @@ func (c *caller) topology() map[string]arm.TopologyNode {
 	return nodes
 }
 
+// outlinesInGraph returns the names of the outlines in the graph of the installation, and of the resources that api uses.
+func (c *caller) outlinesInGraph(query string) (outlines, usedByAPI string) {
+	c.f.t.Helper()
+	var g struct{ Resources []arm.GraphResource }
+	if err := json.Unmarshal([]byte(c.want(200, "POST", plane+"/getGraph"+version+query, `{}`).raw), &g); err != nil {
+		c.f.t.Fatal(err)
+	}
+
+	var names, used []string
+	for _, n := range g.Resources {
+		if n.Outline {
+			names = append(names, n.Name)
+		}
+		for _, e := range n.Connections {
+			if e.Direction != "Outbound" {
+				continue
+			}
+			if n.Name == "api" {
+				used = append(used, e.ID[strings.LastIndex(e.ID, "/")+1:])
+			}
+			if n.Outline && e.Name+n.HealthReason+n.ProvisioningState != "" {
+				c.f.t.Errorf("got more than an outline: %+v", n)
+			}
+		}
+	}
+	slices.Sort(names)
+	slices.Sort(used)
+	return strings.Join(names, " "), strings.Join(used, " ")
+}
+
 // clientsOf describes the answer about a resource's clients as "NAME/TEAM: CLIENT/TEAM<THROUGH …".
 func (c *caller) clientsOf(id string) (text string) {
 	c.f.t.Helper()
@@ -119,6 +149,13 @@ func TestOutlinesAreShownOnlyToBothEndsAndToGraphReaders(t *testing.T) {
 		if got := strings.Join(slices.Sorted(slices.Values(edges)), " "); got != want.edgesOfAPI {
 			t.Errorf("%s sees edges from api to %q, want %q", user, got, want.edgesOfAPI)
 		}
+		if got, _ := c.as(user).outlinesInGraph(""); got != "" {
+			t.Errorf("%s got the outlines %q in a graph without asking for them", user, got)
+		}
+		if got, edges := c.as(user).outlinesInGraph("&found=true"); got != want.outlines || edges != want.edgesOfAPI {
+			t.Errorf("the graph of %s has the outlines %q and edges from api to %q, want %q and %q",
+				user, got, edges, want.outlines, want.edgesOfAPI)
+		}
 		if got := c.as(user).clientsOf(ledgerDB.id()); got != want.clients {
 			t.Errorf("%s got the clients %q, want %q", user, got, want.clients)
 		}
@@ -170,5 +207,26 @@ func TestTeamThatIsNotApprovedLabelsNothing(t *testing.T) {
 	c.addTeam("orders", "ann")
 	if got := c.root.clientsOf(db.id()); got != "db/orders:" {
 		t.Errorf("got %q, want the team that an Owner of the installation has created", got)
+	}
+}
+
+func TestClientsOfAnAdoptedDatabaseIncludeThoseOfItsWorkload(t *testing.T) {
+	t.Parallel()
+	c := startCompany(t)
+	c.addTeam("orders", "ann")
+	const usesServer = `,"connections":{"db":{"source":"http://server"}}`
+	db := c.apply(object{namespace: "east/orders", environment: production, application: "blog", name: "db", properties: usesServer})
+	c.apply(object{namespace: "east/orders", environment: production, application: "blog", name: "sibling", properties: usesServer})
+	for name, connections := range map[string]string{"server": "", "web": usesServer} {
+		east := c.controllers["east"]
+		id := groupIn("east", production, "blog") + "/providers/Applications.Core/containers/" + name
+		east.awaitOperation(east.want(201, "PUT", id, fmt.Sprintf(
+			`{"owner":{"cluster":"east","namespace":"orders","kind":"Deployment","name":%[1]q,"uid":%[1]q},"properties":{"environment":%q,`+
+				`"application":%q,"resourceProvisioning":"manual","container":{"image":"web"}%s}}`,
+			name, production, db.applicationID(), connections)))
+	}
+
+	if got, want := c.as("ann").clientsOf(db.id()), "db/orders: web/orders"; got != want {
+		t.Errorf("got the clients %q, want %q", got, want)
 	}
 }

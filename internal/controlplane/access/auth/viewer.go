@@ -49,10 +49,9 @@ func (c *Caller) ReadsGraph(ctx context.Context) bool {
 	return err == nil && grants.Decide(c.Identity, Access{ReadGraph, memberPlane}).Allowed
 }
 
-// IsSharedWith reports whether the owner of a resource allows the connections of an object in another namespace. Both ends of such a
+// IsSharedWith reports whether the owner of a resource allows the connections of n, which is another namespace. Both ends of such a
 // connection see of each other what a [GraphReader] sees.
-func IsSharedWith(r core.Resource, client core.Owner) bool {
-	n := client.ClusterNamespace()
+func IsSharedWith(r core.Resource, n core.Namespace) bool {
 	return n.Name != "" && !n.Contains(r.Owner.ClusterNamespace()) && r.AllowsNamespace(n)
 }
 

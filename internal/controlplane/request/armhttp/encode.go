@@ -76,5 +76,11 @@ func appendNode(b []byte, n *wire.GraphResource) []byte {
 	if n.Incomplete != "" {
 		b = document.AppendString(append(b, `,"incomplete":`...), n.Incomplete)
 	}
+	if n.Team != "" {
+		b = document.AppendString(append(b, `,"team":`...), n.Team)
+	}
+	if n.Outline {
+		b = append(b, `,"outline":true`...)
+	}
 	return append(b, '}')
 }

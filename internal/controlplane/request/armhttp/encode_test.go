@@ -18,6 +18,7 @@ func TestAppendJSONMatchesMarshal(t *testing.T) {
 		node := wire.GraphResource{
 			ID: text.Draw(t, "id"), Name: text.Draw(t, "name"), Type: text.Draw(t, "type"), ProvisioningState: text.Draw(t, "state"),
 			Health: text.Draw(t, "health"), HealthReason: text.Draw(t, "reason"),
+			Incomplete: text.Draw(t, "incomplete"), Team: text.Draw(t, "team"), Outline: rapid.Bool().Draw(t, "outline"),
 		}
 		if rapid.Bool().Draw(t, "connections") {
 			node.Connections = []wire.GraphConnection{}

@@ -100,7 +100,8 @@ func addOutbound(node *arm.GraphResource, source store.Node, e store.GraphEdge, 
 // Equal reports whether two nodes are the same.
 func Equal(a, b arm.GraphResource) bool {
 	return a.ID == b.ID && a.ProvisioningState == b.ProvisioningState && a.Health == b.Health && a.HealthReason == b.HealthReason &&
-		a.Incomplete == b.Incomplete && slices.Equal(a.Connections, b.Connections) && slices.Equal(a.OutputResources, b.OutputResources)
+		a.Incomplete == b.Incomplete && a.Team == b.Team && a.Outline == b.Outline &&
+		slices.Equal(a.Connections, b.Connections) && slices.Equal(a.OutputResources, b.OutputResources)
 }
 
 // inboundOf returns the inbound ends of derived edges, by the ids of their targets.

@@ -71,9 +71,12 @@ func formatText(nodes []arm.GraphResource, detailed bool) string {
 			b.WriteString("\n")
 		}
 		b.WriteString(heading(r, r.ProvisioningState, detailed))
+		if r.Team != "" && (detailed || r.Outline) {
+			fmt.Fprintf(&b, "Team: %s\n", r.Team)
+		}
 		if r.HealthReason != "" {
 			fmt.Fprintf(&b, "Health: %s: %s\n", healthOf(r), r.HealthReason)
-		} else if detailed && r.Health != "" {
+		} else if (detailed || r.Outline) && r.Health != "" {
 			fmt.Fprintf(&b, "Health: %s\n", healthOf(r))
 		}
 		b.WriteString(section("Connections", connectionLines(r, detailed)))
@@ -81,7 +84,9 @@ func formatText(nodes []arm.GraphResource, detailed bool) string {
 			fmt.Fprintf(&b, "Its connections may be incomplete: %s\n", r.Incomplete)
 		}
 		outputs, grants := outputLines(r)
-		b.WriteString(section("Resources", outputs))
+		if !r.Outline {
+			b.WriteString(section("Resources", outputs))
+		}
 		if len(grants) > 0 {
 			b.WriteString(section("Grants", grants))
 		}

@@ -131,7 +131,7 @@ func (s *Service) addClients(ctx context.Context, d *arm.Database, database core
 		}
 
 		if !visible(user) {
-			if !auth.IsSharedWith(database, stored.Owner) && !caller.ReadsGraph(ctx) {
+			if !auth.IsSharedWith(database, auth.OriginOf(stored).Namespace) && !caller.ReadsGraph(ctx) {
 				d.HiddenClients++
 				continue
 			}

@@ -90,6 +90,11 @@ func (b builder) resource(r *record) *node {
 		node.full.subject = new(*alone.subject)
 		node.full.subject.uses = slices.Concat(alone.subject.uses, used)
 		node.offer(node.full, new(r.id.Scope()))
+
+		// A team reads what comes from its namespace without reading the group.
+		own := slices.DeleteFunc(used, func(key string) bool { return r.origin.IsZero() || b.m.records[key].origin != r.origin })
+		alone.subject = new(*alone.subject)
+		alone.subject.uses = slices.Concat(alone.subject.uses, own)
 	}
 	node.offer(alone, &r.id)
 	return node

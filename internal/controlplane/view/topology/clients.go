@@ -140,10 +140,17 @@ func (s *clientSearch) clientsOf(subject *node) (clients []arm.Client) {
 		}
 	}
 
+	servers := s.serversOf(subject)
+	for _, n := range servers {
+		queue, reached[n] = append(queue, n), true
+	}
+
 	subjects := len(queue)
 	for i := 0; i < len(queue); i++ {
 		for _, user := range s.users[queue[i].key] {
-			if reached[user] || !s.sees(user) {
+			// The other databases of a server are not clients of this one.
+			isSibling := slices.Contains(servers, queue[i]) && user.record.describesServer()
+			if reached[user] || isSibling || !s.sees(user) {
 				continue
 			}
 			kind, visible := s.edge(user, queue[i])
@@ -163,6 +170,22 @@ func (s *clientSearch) clientsOf(subject *node) (clients []arm.Client) {
 		}
 	}
 	return clients
+}
+
+// describesServer reports whether a resource is that of a Recipe with values, as for an adopted database.
+func (r *record) describesServer() bool { return r.owner.Kind == "Recipe" && r.recipe == nil }
+
+// serversOf returns the workloads behind a Recipe with values. The addresses of its clients lead to those, and not to the Recipe.
+func (s *clientSearch) serversOf(n *node) (servers []*node) {
+	if !n.record.describesServer() {
+		return nil
+	}
+	for _, key := range targetsOf(s.derived[n]) {
+		if i, found := slices.BinarySearchFunc(s.nodes, key, func(n *node, key string) int { return cmp.Compare(n.key, key) }); found {
+			servers = append(servers, s.nodes[i])
+		}
+	}
+	return servers
 }
 
 // edge returns the kind of the first edge between two nodes that the caller sees.

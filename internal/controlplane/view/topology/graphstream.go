@@ -16,7 +16,7 @@ import (
 )
 
 // ServeGraph streams the graph of root until the client disconnects or may not read root, root is deleted, or the server
-// stops. The stream is a view of the topology that has only resources. found adds the found edges.
+// stops. The stream is a view of the topology that has only resources. found adds the found edges, the teams and the outlines.
 func (h *Hub) ServeGraph(ctx context.Context, w http.ResponseWriter, root core.ID, found bool) error {
 	stored, _, err := h.o.Store.Get(ctx, root)
 	if err != nil {
@@ -46,7 +46,7 @@ func (h *Hub) ServeGraph(ctx context.Context, w http.ResponseWriter, root core.I
 	if found {
 		v.model.awaitFindings(ctx)
 	}
-	enc := &graphEncoder{hub: h, root: root, rootKey: root.Key(), held: h.graphNodes.holdingFor(ctx)}
+	enc := &graphEncoder{hub: h, root: root, rootKey: root.Key(), found: found, held: h.graphNodes.holdingFor(ctx)}
 	defer enc.held.set(0)
 	return v.stream(ctx, w, enc)
 }
@@ -56,6 +56,7 @@ type graphEncoder struct {
 	hub     *Hub
 	root    core.ID
 	rootKey string
+	found   bool
 	// resources holds what the viewer sees by key, including the root, and sent holds the nodes that it has received.
 	resources map[string]sight
 	sent      map[string]arm.GraphResource
@@ -85,7 +86,7 @@ func (g *graphEncoder) update(updates []update, n notices) (func(*bufio.Writer),
 
 // set replaces a resource, and adds the keys of the nodes that may look different because of it to stale.
 func (g *graphEncoder) set(u update, stale keySet) {
-	before, after := recordOf(u.before), recordOf(u.after)
+	before, after := g.recordOf(u.before), g.recordOf(u.after)
 	moved := before == nil || after == nil || before.id.String() != after.id.String()
 	for i, r := range []*record{before, after} {
 		if r == nil {
@@ -109,8 +110,9 @@ func (g *graphEncoder) set(u update, stale keySet) {
 	}
 }
 
-func recordOf(seen sight) *record {
-	if seen.node == nil || seen.view.subject.own.outline {
+// recordOf returns the record of a resource that the stream has, or nil.
+func (g *graphEncoder) recordOf(seen sight) *record {
+	if seen.node == nil || (seen.view.subject.own.outline && !g.found) {
 		return nil
 	}
 	return seen.node.record
@@ -152,13 +154,17 @@ func (g *graphEncoder) encode(e arm.GraphEvent, stale keySet, current notices) (
 // draw returns a resource as a node of the graph, with only its outbound connections.
 func (g *graphEncoder) draw(seen sight) (arm.GraphResource, error) {
 	r := seen.node.record
+	declared, isOutline := r.declared, seen.view.subject.own.outline
+	if isOutline {
+		declared = seen.view.outlineEdges
+	}
 	var edges []store.GraphEdge
-	for _, e := range r.declared {
+	for _, e := range declared {
 		edges = append(edges, store.GraphEdge{ToID: e.To, Kind: core.EdgeKind(e.Kind), Name: e.Name})
 	}
 	stored := store.Node{ID: r.id.String(), State: r.state, Outputs: r.outputs}
 	n, err := graph.Node(stored, edges, seen.derived.edges, func(id string) string {
-		if target := recordOf(g.resources[strings.ToLower(id)]); target != nil {
+		if target := g.recordOf(g.resources[strings.ToLower(id)]); target != nil {
 			return target.id.String()
 		}
 		return ""
@@ -166,6 +172,12 @@ func (g *graphEncoder) draw(seen sight) (arm.GraphResource, error) {
 	n.Incomplete = seen.derived.incomplete
 	setHealth(&n, *seen.overall)
 	r.setRoles(&n)
+	if g.found {
+		n.Team = seen.node.team
+	}
+	if isOutline {
+		reduceToOutline(&n, *seen.overall)
+	}
 	return n, err
 }
 

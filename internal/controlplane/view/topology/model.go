@@ -43,7 +43,7 @@ type model struct {
 	records map[string]*record
 	// owned, linked and hosts index the keys of records by their owner, their links and their host name.
 	owned, linked, hosts index
-	// clients indexes the keys of the records with an owner by the resources that they need.
+	// clients indexes the keys of the records with an origin by the resources that they need.
 	clients      index
 	roster       *auth.Roster
 	storeFailed  bool

@@ -49,6 +49,8 @@ type view struct {
 	// warning says what the node lacks.
 	warning string
 	subject *subject
+	// outlineEdges are the declared edges of an outline.
+	outlineEdges []arm.TopologyEdge
 }
 
 // sharedFields are the fields of [arm.TopologyNode] that are in the tail of a view.

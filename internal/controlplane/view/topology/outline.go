@@ -11,12 +11,13 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
 )
 
 // sharesWith reports whether the owner of a resource has allowed the connections of a client in another namespace.
 func (r *record) sharesWith(client *record) bool {
 	target := core.Resource{Owner: r.owner, Tags: map[string]string{core.TagAllowedNamespaces: r.allowedNamespaces}}
-	return auth.IsSharedWith(target, client.owner)
+	return auth.IsSharedWith(target, client.origin)
 }
 
 // isShared reports whether a record, which may be nil, allows other namespaces.
@@ -24,7 +25,7 @@ func (r *record) isShared() bool { return r != nil && r.allowedNamespaces != "" 
 
 // indexClient adds a record to the clients of the resources that it needs, or removes it. It marks the peers of the record as dirty.
 func (m *model) indexClient(r *record, present bool) {
-	if r.owner.IsZero() {
+	if r.origin.IsZero() {
 		return
 	}
 	for _, id := range r.needs {
@@ -82,7 +83,7 @@ func (n *node) outlineSubject() *subject {
 
 // outlineView returns the outline of a node with the edges that the caller may see.
 func (r rights) outlineView(n *node) *view {
-	v := &view{subject: n.outlineSubject()}
+	v := &view{subject: n.outlineSubject(), outlineEdges: r.outlineEdges(n)}
 	if n.omitted {
 		return v
 	}
@@ -91,7 +92,7 @@ func (r rights) outlineView(n *node) *view {
 	v.head, v.tail = encode(arm.TopologyNode{
 		ID: o.ID, Name: o.Name, Type: o.Type, Layer: n.record.layer, Team: o.Team, Application: o.Application, Environment: o.Environment,
 		Group: n.record.id.Group(), Cluster: o.Cluster, Namespace: o.Namespace, Owner: o.Owner,
-		Health: o.Health, Outline: true, Edges: r.outlineEdges(n),
+		Health: o.Health, Outline: true, Edges: v.outlineEdges,
 	})
 	return v
 }
@@ -126,4 +127,21 @@ func (r rights) outlineEdges(n *node) (edges []arm.TopologyEdge) {
 		}
 	}
 	return edges
+}
+
+// withoutEdgesFrom returns a graph without the stored edges of the nodes with some ids.
+func withoutEdgesFrom(g store.Graph, ids map[string]bool) store.Graph {
+	if len(ids) > 0 {
+		g.Edges = slices.DeleteFunc(slices.Clone(g.Edges), func(e store.GraphEdge) bool { return ids[g.Nodes[e.From].ID] })
+	}
+	return g
+}
+
+// reduceToOutline leaves of a graph's node what an outline has. Its connections must be those of an outline already.
+func reduceToOutline(n *arm.GraphResource, overall Health) {
+	*n = arm.GraphResource{
+		ID: n.ID, Name: n.Name, Type: n.Type, Team: n.Team, Outline: true,
+		Connections: n.Connections, Incomplete: n.Incomplete, OutputResources: []arm.GraphOutput{},
+	}
+	setHealth(n, Health{Value: overall.Value})
 }

@@ -91,7 +91,7 @@ func (m *model) healthOf(r rights, keys []string) []Health {
 }
 
 // Graph reads the graph of root, and returns the function that yields the nodes that the request's caller may read,
-// with their health. The nodes are as described for [graph.Each]. found adds the found edges.
+// with their health. The nodes are as described for [graph.Each]. found adds the found edges, the teams and the outlines.
 func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yield func(arm.GraphResource) error) error, err error) {
 	r, err := rightsOf(ctx)
 	if err != nil {
@@ -111,31 +111,44 @@ func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yi
 		return storedGraph(g, root, hidden, found)
 	}
 
-	shown := slices.DeleteFunc(slices.Clone(g.Nodes), func(n store.Node) bool { return hidden[n.ID] })
-	healths, nodes, err := h.assess(ctx, shown, found)
+	assessed := slices.DeleteFunc(slices.Clone(g.Nodes), func(n store.Node) bool { return hidden[n.ID] && !found })
+	healths, nodes, err := h.assess(ctx, assessed, found)
 	if err != nil {
 		return nil, err
 	}
 
 	position, edges := make(map[string]int, len(nodes)), graph.Derived{}
-	incomplete := map[string]string{}
+	incomplete, outlined := map[string]string{}, map[string]bool{}
 	for i, n := range nodes {
-		position[shown[i].ID] = i
-		if n == nil {
+		id := assessed[i].ID
+		position[id] = i
+		if hidden[id] && r.seesOutline(n) {
+			hidden[id], outlined[id] = false, true
+			edges[id] = r.outlineEdges(n)
+		}
+		if n == nil || hidden[id] {
 			continue
 		}
 		if d := r.derivedEdges(n, found); len(d.edges) > 0 || d.incomplete != "" {
-			edges[shown[i].ID], incomplete[shown[i].ID] = d.edges, d.incomplete
+			edges[id], incomplete[id] = append(edges[id], d.edges...), d.incomplete
 		}
 	}
+
+	g = withoutEdgesFrom(g, outlined)
 	return func(yield func(arm.GraphResource) error) error {
 		return graph.EachWith(g, root, func(id string) bool { return !hidden[id] }, edges, func(n arm.GraphResource) error {
 			i := position[n.ID]
 			setHealth(&n, healths[i])
+			n.Incomplete = incomplete[n.ID]
 			if nodes[i] != nil {
 				nodes[i].record.setRoles(&n)
 			}
-			n.Incomplete = incomplete[n.ID]
+			if nodes[i] != nil && found {
+				n.Team = nodes[i].team
+			}
+			if outlined[n.ID] {
+				reduceToOutline(&n, nodes[i].overall)
+			}
 			return yield(n)
 		})
 	}, nil
