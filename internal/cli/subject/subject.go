@@ -36,6 +36,8 @@ type Selector struct {
 	Cluster cmdutil.KubernetesFlags
 	// PreferMember gives a name to a workload or a resource even if an application has it too.
 	PreferMember bool
+	// PreferRecipe gives the name of an adopted database to its Recipe, and not to the workload that has its pods.
+	PreferRecipe bool
 	// Project is the value of --project.
 	Project string
 }
@@ -82,10 +84,24 @@ func (o *Selector) Find(ctx context.Context, f *cmdutil.Factory, args ...string)
 	if connectErr != nil {
 		return core.ID{}, connectErr
 	}
+	return o.identify(ctx, cp.Names, ref)
+}
+
+func (o *Selector) identify(ctx context.Context, names *resolve.Resolver, ref resolve.Ref) (core.ID, error) {
+	kinds := []resolve.Kind{resolve.Application, resolve.Member}
 	if o.PreferMember || o.Application != "" {
-		return cp.Names.Identify(ctx, o.Filter, ref, resolve.Member, resolve.Application)
+		kinds = []resolve.Kind{resolve.Member, resolve.Application}
 	}
-	return cp.Names.Identify(ctx, o.Filter, ref, resolve.Application, resolve.Member)
+
+	id, err := names.Identify(ctx, o.Filter, ref, kinds...)
+	recipe, server, isDatabase := adoptedDatabase(resolve.Namesakes(err))
+	switch {
+	case !isDatabase:
+		return id, err
+	case o.PreferRecipe:
+		return recipe, nil
+	}
+	return server, nil
 }
 
 // InKubeconfig reports whether an id that [Selector.Find] has returned is that of an object in the selected cluster.

@@ -52,7 +52,7 @@ type summary struct {
 
 // NewCommand returns radial show.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	var o subject.Selector
+	o := subject.Selector{PreferRecipe: true}
 	c := &cobra.Command{
 		Use: "show " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Show the health, members and pods of an application, a workload or a resource",

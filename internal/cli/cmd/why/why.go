@@ -17,7 +17,7 @@ import (
 
 // NewCommand returns radial why.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	var o subject.Selector
+	o := subject.Selector{PreferRecipe: true}
 	c := &cobra.Command{
 		Use: "why " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Explain why an application, a workload or a resource is not ready",
