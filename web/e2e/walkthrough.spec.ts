@@ -53,7 +53,7 @@ test('one open page follows the walkthrough from the first annotation to the uni
 
   await test.step('the connection joins the workload to Redis', async () => {
     await chart('4-connection');
-    await section('Used by').getByRole('link', { name: 'demo' }).click();
+    await section('Clients').getByRole('link', { name: 'demo' }).click();
     await expect(panel.getByRole('heading', { level: 2 })).toHaveText('demo');
     await expect(section('Uses')).toContainText('connection redis');
     await expect(state).toContainText('Ready');

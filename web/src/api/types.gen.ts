@@ -350,6 +350,7 @@ export interface Event {
 export interface Explanation {
   ready: boolean;
   chain: Cause[];
+  possibleCauses?: Cause[];
   nextStep?: string;
   operation?: Operation;
   events?: Event[];
@@ -847,6 +848,7 @@ export interface TopologyEdge {
   to: string;
   kind: string;
   name?: string;
+  foundIn?: string;
 }
 
 export interface TopologyEvent {
@@ -880,6 +882,7 @@ export interface TopologyNode {
   images?: ContainerImage[];
   backups?: BackupStatus;
   edges?: TopologyEdge[];
+  incomplete?: string;
   revision?: string;
 }
 

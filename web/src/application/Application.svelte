@@ -48,7 +48,7 @@
       .filter((a) => a.node && a.name === node?.name && keyOf(a.environment) !== keyOf(node.environment))
       .slice(0, MAX_NAMESAKES),
   );
-  const existing = $derived(node ? id : undefined);
+  const existing = $derived(node && !node.outline ? id : undefined);
   const inspected = $derived(['endpoints', 'variables', 'logs', 'yaml'].includes(tab));
   const objects = objectsOf(
     () => existing,
@@ -56,11 +56,13 @@
   );
   // A tab is left out only if a complete list shows that it has nothing for this user.
   const empty: Record<string, boolean> = $derived.by(() => {
+    if (node?.outline) return { endpoints: true, variables: true, history: true, logs: true, yaml: true };
     const none = (test: (object: ClusterObject) => unknown) =>
       objects.value !== undefined && !objects.value.skipped?.length && !objects.value.objects.some(test);
     return {
       endpoints: members.every(({ layer }) => layer !== 'resource') && none((o) => o.endpoints ?? o.ports),
       variables: none(({ variables }) => variables),
+      history: false,
       logs: none(({ pod, denied }) => pod && !denied),
       yaml: none(({ denied }) => !denied),
     };
@@ -83,6 +85,7 @@
       <div class="row title">
         <h1 tabindex="-1" bind:this={heading}><Name text={clip(node?.name ?? nameOf(id))} /></h1>
         {#if node}<span class="pill" role="status"><Health value={node.health} /></span>{/if}
+        {#if node?.team}<span class="muted">Team {node.team}</span>{/if}
         <Marks {node} />
         {#if application}<Versions {application} limit={4} />{/if}
         {#if elsewhere.length}

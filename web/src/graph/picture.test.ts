@@ -142,3 +142,13 @@ test('health is not part of the structure, but edges and membership are', () => 
   expect(same(sample('a', ['b'], { application: '/shop' }))).toBe(false);
   expect(same(sample('other', ['b']))).toBe(false);
 });
+
+test('the cards of applications name their teams, and have an arrow for the edges between their members', () => {
+  const nodes = byKey(installation(400));
+  const web = nodes.get('/app-0000/web')!;
+  nodes.set('/app-0000/web', { ...web, edges: [{ to: '/app-0001/web', kind: 'Found' }] });
+  nodes.set('/app-0000', { ...nodes.get('/app-0000')!, team: 'bank' });
+  const { boxes, links } = pictureOf(nodes);
+  expect(links).toContainEqual({ from: 'application /app-0000', to: 'application /app-0001', label: '' });
+  expect(captionOf(boxes[0]!, nodes, placesOf(nodes)).place).toBe('team bank');
+});

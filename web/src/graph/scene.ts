@@ -64,14 +64,14 @@ function marksOf({ health, drift, plans }: MarkedNode): Caption['marks'] {
 
 /** Returns the caption of an application that is folded. It has a version if all its workloads have the same. */
 function captionOfApplication(application: MarkedNode, members: MarkedNode[]): Caption {
-  const { name, health, reason = '' } = application;
+  const { name, health, team, reason = '' } = application;
   const versions = new Set(members.filter(({ layer }) => layer === 'workload').map(mainVersionOf));
   return {
     name: clipMiddle(name),
     kind: layerOf('application').singular,
     health,
     detail: members.length === 1 ? '1 node' : `${members.length} nodes`,
-    place: '',
+    place: team ? `team ${clipMiddle(team)}` : '',
     reason: clipMiddle(reason),
     version: versions.size === 1 ? clipMiddle([...versions][0]!) : '',
     marks: marksOf(application),

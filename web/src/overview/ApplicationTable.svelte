@@ -38,6 +38,7 @@
         <th scope="row">
           <a href={linkTo(application)} class={{ outside: !node }} title={clip(name)}><Name text={clip(name)} /></a>
           {#if namesakes.get(name)!.length > 1}<small class="muted">in group {node?.group}</small>{/if}
+          {#if node?.team && node.team !== name}<small class="muted">team {node.team}</small>{/if}
         </th>
         <td><Health value={health} /></td>
         <td class="content">

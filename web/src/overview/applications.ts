@@ -4,7 +4,7 @@ import type { TopologyNode } from '../api/types.gen.ts';
 import { severityOf } from '../graph/health.ts';
 import { isContainer } from '../graph/layers.ts';
 import { imagesOf } from '../graph/versions.ts';
-import { NOT_READY, usesOf, type Nodes } from './filter.ts';
+import { needsOf, NOT_READY, type Nodes } from './filter.ts';
 import { compare } from './rows.ts';
 
 /** Something that keeps an application from being ready, and that is not just the consequence of another problem. */
@@ -44,7 +44,8 @@ export function applicationsOf(nodes: Nodes): Map<string, Application> {
   };
   for (const [key, node] of nodes) if (node.layer === 'application') add(key, node.environment, node);
   for (const node of nodes.values()) {
-    if (isContainer(node.layer)) continue;
+    // The other end of a connection belongs to an application that the user does not see.
+    if (isContainer(node.layer) || (node.outline && node.application && !all.has(keyOf(node.application)))) continue;
     const outside = `outside ${keyOf(node.environment)}`;
     const application = all.get(keyOf(node.application)) ?? all.get(outside) ?? add(outside, node.environment);
     application.members.push(node);
@@ -69,7 +70,7 @@ function problemsOf({ node, members }: Application, nodes: Nodes): Problem[] {
   const problems: Problem[] = [];
   for (const parts of groupBySubject(troubled, subjectOf)) {
     const subject = subjectOf.get(keyOf(parts[0]!.id))!;
-    const waits = parts.flatMap(usesOf).some((used) => (subjectOf.get(used) ?? subject) !== subject);
+    const waits = parts.flatMap(needsOf).some((used) => (subjectOf.get(used) ?? subject) !== subject);
     const worst = parts.reduce((a, b) => (weightOf(b) > weightOf(a) ? b : a));
     if (waits && worst.health !== 'Failed') continue;
     const { id, name } = nodes.get(subject) ?? worst;
@@ -125,7 +126,8 @@ export function filterApplications(applications: Application[], health: string, 
     if (health && (health === NOT_READY ? a.health === 'Ready' : a.health !== health)) return false;
     if (!words.length) return true;
     const members = a.members.filter(isMain).flatMap((n) => [n.name, nameOf(n.type), n.namespace, ...imagesOf(n)]);
-    const all = [a.name, nameOf(a.environment), a.node?.group, ...members, ...a.problems.map(({ reason }) => reason)];
+    const reasons = a.problems.map(({ reason }) => reason);
+    const all = [a.name, nameOf(a.environment), a.node?.group, a.node?.team, ...members, ...reasons];
     const joined = all.join(' ').toLowerCase();
     return words.every((word) => joined.includes(word));
   });

@@ -83,3 +83,12 @@ describe('groupedRows', () => {
     ]);
   });
 });
+
+test('an application selects the targets of its found edges, but not what those use', () => {
+  const chain = new Map<string, TopologyNode>([
+    node('web', 'workload', { ...shop, edges: [{ to: '/api', kind: 'Found' }] }),
+    node('api', 'workload', blog, ['db']),
+    node('db', 'resource', blog),
+  ]);
+  expect([...filterNodes(chain, { application: '/shop' }).matches.keys()]).toEqual(['/web', '/api']);
+});

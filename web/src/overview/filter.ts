@@ -43,7 +43,9 @@ export function filterNodes(nodes: Nodes, filters: Filters): Filtered {
     const container = keyOf(filters[name]);
     if (!container) continue;
     const members = keysWhere(scope, (node, key) => key === container || keyOf(node[name]) === container);
-    scope = pick(scope, reachable(nodes, members));
+    // What found edges lead to is not followed further, because that would soon select the whole installation.
+    const neighbours = members.flatMap((key) => usesOf(nodes.get(key)));
+    scope = pick(scope, new Set([...reachable(nodes, members), ...neighbours]));
   }
   const matching = keysWhere(scope, predicate(filters));
   const shown = new Set(matching);
@@ -80,11 +82,16 @@ export function usesOf(node: TopologyNode | undefined): string[] {
   return [...new Set(node?.edges?.map((edge) => keyOf(edge.to)))];
 }
 
-/** Returns the given keys and those of all nodes that they use, directly or not. */
+/** Returns the keys that a node's declared edges lead to. A found edge only informs, and passes no failure on. */
+export function needsOf(node: TopologyNode | undefined): string[] {
+  return (node?.edges ?? []).flatMap(({ to, kind }) => (kind === 'Found' ? [] : keyOf(to)));
+}
+
+/** Returns the given keys and those of all nodes that their declared edges lead to, directly or not. */
 export function reachable(nodes: Nodes, keys: Iterable<string>): Set<string> {
   const found = new Set(keys);
   // The iteration also visits the keys that it adds.
-  for (const key of found) for (const edge of nodes.get(key)?.edges ?? []) found.add(keyOf(edge.to));
+  for (const key of found) for (const needed of needsOf(nodes.get(key))) found.add(needed);
   return found;
 }
 

@@ -9,7 +9,6 @@
   import Time from '../components/Time.svelte';
   import { reachable } from '../overview/filter.ts';
   import { graph } from '../overview/graph.svelte.ts';
-  import NodeLink from '../overview/NodeLink.svelte';
   import Outlook from '../pages/recovery/Outlook.svelte';
   import { formatBytes } from '../pages/recovery/recovery.ts';
   import { api } from '../shell/session.svelte.ts';
@@ -34,7 +33,7 @@
 
 {#if description.error}<Failure error={description.error} retry={description.reload} />{/if}
 {#if database}
-  {const { disks = [], clients = [], hiddenClients, skipped = [] } = $derived(database)}
+  {const { disks = [], hiddenClients, skipped = [] } = $derived(database)}
   <section aria-label="Database">
     <h3>Database</h3>
     <dl>
@@ -52,19 +51,10 @@
       <dd>
         {#if database.lastRotation}<Time value={database.lastRotation} />{:else}None is recorded{/if}
       </dd>
-      <dt>Clients</dt>
-      <dd>
-        {#each clients as { id, owner } (id)}
-          <div class="client">
-            <NodeLink {id} label={owner ? `${owner.kind} ${owner.namespace}/${owner.name}` : nameOf(id)} />
-          </div>
-        {/each}
-        {#if hiddenClients}
-          {hiddenClients} that you may not read
-        {:else if !clients.length}
-          No workload declares a connection to it
-        {/if}
-      </dd>
+      {#if hiddenClients}
+        <dt>Hidden clients</dt>
+        <dd>{hiddenClients} that you may not read</dd>
+      {/if}
       <dt>If it is deleted</dt>
       <dd class="outlook">
         {#if database.keptBecause}
@@ -84,9 +74,6 @@
 {#if database || node.backups}<Backups status={node.backups ?? {}} />{/if}
 
 <style>
-  .client {
-    min-height: 24px;
-  }
   .outlook :global(p) {
     margin: 0 0 4px;
   }

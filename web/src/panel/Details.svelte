@@ -14,6 +14,7 @@
   import { graph } from '../overview/graph.svelte.ts';
   import { api } from '../shell/session.svelte.ts';
   import Causes from './Causes.svelte';
+  import Clients from './Clients.svelte';
   import Database from './Database.svelte';
   import Deletion from './Deletion.svelte';
   import Abandoned from '../pages/recovery/Abandoned.svelte';
@@ -86,6 +87,14 @@
   );
   const recipe = $derived(graph.nodes.get(keyOf(node.edges?.find(({ kind }) => kind === 'Recipe')?.to)));
   const outputs = $derived([...(node.edges ?? []), ...(recipe?.edges ?? [])].filter(({ kind }) => kind === 'Output'));
+  const hasClients = $derived(isResource && node.layer !== 'environment');
+  // The list of clients has the users that are resources themselves.
+  const otherUsers = $derived(
+    [...new Set(graph.users.get(key))].filter((user) => {
+      const { resource, outline } = graph.nodes.get(user) ?? {};
+      return !hasClients || (!outline && keyOf(resource) !== user);
+    }),
+  );
   const entriesOf = (keys: Iterable<string>) => [...keys].map((to) => ({ to }));
 
   function reload() {
@@ -106,10 +115,11 @@
 {/if}
 <Abandoned id={drifting || id} />
 {#if node.backups || (isResource && node.layer === 'resource')}<Database {node} />{/if}
+{#if hasClients}<Clients {node} />{/if}
 {#if drifting}<Drift id={drifting} />{/if}
 {#if node.images}<Images images={node.images} />{/if}
 {#if provisioned && !cloudOf(id)}<Inspection {node} />{/if}
-<Neighbours title="Not ready" entries={entriesOf(troubled)} />
+<Neighbours title="Not ready" team={node.team} entries={entriesOf(troubled)} />
 {#if operations.length || history.error}
   <section aria-label="Operations" tabindex="-1">
     <h3>Operations</h3>
@@ -131,11 +141,12 @@
     </ul>
   </section>
 {/if}
-<Neighbours title="Uses" entries={node.edges?.filter(({ kind }) => kind !== 'Output') ?? []} />
+<Neighbours title="Uses" team={node.team} entries={node.edges?.filter(({ kind }) => kind !== 'Output') ?? []} />
+{#if node.incomplete}<p class="notice">It may use more than is listed. {node.incomplete}</p>{/if}
 {#each Map.groupBy(outputs, ({ to }) => graph.nodes.get(keyOf(to))?.layer ?? 'object') as [layer, entries] (layer)}
   <Neighbours title={layerOf(layer).title} {entries} />
 {/each}
-<Neighbours title="Used by" entries={entriesOf(new Set(graph.users.get(key)))} />
+<Neighbours title="Used by" entries={entriesOf(otherUsers)} />
 <Facts {node} />
 {#if isResource}
   <section aria-label="Properties">

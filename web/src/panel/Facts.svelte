@@ -11,6 +11,7 @@
 
   let { node }: { node: TopologyNode } = $props();
   const texts = $derived({
+    Team: node.team,
     Owner: node.owner,
     Cloud: cloudOf(node.id),
     Cluster: node.cluster,

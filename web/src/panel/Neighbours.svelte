@@ -6,7 +6,13 @@
   import NodeLink from '../overview/NodeLink.svelte';
   import { kindOf } from '../overview/rows.ts';
 
-  let { title, entries }: { title: string; entries: { to: string; name?: string }[] } = $props();
+  /** `team` is that of the node whose neighbours these are. Only other teams are named. */
+  let {
+    title,
+    entries,
+    team,
+  }: { team?: string; title: string; entries: { to: string; name?: string; kind?: string; foundIn?: string }[] } =
+    $props();
   let limit = $state(10);
 </script>
 
@@ -14,14 +20,18 @@
   <section aria-label={title}>
     <h3>{title}</h3>
     <ul class="entries">
-      {#each entries.slice(0, limit) as { to, name }, i (i)}
+      {#each entries.slice(0, limit) as { to, name, kind, foundIn }, i (i)}
         {const node = $derived(graph.nodes.get(keyOf(to)))}
+        {const notes = $derived([
+          node ? nameOf(kindOf(node)) : 'missing or not readable',
+          node?.team && node.team !== team && `team ${node.team}`,
+          name && `connection ${name}`,
+          kind === 'Found' && (foundIn ? `found in ${foundIn}` : 'found'),
+        ])}
         <li>
           <span>
             <NodeLink id={to} />
-            <small class="muted">
-              {node ? nameOf(kindOf(node)) : 'missing or not readable'}{name ? `, connection ${name}` : ''}
-            </small>
+            <small class="muted">{notes.filter(Boolean).join(', ')}</small>
           </span>
           {#if node}<Health value={node.health} />{/if}
         </li>

@@ -9,6 +9,7 @@
   import Tally from '../overview/Tally.svelte';
   import { address } from '../shell/address.svelte.ts';
   import Details from './Details.svelte';
+  import Outline from './Outline.svelte';
 
   let { key, onclose }: { key: string; onclose: () => void } = $props();
 
@@ -54,7 +55,11 @@
     </div>
     <button type="button" aria-label="Close the details" onclick={onclose}>✕</button>
   </header>
-  {#if node && shown}<Details node={shown} onexplained={(ready) => (warned = !ready)} />{/if}
+  {#if node && shown?.outline}
+    <Outline node={shown} />
+  {:else if node && shown}
+    <Details node={shown} onexplained={(ready) => (warned = !ready)} />
+  {/if}
 </aside>
 
 <style>

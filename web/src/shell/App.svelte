@@ -24,7 +24,9 @@
   $effect(() => {
     if (shown === topology) session.needsTopology = true;
   });
-  $effect(() => (session.rejection || !session.needsTopology ? undefined : untrack(() => topology.follow(api))));
+  $effect(() =>
+    session.rejection || !session.needsTopology ? undefined : untrack(() => topology.follow(api, { found: 'true' })),
+  );
   $effect(() =>
     session.rejection || shown !== summary ? undefined : untrack(() => summary.follow(api, { summary: 'true' })),
   );
