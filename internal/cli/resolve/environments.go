@@ -65,10 +65,19 @@ func (res *Resolver) CheckEnvironment(ctx context.Context, f Filter) error {
 		return nil
 	}
 	_, err := res.FindKind(ctx, Environment, AnyGroup, f.Environment)
-	if missing, ok := errors.AsType[Missing](err); ok {
-		return missing.error
+	missing, ok := errors.AsType[Missing](err)
+	if !ok {
+		return nil
 	}
-	return nil
+
+	// A team sees its applications in the default environment, but not that environment.
+	applications, _ := res.ListKind(ctx, Application, AnyGroup) // The first error says more.
+	if slices.ContainsFunc(applications, func(app arm.Resource) bool {
+		return hasNamed(nonEmpty(core.StringAt(app.Properties, "environment")), f.Environment)
+	}) {
+		return nil
+	}
+	return missing.error
 }
 
 // EnvironmentFor finds the environment for something in a group, which may be empty. The environment itself may be in any. If
