@@ -74,9 +74,20 @@ func (r release) wantAdopted(before string) {
 		if strings.Count(statuses, `"phrase":"Ready"`) != 5 || strings.Contains(statuses, "Unresolved") {
 			return "want five ready workloads with ready Recipes, got " + statuses
 		}
-		graph := r.mustRun(r.t, "app", "graph", r.name, "-o", "json")
-		if len(decode[arm.Graph](r.t, graph).Resources) != 14 || strings.Count(graph, "Outbound") != 12 {
-			return "want 14 resources with 12 connections, got " + graph
+		graph := r.mustRun(r.t, "graph", "app/"+r.name, "-o", "json")
+		resources := decode[arm.Graph](r.t, graph).Resources
+		var declared, found int
+		for _, resource := range resources {
+			for _, c := range resource.Connections {
+				if c.Direction == "Outbound" && c.Kind == arm.EdgeFound {
+					found++
+				} else if c.Direction == "Outbound" {
+					declared++
+				}
+			}
+		}
+		if len(resources) != 14 || declared != 11 || found != 2 {
+			return "want 14 resources with 11 declared connections and 2 found ones, got " + graph
 		}
 		return ""
 	})
@@ -158,7 +169,7 @@ func TestAdoptRestartsNothingAndPrintsNoSecret(t *testing.T) {
 				return ""
 			})
 		}
-		says("Pod failing/failing-app-cache-0", "why", "daemonset/failing-app-agent")
+		says("Pod failing/failing-app-cache-0", "why", "deployment/failing-app-web")
 		says("Rollout failing/canary", "doctor")
 		waitFor(t, func() string {
 			if events := r.get("events", "{.reason} {.involvedObject.kind}"); !strings.Contains(events, "UnsupportedKind Rollout") {
