@@ -107,6 +107,7 @@ func (c *company) totals(ctx context.Context) ([]result, error) {
 		{Name: "size of the audit log in it", Value: audit / megabyte, Unit: "MB"},
 		{Name: "connections to PostgreSQL", Value: connections},
 		{Name: "nodes of the topology", Value: float64(nodes)},
+		{Name: "found edges", Value: float64(c.dashboard.foundEdges())},
 		result{Name: "nodes of the topology whose health is unknown", Value: float64(unknown)}.atMost(0),
 		result{Name: "lost change streams of members", Value: float64(c.lostStreams.Load())}.atMost(0),
 	}, errors.Join(err, c.failure())

@@ -68,6 +68,7 @@ func newFakeCluster(registration arm.Cluster, discovery map[string][]byte) *fake
 		d.APIVersion, d.Kind, d.Namespace = "apps/v1", "Deployment", fmt.Sprintf("team%d", i/workloadsPerNamespace)
 		d.UID, d.ResourceVersion, d.Spec.Replicas = types.UID(uuid.NewString()), "1", new(int32(0))
 		d.Annotations = map[string]string{radapp.AnnotationEnabled: "true"}
+		d.Spec.Template.Spec.Containers[0].Env = addressesOf(i, "team0")
 		f.deployments = append(f.deployments, d)
 	}
 	return f

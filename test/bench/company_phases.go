@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -66,12 +68,13 @@ func (c *company) adopt(ctx context.Context) error {
 				return err
 			}
 		}
-		return c.fillNamespace(ctx, fmt.Sprintf("team%d", i), &ready)
+		return c.fillNamespace(ctx, i, &ready)
 	})
 }
 
 // fillNamespace creates a Recipe and, when that is Ready, its Deployments. It returns when those are released.
-func (c *company) fillNamespace(ctx context.Context, namespace string, ready *readyObjects) error {
+func (c *company) fillNamespace(ctx context.Context, number int, ready *readyObjects) error {
+	namespace, previous := fmt.Sprint("team", number), fmt.Sprint("team", (number+c.namespaces-1)%c.namespaces)
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if err := c.kube.createNamespace(ctx, namespace); err != nil {
@@ -89,6 +92,10 @@ func (c *company) fillNamespace(ctx context.Context, namespace string, ready *re
 		group.Go(func() error {
 			d := workloads{connected: true}.deployment(i)
 			d.Spec.Replicas = new(int32(0))
+			d.Spec.Template.Spec.Containers[0].Env = addressesOf(i, previous)
+			if _, err := c.kube.CoreV1().Services(namespace).Create(ctx, serviceOf(d), metav1.CreateOptions{}); err != nil {
+				return err
+			}
 			if _, err := c.kube.AppsV1().Deployments(namespace).Create(ctx, d, metav1.CreateOptions{}); err != nil {
 				return err
 			}
@@ -96,6 +103,22 @@ func (c *company) fillNamespace(ctx context.Context, namespace string, ready *re
 		})
 	}
 	return group.Wait()
+}
+
+// addressesOf returns the addresses of a workload: of its neighbour, of its namesake in another namespace, and of an external host.
+func addressesOf(i int, otherNamespace string) []corev1.EnvVar {
+	return []corev1.EnvVar{
+		{Name: "NEIGHBOUR_ADDR", Value: workloadName((i+1)%workloadsPerNamespace) + ":80"},
+		{Name: "PARTNER_URL", Value: "http://" + workloadName(i) + "." + otherNamespace + ".svc/v1"},
+		{Name: "PAYMENTS_HOST", Value: "payments.invalid"},
+	}
+}
+
+// serviceOf returns a Service for a Deployment. It is headless, because the cluster has too few addresses for all.
+func serviceOf(d *appsv1.Deployment) *corev1.Service {
+	return &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: d.Name}, Spec: corev1.ServiceSpec{
+		ClusterIP: corev1.ClusterIPNone, Selector: d.Spec.Template.Labels, Ports: []corev1.ServicePort{{Port: 80}},
+	}}
 }
 
 // readyObjects has a channel for each Recipe and Deployment, which is closed when the controller has reported it as Ready.
@@ -162,8 +185,9 @@ func (c *company) watchReadiness(ctx context.Context, ready *readyObjects) error
 // viewer holds what a dashboard knows.
 type viewer struct {
 	mu sync.Mutex
-	// unknown says for each node whether its health is unknown.
+	// unknown says for each node whether its health is unknown or its edges are incomplete, and found counts its found edges.
 	unknown map[string]bool
+	found   map[string]int
 	synced  bool
 }
 
@@ -171,13 +195,15 @@ func (v *viewer) apply(e arm.TopologyEvent) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if e.Reset {
-		v.unknown = map[string]bool{}
+		v.unknown, v.found = map[string]bool{}, map[string]int{}
 	}
 	for _, n := range e.Nodes {
-		v.unknown[n.ID] = n.Health == arm.HealthUnknown
+		v.unknown[n.ID] = n.Health == arm.HealthUnknown || n.Incomplete != ""
+		v.found[n.ID] = len(slices.DeleteFunc(n.Edges, func(e arm.TopologyEdge) bool { return e.Kind != arm.EdgeFound }))
 	}
 	for _, id := range e.Removed {
 		delete(v.unknown, id)
+		delete(v.found, id)
 	}
 	v.synced = e.Synced || v.synced && !e.Reset
 }
@@ -197,11 +223,21 @@ func (v *viewer) count() (nodes, unknown int) {
 	return len(v.unknown), unknown
 }
 
+func (v *viewer) foundEdges() (n int) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, edges := range v.found {
+		n += edges
+	}
+	return n
+}
+
 // openDashboard opens the topology stream for the rest of the run, and waits until the health of every node is known. The
 // totals report the nodes whose health stays unknown.
 func (c *company) openDashboard(ctx context.Context) error {
 	c.goUntilDone(ctx, "the topology stream", func(ctx context.Context) error {
-		body, err := get(ctx, contexts.FileTransport(c.path("tls/ca.crt"), c.path(rootAccount+".token")), c.url+arm.TopologyPath)
+		url := c.url + arm.TopologyPath + "?" + arm.FoundParameter + "=true"
+		body, err := get(ctx, contexts.FileTransport(c.path("tls/ca.crt"), c.path(rootAccount+".token")), url)
 		if err != nil {
 			return err
 		}
