@@ -229,10 +229,14 @@ func (o *changeOptions) read(
 	if err := recipesource.ResolveBicep(ctx, cli, t); err != nil {
 		return f, err
 	}
-	if recipesource.IsLocalPath(t.Path) { // Any other local path is a module or a chart, whether or not the kind changes.
-		if t.Path, err = recipesource.RegisteredPath(cmp.Or(t.Kind, localKind(t.Path), terraform.Kind), t.Path); err != nil {
-			return f, err
-		}
+	switch {
+	case recipesource.IsJSONFile(t.Path):
+		t.Path, err = recipesource.RegisteredPath(t.Kind, t.Path)
+	case recipesource.IsLocalPath(t.Path): // Any other local path is a module or a chart, whether or not the kind changes.
+		t.Path, err = recipesource.RegisteredPath(cmp.Or(t.Kind, localKind(t.Path), terraform.Kind), t.Path)
+	}
+	if err != nil {
+		return f, err
 	}
 	if t.Path, err = recipesource.PinBundled(ctx, cp, t.Path); err != nil {
 		return f, err

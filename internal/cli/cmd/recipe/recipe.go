@@ -192,11 +192,11 @@ template that cannot be fetched is a warning.
 A registration replaces all parameters. Before it writes, the command names those that it drops and
 the resources that would lose data, and asks in a terminal.
 
-The template path is an OCI reference (host/repository:tag or host/repository@sha256:...), or a .bicep
-file or the folder of a Terraform module or a Helm chart. --publish pushes such a file or folder to a
-registry and registers it by its digest. Developer mode needs no registry: it reads the path, or a
-file:// URL, each time it runs the recipe. A .bicepparam file registers the template that it uses,
-with its values.
+The template path is an OCI reference (host/repository:tag or host/repository@sha256:...), a .bicep
+or ARM JSON file, or the folder of a Terraform module or a Helm chart. --publish pushes such a file or
+folder to a registry and registers it by its digest. Developer mode needs no registry: it reads the
+path, or a file:// URL, each time it runs the recipe. A .bicepparam file registers the template that
+it uses, with its values.
 
 With --template-kind terraform, the path is a module address: [HOST/]NAMESPACE/NAME/SYSTEM with
 --template-version, git::https://HOST/REPOSITORY//DIRECTORY?ref=REF, https://HOST/ARCHIVE or
@@ -310,7 +310,7 @@ func templateFlags(f *cmdutil.Factory, c *cobra.Command, t *setup.Template) {
 		"template or its synonym bicep (Bicep and ARM JSON), terraform or helm (default: the kind of a local folder, otherwise template)")
 	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "helm", "template", "terraform"))
 	c.Flags().StringVar(&t.Path, "template-path", "",
-		"an OCI reference, the address or folder of a module or chart, a Bicep file or a file:// URL")
+		"an OCI reference, the address or folder of a module or chart, a Bicep or JSON file, or a file:// URL")
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
 	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
 }
