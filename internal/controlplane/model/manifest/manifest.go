@@ -93,6 +93,12 @@ func Parse(data []byte) (*Manifest, error) { return (&parser{}).parse(data) }
 // IsManifest reports whether a text is meant as a manifest, and not as a Kubernetes object or a template. It may still be invalid.
 func IsManifest(data []byte) bool {
 	doc, _ := decode(data) // Parse reports the errors.
+	if doc == nil && checkSize(data) == nil {
+		// The first of several documents decides.
+		if all, _ := document.ReadAll(data, document.Options{MaxValues: maxValues, KeepAmbiguous: true}); len(all) > 0 {
+			doc = all[0]
+		}
+	}
 	o, _ := doc.(map[string]any)
 	_, hasTypes := o["types"]
 	return hasTypes && o["kind"] == nil && o["resources"] == nil
