@@ -239,6 +239,8 @@ func missingOwnerHealth(r *record, s watchKey) health {
 		return health{value: arm.HealthReady, detail: "Recipe deleted"}
 	case r.state == core.StateDeleting:
 		return ready
+	case s.isJobs(): // A Helm hook has no finalizer, so it is gone a moment before its resource is deleted.
+		return deleting
 	}
 	return failed(fmt.Sprintf("%s %s no longer exists in the cluster.", r.owner.Kind, r.owner.Name))
 }

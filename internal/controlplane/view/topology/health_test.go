@@ -174,6 +174,18 @@ func TestHealthFollowsFromStatesObjectsConnectionsAndMembers(t *testing.T) {
 	}
 }
 
+func TestMissingWorkloadIsAFailureUnlessItIsAJob(t *testing.T) {
+	for key, want := range map[watchKey]string{
+		{group: "apps", kind: "deployment"}: arm.HealthFailed,
+		{group: "batch", kind: "cronjob"}:   arm.HealthFailed,
+		{group: "batch", kind: "job"}:       arm.HealthProgressing,
+	} {
+		if got := missingOwnerHealth(&record{state: core.StateSucceeded}, key).value; got != want {
+			t.Errorf("%s: got %s, want %s", key.kind, got, want)
+		}
+	}
+}
+
 func TestFailureSpreadsAlongALongChain(t *testing.T) {
 	b := newBench(0)
 	const length = 3000

@@ -61,6 +61,7 @@ func (s watchKey) isOwners() bool {
 	return slices.Contains(ownerKinds, watchKey{group: s.group, kind: s.kind})
 }
 func (s watchKey) isRecipes() bool { return s.group == "radapp.io" && s.kind == "recipe" }
+func (s watchKey) isJobs() bool    { return s.group == "batch" && s.kind == "job" }
 func (s watchKey) isSecrets() bool { return s.group == "" && s.kind == "secret" }
 func (s watchKey) isPods() bool    { return s.group == "" && s.kind == "pod" }
 func (s watchKey) isEvents() bool  { return s.group == "" && s.kind == "event" }
