@@ -51,7 +51,7 @@ var nextSteps = map[string]string{
 	radapp.ConditionDataAbandoned:        "bring the data back as the message says, or accept the move",
 	radapp.ReasonUndeletionRefused:       "remove the cause, or undelete or purge the entry: see radial recovery list",
 	radapp.ReasonPlanRejected:            "change the request, or delete the plan to ask again",
-	radapp.ReasonValuesUnavailable:       "create or correct the Secret that spec.valuesFrom names",
+	radapp.ReasonValuesUnavailable:       "create or correct the Secret that spec.valuesFrom or spec.parametersFrom names",
 	radapp.ReasonProvisionedByRadius:     radius.RecipeNextStep,
 	radapp.ReasonWaitingForRollout:       "let the named object finish rolling out or running (docs/guides/change-a-recipe.md)",
 	radapp.ReasonUpdating:                readOperationLog,

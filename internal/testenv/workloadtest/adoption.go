@@ -90,7 +90,7 @@ const (
 var recipeCases = []Case{
 	unreadyRecipe("a Recipe of an unknown type", "ResourceTypeNotFound", "spec.type"),
 	unreadyRecipe("a Recipe whose recipe is not registered", "RecipeNotFound", "radial recipe register"),
-	unreadyRecipe("a Recipe whose values cannot be read", "ValuesUnavailable", "spec.valuesFrom"),
+	unreadyRecipe("a Recipe whose values cannot be read", "ValuesUnavailable", "spec.valuesFrom or spec.parametersFrom"),
 	unreadyRecipe("a Recipe whose Secret cannot be written", "SecretFailed", "spec.secretName"),
 	unreadyRecipe("a Recipe that has failed", "ProvisioningFailed", "radial operation logs"),
 	blocked("a Recipe that does not allow the namespace", "radapp.io/connection-db: payments/db",
