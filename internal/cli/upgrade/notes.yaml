@@ -10,6 +10,23 @@
 - commit: "2bba977b"
   name: "0.6.0"
   notes:
+    - topic: all
+      text: >-
+        The members of a team gain access to [everything that its namespace has requested](reference/roles.md#what-a-team-sees), including
+        its deleted data. Both ends of a connection that `allowedNamespaces` permits see each other's names, team and health.
+    - topic: workloads
+      text: >-
+        `radial team create` now [moves an existing namespace's unconnected workloads](guides/second-team.md#a-namespace-that-is-already-in-use)
+        to the team's environment, and pins the namespace. Upgrade that cluster's controller first, and preview with `--dry-run`. Repeat
+        the command with `--use-existing` for a team whose workloads have stayed in `default`.
+    - topic: workloads
+      text: >-
+        `radial adopt` writes no `uses-` annotation for an edge that [the server finds](guides/dependencies.md), and such an edge changes no
+        health. Existing annotations work as before. Run the command again to list Recipes that are obsolete, or that took MySQL for SQL Server.
+    - topic: workloads
+      text: >-
+        The graph of an environment no longer links a bare name to a workload of another namespace, group and application. Write
+        `workload:NAMESPACE/NAME` for that. `radial graph -o json` now also has connections of the kind `Found`.
     - topic: templates
       text: >-
         A template or a Bicep recipe that [makes a string from a secret property](reference/template-language.md#secret-properties) now
