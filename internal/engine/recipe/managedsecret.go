@@ -21,6 +21,9 @@ import (
 // For a type with a block of secrets, the engine writes the secrets of a recipe into a managed Secret, which properties.secrets.name
 // names. That Secret is an output like those of the recipe, and the driver for templates deletes it.
 
+// SecretsProperty is the property in which a type declares its block of secrets.
+const SecretsProperty = "secrets"
+
 const (
 	managedSecretSymbol = "managedSecret"
 	managedSecretKind   = "template"
@@ -41,12 +44,12 @@ func ManagedSecretName(id core.ID) string {
 }
 
 // OwnSecretName returns the name that a recipe's values have as secrets.name, for a Secret that the recipe makes itself, or "".
-func OwnSecretName(values map[string]any) string { return core.StringAt(values, "secrets", "name") }
+func OwnSecretName(values map[string]any) string { return core.StringAt(values, SecretsProperty, "name") }
 
 // SetSecretName sets secrets.name in the properties of a resource.
 func SetSecretName(properties map[string]any, name string) {
-	others, _ := properties["secrets"].(map[string]any)
-	properties["secrets"] = jsonvalue.MergeDeeply(others, map[string]any{"name": name})
+	others, _ := properties[SecretsProperty].(map[string]any)
+	properties[SecretsProperty] = jsonvalue.MergeDeeply(others, map[string]any{"name": name})
 }
 
 // ReferencesTo returns the references to those of the keys that a resource's Secret can have.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
@@ -38,8 +39,8 @@ func (a *API) Redacted(ctx context.Context, id core.ID) ([]string, error) {
 	slices.Sort(returned)
 	for _, name := range slices.DeleteFunc(returned, IsInternalSecret) {
 		pointers = append(pointers, "/"+core.EscapePointer(name))
-		if tv != nil && tv.Schema != nil && tv.Schema.Declares("secrets") { // The built-in types declare their secrets there.
-			pointers = append(pointers, "/secrets/"+core.EscapePointer(name))
+		if tv != nil && tv.Schema != nil && tv.Schema.Declares(recipe.SecretsProperty) {
+			pointers = append(pointers, "/"+recipe.SecretsProperty+"/"+core.EscapePointer(name))
 		}
 	}
 	return pointers, nil
