@@ -30,7 +30,8 @@ const (
 	answerTimeout = time.Minute
 )
 
-var errNoAnswer = errors.New("the controller has not begun the move: check with radial doctor that it is running, and has this version")
+// ErrNoAnswer means that the controller does not run, or does not know moves.
+var ErrNoAnswer = errors.New("the controller has not begun the move: check with radial doctor that it is running, and has this version")
 
 // Cluster reads and moves the objects of one namespace, with the user's permissions.
 type Cluster struct {
@@ -89,6 +90,22 @@ func (c Cluster) Request(ctx context.Context, o Object, environment core.ID) err
 	return c.annotate(ctx, o, team.EnvironmentReference(environment))
 }
 
+// Withdraw takes back a request unless the controller has begun the move, so that a later start or upgrade of the controller moves nothing.
+func (c Cluster) Withdraw(ctx context.Context, o Object, environment core.ID) error {
+	u, err := c.objects(o.Kind).Namespace(c.Namespace).Get(ctx, o.Name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if p, _ := progressOf(u, environment); p.begun { // A move that has failed has not begun.
+		return nil
+	}
+	return c.annotate(ctx, o, nil)
+}
+
 // annotate removes the annotation if the value is nil. An object that is gone needs no move.
 func (c Cluster) annotate(ctx context.Context, o Object, value any) error {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{workload.AnnotationMoveTo: value}}})
@@ -113,7 +130,7 @@ func (c Cluster) Finish(ctx context.Context, o Object, environment core.ID) erro
 
 	watching, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	unanswered := time.AfterFunc(answerTimeout, func() { end(errNoAnswer) })
+	unanswered := time.AfterFunc(answerTimeout, func() { end(ErrNoAnswer) })
 	defer unanswered.Stop()
 
 	err := setup.WatchObject(watching, objects, o.Name, func(event watch.EventType, u *unstructured.Unstructured) (bool, error) {
@@ -135,7 +152,7 @@ func (c Cluster) Finish(ctx context.Context, o Object, environment core.ID) erro
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case watching.Err() != nil:
-		return errNoAnswer
+		return ErrNoAnswer
 	}
 	return err
 }

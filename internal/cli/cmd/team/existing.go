@@ -3,7 +3,9 @@ package team
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -66,8 +68,9 @@ func (p *planner) readContents(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	tooOld := move.ControllerObstacle(p.controllerVersion(ctx), core.Version)
 	for i, o := range outside {
-		outside[i].Obstacle = cmp.Or(o.Obstacle, p.obstacleAmong(resources, o))
+		outside[i].Obstacle = cmp.Or(o.Obstacle, p.obstacleAmong(resources, o), tooOld)
 	}
 	p.moving, p.staying = move.Split(outside)
 	if !isOpen {
@@ -82,6 +85,21 @@ func (p *planner) readContents(ctx context.Context) error {
 	p.unpinned, err = p.reasonNotToPin(ctx, resources)
 	p.pins = p.unpinned == ""
 	return err
+}
+
+// controllerVersion returns the version of the namespace's controller, or "" if the caller cannot learn it. The controller of the server's
+// own cluster is installed with the server.
+func (p *planner) controllerVersion(ctx context.Context) string {
+	if !p.namespace.IsLocal() {
+		member, _ := p.cp.API.Cluster(ctx, p.namespace.Cluster) // It is zero after an error.
+		return member.Version
+	}
+
+	var server struct {
+		Version string `json:"version"`
+	}
+	_ = p.cp.API.CallJSON(ctx, http.MethodGet, "/version", nil, nil, &server) // It stays zero after an error.
+	return server.Version
 }
 
 // reasonToLeaveAlone returns "" unless the namespace may be open on purpose.
@@ -201,7 +219,7 @@ func (p *planner) contentSteps(environment arm.Resource) (steps []step) {
 					}
 				}
 			}
-			return p.mover.Finish(ctx, o, p.environment)
+			return p.finishMove(ctx, o, alike)
 		}
 		steps = append(steps, s)
 	}
@@ -214,6 +232,17 @@ func (p *planner) contentSteps(environment arm.Resource) (steps []step) {
 		steps = append(steps, step{What: "waiting Recipes", Action: resume, run: p.wakeRecipes})
 	}
 	return steps
+}
+
+// finishMove waits for the move of one object. If the controller does not answer, it withdraws those that were requested with it.
+func (p *planner) finishMove(ctx context.Context, o move.Object, requested []move.Object) error {
+	err := p.mover.Finish(ctx, o, p.environment)
+	if errors.Is(err, move.ErrNoAnswer) {
+		for _, next := range requested {
+			err = errors.Join(err, p.mover.Withdraw(ctx, next, p.environment))
+		}
+	}
+	return err
 }
 
 func demandsApproval(environment arm.Resource, levels ...string) bool {
