@@ -202,3 +202,17 @@ func TestRecipeThatNamesThePinnedEnvironmentIsReused(t *testing.T) {
 		t.Errorf("got a connection to %q, want one to the Recipe own", got)
 	}
 }
+
+func TestAliasOfAnExternalHostGetsNoNote(t *testing.T) {
+	ns := shop(t, "env: [{name: RELAY_URL, value: 'http://relay:8025'}]")
+	ns.Services = append(ns.Services,
+		parse[corev1.Service](t, "{metadata: {name: relay, namespace: shop}, spec: {externalName: relay.example.com.}}"))
+
+	p := Propose(ns, Options{})
+	if hosts := TakeInventory([]*Proposal{p}).ExternalHosts; len(hosts) != 1 || hosts[0].Host != "relay.example.com:8025" {
+		t.Errorf("the external hosts are %v, want relay.example.com:8025", hosts)
+	}
+	if notes := strings.Join(p.Notes, "\n"); strings.Contains(notes, "relay") {
+		t.Errorf("a note names the alias:\n%s", notes)
+	}
+}

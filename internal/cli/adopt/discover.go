@@ -101,6 +101,7 @@ func (p *Proposal) place(ns Namespace, d dependency) (needsRecipe bool) {
 		return true
 	case len(d.backends) > 0:
 		d.connectBackends("")
+	case d.Service != nil && slices.ContainsFunc(a.ExternalHosts, d.isAliasOf): // The list of external hosts has it.
 	case d.Service != nil:
 		p.note("%s: %s, which selects no workload that Radial supports", a.Object, d.reason())
 	case d.Technology != nil || s.Unread || d.Related["password"].Name != "":
@@ -115,6 +116,12 @@ func (d dependency) unresolvedHost() string {
 		return strings.ToLower(d.target.Spec.ExternalName)
 	}
 	return d.Host
+}
+
+// isAliasOf reports whether the dependency's Service leads to an external host, which may have a port.
+func (d dependency) isAliasOf(external string) bool {
+	host, _, _ := strings.Cut(external, ":")
+	return host == strings.TrimSuffix(d.unresolvedHost(), ".")
 }
 
 // placeElsewhere connects a workload to a server of another namespace. Only that namespace may have a Recipe for it, because a second one
