@@ -35,21 +35,32 @@ func (h *Hub) Clients(ctx context.Context, id core.ID, name string) (arm.ClientL
 	if err := m.catchUp(ctx, nil); err != nil {
 		return arm.ClientList{}, err
 	}
+
+	selects := func(candidate core.ID) bool {
+		return candidate.Equal(id) || (id.IsZero() && strings.EqualFold(candidate.Name(), name))
+	}
+	isSubject := func(n *node) bool { return n.record != nil && selects(n.record.id) && r.subjectOf(n) != nil }
+	if !slices.ContainsFunc(m.publishedNodes(), isSubject) { // A misspelt name must not wait for all workloads to be read.
+		return newClientSearch(r, nil).answer(selects), ctx.Err()
+	}
+
 	defer m.findEdges()()
 	m.awaitFindings(ctx)
 	m.awaitClusters(ctx, m.withMembers(""))
 
-	m.mu.Lock()
-	nodes := m.allNodes()
-	m.mu.Unlock() // A check of rights may read the store.
+	nodes := m.publishedNodes()
 	if err := budget.From(ctx).Need(len(nodes)*trackedBytes + maxClients*clientBytes); err != nil {
 		return arm.ClientList{}, err
 	}
 
-	list := newClientSearch(r, nodes).answer(func(candidate core.ID) bool {
-		return candidate.Equal(id) || (id.IsZero() && strings.EqualFold(candidate.Name(), name))
-	})
-	return list, ctx.Err()
+	return newClientSearch(r, nodes).answer(selects), ctx.Err()
+}
+
+// publishedNodes returns all nodes for use without the lock, because a check of rights may read the store.
+func (m *model) publishedNodes() []*node {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.allNodes()
 }
 
 // clientSearch finds clients among the published nodes, for one caller.

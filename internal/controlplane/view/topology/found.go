@@ -114,10 +114,7 @@ func (m *model) awaitFindings(ctx context.Context) {
 
 // searchedResources returns the published resources that may be the source or the target of a found edge.
 func (m *model) searchedResources() []discovery.Resource {
-	m.mu.Lock()
-	nodes := m.allNodes()
-	m.mu.Unlock()
-
+	nodes := m.publishedNodes()
 	resources := make([]discovery.Resource, 0, len(nodes))
 	for _, n := range nodes {
 		if n.record == nil {
