@@ -95,7 +95,7 @@ func TestTeamOperatesOnlyWhatIsItsOwn(t *testing.T) {
 }
 
 func TestTeamOperatesTheApplicationThatItsChartNames(t *testing.T) {
-	c := newCompany(t, "ann", "bob", "cyd")
+	c := newCompany(t, "ann", "bob", "cyd", "dan")
 	c.run(createTeam("orders", "ann"))
 	c.run(createTeam("shop", "bob"))
 	const chart = `{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db}, ` +
@@ -118,6 +118,15 @@ func TestTeamOperatesTheApplicationThatItsChartNames(t *testing.T) {
 	c.prints("show db -e production --context ann", `Team: +orders`)
 	c.run("drift check app/blog -e production --context ann")
 	c.refuses(4, "show db -e production --context bob", "does not exist")
+	c.refuses(4, "why db --context bob", "does not exist")
+	c.prints("show app/blog --context ann", `Clients: +none is known\n +\(other teams may have further clients`)
+
+	c.run("role assign serviceAccount:dan/default GraphReader")
+	c.prints("app list --context dan", "no applications that you may read")
+	c.refuses(4, "why db --context dan", "only the outline")
+	c.refuses(4, "graph app/blog --context dan", "only the outline")
+	c.refuses(4, "why nosuch --context dan", "does not exist")
+
 	entry := uninstall("orders", "ann")
 	c.run("recovery undelete " + entry + " --yes --context ann")
 	install("orders", "ann")

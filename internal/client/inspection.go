@@ -96,3 +96,8 @@ func (c *Client) PodLog(ctx context.Context, pod arm.ClusterObject, query url.Va
 	err = c.CallJSON(ctx, http.MethodGet, arm.PodLogPath, all, nil, &log)
 	return log, err
 }
+
+// Permissions returns what the caller's roles allow for the whole plane.
+func (c *Client) Permissions(ctx context.Context) (arm.Permissions, error) {
+	return fetch[arm.Permissions](ctx, c, "your permissions", http.MethodGet, arm.PermissionsPath, apiVersionUCP, nil)
+}

@@ -55,6 +55,9 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 			if t.Empty = "There are no applications yet."; environment != "" {
 				t.Empty = fmt.Sprintf("There are no applications in environment %q.", environment)
 			}
+			if len(all) == 0 && environment == "" && !readsAll(ctx, cp) {
+				t.Empty = "There are no applications that you may read. For all that you may see, run: radial graph"
+			}
 			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Watch: hints}); err != nil {
 				return err
 			}
@@ -65,6 +68,13 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 	f.EnvironmentFlag(c, &environment, "list only the applications of this environment")
 	watch.AddFlag(f, c, "/applications")
 	return c
+}
+
+// readsAll reports whether the user may read the whole installation, or the server does not say.
+func readsAll(ctx context.Context, cp *cmdutil.ControlPlane) bool {
+	p, _ := cp.API.Permissions(ctx) // It denies nothing after an error.
+	_, denied := p.Denied["read"]
+	return !denied
 }
 
 // explainState says why a row can be both Succeeded and Failed. It is silent during a watch, which would repeat it.

@@ -55,7 +55,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 				err = exit.Usagef("--group needs an application or --environment")
 			}
 			if err != nil {
-				return err
+				return cp.Names.ExplainOutline(ctx, args, err)
 			}
 			return graphview.Show(ctx, cp, root.ParsedID, root.APIVersion, true)
 		},

@@ -135,11 +135,13 @@ func (s summary) clientFields() []string {
 		if d.HiddenClients > 0 {
 			direct = append(direct, fmt.Sprintf("%d that you may not read", d.HiddenClients))
 		}
-		if len(direct) == 0 {
-			direct = []string{"none is known"}
-		}
 	}
-	if s.PartialClients && len(direct) > 0 {
+
+	// A database that only has the annotation is a workload like any other, and all its clients may be those of other teams.
+	if len(direct) == 0 && (s.Database != nil || s.PartialClients) {
+		direct = []string{"none is known"}
+	}
+	if s.PartialClients {
 		direct = append(direct, "("+partialNote+")")
 	}
 	return []string{"Clients", strings.Join(direct, "\n"), "Indirect clients", strings.Join(indirect, "\n")}

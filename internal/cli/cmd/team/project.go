@@ -4,14 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/access"
-	"github.com/radial-project/radial/internal/cli/setup"
 )
 
 // project returns the project whose namespace the team asks for, or "".
@@ -56,9 +54,8 @@ func (p *planner) checkProjectOwner(ctx context.Context, name string) error {
 	}
 
 	// An Owner of the plane acts as an owner of every organization.
-	var permissions arm.Permissions
-	query := url.Values{"api-version": {setup.GroupVersion}}
-	if err := p.cp.API.CallJSON(ctx, http.MethodGet, arm.PermissionsPath, query, nil, &permissions); err != nil {
+	permissions, err := p.cp.API.Permissions(ctx)
+	if err != nil {
 		return err
 	}
 	if _, denied := permissions.Denied["govern"]; denied {

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/explain"
 	"github.com/radial-project/radial/internal/cli/subject"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
@@ -44,6 +45,9 @@ The exit code is 0 if the subject is ready, 1 if it is not, and 4 if it does not
 
 func runWhy(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg string) error {
 	id, err := o.Find(ctx, f, arg)
+	if core.IsCode(err, core.CodeNotFound) && f.Connection != nil {
+		return f.Connection.Names.ExplainOutline(ctx, []string{arg}, err)
+	}
 	if err != nil {
 		return err
 	}
