@@ -44,7 +44,9 @@ func ManagedSecretName(id core.ID) string {
 }
 
 // OwnSecretName returns the name that a recipe's values have as secrets.name, for a Secret that the recipe makes itself, or "".
-func OwnSecretName(values map[string]any) string { return core.StringAt(values, SecretsProperty, "name") }
+func OwnSecretName(values map[string]any) string {
+	return core.StringAt(values, SecretsProperty, "name")
+}
 
 // SetSecretName sets secrets.name in the properties of a resource.
 func SetSecretName(properties map[string]any, name string) {
