@@ -32,8 +32,8 @@
 
 - name: tenants-see-all-deleted-data
   file: internal/controlplane/protection/recovery/access.go
-  old: may(ctx, verb, r.Resource.ID)
-  new: (BROKEN || may(ctx, verb, r.Resource.ID))
+  old: d.Allowed && d.Clusters == nil && !d.ByNamespace()
+  new: (BROKEN || (d.Allowed && d.Clusters == nil && !d.ByNamespace()))
   failure: "Separation: another tenant learns .*/deletedResources"
 
 - name: window-ends-at-once
