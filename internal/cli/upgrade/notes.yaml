@@ -17,8 +17,8 @@
     - topic: workloads
       text: >-
         `radial team create` now [moves an existing namespace's unconnected workloads](guides/second-team.md#a-namespace-that-is-already-in-use)
-        to the team's environment, and pins the namespace. Upgrade that cluster's controller first, and preview with `--dry-run`. Repeat
-        the command with `--use-existing` for a team whose workloads have stayed in `default`.
+        to the team's environment, and pins the namespace. Under the approval `All`, it waits for a plan for each of them. Preview it with
+        `--dry-run`. Once the cluster's controller is upgraded, repeat it with `--use-existing` for a team whose workloads have stayed in `default`.
     - topic: workloads
       text: >-
         `radial adopt` writes no `uses-` annotation for an edge that [the server finds](guides/dependencies.md), and such an edge changes no
