@@ -634,6 +634,7 @@ export interface ResourceType {
   capabilities?: string[];
   description?: string;
   iconHash?: string;
+  replacesBuiltin?: boolean;
 }
 
 export interface Rollout {
