@@ -23,7 +23,7 @@ const (
 	requestTimeout = 15 * time.Second
 	// watchSeconds limits one request of a watch, because an API server checks permissions only when a request begins.
 	watchSeconds int64 = 300
-	pageSize           = 100
+	pageSize     int64 = 100
 )
 
 // selection names the objects of a kind in a namespace, or in the whole cluster if its name is empty. name, if set, selects one.
