@@ -229,6 +229,17 @@ var teamGuides = []struct {
 		g.take("kubectl create deployment api --image api", "kubectl annotate deployment api meta.helm.sh/release-name=backend",
 			"radial adopt -n shop --dry-run", "radial adopt -n shop", "radial wait deployment/api", "radial show api -e production")
 	}},
+	{"dependencies", func(g guides) {
+		g.take("kubectl expose deployment api --port 80", "kubectl create deployment front --image front",
+			"kubectl set env deployment/front API_URL=http://api PAYMENTS_URL=https://api.pay.example",
+			"kubectl annotate deployment front radapp.io/enabled=true radapp.io/uses-web=workload:shop/web", "radial wait deployment/front")
+		g.refused("radial show front -e production")
+		wait.For(g.t, "the member sees the found edge and the external host", func() error {
+			out := g.as("ann", "radial show front -e production")
+			return wait.Unless(strings.Contains(out, "variable API_URL") && strings.Contains(out, "api.pay.example"), "got:\n%s", out)
+		})
+		g.take("kubectl delete deployment/front service/api")
+	}},
 	{"shared-postgresql", func(g guides) {
 		server, err := pgx.ParseConfig(pgtest.Start(g.t).DSN("postgres"))
 		if err != nil {
