@@ -207,8 +207,11 @@ func (c *adoptCluster) readNeighbors(ctx context.Context, ns *adopt.Namespace, o
 		other, err := reader.readObjects(ctx, name)
 		if err != nil {
 			c.unread = append(c.unread, "the targets of some addresses are unknown: "+err.Error())
+			ns.NeighborsUnknown = true
 		}
-		ns.NeighborsUnknown = ns.NeighborsUnknown || err != nil || other.Incomplete
+		if other.Incomplete {
+			ns.NeighborsUnknown = true
+		}
 		other.Services = ns.Neighbors[name].Services
 		ns.Neighbors[name] = other
 	}

@@ -116,7 +116,10 @@ func (n *node) outline(h Health) arm.ResourceOutline {
 func (r rights) outlineEdges(n *node) (edges []arm.TopologyEdge) {
 	for _, e := range n.describe(r).Edges {
 		to, err := core.ParseID(e.To)
-		if err != nil || !isResource(to) || !isShown(to) || e.Kind == arm.EdgeRecipe {
+		if err != nil {
+			continue
+		}
+		if !isResource(to) || !isShown(to) || e.Kind == arm.EdgeRecipe {
 			continue
 		}
 
