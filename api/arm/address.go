@@ -11,7 +11,7 @@ const FoundParameter = "found"
 // AddressesPath is the path of the [AddressList] of the application or the resource in the query parameter id.
 const AddressesPath = "/planes/radius/local/providers/System.Resources/addresses"
 
-// AddressList says where the addresses in the settings of some adopted workloads lead.
+// AddressList says where the addresses in the settings of some adopted workloads lead, and at which addresses some resources are reached.
 type AddressList struct {
 	// Edges lead only to resources that the caller may read.
 	Edges []FoundEdge `json:"edges"`
@@ -19,6 +19,21 @@ type AddressList struct {
 	ExternalHosts []ExternalHost `json:"externalHosts"`
 	// Incomplete says where the server could not look, so that both lists may lack entries.
 	Incomplete []string `json:"incomplete,omitempty"`
+	// EntryPoints has those of each resource that has any, by its id. UnreadEntryPoints says where the server could not look for them.
+	EntryPoints       map[string][]EntryPoint `json:"entryPoints,omitempty"`
+	UnreadEntryPoints []string                `json:"unreadEntryPoints,omitempty"`
+	// WithoutGatewayAPI is true if a cluster of the resources has no routes, because the Gateway API is not installed in it.
+	WithoutGatewayAPI bool `json:"withoutGatewayApi,omitempty"`
+}
+
+// EntryPoint is an object through which traffic from outside the cluster reaches a resource of the same namespace.
+type EntryPoint struct {
+	// Kind is Ingress, HTTPRoute, GRPCRoute, or Service for one of the type LoadBalancer.
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+	// Addresses are those of the object that lead to this resource: URLs without paths, or else hosts with an optional port.
+	Addresses []string `json:"addresses,omitempty"`
 }
 
 // FoundEdge is an edge of the kind [EdgeFound] between the resources with the ids From and To.

@@ -145,6 +145,9 @@ type Operation struct {
 	// last changed that object, such as helm. Kubernetes does not record the user.
 	Owner   string `json:"owner,omitempty"`
 	Manager string `json:"manager,omitempty"`
+	// Adopted is true if Owner is a workload. The status Succeeded then means that Radial has recorded the change, and says nothing about
+	// the workload's rollout.
+	Adopted bool `json:"adopted,omitempty"`
 	// Plan is the name of the [Plan] that the operation carries out.
 	Plan string `json:"plan,omitempty"`
 	// Causes are the ids of the resources whose changes a refresh follows, as far as the caller may read them.

@@ -23,6 +23,8 @@ type HealthReport struct {
 	// Health and Reason are as in [TopologyNode.OverallHealth].
 	Health string `json:"health"`
 	Reason string `json:"reason,omitempty"`
+	// Stopped is as in [TopologyNode.Stopped].
+	Stopped bool `json:"stopped,omitempty"`
 	// Members are the workloads and the resources of an application, ordered by name.
 	Members []MemberHealth `json:"members,omitempty"`
 }
@@ -39,4 +41,7 @@ type MemberHealth struct {
 	Health    string `json:"health"`
 	Reason    string `json:"reason,omitempty"`
 	Detail    string `json:"detail,omitempty"`
+	Stopped   bool   `json:"stopped,omitempty"`
+	// Image is that of the container with the member's name, or else of its first one.
+	Image *ContainerImage `json:"image,omitempty"`
 }

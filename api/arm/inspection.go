@@ -19,6 +19,8 @@ type ObjectList struct {
 	Objects []ClusterObject `json:"objects"`
 	// Skipped says what the list lacks, and why.
 	Skipped []string `json:"skipped,omitempty"`
+	// UnreadEndpoints says why the objects may lack some of their endpoints.
+	UnreadEndpoints []string `json:"unreadEndpoints,omitempty"`
 }
 
 // ClusterObject is a Kubernetes object of a resource.

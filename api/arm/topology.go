@@ -55,6 +55,10 @@ type TopologyNode struct {
 	Detail string `json:"detail,omitempty"`
 	// Images are those of the containers of a workload, or of the workloads that Radial created for a resource.
 	Images []ContainerImage `json:"images,omitempty"`
+	// Stopped is true for a resource, such as a database, whose servers are all scaled to zero. It does not affect the health.
+	Stopped bool `json:"stopped,omitempty"`
+	// EntryPoints lead traffic from outside the cluster to a workload or a resource. They are set only with [FoundParameter].
+	EntryPoints []EntryPoint `json:"entryPoints,omitempty"`
 	// Backups is set for a database with backups or a schedule for them. It does not affect the health.
 	Backups *BackupStatus `json:"backups,omitempty"`
 	// Edges lead to the nodes that this one uses or has created. A target may be absent from the topology.

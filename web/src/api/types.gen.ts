@@ -303,6 +303,13 @@ export interface EffectiveRecipe {
   outputs?: unknown;
 }
 
+export interface EntryPoint {
+  kind: string;
+  namespace: string;
+  name: string;
+  addresses?: string[];
+}
+
 export interface EnvVar {
   name: string;
   value?: string;
@@ -369,6 +376,12 @@ export interface FieldChange {
   hidden?: boolean;
 }
 
+export interface ImageChange {
+  container: string;
+  before?: string;
+  after?: string;
+}
+
 export interface LogLine {
   time?: string;
   text: string;
@@ -387,6 +400,7 @@ export interface ObjectForecast {
 export interface ObjectList {
   objects: ClusterObject[];
   skipped?: string[];
+  unreadEndpoints?: string[];
 }
 
 export interface ObjectOutlook {
@@ -419,6 +433,7 @@ export interface Operation {
   author?: string;
   owner?: string;
   manager?: string;
+  adopted?: boolean;
   plan?: string;
   causes?: string[];
   changeType?: string;
@@ -635,6 +650,24 @@ export interface ResourceType {
   description?: string;
   iconHash?: string;
   replacesBuiltin?: boolean;
+}
+
+export interface Revision {
+  resource: string;
+  owner: string;
+  number: number;
+  previous: number;
+  restores?: number;
+  created?: string;
+  images?: ImageChange[];
+  variables?: VariableChange[];
+  omittedVariables?: number;
+  fields?: string[];
+}
+
+export interface RevisionList {
+  revisions: Revision[];
+  skipped?: string[];
 }
 
 export interface Rollout {
@@ -881,6 +914,8 @@ export interface TopologyNode {
   reason?: string;
   detail?: string;
   images?: ContainerImage[];
+  stopped?: boolean;
+  entryPoints?: EntryPoint[];
   backups?: BackupStatus;
   edges?: TopologyEdge[];
   incomplete?: string;
@@ -898,6 +933,11 @@ export interface Undo {
   reason?: string;
   running?: boolean;
   limited?: boolean;
+}
+
+export interface VariableChange {
+  name: string;
+  change: string;
 }
 
 export interface WhatIfChange {
