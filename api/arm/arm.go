@@ -224,6 +224,8 @@ type GraphResource struct {
 	// Team and Outline are as in a [TopologyNode], and are set only with [FoundParameter]. An outline has no provisioning state.
 	Team    string `json:"team,omitempty"`
 	Outline bool   `json:"outline,omitempty"`
+	// Stopped is as in a [TopologyNode], and is set only with [FoundParameter].
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 // These are the values of [GraphResource.Health]. It equals [TopologyNode.OverallHealth], except that a graph writes
