@@ -26,7 +26,15 @@ const (
 	//
 	//radial:tag on resources; by the server
 	TagRetained = "radapp.io/retained"
+	// TagPendingDeletion marks a retained resource whose Recipe has gone, and whose deletion nobody has approved. It holds the uid of
+	// the Recipe's namespace.
+	//
+	//radial:tag on resources; by the server
+	TagPendingDeletion = "radapp.io/pending-deletion"
 )
+
+// ReasonDeletionPending reports a resource with [TagPendingDeletion].
+const ReasonDeletionPending = "DeletionPending"
 
 // AnnotationRecovered marks an object that Radial has created again for data that has outlived it. Its value names the
 // entry of `radial recovery list`.

@@ -36,6 +36,13 @@ func (c *Client) Plans(ctx context.Context, state string) ([]arm.Plan, error) {
 	return collect[arm.Plan](ctx, c, arm.PlansPath, query, 0)
 }
 
+// PendingDeletions lists the resources that the caller may read, and whose Recipes have gone without an approval of their deletion.
+func (c *Client) PendingDeletions(ctx context.Context) ([]arm.PendingDeletion, error) {
+	var list arm.PendingDeletionList
+	_, err := c.callJSON(ctx, http.MethodGet, arm.PendingDeletionsPath, versionQuery(apiVersionPlans), nil, nil, &list)
+	return list.Value, err
+}
+
 // Plan returns a plan with its changes.
 func (c *Client) Plan(ctx context.Context, name string) (arm.Plan, error) {
 	return fetch[arm.Plan](ctx, c, "plan "+name, http.MethodGet, arm.PlansPath+"/"+name, apiVersionPlans, nil)

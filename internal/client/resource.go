@@ -46,6 +46,8 @@ type Precondition struct {
 	Manager string
 	// Predecessor is the id of the resource that this owner has used until now.
 	Predecessor string
+	// NamespaceUID is the value of [arm.QueryNamespaceUID].
+	NamespaceUID string
 }
 
 // writeQuery returns the query of a write.
@@ -54,6 +56,9 @@ func writeQuery(apiVersion string, all []Precondition) url.Values {
 	for _, p := range all {
 		if p.Plan != "" {
 			query.Set("plan", p.Plan)
+		}
+		if p.NamespaceUID != "" {
+			query.Set(arm.QueryNamespaceUID, p.NamespaceUID)
 		}
 		for name, set := range map[string]bool{
 			"force": p.Force, "rerun": p.Rerun, "move": p.Move, "forceConflicts": p.ForceConflicts,
@@ -168,6 +173,8 @@ type RemoveOptions struct {
 	Force, Retain bool
 	// Forget removes only the resource's record, and leaves all that it has created.
 	Forget bool
+	// NamespaceUID is the value of [arm.QueryNamespaceUID].
+	NamespaceUID string
 }
 
 // Remove deletes a resource, a scope or a registration.
@@ -177,6 +184,9 @@ func (c *Client) Remove(ctx context.Context, id core.ID, apiVersion string, r Re
 		h.Set(arm.HeaderOwnerUID, r.OwnerUID)
 	}
 	query := versionQuery(apiVersion)
+	if r.NamespaceUID != "" {
+		query.Set(arm.QueryNamespaceUID, r.NamespaceUID)
+	}
 	if r.Forget {
 		a, err := c.call(ctx, http.MethodPost, id.String()+"/"+arm.ActionForget, query, h, json.RawMessage("{}"))
 		if err != nil {

@@ -48,9 +48,10 @@ func IsRecord(id core.ID) bool {
 	return !strings.EqualFold(id.Type(), "System.Resources/clusters") && !strings.EqualFold(id.Type(), "System.Resources/credentials")
 }
 
-// TypeDeferredDeletion is the type of the records of data that is destroyed when its recovery window ends. A restore gives them
-// TagRestored, because that data may have returned after the backup.
+// TypeDeferredDeletion is the type of the records of data that is destroyed when its recovery window ends, and TypePlan that of plans.
+// A restore gives both TagRestored, because what they would delete may have returned after the backup.
 const (
 	TypeDeferredDeletion = "System.Resources/deferredDeletions"
+	TypePlan             = "System.Resources/plans"
 	TagRestored          = "restored"
 )

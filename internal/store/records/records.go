@@ -57,6 +57,13 @@ func (r Row) Owner() (store.RecordOwner, bool) { return store.OwnerOfRecord(r.st
 // Restored reports whether the row has [store.TagRestored].
 func (r Row) Restored() bool { return r.stored.Tags[store.TagRestored] != "" }
 
+// Confirmed returns the row without [store.TagRestored], for a record about which somebody has decided since.
+func (r Row) Confirmed() Row {
+	r.stored.Tags = maps.Clone(r.stored.Tags)
+	delete(r.stored.Tags, store.TagRestored)
+	return r
+}
+
 // Without returns the row without a sealed part.
 func (r Row) Without(part string) Row {
 	r.Sealed = maps.Clone(r.Sealed)
