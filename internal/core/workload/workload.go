@@ -52,6 +52,12 @@ func (w *Workload) Held() bool {
 	return held || w.Kind.revisionHeld(w.Object)
 }
 
+// Stopped reports whether the workload is scaled to zero and has no pod left. Such a workload is ready.
+func (w *Workload) Stopped() bool {
+	isScalable := w.Kind == Deployment || w.Kind == StatefulSet
+	return isScalable && w.Rollout.State == Ready && w.Rollout.Wanted == 0
+}
+
 // revisionHeld reports whether the API server refuses to create a revision of an object's pod template.
 func (k *Kind) revisionHeld(o fields) bool {
 	return k.Runs == Continuously && o.text("spec", "template", "metadata", "annotations", radapp.AnnotationHeldRevision) != ""
