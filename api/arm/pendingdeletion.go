@@ -2,15 +2,17 @@ package arm
 
 import "time"
 
-// PendingDeletionsPath returns a [PendingDeletionList]. It takes api-version=2023-10-01-preview.
+// PendingDeletionsPath returns a [PendingResourceDeletionList]. It takes api-version=2023-10-01-preview.
 const PendingDeletionsPath = "/planes/radius/local/providers/System.Resources/pendingDeletions"
 
 // QueryNamespaceUID is the query parameter in which a controller names the uid of its Recipe's namespace. With it, a deletion in an
-// environment with recovery.keepData never waits for approval: it succeeds, and leaves a [PendingDeletion]. A write takes that back.
+// environment with recovery.keepData never waits for approval: it succeeds, and leaves a [PendingResourceDeletion], which a
+// write takes back.
 const QueryNamespaceUID = "namespaceUid"
 
-// PendingDeletion is a resource whose Recipe has gone. It keeps running until its deletion is approved, or a Recipe takes it back.
-type PendingDeletion struct {
+// PendingResourceDeletion is a resource whose Recipe has gone. It keeps running until its deletion is approved, or a Recipe
+// takes it back.
+type PendingResourceDeletion struct {
 	ResourceID  string `json:"resourceId"`
 	Application string `json:"application,omitempty"`
 	Environment string `json:"environment,omitempty"`
@@ -25,7 +27,7 @@ type PendingDeletion struct {
 	NextStep string `json:"nextStep"`
 }
 
-// PendingDeletionList has the pending deletions of the resources that the caller may read.
-type PendingDeletionList struct {
-	Value []PendingDeletion `json:"value"`
+// PendingResourceDeletionList has the pending deletions of the resources that the caller may read.
+type PendingResourceDeletionList struct {
+	Value []PendingResourceDeletion `json:"value"`
 }

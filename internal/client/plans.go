@@ -37,8 +37,8 @@ func (c *Client) Plans(ctx context.Context, state string) ([]arm.Plan, error) {
 }
 
 // PendingDeletions lists the resources that the caller may read, and whose Recipes have gone without an approval of their deletion.
-func (c *Client) PendingDeletions(ctx context.Context) ([]arm.PendingDeletion, error) {
-	var list arm.PendingDeletionList
+func (c *Client) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDeletion, error) {
+	var list arm.PendingResourceDeletionList
 	_, err := c.callJSON(ctx, http.MethodGet, arm.PendingDeletionsPath, versionQuery(apiVersionPlans), nil, nil, &list)
 	return list.Value, err
 }
