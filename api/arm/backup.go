@@ -8,7 +8,7 @@ import (
 // BackupStatusPath is the path of a [BackupStatusList], as far as the caller may read its resources.
 const BackupStatusPath = "/planes/radius/local/providers/System.Resources/backupStatuses"
 
-// BackupStatusList is the response of [BackupStatusPath], ordered by id. It omits the resources with neither backups nor a schedule.
+// BackupStatusList is the response of [BackupStatusPath], ordered by id. It omits the resources whose status is zero.
 type BackupStatusList struct {
 	Value []ResourceBackups `json:"value"`
 }
@@ -26,6 +26,8 @@ type ResourceBackups struct {
 // BackupStatus says how the backups of a resource are doing. It is also in properties.status.backups of that resource.
 type BackupStatus struct {
 	Scheduled bool `json:"scheduled,omitempty"`
+	// ScheduleRemoved is when the resource lost its schedule. A new schedule or a later backup resets it.
+	ScheduleRemoved time.Time `json:"scheduleRemoved,omitzero"`
 	// LastBackup is when the last good backup ended, and LastProof when a backup was last restored on trial.
 	LastBackup time.Time `json:"lastBackup,omitzero"`
 	LastProof  time.Time `json:"lastProof,omitzero"`

@@ -18,6 +18,21 @@ type RecipeChange struct {
 	ConnectionSecrets *bool `json:"connectionSecrets,omitempty"`
 	// Parameters replace the registered parameters of the same names, or are merged into the values of a chart. A null removes one.
 	Parameters map[string]any `json:"parameters,omitempty"`
+	// Outputs replace the registered mapping of results. An empty object removes it.
+	Outputs map[string]any `json:"outputs,omitzero"`
+
+	// The remaining fields take effect when the change is registered, which is at the end of its rollout.
+
+	// LockParameters are added to the locked parameters, and UnlockParameters are removed from them.
+	LockParameters   []string `json:"lockParameters,omitempty"`
+	UnlockParameters []string `json:"unlockParameters,omitempty"`
+	// Rules replace the registered rules. An empty list removes them.
+	Rules []any `json:"rules,omitzero"`
+	// SecretParameters and PublicParameters are added to the registered list of that name, and removed from the other.
+	SecretParameters []string `json:"secretParameters,omitempty"`
+	PublicParameters []string `json:"publicParameters,omitempty"`
+	// DeletionPolicy is Delete or Retain. A change that has it cannot also change what the recipe creates.
+	DeletionPolicy string `json:"deletionPolicy,omitempty"`
 }
 
 // RecipeWhatIf is the body of the action whatIfRecipe.
@@ -164,6 +179,8 @@ const (
 type RecipeCheckRequest struct {
 	// Recipes has the form of properties.recipes in the environment or the recipe pack. It may omit registered recipes.
 	Recipes map[string]any `json:"recipes"`
+	// Change, in place of Recipes, asks about a registered recipe as a rollout would leave it.
+	Change *RecipeChange `json:"change,omitempty"`
 }
 
 // RecipeChecks is the response of the action checkRecipes.

@@ -24,8 +24,8 @@ const (
 	AnnotationRestoreFinished = "radapp.io/restore-finished"
 )
 
-// ConditionBackedUp is present if the database of a Recipe has backups or a schedule for them. Its message has the times of the last
-// good backup and the last proof. It does not affect Ready.
+// ConditionBackedUp is present if the database of a Recipe has backups, or has or had a schedule for them. Its message has the times of
+// the last good backup and the last proof. It does not affect Ready.
 const ConditionBackedUp = "BackedUp"
 
 // That condition is true with the first of these reasons, and unknown with the others.
@@ -46,4 +46,6 @@ const (
 	ReasonProofFailed      = "ProofFailed"
 	ReasonProofOverdue     = "ProofOverdue"
 	ReasonProofStopped     = "ProofStopped"
+	// ReasonBackupScheduleRemoved raises no alert, because the removal may be intended.
+	ReasonBackupScheduleRemoved = "BackupScheduleRemoved"
 )

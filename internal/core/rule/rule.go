@@ -141,6 +141,16 @@ func SameName(a, b string) bool {
 
 func isASCII(text string) bool { return utf8.RuneCountInString(text) == len(text) }
 
+// NamesAfter returns a list of parameters after a change has added and removed some. It ignores case, and has no name twice.
+func NamesAfter(current, added, removed []string) (names []string) {
+	for _, name := range slices.Concat(current, added) {
+		if !slices.ContainsFunc(slices.Concat(names, removed), func(other string) bool { return strings.EqualFold(name, other) }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Locks reports whether a lock covers a parameter. The lock * covers all. A parameter replaces the registered one as a whole, so
 // of a dotted name only the first part counts.
 func Locks(lock, parameter string) bool {

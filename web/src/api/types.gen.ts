@@ -39,6 +39,7 @@ export interface BackupProblem {
 
 export interface BackupStatus {
   scheduled?: boolean;
+  scheduleRemoved?: string;
   lastBackup?: string;
   lastProof?: string;
   problem?: BackupProblem;
