@@ -99,7 +99,7 @@ func (s *Service) Deferrer(ctx context.Context, job *worker.Job) (func(context.C
 }
 
 func (r *run) deferDeletion(ctx context.Context, data recipe.OutsideData) error {
-	root, err := r.rootResource(ctx)
+	root, err := r.requester(ctx, r.job)
 	if err != nil {
 		return err
 	}

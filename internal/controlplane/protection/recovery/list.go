@@ -14,6 +14,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -138,7 +139,7 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 	}
 
 	if r == nil {
-		e.RecordLost, e.CannotUndelete = true, noRecord
+		e.RecordLost, e.CannotUndelete = true, start.NoRecord
 	} else {
 		now, err := s.get(ctx, r.Resource.ID)
 		if err != nil {

@@ -142,10 +142,7 @@ func (r *run) before(ctx context.Context) (err error) {
 		return err
 	}
 	if requested != nil && requested.Deferred == nil {
-		if err := r.resumeDeferred(ctx, requested); err != nil {
-			return err
-		}
-		return r.undelete(ctx, requested.name)
+		return r.provideData(ctx, requested)
 	}
 	if r.known, err = r.recordsOf(ctx, r.resource.ID); err != nil {
 		return err
@@ -170,14 +167,7 @@ func (r *run) before(ctx context.Context) (err error) {
 
 	r.predecessor = lastUsed(r.known, r.resource.Owner)
 	r.findUnobserved(ctx)
-	if err := r.resumeDeferred(ctx, requested); err != nil {
-		return err
-	}
-	r.automatic, err = r.undeleteAutomatically(ctx)
-	if err != nil || r.automatic != nil {
-		return err
-	}
-	return r.restoreLeftPasswords(ctx)
+	return r.provideData(ctx, requested)
 }
 
 // requestedEntry returns the entry that a user has named. It is nil if there is none, or if an earlier attempt has taken all of it.

@@ -45,6 +45,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
+	"github.com/radial-project/radial/internal/controlplane/request/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -255,4 +256,18 @@ func (c *cluster) failed(err error, format string, args ...any) error {
 		return nil
 	}
 	return core.Errorf(core.CodeTarget, "cannot %s in cluster %q: %w", fmt.Sprintf(format, args...), c.name, err)
+}
+
+// requester returns the resource whose recipe has requested that of a job, at any depth, or else that of the job.
+func (s *Service) requester(ctx context.Context, job *worker.Job) (_ core.Resource, err error) {
+	op := job.Operation
+	if op.Parent == "" {
+		return job.Resource, nil
+	}
+	for op.Parent != "" {
+		if op, err = s.o.Store.Operation(ctx, op.Parent); err != nil {
+			return core.Resource{}, ignoreNotFound(err)
+		}
+	}
+	return s.get(ctx, op.ResourceID)
 }

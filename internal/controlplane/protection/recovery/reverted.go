@@ -15,8 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
-// An edit can make a resource leave its volumes without deleting it: another recipe, another name for a claim, or a value that forces
-// a replacement. Only a preview tells whether a later run asks for those volumes again.
+// This file previews a run, because only that tells whether its recipe asks for the volumes of a record.
 
 // objectOf returns what a recipe declares for a volume of the record: a custom resource, a StatefulSet or the claim itself.
 func (r *record) objectOf(v placedVolume) core.ID {
@@ -49,48 +48,8 @@ func (r *run) hasOutput(id core.ID) bool {
 	return slices.ContainsFunc(r.outputs, func(o core.Output) bool { return o.State == core.OutputCreated && o.ID.Equal(id) })
 }
 
-// dataOfRevertedEdit returns the kept volumes of the objects that the run is about to create again.
-func (r *run) dataOfRevertedEdit(ctx context.Context) (*record, []placedVolume, error) {
-	candidates := slices.DeleteFunc(slices.Clone(r.known), func(from *record) bool {
-		hasLeft := slices.ContainsFunc(from.objects(), func(id core.ID) bool { return !r.hasOutput(id) })
-		return from.Superseded || (!hasLeft && !r.repeatsRequestOf(ctx, from))
-	})
-	if len(candidates) == 0 || deployment.IsStack(r.resource.ID) {
-		return nil, nil, nil
-	}
-	if err := r.readSettings(ctx); err != nil || !(r.settings.KeepsRemovedData() || r.settings.AlwaysUndelete) {
-		return nil, nil, err
-	}
-
-	slices.SortFunc(candidates, func(a, b *record) int { return b.used().Compare(a.used()) })
-	for _, from := range candidates {
-		if !from.Resource.is(r.resource) && !r.settings.KeepsRemovedData() {
-			continue
-		}
-		wanted, err := r.wantedObjects(ctx, from)
-		if err != nil {
-			return nil, nil, err
-		}
-		if len(wanted) == 0 {
-			continue
-		}
-
-		r.reverts = true
-		volumes, err := r.unusedVolumes(ctx, from)
-		volumes = slices.DeleteFunc(volumes, func(v placedVolume) bool { return !slices.ContainsFunc(wanted, from.objectOf(v).Equal) })
-		if r.reverts = len(volumes) > 0; !r.reverts || err != nil {
-			return nil, nil, err // Older data does not take the place of this.
-		}
-		return from, volumes, r.checkSameTeam(ctx, r.resource.Owner, from, volumes)
-	}
-	return nil, nil, nil
-}
-
 // wantedObjects returns the objects of a record that the run would create empty.
 func (r *run) wantedObjects(ctx context.Context, from *record) (wanted []core.ID, _ error) {
-	if heir, err := r.isHeirOf(ctx, from, r.resource.Owner); !heir {
-		return nil, err
-	}
 	changes, err := r.preview(ctx)
 	if err != nil && !errors.Is(err, recipe.ErrNoPreview) && statusOf(r.resource).IsProvisioned() {
 		return nil, err // The run would fail too. If it did not, it might start empty.
@@ -108,10 +67,6 @@ func (r *run) wantedObjects(ctx context.Context, from *record) (wanted []core.ID
 
 // hasOtherRecipe reports whether a new resource selects a recipe that is known not to use the volumes of a record.
 func (r *run) hasOtherRecipe(ctx context.Context, from *record) bool {
-	if !r.settings.KeepsRemovedData() || deployment.IsStack(r.resource.ID) {
-		return false
-	}
-
 	changes, err := r.preview(ctx)
 	return err == nil && !slices.ContainsFunc(changes, func(c change.Change) bool {
 		unnamed := c.ID.IsZero() && c.Address != recipe.OutputsAddress && (c.Action == change.Unknown || dataloss.IsInCluster(c.Address))
@@ -137,4 +92,9 @@ func (r *run) repeatsRequestOf(ctx context.Context, from *record) bool {
 	now, _ := r.o.Provider.Open(ctx, r.resource)
 	return then.Request != nil && now != nil &&
 		bytes.Equal(jsonvalue.MustEncode(then.Request.Properties), jsonvalue.MustEncode(now.Plaintext))
+}
+
+// mayHaveLeft reports whether the resource lacks an object of a record, or may have replaced one.
+func (r *run) mayHaveLeft(ctx context.Context, from *record) bool {
+	return slices.ContainsFunc(from.objects(), func(id core.ID) bool { return !r.hasOutput(id) }) || r.repeatsRequestOf(ctx, from)
 }

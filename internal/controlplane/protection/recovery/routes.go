@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/request/boundary"
@@ -56,8 +57,6 @@ func (s *Service) queryID(r *armhttp.Request) (core.ID, error) {
 	}
 	return s.o.Provider.CanonicalID(id), nil
 }
-
-const noRecord = "the control plane has no record of its request and its passwords: restore a backup that has one"
 
 // authorize returns the record that a request names, if the caller may apply a verb to its data. It is nil if it is missing.
 func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_ *record, st rights, _ error) {
@@ -131,7 +130,7 @@ func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error
 	if err != nil {
 		return err
 	} else if from == nil {
-		return core.Errorf(core.CodeNotFound, "cannot undelete entry %s, because "+noRecord, r.Vars["name"])
+		return core.Errorf(core.CodeNotFound, "cannot undelete entry %s, because "+start.NoRecord, r.Vars["name"])
 	}
 	c, err := s.open(from)
 	if err == nil {

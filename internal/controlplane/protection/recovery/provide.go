@@ -1,0 +1,78 @@
+package recovery
+
+import (
+	"context"
+	"slices"
+
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// provideData asks [start.Decide] what the run starts on, and carries that out. requested is the entry that a user has named, or nil.
+func (r *run) provideData(ctx context.Context, requested *record) error {
+	g, err := r.gatherFacts(ctx, requested)
+	if err != nil {
+		return err
+	}
+
+	for {
+		d := start.Decide(&g.facts)
+		again := true
+		switch d.Action {
+		case start.Gather:
+			err = d.Missing.Gather(ctx)
+		case start.Return:
+			again, err = r.returnData(ctx, g, d)
+		case start.Present, start.Empty:
+			return r.restoreLeftPasswords(ctx)
+		default:
+			return d.Err(r.resource.ID.Name())
+		}
+
+		if err != nil {
+			return err
+		}
+		if !again {
+			return nil
+		}
+	}
+}
+
+// returnData brings back the entry of a decision. It returns true if it has changed the facts, so that another decision must follow.
+func (r *run) returnData(ctx context.Context, g *gatherer, d start.Decision) (again bool, _ error) {
+	c := g.candidates[d.Entry]
+	switch d.Reason {
+	case start.Requested:
+		return false, r.undelete(ctx, c.from.name)
+	case start.StillRunning:
+		return true, r.returnOutside(ctx, g, d.Entry)
+	}
+
+	r.reverts = d.Reason == start.RevertedEdit
+	err := r.bringBack(ctx, c.from, c.returning)
+	if core.IsCode(err, core.CodeConflict) {
+		d.Entry.Conflict = err.Error()
+		return true, nil
+	}
+	r.automatic = c.from
+	return false, err
+}
+
+func (r *run) returnOutside(ctx context.Context, g *gatherer, e *start.Entry) error {
+	c := g.candidates[e]
+	held, err := r.holdEntry(ctx, r.job, c.from)
+	if err != nil {
+		return err
+	}
+	if !held {
+		e.Conflict = "it is being purged or changed"
+		return nil
+	}
+	if err := r.putBack(ctx, r.job, r.protection, c.from, *c.outside); err != nil {
+		return err
+	}
+
+	g.facts.Outside = slices.DeleteFunc(g.facts.Outside, func(o *start.Outside) bool { return &o.Entry == e })
+	g.describeInventory(ctx)
+	return nil
+}
