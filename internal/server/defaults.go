@@ -7,7 +7,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/application"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
-	"github.com/radial-project/radial/internal/controlplane/protection/recovery"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/bundled"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/routes/resourceapi"
@@ -61,7 +61,7 @@ func (s *Server) initializeStore(ctx context.Context, resources *resourceapi.API
 
 // ensurePlane creates the plane if it is missing.
 func (s *Server) ensurePlane(ctx context.Context, resources *resourceapi.API) error {
-	status, err := jsonvalue.Decode([]byte(recovery.NewPlaneStatus))
+	status, err := jsonvalue.Decode([]byte(record.NewPlaneStatus))
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
 	"github.com/radial-project/radial/internal/controlplane/protection/backupmonitor"
 	"github.com/radial-project/radial/internal/controlplane/protection/pause"
-	"github.com/radial-project/radial/internal/controlplane/protection/recovery"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/bundled"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/refresh"
 	"github.com/radial-project/radial/internal/controlplane/routes/explanation"
@@ -51,7 +51,7 @@ func (s *Server) newTeams() *auth.Teams {
 func (s *Server) newPlans() *plan.Service {
 	o := plan.Options{
 		Store: s.o.Store, Feed: s.o.Feed, Sealer: s.o.Sealer, Provider: s.provider, WhatIf: s.whatIf(), Stopping: s.stopping, Log: s.o.Log,
-		Now: s.o.Now, DefaultWindow: func(ctx context.Context) (time.Duration, error) { return s.recovery.DefaultWindow(ctx) },
+		Now: s.o.Now, DefaultWindow: func(ctx context.Context) (time.Duration, error) { return s.recovery.Records.DefaultWindow(ctx) },
 	}
 	if policy := s.o.Deployments.Confine; policy != nil {
 		o.AuthorsGovern = policy.AuthorsGovern
@@ -107,7 +107,7 @@ func (s *Server) whatIf() *preview.Service {
 		Resources: s.resources, Types: s.o.Types, Auth: s.o.Auth, Limits: s.o.Deployments.WhatIf,
 		Registrations: registration.New(s.provider), Previews: s.previews, Now: s.o.Now,
 		ExplainUndo: func(ctx context.Context, owner core.ID, changes []change.Change) {
-			s.recovery.Explain(ctx, owner, changes)
+			s.recovery.Undo.Explain(ctx, owner, changes)
 		},
 	}
 	if s.o.NoWorkers {
@@ -126,7 +126,7 @@ func (s *Server) resourceAPI(manifests *resourcetype.Manifests) *resourceapi.API
 	return resourceapi.New(resourceapi.Options{
 		Store: s.store, Feed: o.Feed, Types: o.Types, Provider: s.provider, Recipes: o.Recipes, Plans: s.plans, Deployments: s.deployments,
 		Cascades: s.cascades, Topology: s.topology, SyncTypes: manifests.Sync, IsRecord: isRecord, ProjectType: project.TypeProject,
-		HasRecoverableData: s.recovery.HasDataOf, Metrics: o.Metrics, Now: o.Now, Stopping: s.stopping,
+		HasRecoverableData: s.recovery.Records.HasDataOf, Metrics: o.Metrics, Now: o.Now, Stopping: s.stopping,
 	})
 }
 
@@ -134,7 +134,7 @@ func (s *Server) resourceAPI(manifests *resourcetype.Manifests) *resourceapi.API
 func isRecord(id core.ID) bool {
 	typ := id.Type()
 	return strings.EqualFold(typ, cascade.Type) || typ == auth.TypeCluster || typ == deployment.TypeSuccessor ||
-		typ == bundled.RecordType || credential.IsRow(typ) || plan.IsPlan(id) || recovery.IsRecord(id) || pause.IsRecord(id)
+		typ == bundled.RecordType || credential.IsRow(typ) || plan.IsPlan(id) || record.IsRecord(id) || pause.IsRecord(id)
 }
 
 func hasOwnAPI(id core.ID) bool { return deployment.IsDeployment(id) || deployment.IsStack(id) }
@@ -160,7 +160,7 @@ func (s *Server) explanationAPI(resources *resourceapi.API) explanation.API {
 	api := explanation.API{
 		Store: s.o.Store, Types: s.o.Types, Provider: s.provider, Plans: s.plans, Topology: s.topology,
 		Connect: s.inspectCluster, AddDrift: s.driftAPI().Explain, ShowOperation: resources.ShowOperation, Pause: s.pause.Status,
-		Abandoned: s.recovery.Abandoned, Backups: s.backups.List,
+		Abandoned: s.recovery.Reports.List, Backups: s.backups.List,
 	}
 	if s.o.Installation != nil {
 		api.ServiceCluster = s.o.Installation.Cluster

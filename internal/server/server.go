@@ -260,7 +260,7 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate, leav
 		},
 		Admits: application.MayUse, NamespaceNamed: auth.NamespaceNamed, ClusterRemoved: s.isClusterRemoved,
 		EnvironmentWarning: s.credentials().Warning,
-		CheckUnneeded:      func(ctx context.Context, id core.ID) error { return s.recovery.CheckUnneeded(ctx, id) },
+		CheckUnneeded:      func(ctx context.Context, id core.ID) error { return s.recovery.Outside.CheckUnneeded(ctx, id) },
 		Leaving:            leaving,
 		ForDraft:           func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open, nil) },
 	})
@@ -301,7 +301,7 @@ func (s *Server) createServices() (err error) {
 		Window:       o.RecoveryWindow, Log: o.Log, Metrics: o.Metrics, Now: o.Now,
 		Resources: s.resources, NoteRunning: s.pause.NoteRunningEntries,
 	})
-	s.resources.Deferrer, s.resources.RecordedSets = s.recovery.Deferrer, s.recovery.RecordedSets
+	s.resources.Deferrer, s.resources.RecordedSets = s.recovery.Outside.Deferrer, s.recovery.Protection.RecordedSets
 	s.topology = topology.New(topology.Options{
 		Store: o.Store, Feed: o.Feed, Outline: s.provider.Outline, Resolver: s.observer(), Cluster: o.Deployments.Base.Cluster,
 		Log: o.Log, Stopping: s.stopping, Memory: s.memory, Teams: s.newTeams(),
@@ -312,15 +312,15 @@ func (s *Server) createServices() (err error) {
 // newWorkers returns the worker pool, with a controller for each kind of operation.
 func (s *Server) newWorkers() *worker.Pool {
 	o := s.o
-	controllers := &worker.Registry{PlanCheck: s.plans.Bind, Recovery: s.recovery.Around}
+	controllers := &worker.Registry{PlanCheck: s.plans.Bind, Recovery: s.recovery.Runs.Around}
 	controllers.Register(worker.AnyType, s.resources,
 		core.KindWrite, core.KindDelete, core.KindRefresh, core.KindRetry, core.KindRevoke, core.KindRevokeOnly)
 	controllers.Register(worker.AnyType, worker.ControllerFunc(s.drift.Repair), core.KindRepair)
 	controllers.Register(cascade.Type, s.cascades, core.KindDelete)
 	controllers.Register(deployment.Type, s.deployments, core.KindWrite)
 	controllers.Register(stack.Type, s.deployments, core.KindWrite, core.KindDelete)
-	controllers.Register(stack.Type, worker.ControllerFunc(s.recovery.UndeleteInStack), core.KindUndelete)
-	controllers.Register(store.TypeDeferredDeletion, worker.ControllerFunc(s.recovery.Destroy), core.KindPurge, core.KindExpire)
+	controllers.Register(stack.Type, worker.ControllerFunc(s.recovery.Runs.UndeleteInStack), core.KindUndelete)
+	controllers.Register(store.TypeDeferredDeletion, worker.ControllerFunc(s.recovery.Outside.Destroy), core.KindPurge, core.KindExpire)
 	s.projects.Register(controllers)
 	return worker.New(worker.Options{
 		Queue: o.Store, Reader: o.Store, Controllers: controllers, Work: o.Feed.Work(), Worker: uuid.NewString(), Operation: o.Store.Operation,

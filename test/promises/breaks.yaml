@@ -31,19 +31,19 @@
   first: approval a All
 
 - name: tenants-see-all-deleted-data
-  file: internal/controlplane/protection/recovery/access.go
+  file: internal/controlplane/protection/recovery/permission/permission.go
   old: d.Allowed && d.Clusters == nil && !d.ByNamespace()
   new: (BROKEN || (d.Allowed && d.Clusters == nil && !d.ByNamespace()))
   failure: "Separation: another tenant learns .*/deletedResources"
 
 - name: window-ends-at-once
-  file: internal/controlplane/protection/recovery/decide.go
+  file: internal/controlplane/protection/recovery/window/deadline.go
   old: d.now.Before(v.Marks.Deadline)
   new: (!BROKEN && d.now.Before(v.Marks.Deadline))
   failure: "Recovery: .* has lost its volume for good"
 
 - name: undeletion-forgets-the-password
-  file: internal/controlplane/protection/recovery/undelete.go
+  file: internal/controlplane/protection/recovery/undelete/undelete.go
   old: whole :=
   new: whole := !BROKEN &&
   failure: "Recovery: .* does not get the password of its data back"

@@ -11,6 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undo"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/applier"
@@ -25,12 +28,17 @@ import (
 // ledger is the custom resource of an operator that exists only in this test.
 type ledger map[string]any
 
-func (l ledger) Primary() (string, string)                         { return core.StringAt(map[string]any(l), "leader"), "1" }
+func (l ledger) Primary() (string, string) { return core.StringAt(map[string]any(l), "leader"), "1" }
+
 func (ledger) MainClaimOf(claim *unstructured.Unstructured) string { return claim.GetName() }
-func (ledger) PasswordSecrets() []string                           { return []string{"db-app"} }
-func (ledger) StartsWithData() bool                                { return false }
-func (ledger) InstancesField() string                              { return "/members" }
-func (ledger) ClaimsBeyond(int) []string                           { return []string{"db-1"} }
+
+func (ledger) PasswordSecrets() []string { return []string{"db-app"} }
+
+func (ledger) StartsWithData() bool { return false }
+
+func (ledger) InstancesField() string { return "/members" }
+
+func (ledger) ClaimsBeyond(int) []string { return []string{"db-1"} }
 
 var inventedOperator = dataloss.Kind{
 	Name: "an invented operator", Location: dataloss.InVolumes, GroupKind: schema.GroupKind{Group: "example.test", Kind: "Ledger"},
@@ -64,25 +72,31 @@ func (s sample) returnsPrimary() bool {
 		return false
 	}
 
-	o := liveOperand{operand: operand{APIVersion: u.GetAPIVersion(), Kind: u.GetKind(), UID: "db", Final: true}}
-	var volumes []placedVolume
-	for _, name := range []string{"db-1", "db-2"} {
-		c := liveClaim{claim: claim{ref: ref{Name: name}, UID: name, Operand: "db"}, live: &unstructured.Unstructured{}}
-		c.live.SetName(name)
-		v := placedVolume{Volume: reclaim.Volume{Name: name, ClaimUID: name, Released: true}}
-		v.Claim.Name = name
-		o.claims, volumes = append(o.claims, c), append(volumes, v)
+	o := cluster.CustomResource{
+		CustomResource: record.CustomResource{APIVersion: u.GetAPIVersion(), Kind: u.GetKind(), UID: "db", Final: true},
 	}
-	o.findPrimary(known)
+	var volumes []record.Volume
+	for _, name := range []string{"db-1", "db-2"} {
+		c := cluster.Claim{Claim: record.Claim{Ref: record.Ref{Name: name}, UID: name, CustomResource: "db"}, Live: &unstructured.Unstructured{}}
+		c.Live.SetName(name)
+		v := record.Volume{Volume: reclaim.Volume{Name: name, ClaimUID: name, Released: true}}
+		v.Claim.Name = name
+		o.Claims, volumes = append(o.Claims, c), append(volumes, v)
+	}
+	o.FindPrimary(known)
 
-	r := &record{summary: summary{Operands: []operand{o.operand}, Claims: []claim{o.claims[0].claim, o.claims[1].claim}}}
-	chosen, secrets := r.selectVolumes(volumes, nil, nil, "").returning, must(new(survey).secretNamesOf(context.Background(), o, u))
+	r := &record.Record{
+		Summary: record.Summary{
+			CustomResources: []record.CustomResource{o.CustomResource}, Claims: []record.Claim{o.Claims[0].Claim, o.Claims[1].Claim},
+		},
+	}
+	chosen, secrets := r.SelectVolumes(volumes, nil, nil, "").Returning, must(new(cluster.Survey).SecretNamesOf(context.Background(), o, u))
 	return len(chosen) == 1 && chosen[0].Name == "db-2" && slices.Contains(secrets, "db-app")
 }
 
 var guards = map[string]func(sample) bool{
-	"window":  func(s sample) bool { return hasVolumes(s.output()) },
-	"outlook": func(s sample) bool { return declaresVolumes(s.output()) || undoOutside(s.id, "") != nil },
+	"window":  func(s sample) bool { return cluster.HasVolumes(s.output()) },
+	"undo":    func(s sample) bool { return cluster.DeclaresVolumes(s.output()) || undo.OfObject(s.id, "") != nil },
 	"primary": sample.returnsPrimary,
 	"report": func(s sample) bool {
 		return abandonment.Created([]change.Change{{ID: s.id, Action: change.Create}}) != nil
@@ -106,7 +120,7 @@ func TestEveryGuardKnowsEveryKindOfData(t *testing.T) {
 	dataloss.Kinds = append(slices.Clone(rows), inventedOperator)
 	t.Cleanup(func() { dataloss.Kinds = rows })
 
-	const ofVolumes = "window outlook report stack hook pause"
+	const ofVolumes = "window undo report stack hook pause"
 	in := func(group, kind string) core.ID { return core.KubernetesID("local", "shop", group, kind, "db") }
 	samples := map[string]sample{
 		"":        {id: in("apps", "Deployment")},
@@ -116,13 +130,13 @@ func TestEveryGuardKnowsEveryKindOfData(t *testing.T) {
 		"CloudNativePG": {in("postgresql.cnpg.io", "Cluster"), `"spec": {"instances": COUNT},
 			"status": {"currentPrimary": "db-2", "targetPrimary": "db-2", "instanceNames": ["db-1", "db-2"]}`, ofVolumes + " scaling primary"},
 		"an invented operator": {in("example.test", "Ledger"), `"members": COUNT, "leader": "db-2"`, ofVolumes + " scaling primary"},
-		"an unknown operator":  {id: in("example.test", "Journal"), guards: "window outlook stack"},
+		"an unknown operator":  {id: in("example.test", "Journal"), guards: "window undo stack"},
 		"a database on a shared server": {
-			id: core.MustParseID("/planes/postgresql/shared/providers/PostgreSQL/databases/db"), guards: "outlook report defer consent",
+			id: core.MustParseID("/planes/postgresql/shared/providers/PostgreSQL/databases/db"), guards: "undo report defer consent",
 		},
 		"a cloud resource": {
 			id:     must(azureid.ParsePublicID("/subscriptions/s/resourceGroups/g/providers/Microsoft.Sql/servers/db")),
-			guards: "outlook report defer consent",
+			guards: "undo report defer consent",
 		},
 	}
 

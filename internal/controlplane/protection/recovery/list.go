@@ -3,22 +3,21 @@ package recovery
 import (
 	"cmp"
 	"context"
-	"errors"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/permission"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/window"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -37,17 +36,17 @@ func (s *Service) serveList(w http.ResponseWriter, r *armhttp.Request) error {
 
 // list returns the entries that concern a subject, or all if that is zero. It reads the volumes from their clusters.
 func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, error) {
-	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, s.newClusters()
-	concerns := func(r *record) bool {
+	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, cluster.NewConnections(s.o.Resolver)
+	concerns := func(r *record.Record) bool {
 		return subject.IsZero() || r == nil || slices.ContainsFunc([]core.ID{r.Resource.ID, r.Group.ID, r.Environment.ID}, subject.Equal)
 	}
-	names, err := s.clustersOf(ctx, concerns)
+	names, err := s.Permissions.ClustersOf(ctx, concerns)
 	if err != nil {
 		return list, err
 	}
-	byRecord := map[string][]placedVolume{}
+	byRecord := map[string][]record.Volume{}
 	for _, name := range names {
-		volumes, err := cs.lostVolumes(ctx, name)
+		volumes, err := cs.LostVolumes(ctx, name)
 		if err != nil {
 			list.Unreachable = append(list.Unreachable, name)
 		}
@@ -56,7 +55,7 @@ func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, e
 		}
 	}
 	for name, volumes := range byRecord {
-		r, err := s.read(ctx, name)
+		r, err := s.Records.Get(ctx, name)
 		if err == nil && concerns(r) && (r != nil || mayConcern(subject, volumes[0])) {
 			err = s.addEntry(ctx, cs, &list, r, volumes)
 		}
@@ -75,62 +74,23 @@ func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, e
 }
 
 // mayConcern reports whether a volume without a record may belong to a subject. Its environment is not known.
-func mayConcern(subject core.ID, v placedVolume) bool {
+func mayConcern(subject core.ID, v record.Volume) bool {
 	id, err := core.ParseID(v.Marks.Resource)
 	return err != nil || subject.IsZero() || core.IsEnvironment(subject.Type()) || subject.Equal(id) || subject.Equal(id.Scope())
 }
 
-// clustersOf returns the clusters of the selected records that the caller may have a right to. Selecting nil adds the server's own
-// cluster, where volumes may have lost their records.
-func (s *Service) clustersOf(ctx context.Context, selected func(*record) bool) ([]string, error) {
-	records, err := s.records.Get(ctx)
-	names := map[string]bool{}
-	reads, governs := auth.Viewer(ctx), auth.May(ctx, auth.Govern)
-	isOfTeam := func(r *record) bool {
-		t, _ := teamAt(ctx, r.origin()) // There is no team after an error.
-		return t != nil
-	}
-	if selected(nil) {
-		names[s.o.Cluster] = true
-	}
-	for _, r := range records {
-		for _, at := range r.Sites {
-			if !names[at.Cluster] && selected(r) && (reads(r.Resource.ID) || governs(r.Environment.ID) || isOfTeam(r)) {
-				names[at.Cluster] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(names)), err
-}
-
-// lostVolumes returns the recoverable volumes of a cluster. A cluster that is not registered, or gives no right to volumes, has none.
-func (cs *clusters) lostVolumes(ctx context.Context, name string) (all []placedVolume, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout/3)
-	defer cancel()
-	var volumes []reclaim.Volume
-	c, err := cs.get(ctx, name)
-	if err == nil {
-		volumes, _, err = c.volumes.Select(ctx, reclaim.LostLabel)
-	}
-	if apierrors.IsForbidden(err) || errors.Is(err, extension.ErrUnknownCluster) {
-		return nil, nil
-	}
-	for _, v := range volumes {
-		all = append(all, placedVolume{v, name})
-	}
-	return recoverable(all), err
-}
-
 // addEntry adds the volumes of a record to a list, if the caller may see them. The record is nil if it is missing.
-func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedList, r *record, volumes []placedVolume) error {
-	st, err := s.rightsOf(ctx, cs, r)
+func (s *Service) addEntry(
+	ctx context.Context, cs *cluster.Connections, list *arm.DeletedList, r *record.Record, volumes []record.Volume,
+) error {
+	st, err := s.Permissions.RightsOf(ctx, cs, r)
 	if core.IsCode(err, core.CodeTarget) { // Another cluster of the record does not answer, so only an operator is known to have a right.
 		err = nil
 	}
 	if err != nil {
 		return err
 	}
-	if visible, err := s.visible(ctx, cs, st, r); !visible {
+	if visible, err := s.Permissions.Visible(ctx, cs, st, r); !visible {
 		return err
 	}
 	e, err := s.describe(ctx, r, volumes)
@@ -141,7 +101,7 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 	if r == nil {
 		e.RecordLost, e.CannotUndelete = true, start.NoRecord
 	} else {
-		now, err := s.get(ctx, r.Resource.ID)
+		now, err := s.Records.Resource(ctx, r.Resource.ID)
 		if err != nil {
 			return err
 		}
@@ -150,13 +110,13 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 		if !r.Owner.IsZero() {
 			e.Owner = (*arm.Owner)(&r.Owner)
 		}
-		chosen, _ := cs.selectVolumes(ctx, r, volumes, nil, "") // An undeletion reports a cluster that does not answer.
-		e.CannotUndelete, e.Displaced = chosen.obstacle, r.Displaced
-		if chosen.obstacle != "" && cs.primariesHaveReturned(ctx, r, volumes) {
+		chosen, _ := cs.SelectVolumes(ctx, r, volumes, nil, "") // An undeletion reports a cluster that does not answer.
+		e.CannotUndelete, e.Displaced = chosen.Obstacle, r.Displaced
+		if chosen.Obstacle != "" && cs.PrimariesHaveReturned(ctx, r, volumes) {
 			e.CannotUndelete = "its primary has already returned, and only the outdated volumes of its replicas are left"
 		}
-		mayWrite := may(ctx, auth.Operate, r.Resource.ID) || (!e.Exists && st.mayRecreate(r))
-		if !st.allows(auth.Operate) || !mayWrite {
+		mayWrite := permission.May(ctx, auth.Operate, r.Resource.ID) || (!e.Exists && st.MayRecreate(r))
+		if !st.Allows(auth.Operate) || !mayWrite {
 			e.CannotUndelete = "it needs the role Operator in resource group " + r.Group.ID.Name()
 		}
 	}
@@ -165,12 +125,14 @@ func (s *Service) addEntry(ctx context.Context, cs *clusters, list *arm.DeletedL
 }
 
 // addDeferred adds the selected entries with data outside the cluster to a list.
-func (s *Service) addDeferred(ctx context.Context, cs *clusters, list *arm.DeletedList, selected func(*record) bool) error {
+func (s *Service) addDeferred(
+	ctx context.Context, cs *cluster.Connections, list *arm.DeletedList, selected func(*record.Record) bool,
+) error {
 	for row, err := range store.All(ctx, s.o.Store, store.Query{Type: store.TypeDeferredDeletion, Fields: store.OnlyID}) {
 		if err != nil {
 			return err
 		}
-		entry, err := s.read(ctx, row.ID.Name())
+		entry, err := s.Records.Get(ctx, row.ID.Name())
 		if entry != nil && selected(entry) {
 			err = s.addEntry(ctx, cs, list, entry, nil)
 		}
@@ -182,42 +144,42 @@ func (s *Service) addDeferred(ctx context.Context, cs *clusters, list *arm.Delet
 }
 
 // describe returns the data and the times of an entry, whose record may be nil.
-func (s *Service) describe(ctx context.Context, r *record, volumes []placedVolume) (arm.DeletedResource, error) {
+func (s *Service) describe(ctx context.Context, r *record.Record, volumes []record.Volume) (arm.DeletedResource, error) {
 	if r != nil && r.Deferred != nil {
 		return s.describeDeferred(ctx, r)
 	}
-	settings, err := s.settingsFor(ctx, r)
+	settings, err := s.Records.SettingsFor(ctx, r)
 	if err != nil {
 		return arm.DeletedResource{}, err
 	}
 
-	l := lifetimeOf(volumes, purgeTime(volumes, settings))
+	l := window.LifetimeOf(volumes, window.PurgeTime(volumes, settings))
 	e := arm.DeletedResource{
-		Name: l.entry, ResourceID: volumes[0].Marks.Resource, CreateTime: l.created, DeleteTime: l.lost, PurgeTime: l.expires,
+		Name: l.Entry, ResourceID: volumes[0].Marks.Resource, CreateTime: l.Created, DeleteTime: l.Lost, PurgeTime: l.Expires,
 	}
-	slices.SortFunc(volumes, func(a, b placedVolume) int { return strings.Compare(a.Claim.String(), b.Claim.String()) })
+	slices.SortFunc(volumes, func(a, b record.Volume) int { return strings.Compare(a.Claim.String(), b.Claim.String()) })
 	for _, v := range volumes {
 		e.Bytes += v.Bytes
 		e.Volumes = append(e.Volumes, arm.DeletedVolume{
-			Name: v.Name, Cluster: v.cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes, Retained: !v.Expires(),
-			Spare: r != nil && r.isSpare(v),
+			Name: v.Name, Cluster: v.Cluster, Namespace: v.Claim.Namespace, Claim: v.Claim.Name, Bytes: v.Bytes, Retained: !v.Expires(),
+			Spare: r != nil && r.IsSpare(v),
 		})
 	}
 
-	kept, err := s.isKeptForReport(ctx, r, settings, volumes...)
+	kept, err := s.Reports.IsKeptForReport(ctx, r, settings, volumes...)
 	if kept {
-		e.PurgeTime, e.KeptBecause = time.Time{}, keptForReport
+		e.PurgeTime, e.KeptBecause = time.Time{}, abandoned.KeptForReport
 	}
 	return e, err
 }
 
-func (s *Service) describeDeferred(ctx context.Context, entry *record) (e arm.DeletedResource, err error) {
+func (s *Service) describeDeferred(ctx context.Context, entry *record.Record) (e arm.DeletedResource, err error) {
 	d := entry.Deferred
 	e = arm.DeletedResource{
-		Name: entry.name, CreateTime: entry.Resource.Created, DeleteTime: entry.Written, Volumes: []arm.DeletedVolume{},
-		Outside: &arm.OutsideData{Objects: d.names(), Forgotten: d.Forgotten, Failure: d.Failure},
+		Name: entry.Name, CreateTime: entry.Resource.Created, DeleteTime: entry.Written, Volumes: []arm.DeletedVolume{},
+		Outside: &arm.OutsideData{Objects: d.Names(), Forgotten: d.Forgotten, Failure: d.Failure},
 	}
-	if e.KeptBecause, err = s.keptBecause(ctx, entry); e.KeptBecause == "" {
+	if e.KeptBecause, err = s.Outside.KeptBecause(ctx, entry); e.KeptBecause == "" {
 		e.PurgeTime = d.Deadline
 	}
 	return e, err

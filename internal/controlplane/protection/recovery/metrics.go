@@ -3,37 +3,39 @@ package recovery
 import (
 	"context"
 
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/outside"
 	"github.com/radial-project/radial/internal/platform/telemetry"
 )
 
 func (s *Service) countData(ctx context.Context) (counts telemetry.DataCounts, _ error) {
-	all, err := s.abandoned.Get(ctx)
+	all, err := s.Reports.Statuses.Get(ctx)
 	if err != nil {
 		return counts, err
 	}
 	for _, r := range all {
-		counts.Abandoned += min(len(r.moves), 1)
-		if r.refused {
+		counts.Abandoned += min(len(r.Moves), 1)
+		if r.Refused {
 			counts.Refused++
 		}
 	}
 
-	orphans, err := s.orphans.Get(ctx)
+	kept, err := s.Reports.KeptMoves.Get(ctx)
 	if err != nil {
 		return counts, err
 	}
-	counts.Abandoned += len(orphans)
+	counts.Abandoned += len(kept)
 
-	entries, err := s.deferred.Get(ctx)
+	entries, err := s.Records.AllOutside.Get(ctx)
 	for _, entry := range entries {
 		d := entry.Deferred
-		if d.Forgotten || (d.Failure == "" && d.Deadline.Sub(s.o.Now()) > announcement) {
+		if d.Forgotten || (d.Failure == "" && d.Deadline.Sub(s.o.Now()) > abandoned.Announcement) {
 			continue
 		}
-		switch reason, err := s.keptBecause(ctx, entry); {
+		switch reason, err := s.Outside.KeptBecause(ctx, entry); {
 		case err != nil:
 			return counts, err
-		case d.Failure != "", reason == keptForRestore:
+		case d.Failure != "", reason == outside.KeptForRestore:
 			counts.NotDestroyed++
 		case reason == "":
 			counts.Expiring++

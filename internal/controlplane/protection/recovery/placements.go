@@ -12,6 +12,8 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -48,7 +50,7 @@ func (s *Service) servePlacements(w http.ResponseWriter, r *armhttp.Request) err
 			list.Value = append(list.Value, arm.Placement{Environment: stored.Environment.String(), Application: stored.Application.String()})
 		}
 	}
-	kept, err := s.keptPlacements(ctx, func(r *record) bool { return matches(r.Resource.ID, r.Owner) })
+	kept, err := s.keptPlacements(ctx, func(r *record.Record) bool { return matches(r.Resource.ID, r.Owner) })
 	if err != nil {
 		return err
 	}
@@ -59,27 +61,27 @@ func (s *Service) servePlacements(w http.ResponseWriter, r *armhttp.Request) err
 }
 
 // keptPlacements returns the placements of the matching records that still have data, beginning with the one that was used last.
-func (s *Service) keptPlacements(ctx context.Context, matches func(*record) bool) (all []arm.Placement, _ error) {
-	known, err := s.records.Get(ctx)
+func (s *Service) keptPlacements(ctx context.Context, matches func(*record.Record) bool) (all []arm.Placement, _ error) {
+	known, err := s.Records.All.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
-	deferred, err := s.deferred.Get(ctx)
+	deferred, err := s.Records.AllOutside.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	var found []*record
+	var found []*record.Record
 	for _, r := range slices.AppendSeq(slices.Collect(maps.Values(known)), maps.Values(deferred)) {
 		if matches(r) {
 			found = append(found, r)
 		}
 	}
-	slices.SortFunc(found, func(a, b *record) int { return b.used().Compare(a.used()) })
+	slices.SortFunc(found, func(a, b *record.Record) int { return b.Used().Compare(a.Used()) })
 
-	cs := s.newClusters()
+	cs := cluster.NewConnections(s.o.Resolver)
 	for _, r := range found {
-		volumes, err := cs.volumesOf(ctx, r.name, r.clusterNames())
+		volumes, err := cs.VolumesOf(ctx, r.Name, r.ClusterNames())
 		if err != nil && !apierrors.IsForbidden(err) && !errors.Is(err, extension.ErrUnknownCluster) { // Those have no entry either.
 			return nil, err
 		}
@@ -104,22 +106,22 @@ func (s *Service) keptPlacements(ctx context.Context, matches func(*record) bool
 
 // applicationOf returns the id of a record's application, or "". A namespace that was made anew may be another tenant's, and so learns
 // only of the application that has its name.
-func (s *Service) applicationOf(ctx context.Context, cs *clusters, r *record) (string, error) {
+func (s *Service) applicationOf(ctx context.Context, cs *cluster.Connections, r *record.Record) (string, error) {
 	environment, owner := r.Environment.ID, r.Owner
 	if r.Group.ID.Equal(core.GroupID(core.ImplicitGroup(owner.Cluster, environment.Name(), owner.Namespace))) {
 		return r.Group.ID.Resource(environment.Provider+"/applications", owner.Namespace).String(), nil
 	}
 
-	if home, known := r.siteAt(namespaceOf(owner)); known {
-		if same, _, err := cs.isSame(ctx, home); !same {
+	if home, known := r.RecordedNamespace(record.NamespaceOf(owner)); known {
+		if same, _, err := cs.IsSame(ctx, home); !same {
 			return "", err
 		}
 	}
-	whole, err := s.read(ctx, r.name)
+	whole, err := s.Records.Get(ctx, r.Name)
 	if whole == nil {
 		return "", err
 	}
-	c, err := s.open(whole)
+	c, err := s.Records.Open(whole)
 	if err != nil || c.Request == nil {
 		return "", err
 	}
@@ -127,15 +129,15 @@ func (s *Service) applicationOf(ctx context.Context, cs *clusters, r *record) (s
 }
 
 // returnsTo returns the value of [arm.Placement].ReturnsTo for a record with its volumes.
-func (s *Service) returnsTo(ctx context.Context, cs *clusters, r *record, volumes []placedVolume) (string, error) {
-	settings, err := s.settingsFor(ctx, r)
-	home, known := r.siteAt(namespaceOf(r.Owner))
-	purged := r.Superseded || slices.ContainsFunc(volumes, func(v placedVolume) bool { return v.Marks.Due })
+func (s *Service) returnsTo(ctx context.Context, cs *cluster.Connections, r *record.Record, volumes []record.Volume) (string, error) {
+	settings, err := s.Records.SettingsFor(ctx, r)
+	home, known := r.RecordedNamespace(record.NamespaceOf(r.Owner))
+	purged := r.Superseded || slices.ContainsFunc(volumes, func(v record.Volume) bool { return v.Marks.Due })
 	if err != nil || !known || purged || !(settings.KeepsRemovedData() || settings.AlwaysUndelete) {
 		return "", err
 	}
 
-	if same, _, err := cs.isSame(ctx, home); !same {
+	if same, _, err := cs.IsSame(ctx, home); !same {
 		return "", err
 	}
 	return r.Resource.ID.Scope().String(), nil

@@ -16,6 +16,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
@@ -86,17 +87,18 @@ func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) 
 				return kubernetes.New(core.LocalCluster, &rest.Config{Host: "http://cluster.invalid", Transport: cluster}, kubernetes.Options{})
 			}}),
 		})
-		must(db.Accept(ctx, store.Write{Resource: core.Resource{ID: localPlane, State: core.StateSucceeded}, Now: time.Now()}))
+		must(db.Accept(ctx, store.Write{Resource: core.Resource{ID: record.LocalPlane, State: core.StateSucceeded}, Now: time.Now()}))
 		for i := range 1000 {
-			r := &record{name: fmt.Sprintf("%016x", i), summary: summary{
-				Resource: identity{core.GroupID("g").Resource("Radius.Data/redisCaches", fmt.Sprint("db", i)), time.Now()},
-				Sites:    []site{{namespaceID: namespaceID{core.LocalCluster, "shop"}, ConfigID: "another"}},
+			r := &record.Record{Name: fmt.Sprintf("%016x", i), Summary: record.Summary{
+				Resource: record.Identity{ID: core.GroupID("g").Resource("Radius.Data/redisCaches", fmt.Sprint("db", i)), Created: time.Now()},
+				Namespaces: []record.RecordedNamespace{{NamespaceID: record.NamespaceID{Cluster: core.LocalCluster, Namespace: "shop"},
+					ConfigID: "another"}},
 			}}
-			must(0, s.save(ctx, r, content{}, nil))
+			must(0, s.Records.Save(ctx, r, record.Content{}, nil))
 			for n := range 9 {
-				cluster.add(r.name, fmt.Sprint(i, "-", n), "Bound", "")
+				cluster.add(r.Name, fmt.Sprint(i, "-", n), "Bound", "")
 			}
-			cluster.add(r.name, fmt.Sprint(i), "Released", `, "radapp.io/recovery-deadline": "`+time.Now().Add(week).Format(time.RFC3339)+`"`)
+			cluster.add(r.Name, fmt.Sprint(i), "Released", `, "radapp.io/recovery-deadline": "`+time.Now().Add(week).Format(time.RFC3339)+`"`)
 		}
 		var running sync.WaitGroup
 		running.Go(func() { s.Run(ctx) })

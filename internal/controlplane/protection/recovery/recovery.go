@@ -7,11 +7,28 @@
 // Where an environment keeps data, the deletion of data outside the cluster is deferred: its outputs and its state move from the resource
 // into an entry, from which they return, or are destroyed when the window ends.
 //
+// # Packages
+//
+// Each of its packages imports only those above it here. This one connects them, and serves their routes.
+//
+//	start       what a run starts on, as a pure function
+//	record      the records, which form entries with their data
+//	cluster     the PVCs, volumes and Secrets that a resource has now
+//	permission  who may see, undelete and purge an entry
+//	loop        the repetition of background work
+//	protect     writing records and protecting volumes
+//	abandoned   the reports of moves to empty volumes
+//	outside     data outside the cluster
+//	window      the expiry and the purge of volumes
+//	undelete    bringing volumes back
+//	undo        whether a deletion could be undone
+//	run         the steps before and after a run
+//
 // # Guarantees
 //
 //   - A record is stored before a volume names it, and deleted after the last one has stopped doing so.
 //   - A run that has lost or replaced a claim gets another record, so it never overwrites the passwords of the lost data.
-//     The claims of an operator stay in the record of their [operand], which follows them between runs.
+//     The claims of an operator stay in the record of their custom resource, which follows them between runs.
 //   - Only a released volume that still refers to the recorded claim is purged, and none whose own policy is Retain.
 //   - No volume is purged while another volume of its cluster needs the same storage.
 //   - A volume never loses the UID in its claimRef, so no claim can take it unless an undeletion has created that claim.
@@ -26,43 +43,41 @@ package recovery
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/dynamic"
-
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/access/confine"
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
-	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
-	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/loop"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/outside"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/permission"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/protect"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/run"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undo"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/window"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
-	"github.com/radial-project/radial/internal/controlplane/request/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/scope"
-	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/platform/telemetry"
+	"github.com/radial-project/radial/internal/runtime/task"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
-	"github.com/radial-project/radial/internal/store/records"
 	"github.com/radial-project/radial/internal/store/seal"
 )
 
 // Stacks is what a [Service] needs of package deployment.
 type Stacks interface {
-	// RequestOf returns the body of the request that the running operation of a stack carries out, or nil if it was not stored.
-	RequestOf(stack core.Resource) ([]byte, error)
+	run.Stacks
 	// Resubmit serves a request like a PUT of such a body.
 	Resubmit(w http.ResponseWriter, r *armhttp.Request, id core.ID, body []byte, u admission.Undeletion) error
 }
@@ -92,182 +107,89 @@ type Options struct {
 	Now     func() time.Time
 }
 
-// Service protects and recovers volumes. It is safe for concurrent use, also by several processes.
+// Service serves the routes of recovery, and holds its parts for the server to connect. It is safe for concurrent use, also by several
+// processes.
 type Service struct {
-	o       Options
-	drivers recipe.Recoverer
-	table   records.Table[summary]
-	// records has the records by name and without their content, so that matching a volume with its record reads nothing.
-	// The volumes of an unreadable record count as having none.
-	records   *changefeed.Cache[map[string]*record]
-	abandoned *changefeed.Cache[reports]
+	Records     *record.Store
+	Permissions *permission.Checker
+	Protection  *protect.Service
+	Reports     *abandoned.Service
+	Outside     *outside.Service
+	Window      *window.Service
+	Undeletions *undelete.Service
+	Undo        *undo.Service
+	Runs        *run.Service
 
-	// These are the entries of data outside the cluster, the departures, and the moves of deleted resources, each with its cache.
-	deferredTable  records.Table[summary]
-	deferred       *changefeed.Cache[map[string]*record]
-	departureTable records.Table[abandonment.Departure]
-	departures     *changefeed.Cache[map[string]abandonment.Departure]
-	orphanTable    records.Table[orphan]
-	orphans        *changefeed.Cache[map[string]orphan]
+	o Options
 }
 
 // New returns a Service that asks drivers for the passwords of the data that it keeps.
 func New(drivers recipe.Recoverer, o Options) *Service {
 	o.Cluster = strings.ToLower(cmp.Or(o.Cluster, core.LocalCluster))
-	table := records.Table[summary]{Type: recordType, Noun: "recovery record", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
-	s := &Service{o: o, drivers: drivers, table: table, records: records.NewCache(table, recordOf)}
-	s.abandoned = s.newReports()
+	s, loops := &Service{o: o}, &loop.Runner{Feed: o.Feed, Log: o.Log, Now: o.Now}
 
-	s.deferredTable = table
-	s.deferredTable.Type = store.TypeDeferredDeletion
-	s.deferred = records.NewCache(s.deferredTable, recordOf)
-	s.departureTable = records.Table[abandonment.Departure]{
-		Type: departureType, Noun: "departure", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now,
+	s.Records = record.NewStore(record.Options{
+		Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: o.Provider, Window: o.Window, Now: o.Now,
+	})
+	s.Permissions = &permission.Checker{Records: s.Records, Cluster: o.Cluster}
+	s.Protection = &protect.Service{
+		Records: s.Records,
+		Store:   o.Store, Feed: o.Feed, Sealer: o.Sealer, Provider: o.Provider, Resolver: o.Resolver, Drivers: drivers, Log: o.Log,
 	}
-	s.departures = records.NewCache(s.departureTable, func(r records.Record[abandonment.Departure]) abandonment.Departure { return r.Summary })
-
-	s.orphanTable = records.Table[orphan]{Type: orphanType, Noun: "move", Store: o.Store, Feed: o.Feed, Sealer: o.Sealer, Now: o.Now}
-	s.orphans = records.NewCache(s.orphanTable, func(r records.Record[orphan]) orphan { return r.Summary })
+	s.Reports = abandoned.New(abandoned.Service{
+		Records: s.Records, Loops: loops, Protection: s.Protection,
+		Store: o.Store, Feed: o.Feed, Provider: o.Provider, Resolver: o.Resolver, Now: o.Now,
+	})
+	s.Outside = &outside.Service{
+		Records: s.Records, Loops: loops, Protection: s.Protection, Reports: s.Reports,
+		Store: o.Store, Feed: o.Feed, Provider: o.Provider, Resources: o.Resources, Resolver: o.Resolver, Drivers: drivers,
+		Log: o.Log, Now: o.Now, NoteRunning: o.NoteRunning,
+	}
+	s.Window = &window.Service{
+		Records: s.Records, Permissions: s.Permissions, Protection: s.Protection, Reports: s.Reports,
+		Store: o.Store, Feed: o.Feed, Provider: o.Provider, Resolver: o.Resolver, Log: o.Log, Metrics: o.Metrics, Now: o.Now, Cluster: o.Cluster,
+	}
+	s.Undeletions = &undelete.Service{
+		Records: s.Records, Protection: s.Protection,
+		Store: o.Store, Resolver: o.Resolver, Drivers: drivers, Confine: o.Confine,
+	}
+	s.Undo = &undo.Service{Records: s.Records, Protection: s.Protection, Store: o.Store, Resources: o.Resources, Resolver: o.Resolver}
+	s.Runs = &run.Service{
+		Records: s.Records, Protection: s.Protection, Reports: s.Reports, Outside: s.Outside, Undeletions: s.Undeletions,
+		Store: o.Store, Provider: o.Provider, Resources: o.Resources, Resolver: o.Resolver, Now: o.Now, Stacks: o.Stacks,
+	}
 
 	o.Metrics.CountData(telemetry.LastKnown(s.countData))
 	return s
 }
 
-var localPlane = core.MustParseID("/planes/radius/local")
-
-// NewPlaneStatus is the status with which a new installation stores its plane. The planes of earlier releases have none, so an
-// upgrade turns nothing on.
-const NewPlaneStatus = `{"recoveryWindow":"7d"}`
-
-// DefaultWindow returns the window of the environments that set none, and of stacks without an environment.
-func (s *Service) DefaultWindow(ctx context.Context) (time.Duration, error) {
-	if s.o.Window != nil {
-		return *s.o.Window, nil
+// Run keeps the data and its reports up to date until ctx is done. Every process with workers runs it.
+func (s *Service) Run(ctx context.Context) {
+	if s.o.Resolver == nil {
+		<-ctx.Done()
+		return
 	}
-	plane, _, err := s.o.Store.Get(ctx, localPlane)
-	var status struct{ RecoveryWindow string }
-	if err != nil || json.Unmarshal(plane.Status, &status) != nil || status.RecoveryWindow == "" {
-		return 0, err
-	}
-	return recoverywindow.Parse(status.RecoveryWindow)
+
+	var running task.Group
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	running.Supervise(ctx, s.Protection.AdoptAll)
+	running.Supervise(ctx, s.Protection.SweepDaily)
+	running.Supervise(ctx, s.Outside.ExpireDeferred)
+	running.Supervise(ctx, s.Reports.FollowRemovals)
+	running.Supervise(ctx, s.Reports.FollowKeptMoves)
+	s.Window.FollowVolumes(ctx)
 }
 
-// settingsOf returns the settings of a stored environment, which may be zero.
-func (s *Service) settingsOf(ctx context.Context, environment core.Resource) (recoverywindow.Settings, error) {
-	fallback, err := s.DefaultWindow(ctx)
-	if err != nil {
-		return recoverywindow.Settings{}, err
+// Leaving implements [resource.Options].Leaving.
+func (s *Service) Leaving(ctx context.Context, r core.Resource, forgets bool) error {
+	if err := s.Reports.NoteLeaving(ctx, r, forgets); err != nil {
+		return err
 	}
-	return recoverywindow.Read(environment.Properties, fallback)
-}
-
-// settingsFor returns the settings that apply to the volumes of a record, which is nil if it is missing. Volumes that have outlived
-// their environment or their record still expire.
-func (s *Service) settingsFor(ctx context.Context, r *record) (recoverywindow.Settings, error) {
-	if r == nil {
-		return recoverywindow.Settings{Window: recoverywindow.Default}, nil
+	if forgets {
+		return s.Outside.KeepForgotten(ctx, r)
 	}
-	environment, same, err := s.present(ctx, r.Environment)
-	if err != nil || same || r.Environment.ID.IsZero() {
-		settings, settingsErr := s.settingsOf(ctx, environment)
-		return settings, cmp.Or(err, settingsErr)
-	}
-	return recoverywindow.Settings{Window: cmp.Or(r.Window, recoverywindow.Default)}, nil
-}
-
-// get returns a row, which is zero if the id is zero or does not exist.
-func (s *Service) get(ctx context.Context, id core.ID) (core.Resource, error) {
-	if id.IsZero() {
-		return core.Resource{}, nil
-	}
-	r, _, err := s.o.Store.Get(ctx, id)
-	if core.IsCode(err, core.CodeNotFound) {
-		return core.Resource{}, nil
-	}
-	return r, err
-}
-
-// present returns the row that has the id of an identity now, and whether that is still the same one.
-func (s *Service) present(ctx context.Context, i identity) (r core.Resource, same bool, err error) {
-	r, err = s.get(ctx, i.ID)
-	return r, i.is(r), err
-}
-
-// cluster is a connection with the server's own rights. Its users touch only what an inventory or a record names.
-type cluster struct {
-	name     string
-	configID string
-	target   *kubernetes.Target
-	dynamic  dynamic.Interface
-	volumes  reclaim.Client
-}
-
-const claimKind = "PersistentVolumeClaim"
-
-// These are the resources of the kinds that this package uses.
-var (
-	claimResource     = schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumeclaims"}
-	secretResource    = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
-	configMapResource = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
-	podResource       = schema.GroupVersionResource{Version: "v1", Resource: "pods"}
-	namespaceResource = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
-	setResource       = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}
-	deployResource    = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "deployments"}
-)
-
-func (c *cluster) in(namespace string, r schema.GroupVersionResource) dynamic.ResourceInterface {
-	return c.dynamic.Resource(r).Namespace(namespace)
-}
-
-// clusters holds the connections of one piece of work. It is not safe for concurrent use.
-type clusters struct {
-	resolver extension.Resolver
-	open     map[string]*cluster
-}
-
-func (s *Service) newClusters() *clusters { return &clusters{s.o.Resolver, map[string]*cluster{}} }
-
-func (cs *clusters) get(ctx context.Context, name string) (*cluster, error) {
-	if c := cs.open[name]; c != nil {
-		return c, nil
-	}
-	if cs.resolver == nil {
-		return nil, core.Errorf(core.CodeTarget, "%w %q", extension.ErrUnknownCluster, name)
-	}
-	target, err := kubernetes.Resolve(ctx, extension.WithGuard(cs.resolver, extension.Unrestricted),
-		extension.Scope{Extension: scope.Kubernetes, Cluster: name})
-	if err != nil {
-		return nil, err
-	}
-	c := &cluster{name: name, target: target}
-	if c.configID, err = target.ConfigID(ctx); err != nil {
-		return nil, err
-	}
-	if c.dynamic, err = target.Client(); err != nil {
-		return nil, err
-	}
-	c.volumes, cs.open[name] = reclaim.NewClient(c.dynamic), c
-	return c, nil
-}
-
-// failed describes a failed request to the cluster. It returns nil if err is nil.
-func (c *cluster) failed(err error, format string, args ...any) error {
-	if err == nil {
-		return nil
-	}
-	return core.Errorf(core.CodeTarget, "cannot %s in cluster %q: %w", fmt.Sprintf(format, args...), c.name, err)
-}
-
-// requester returns the resource whose recipe has requested that of a job, at any depth, or else that of the job.
-func (s *Service) requester(ctx context.Context, job *worker.Job) (_ core.Resource, err error) {
-	op := job.Operation
-	if op.Parent == "" {
-		return job.Resource, nil
-	}
-	for op.Parent != "" {
-		if op, err = s.o.Store.Operation(ctx, op.Parent); err != nil {
-			return core.Resource{}, ignoreNotFound(err)
-		}
-	}
-	return s.get(ctx, op.ResourceID)
+	return nil
 }

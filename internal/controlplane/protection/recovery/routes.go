@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +13,11 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/permission"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/request/boundary"
@@ -43,7 +46,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	})
 	add(system+"recovery", auth.Methods{"GET": auth.AnyRole.To(s.serveSettings).As(quota.Lists)})
 	add(system+"recovery/placements", auth.Methods{"GET": auth.AnyRole.To(s.servePlacements).As(quota.Lists)})
-	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveOutlook).As(quota.Lists)})
+	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveDeletionPreview).As(quota.Lists)})
 }
 
 // queryID returns the id in the query parameter id, which is zero without the parameter.
@@ -59,25 +62,25 @@ func (s *Service) queryID(r *armhttp.Request) (core.ID, error) {
 }
 
 // authorize returns the record that a request names, if the caller may apply a verb to its data. It is nil if it is missing.
-func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_ *record, st rights, _ error) {
+func (s *Service) authorize(r *armhttp.Request, cs *cluster.Connections, verb auth.Verb) (_ *record.Record, st permission.Rights, _ error) {
 	ctx, name := r.Context(), r.Vars["name"]
 	hidden := core.Errorf(core.CodeNotFound, "entry %.40q does not exist, or you may not see it: see `radial recovery list`. "+
 		"After its team, its resource group or its namespace was deleted, only an Owner of its environment can", name)
 	if len(name) != 16 || strings.Trim(name, "0123456789abcdef") != "" {
 		return nil, st, hidden
 	}
-	from, err := s.read(ctx, name)
+	from, err := s.Records.Get(ctx, name)
 	if err == nil {
-		st, err = s.rightsOf(ctx, cs, from)
+		st, err = s.Permissions.RightsOf(ctx, cs, from)
 	}
 	if err != nil {
 		return nil, st, err
 	}
-	id := s.table.ID(name)
+	id := s.Records.Table.ID(name)
 	switch {
-	case from == nil && !st.governs, from != nil && !st.allows(auth.Read):
+	case from == nil && !st.Governs, from != nil && !st.Allows(auth.Read):
 		err = hidden
-	case from != nil && !st.allows(verb):
+	case from != nil && !st.Allows(verb):
 		err = core.Errorf(core.CodeForbidden, "entry %s needs the role Operator in resource group %s", name, from.Group.ID.Name())
 	}
 	if from != nil {
@@ -93,7 +96,7 @@ func (s *Service) authorize(r *armhttp.Request, cs *clusters, verb auth.Verb) (_
 }
 
 func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error {
-	ctx, cs := r.Context(), s.newClusters()
+	ctx, cs := r.Context(), cluster.NewConnections(s.o.Resolver)
 	from, st, err := s.authorize(r, cs, auth.Operate)
 	if err == nil && from != nil {
 		err = s.checkApproval(ctx, st, from)
@@ -103,9 +106,9 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 	}
 
 	if from != nil && from.Deferred != nil {
-		err = s.purgeDeferred(ctx, from, r.SystemData().LastModifiedBy)
+		err = s.Outside.PurgeDeferred(ctx, from, r.SystemData().LastModifiedBy)
 	} else {
-		err = s.purgeEntry(ctx, cs, r.Vars["name"], from)
+		err = s.Window.PurgeEntry(ctx, cs, r.Vars["name"], from)
 	}
 	if err == nil {
 		w.WriteHeader(http.StatusNoContent)
@@ -115,9 +118,9 @@ func (s *Service) serveExpunge(w http.ResponseWriter, r *armhttp.Request) error 
 
 // checkApproval refuses a purge in an environment with approval to all but its Owners. Whoever approved the deletion was told that
 // it can be undone.
-func (s *Service) checkApproval(ctx context.Context, st rights, r *record) error {
+func (s *Service) checkApproval(ctx context.Context, st permission.Rights, r *record.Record) error {
 	policies, err := s.o.Plans.Policies(ctx)
-	if err == nil && !st.governs && policies.Concern(r.Environment.ID) {
+	if err == nil && !st.Governs && policies.Concern(r.Environment.ID) {
 		return core.Errorf(core.CodeForbidden, "environment %s requires approval, so only its Owners may purge data", r.Environment.ID.Name())
 	}
 	return err
@@ -125,21 +128,21 @@ func (s *Service) checkApproval(ctx context.Context, st rights, r *record) error
 
 // serveUndelete starts the operation that brings an entry back. It has the rights of the caller, as if she had written the resource.
 func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error {
-	ctx, cs := r.Context(), s.newClusters()
+	ctx, cs := r.Context(), cluster.NewConnections(s.o.Resolver)
 	from, st, err := s.authorize(r, cs, auth.Operate)
 	if err != nil {
 		return err
 	} else if from == nil {
 		return core.Errorf(core.CodeNotFound, "cannot undelete entry %s, because "+start.NoRecord, r.Vars["name"])
 	}
-	c, err := s.open(from)
+	c, err := s.Records.Open(from)
 	if err == nil {
-		err = s.checkNamespaces(ctx, cs, from)
+		err = s.Undeletions.CheckNamespaces(ctx, cs, from)
 	}
 	if err != nil {
 		return err
 	}
-	stored, u, err := s.previewUndeletion(ctx, from, r.URL.Query()["volume"])
+	stored, u, err := s.Undeletions.Preview(ctx, from, r.URL.Query()["volume"])
 	if err != nil {
 		return err
 	}
@@ -163,50 +166,6 @@ func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error
 	return nil
 }
 
-// previewUndeletion makes the checks of the operation beforehand. It returns the resource that has the record's id now, or zero.
-func (s *Service) previewUndeletion(
-	ctx context.Context, from *record, named []string,
-) (stored core.Resource, u admission.Undeletion, err error) {
-	id := from.Resource.ID
-	if stored, err = s.get(ctx, id); err != nil {
-		return stored, u, err
-	}
-	p := s.newProtection(stored, nil)
-	if stored.ID.IsZero() {
-		p.resource = core.Resource{ID: id, Environment: from.Environment.ID}
-	} else if now := deployment.EnvironmentOf(stored); !now.Equal(from.Environment.ID) {
-		return stored, u, refused("%s is now in another environment than its data was: delete it first", id.Name())
-	} else if p.outputs, err = s.o.Store.Outputs(ctx, id); err != nil {
-		return stored, u, err
-	}
-	if from.Deferred != nil {
-		if stored.State == core.StateSucceeded {
-			err = refused("%s has other data now: revert the change that abandoned %s, or delete the resource first", id.Name(), from.Deferred)
-		}
-		return stored, admission.Undeletion{Record: from.row.ID, Home: from.Home}, err
-	}
-
-	if err := p.inspect(ctx); err != nil {
-		return stored, u, err
-	}
-	returning, err := p.clusters.chooseVolumes(ctx, from, named, "")
-	if err != nil {
-		return stored, u, err
-	}
-	e, err := p.prepareUndeletion(ctx, from, returning, "")
-	if err != nil {
-		return stored, u, err
-	}
-	awaited, err := p.clusters.awaitedVolumes(ctx, from)
-	u = admission.Undeletion{Record: s.table.ID(from.name), Changes: e.changes(), Awaited: len(awaited) > 0, Home: from.Home}
-	for _, v := range returning {
-		if slices.Contains(named, v.Name) {
-			u.Volumes = append(u.Volumes, core.KubernetesID(v.cluster, "", "", "PersistentVolume", v.Name))
-		}
-	}
-	return stored, u, err
-}
-
 // allow returns nil if the caller has a verb at an id.
 func (s *Service) allow(ctx context.Context, verb auth.Verb, id core.ID) error {
 	if caller := auth.From(ctx); caller != nil && s.o.Auth != nil {
@@ -217,7 +176,7 @@ func (s *Service) allow(ctx context.Context, verb auth.Verb, id core.ID) error {
 
 // allowRequest returns nil if the caller may repeat a recorded request. What it refers to may be another tenant's by now, so outside
 // its own group the caller needs the rights of a writer.
-func (s *Service) allowRequest(ctx context.Context, from *record, saved *request) error {
+func (s *Service) allowRequest(ctx context.Context, from *record.Record, saved *record.Request) error {
 	for _, link := range auth.Links(saved.Properties) {
 		if link.Verb == auth.Secrets && link.ID.Scope().Equal(from.Group.ID) && !auth.Governs(link.ID.Type()) {
 			link.Verb = auth.Operate
@@ -232,7 +191,7 @@ func (s *Service) allowRequest(ctx context.Context, from *record, saved *request
 
 // undeleteResource writes the recorded request. A resource that a Recipe, a stack or a recipe declares keeps its own, and runs again.
 func (s *Service) undeleteResource(
-	r *armhttp.Request, from *record, st rights, saved *request, stored core.Resource, u admission.Undeletion,
+	r *armhttp.Request, from *record.Record, st permission.Rights, saved *record.Request, stored core.Resource, u admission.Undeletion,
 ) (operation string, _ error) {
 	ctx := plan.WithSource(context.WithoutCancel(r.Context()), plan.Source{HTTP: r})
 	q := resource.Request{ID: from.Resource.ID, SystemData: r.SystemData(), Rerun: true, Retry: true, Undeletion: u, Visible: auth.Viewer(ctx)}
@@ -247,8 +206,8 @@ func (s *Service) undeleteResource(
 			response, err = s.o.Provider.Patch(ctx, q, nil)
 		}
 	case saved == nil:
-		err = refused("the request of %s could not be recorded: request the resource again first", q.ID.Name())
-	case stored.ID.IsZero() && st.mayRecreate(from):
+		err = undelete.Refused("the request of %s could not be recorded: request the resource again first", q.ID.Name())
+	case stored.ID.IsZero() && st.MayRecreate(from):
 		q.APIVersion = saved.APIVersion
 		response, err = s.recreate(ctx, q, from, saved)
 	default:
@@ -260,7 +219,7 @@ func (s *Service) undeleteResource(
 }
 
 // recreate writes a recorded request with the permissions of its owner's namespace. Its application may be another namespace's by now.
-func (s *Service) recreate(ctx context.Context, q resource.Request, from *record, saved *request) (resource.Response, error) {
+func (s *Service) recreate(ctx context.Context, q resource.Request, from *record.Record, saved *record.Request) (resource.Response, error) {
 	if err := s.o.Auth.CheckCreation(ctx, from.Owner.ClusterNamespace(), q.ID, saved.Properties); err != nil {
 		return resource.Response{}, core.Errorf(core.CodeOf(err), "namespace %s can no longer request %s, so it cannot be undeleted: %w",
 			from.Owner.Namespace, q.ID.Name(), err)
@@ -271,7 +230,7 @@ func (s *Service) recreate(ctx context.Context, q resource.Request, from *record
 }
 
 // bodyOf returns the body that writes a recorded request. The resource of a Recipe returns as retained, for a Recipe to take over.
-func (s *Service) bodyOf(ctx context.Context, from *record, saved *request, stored core.Resource) arm.Put {
+func (s *Service) bodyOf(ctx context.Context, from *record.Record, saved *record.Request, stored core.Resource) arm.Put {
 	body := arm.Put{Resource: arm.Resource{Location: saved.Location, Tags: map[string]string{}, Properties: saved.Properties}}
 	maps.Copy(body.Tags, saved.Tags)
 	delete(body.Tags, radapp.TagRetained)
@@ -280,12 +239,12 @@ func (s *Service) bodyOf(ctx context.Context, from *record, saved *request, stor
 		delete(body.Tags, core.TagAllowedNamespaces) // The owner can no longer withdraw its consent.
 	}
 	application, _ := core.ParseID(core.StringAt(saved.Properties, "application")) // It is zero if there is none.
-	body.ImplicitParents = application.IsZero() || (saved.Properties["environment"] != nil && may(ctx, auth.Operate, application))
+	body.ImplicitParents = application.IsZero() || (saved.Properties["environment"] != nil && permission.May(ctx, auth.Operate, application))
 	return body
 }
 
-// undeleteInStack starts the operation of [Service.UndeleteInStack].
-func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.Resource, u admission.Undeletion) (string, error) {
+// undeleteInStack starts the operation of [run.Service.UndeleteInStack].
+func (s *Service) undeleteInStack(r *armhttp.Request, from *record.Record, stored core.Resource, u admission.Undeletion) (string, error) {
 	ctx := context.WithoutCancel(r.Context())
 	id := from.Resource.ID
 	admitter := s.o.Provider.Admitter
@@ -325,4 +284,51 @@ func (s *Service) undeleteInStack(r *armhttp.Request, from *record, stored core.
 		err = core.Errorf(core.CodeConflict, "stack %s was changed at the same time: try again", id.Name())
 	}
 	return op.ID, err
+}
+
+// serveDeletionPreview serves [arm.OutlookPath].
+func (s *Service) serveDeletionPreview(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx := r.Context()
+	id, err := s.queryID(r)
+	if err != nil {
+		return err
+	} else if id.IsZero() {
+		return core.Errorf(core.CodeBadRequest, "the query parameter id is required").WithTarget("id")
+	}
+	if r.Query("cascade") == "true" {
+		if err := s.o.CheckCascade(ctx, id); err != nil {
+			return err
+		}
+	}
+
+	preview, err := s.Undo.PreviewDeletion(ctx, id)
+	if err != nil {
+		return err
+	}
+	return armhttp.WriteJSON(w, http.StatusOK, preview)
+}
+
+// serveForget gives up the data of an entry outside the cluster. Its state stays for another window, like that of a forgotten resource.
+func (s *Service) serveForget(w http.ResponseWriter, r *armhttp.Request) error {
+	ctx := r.Context()
+	entry, st, err := s.authorize(r, cluster.NewConnections(s.o.Resolver), auth.Operate)
+	if err != nil {
+		return err
+	}
+	if entry == nil || entry.Deferred == nil {
+		return core.Errorf(core.CodeBadRequest, "entry %s has no data outside the cluster. To keep a volume permanently, run "+
+			"`kubectl annotate pv NAME --overwrite radapp.io/recovery-policy=Retain`", r.Vars["name"])
+	}
+	if err := s.checkApproval(ctx, st, entry); err != nil {
+		return err
+	}
+
+	err = s.Records.AmendOutside(ctx, entry, func(d *record.Outside) {
+		d.Forgotten, d.Failure = true, ""
+		d.Deadline = s.o.Now().UTC().Add(entry.Window)
+	})
+	if err == nil {
+		w.WriteHeader(http.StatusNoContent)
+	}
+	return err
 }

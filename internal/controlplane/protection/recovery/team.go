@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/model/application"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/team"
@@ -62,7 +63,7 @@ func (s *Service) teamCounts(ctx context.Context, t team.Team) (bool, error) {
 	if s.o.Confine != nil {
 		return s.o.Confine.IsApproved(ctx, t)
 	}
-	environment, err := s.get(ctx, t.Environment)
+	environment, err := s.Records.Resource(ctx, t.Environment)
 	return !environment.ID.IsZero(), err
 }
 
@@ -79,6 +80,6 @@ func (s *Service) usesDefault(ctx context.Context, n core.Namespace) (bool, erro
 		}
 	}
 
-	kept, err := s.keptPlacements(ctx, func(r *record) bool { return isRecipe(r.Owner) && team.IsDefaultEnvironment(r.Environment.ID) })
+	kept, err := s.keptPlacements(ctx, func(r *record.Record) bool { return isRecipe(r.Owner) && team.IsDefaultEnvironment(r.Environment.ID) })
 	return len(kept) > 0, err
 }

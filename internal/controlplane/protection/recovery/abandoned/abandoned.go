@@ -1,0 +1,236 @@
+// Package abandoned keeps the reports of moves to empty volumes. Package abandonment has the rules for what counts as a move.
+package abandoned
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/access/auth"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/loop"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/permission"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/protect"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/records"
+)
+
+// This file lists the moves to empty volumes that the statuses of resources hold, and lets their writers acknowledge them.
+
+// Service finds, lists and ends the reports.
+type Service struct {
+	Records    *record.Store
+	Loops      *loop.Runner
+	Protection *protect.Service
+
+	Store    store.Store
+	Feed     *changefeed.Broker
+	Provider *resource.Provider
+	Resolver extension.Resolver
+	Now      func() time.Time
+
+	// Statuses has the reports in the statuses of resources.
+	Statuses *changefeed.Cache[Reports]
+	// These are the resources whose Recipes were removed, and the moves of deleted resources, each with its cache.
+	RemovalTable records.Table[abandonment.Departure]
+	Removals     *changefeed.Cache[map[string]abandonment.Departure]
+	KeptTable    records.Table[KeptMove]
+	KeptMoves    *changefeed.Cache[map[string]KeptMove]
+}
+
+// New adds its tables and its caches to a Service. They read nothing until somebody asks.
+func New(s Service) *Service {
+	s.Statuses = s.newReports()
+	s.RemovalTable = record.NewTable[abandonment.Departure](s.Records, record.RemovalType, "departure")
+	s.Removals = records.NewCache(s.RemovalTable, summaryOf[abandonment.Departure])
+	s.KeptTable = record.NewTable[KeptMove](s.Records, record.KeptMoveType, "move")
+	s.KeptMoves = records.NewCache(s.KeptTable, summaryOf[KeptMove])
+	return &s
+}
+
+func summaryOf[T any](r records.Record[T]) T { return r.Summary }
+
+// report is what the status of one resource says about its data.
+type report struct {
+	id, environment core.ID
+	Moves           []abandonment.Move
+	shown           []arm.Abandonment
+	// Refused means that its next run would lose data.
+	Refused bool
+}
+
+// Reports holds the reports that are not empty, by the keys of their ids.
+type Reports map[string]report
+
+func (all Reports) add(r core.Resource) {
+	var status struct {
+		Data    abandonment.State
+		Refused string
+	}
+	if json.Unmarshal(r.Status, &status) != nil || resource.IsRetained(r) || (len(status.Data.Moves) == 0 && status.Refused == "") {
+		return
+	}
+
+	shown := status.Data.Shown(r)
+	for i := range shown {
+		shown[i].Application, shown[i].Environment = r.Application.String(), r.Environment.String()
+	}
+	all[r.ID.Key()] = report{r.ID, r.Environment, status.Data.Moves, shown, status.Refused != ""}
+}
+
+// newReports returns a cache that reads nothing until somebody asks.
+func (s *Service) newReports() *changefeed.Cache[Reports] {
+	return changefeed.NewCache(s.Feed, changefeed.Source[Reports]{
+		Concerns: func(c store.Change) bool { return c.ID.IsResource() && !auth.Governs(c.ID.Type()) },
+		Load: func(ctx context.Context) (Reports, error) {
+			all := Reports{}
+			return all, store.VisitAll(ctx, s.Store, store.Query{}, func(r core.Resource, _ []core.Output) error {
+				all.add(r)
+				return nil
+			})
+		},
+		Update: func(ctx context.Context, before Reports, changed []core.ID) (Reports, error) {
+			all := maps.Clone(before)
+			for _, id := range changed {
+				r, err := s.Records.Resource(ctx, id)
+				if err != nil {
+					return nil, err
+				}
+				delete(all, id.Key())
+				all.add(r)
+			}
+			return all, nil
+		},
+	})
+}
+
+// List returns the moves of the resources that the caller may read, the newest first.
+func (s *Service) List(ctx context.Context) ([]arm.Abandonment, error) {
+	all, err := s.Statuses.Get(ctx)
+	found, reads := []arm.Abandonment{}, auth.Viewer(ctx)
+	for _, r := range all {
+		if reads(r.id) {
+			found = append(found, r.shown...)
+		}
+	}
+
+	kept, _, keptErr := s.openKeptMoves(ctx)
+	for name, o := range kept {
+		if !slices.ContainsFunc(found, func(a arm.Abandonment) bool { return a.Name == name }) && s.mayReach(ctx, auth.Read, o) {
+			found = append(found, o.shown())
+		}
+	}
+
+	slices.SortFunc(found, func(a, b arm.Abandonment) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Name, b.Name)) })
+	return found, cmp.Or(err, keptErr)
+}
+
+// Acknowledge ends the report of one move of a resource. It deletes nothing, and ends no recovery window.
+func (s *Service) Acknowledge(ctx context.Context, id core.ID, name string) error {
+	wasKept, err := s.endKeptMoves(ctx, func(o KeptMove) bool { return o.Move.Name(id) == name && s.mayReach(ctx, auth.Operate, o) })
+	if err != nil {
+		return err
+	}
+
+	err = s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
+		if !data.Acknowledge(id, name) {
+			return core.Errorf(core.CodeNotFound, "%s has no move named %.40q: see `radial recovery abandoned`", id, name)
+		}
+		return nil
+	})
+	if wasKept {
+		return record.IgnoreNotFound(err)
+	}
+	return err
+}
+
+// isLeftBy reports whether a move has left the resource of a record.
+func isLeftBy(r *record.Record, m abandonment.Move) bool {
+	return !m.From.IsZero() && (m.From.Equal(r.Resource.ID) || m.From.Equal(r.Parent))
+}
+
+// IsReported reports whether an open move has left the resource of a record, or data with one of some members.
+func (s *Service) IsReported(ctx context.Context, entry *record.Record, members []string) (bool, error) {
+	all, err := s.Statuses.Get(ctx)
+	kept, keptErr := s.KeptMoves.Get(ctx)
+
+	var moves []abandonment.Move
+	for _, r := range all {
+		moves = append(moves, r.Moves...)
+	}
+	for _, o := range kept {
+		moves = append(moves, o.Move)
+	}
+	hasLeft := func(m abandonment.Move) bool { return isLeftBy(entry, m) || m.HasLeft(members) }
+	return slices.ContainsFunc(moves, hasLeft), cmp.Or(err, keptErr)
+}
+
+// CloseReports ends the moves that have left purged data, because nothing remains to go back to.
+func (s *Service) CloseReports(ctx context.Context, purged *record.Record, members []string) error {
+	remains, err := s.hasOtherData(ctx, purged)
+	if err == nil && !remains {
+		err = s.deleteRemoval(ctx, purged.Resource)
+	}
+	if err != nil {
+		return err
+	}
+
+	ends := func(m abandonment.Move) bool { return m.HasLeft(members) || (!remains && isLeftBy(purged, m)) }
+	if _, err := s.endKeptMoves(ctx, func(o KeptMove) bool { return ends(o.Move) }); err != nil {
+		return err
+	}
+
+	all, err := s.Statuses.Get(ctx)
+	for _, r := range all {
+		if slices.ContainsFunc(r.Moves, ends) {
+			err = cmp.Or(err, s.endMoves(ctx, r.id, ends))
+		}
+	}
+	return err
+}
+
+// hasOtherData reports whether the resource of a purged entry still exists, or its id has another entry that is no newer.
+func (s *Service) hasOtherData(ctx context.Context, purged *record.Record) (bool, error) {
+	_, exists, err := s.Records.Present(ctx, purged.Resource)
+	withVolumes, volumesErr := s.Records.Of(ctx, purged.Resource.ID)
+	deferred, deferredErr := s.Records.OutsideOf(ctx, purged.Resource.ID)
+	return exists || slices.ContainsFunc(slices.Concat(withVolumes, deferred), func(r *record.Record) bool {
+		return r.Name != purged.Name && !r.Resource.Created.After(purged.Resource.Created)
+	}), cmp.Or(err, volumesErr, deferredErr)
+}
+
+// endMoves ends some moves of a resource. If an operation on it does not end soon, they stay until they are acknowledged.
+func (s *Service) endMoves(ctx context.Context, id core.ID, ends func(abandonment.Move) bool) error {
+	if _, live, _ := s.Store.Get(ctx, id); live != nil {
+		waiting, cancel := context.WithTimeout(ctx, cluster.ReleaseWait)
+		defer cancel()
+		_, _ = s.Records.Await(waiting, live.ID)
+	}
+
+	return record.IgnoreRace(s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
+		data.Moves = slices.DeleteFunc(data.Moves, ends)
+		return nil
+	}))
+}
+
+// RefusedIn returns the readable resources of an environment whose next run would lose data.
+func (s *Service) RefusedIn(ctx context.Context, environment core.ID) (ids []string, _ error) {
+	all, err := s.Statuses.Get(ctx)
+	for _, r := range all {
+		if r.Refused && r.environment.Equal(environment) && (auth.Viewer(ctx)(r.id) || permission.May(ctx, auth.Govern, environment)) {
+			ids = append(ids, r.id.String())
+		}
+	}
+	slices.Sort(ids)
+	return ids, err
+}

@@ -1,0 +1,227 @@
+package abandoned
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/loop"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/controlplane/request/admission"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+	"github.com/radial-project/radial/internal/store/records"
+)
+
+// This file records the removals of package abandonment, and looks for their successors.
+
+func removalName(of record.Identity) string { return record.ShortHash(of.Key()) }
+
+// NoteLeaving keeps what the reports need of a resource that is about to be deleted, retained or forgotten.
+func (s *Service) NoteLeaving(ctx context.Context, r core.Resource, forgets bool) error {
+	status := record.StatusOf(r)
+	neverRan := status.Data.Unused && status.Drift == nil // It may have volumes all the same.
+	departs := r.Owner.Kind == "Recipe" && !status.Existing && (len(status.Data.Stores) > 0 || neverRan)
+
+	p := s.Protection.DataOf(r, nil)
+	if !resource.IsRetained(r) && (departs || len(status.Data.Moves) > 0) {
+		if err := p.ReadSettings(ctx); err != nil {
+			return err
+		}
+		if err := s.keepMoves(ctx, p); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case forgets:
+		return nil
+	case !departs || resource.IsRetained(r):
+		return s.takeBackUse(ctx, r)
+	}
+
+	status.Data.Unused = status.Data.Unused || s.onlyUserNeverStarted(ctx, status.Data)
+	d := abandonment.Departure{
+		Resource: r.ID, Environment: r.Environment, Namespace: r.Owner.ClusterNamespace(), Created: r.SystemData.CreatedAt,
+		Time: s.Now().UTC(), Window: p.Settings.Window, Data: status.Data, KeepsData: p.Settings.KeepsRemovedData(),
+	}
+	d.Data.Moves, d.Data.Addresses = nil, nil
+	return s.putRemoval(ctx, d)
+}
+
+func (s *Service) putRemoval(ctx context.Context, d abandonment.Departure) error {
+	owner := store.RecordOwner{Resource: d.Resource, Namespace: d.Namespace, Time: d.Time}
+	row := s.RemovalTable.NewRow(removalName(record.Identity{ID: d.Resource, Created: d.Created}), owner)
+	row.ETag = "*"
+	_, err := s.RemovalTable.Put(admission.WithoutQuota(ctx), row, d)
+	return err
+}
+
+func (s *Service) deleteRemoval(ctx context.Context, of record.Identity) error {
+	return record.IgnoreNotFound(s.RemovalTable.Remove(ctx, records.Row{ID: s.RemovalTable.ID(removalName(of)), ETag: "*"}))
+}
+
+// FollowRemovals reports successors until ctx is done. It looks at a removal when it is new, and after changes in its namespace.
+func (s *Service) FollowRemovals(ctx context.Context) {
+	var namespaces atomic.Pointer[map[core.Namespace]bool]
+	concerns := func(c store.Change) bool { return c.ID.Type() == record.RemovalType || (*namespaces.Load())[c.Owner] }
+	settled := map[string]time.Time{}
+
+	s.Loops.Repeat(ctx, "look for the successors of deleted Recipes", concerns, func(batch changefeed.Batch) (next time.Time, _ error) {
+		changed, watched := map[core.Namespace]bool{}, map[core.Namespace]bool{}
+		for _, c := range batch.Changes {
+			changed[c.Owner] = changed[c.Owner] || c.State.Terminal() || c.Deleted
+		}
+		defer namespaces.Store(&watched)
+
+		all, failure := s.Removals.Get(ctx)
+		before, search := settled, successorSearch{s, map[string][]core.Resource{}}
+		settled = map[string]time.Time{}
+		for name, d := range all {
+			var err error
+			switch {
+			case !s.Now().Before(d.End()):
+				failure = cmp.Or(failure, s.deleteRemoval(ctx, record.Identity{ID: d.Resource, Created: d.Created}))
+				continue
+			case d.Data.IsUnused(d.Time):
+			case batch.Reset || changed[d.Namespace] || !before[name].Equal(d.Time):
+				err = search.follow(ctx, d)
+			}
+
+			if err == nil {
+				settled[name] = d.Time
+			}
+			watched[d.Namespace] = watched[d.Namespace] || !d.Data.IsUnused(d.Time)
+			next, failure = loop.Earliest(next, d.End()), cmp.Or(failure, record.IgnoreRace(err))
+		}
+		return next, failure
+	})
+}
+
+// successorSearch lists the resources of each type and environment at most once.
+type successorSearch struct {
+	service *Service
+	listed  map[string][]core.Resource
+}
+
+// follow finds the successor of a resource that has left, and ends its move if the resource is in use again.
+func (s successorSearch) follow(ctx context.Context, d abandonment.Departure) error {
+	now, same, err := s.service.Records.Present(ctx, record.Identity{ID: d.Resource, Created: d.Created})
+	if err != nil {
+		return err
+	}
+
+	requested := !now.ID.IsZero() && !resource.IsRetained(now)
+	switch isBack := requested && (same || abandonment.Overlap(abandonment.Of(now).Stores, d.Data.Stores)); {
+	case isBack && !d.Successor.IsZero():
+		return s.service.endSuccession(ctx, d)
+	case isBack && !same:
+		return s.service.deleteRemoval(ctx, record.Identity{ID: d.Resource, Created: d.Created})
+	case isBack, !d.Successor.IsZero(), requested && now.State != core.StateSucceeded:
+		return nil
+	case requested:
+		return s.service.findSuccessor(ctx, d, []core.Resource{now})
+	}
+
+	// A workload that still connects to it reports its own move.
+	if users, err := s.service.Store.Dependents(ctx, store.DependentsQuery{Of: d.Resource, Limit: 1}); err != nil || users.Count > 0 {
+		return err
+	}
+	peers, err := s.peersOf(ctx, d)
+	if err != nil {
+		return err
+	}
+
+	predecessor, err := s.service.Records.Resource(ctx, d.Data.Predecessor) // It may have another type or environment.
+	if err != nil {
+		return err
+	}
+	if predecessor.State == core.StateSucceeded && !resource.IsRetained(predecessor) {
+		peers = append([]core.Resource{predecessor}, peers...)
+	}
+	return s.service.findSuccessor(ctx, d, peers)
+}
+
+func (s *Service) endSuccession(ctx context.Context, d abandonment.Departure) error {
+	err := s.changeData(ctx, d.Successor, func(_ core.Resource, data *abandonment.State) error {
+		data.EndSuccession(d.Resource)
+		return nil
+	})
+	if record.IgnoreNotFound(err) != nil {
+		return err
+	}
+	return s.deleteRemoval(ctx, record.Identity{ID: d.Resource, Created: d.Created})
+}
+
+// peersOf returns the resources of Recipes that have the type and the environment of a departed one, the newest first.
+func (s successorSearch) peersOf(ctx context.Context, d abandonment.Departure) (peers []core.Resource, _ error) {
+	key := d.Resource.Type() + " " + d.Environment.Key()
+	if peers, listed := s.listed[key]; listed {
+		return peers, nil
+	}
+
+	for r, err := range store.All(ctx, s.service.Store, store.Query{Type: d.Resource.Type(), Environment: d.Environment}) {
+		if err != nil {
+			return nil, err
+		}
+		if r.Owner.Kind == "Recipe" && r.State == core.StateSucceeded && !resource.IsRetained(r) {
+			peers = append(peers, r)
+		}
+	}
+	slices.SortFunc(peers, func(a, b core.Resource) int { return b.SystemData.CreatedAt.Compare(a.SystemData.CreatedAt) })
+	s.listed[key] = peers
+	return peers, nil
+}
+
+func (s *Service) findSuccessor(ctx context.Context, d abandonment.Departure, peers []core.Resource) error {
+	succeeds := func(r core.Resource, data *abandonment.State) bool {
+		return data.Succeed(d, r.ID, r.SystemData.CreatedAt, s.Now().UTC())
+	}
+
+	for _, peer := range peers {
+		if peer.Owner.ClusterNamespace() != d.Namespace || !succeeds(peer, new(abandonment.Of(peer))) {
+			continue
+		}
+		if anew, err := s.isMadeAnew(ctx, d); anew || err != nil {
+			return err
+		}
+		reported, err := s.IsReported(ctx, &record.Record{Summary: record.Summary{Resource: record.Identity{ID: d.Resource}}}, nil)
+		if err != nil {
+			return err
+		}
+
+		err = s.changeData(ctx, peer.ID, func(stored core.Resource, data *abandonment.State) error {
+			if reported || succeeds(stored, data) {
+				d.Successor = peer.ID
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if !d.Successor.IsZero() {
+			return s.putRemoval(ctx, d)
+		}
+	}
+	return nil
+}
+
+// isMadeAnew reports whether the namespace of a removal is younger than that, and so may be another tenant's.
+func (s *Service) isMadeAnew(ctx context.Context, d abandonment.Departure) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.RequestTimeout/3)
+	defer cancel()
+
+	in, err := cluster.NewConnections(s.Resolver).Get(ctx, strings.ToLower(d.Namespace.Cluster))
+	if err != nil {
+		return false, err
+	}
+	namespace, err := in.Find(ctx, cluster.NamespaceResource, record.Ref{Name: d.Namespace.Name})
+	return namespace != nil && namespace.GetCreationTimestamp().After(d.Created), cluster.IgnoreForbidden(err)
+}

@@ -1,0 +1,58 @@
+package abandoned
+
+import (
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+)
+
+func TestAMoveToAnEmptyCloudNativePGClusterIsReported(t *testing.T) {
+	at := record.Ref{NamespaceID: record.NamespaceID{Cluster: "local", Namespace: "shop"}, Name: "db"}
+	operated := func(uid, volume string) *cluster.Survey {
+		c := record.Claim{Ref: record.Ref{NamespaceID: at.NamespaceID, Name: "db-1"}, UID: uid + volume, Volume: volume, CustomResource: uid}
+		return &cluster.Survey{
+			CustomResources: []cluster.CustomResource{{CustomResource: record.CustomResource{Ref: at, APIVersion: "postgresql.cnpg.io/v1",
+				Kind: "Cluster", UID: uid}}},
+			Claims: []cluster.Claim{{Claim: c, Live: &unstructured.Unstructured{}}},
+		}
+	}
+	bundled := &cluster.Survey{
+		Sets: []record.StatefulSet{{Ref: at, UID: "set", Templates: []string{"data"}}},
+		Claims: []cluster.Claim{{Claim: record.Claim{Ref: record.Ref{NamespaceID: at.NamespaceID, Name: "data-db-0"}, UID: "data", Set: "set"},
+			Live: &unstructured.Unstructured{}}},
+	}
+	recovered := operated("second", "b")
+	recovered.CustomResources[0].StartsWithData = true
+
+	for name, c := range map[string]struct {
+		history  []*cluster.Survey
+		retained []string
+		want     int
+	}{
+		"a first cluster":             {history: []*cluster.Survey{operated("first", "a")}},
+		"every instance was replaced": {history: []*cluster.Survey{operated("first", "a"), operated("first", "b")}},
+		"it is made anew":             {history: []*cluster.Survey{operated("first", "a"), operated("second", "b")}, want: 1},
+		"its volume returns":          {history: []*cluster.Survey{operated("first", "a"), operated("second", "b"), operated("third", "a")}},
+		"it recovers a backup":        {history: []*cluster.Survey{operated("first", "a"), recovered}},
+		"it gives way to a set":       {history: []*cluster.Survey{operated("first", "a"), bundled}, want: 1},
+		"it follows a retained set of its name": {
+			history: []*cluster.Survey{bundled, operated("first", "a")}, retained: []string{record.SetID(at).String()}, want: 1,
+		},
+	} {
+		var state abandonment.State
+		var stale resource.Stale
+		for _, v := range c.history {
+			state.Observe(LiveStores(v, resource.Stale{}, stale), time.Time{})
+			stale.RetainedOutputs = c.retained
+		}
+		if len(state.Moves) != c.want {
+			t.Errorf("%s: got %+v, want %d moves", name, state.Moves, c.want)
+		}
+	}
+}

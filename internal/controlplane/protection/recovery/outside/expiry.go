@@ -1,0 +1,142 @@
+package outside
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/loop"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+)
+
+// This file ends the windows of the entries with data outside the cluster.
+
+var expiryBackoff = core.Backoff{Initial: 5 * time.Second, Max: time.Hour}
+
+// These are the other reasons for which an entry does not expire. They are worded to follow "because".
+const (
+	KeptForRestore = "it comes from a restored backup of Radial's database, and may be in use again"
+	keptWindowOff  = "the recovery window is off"
+)
+
+// KeptBecause returns why an entry does not expire at present, or "".
+func (s *Service) KeptBecause(ctx context.Context, entry *record.Record) (string, error) {
+	settings, err := s.Records.SettingsFor(ctx, entry)
+	switch resumed := s.Resources.Resumed; {
+	case err != nil, entry.Deferred.Forgotten:
+		return "", err
+	case entry.Row.Restored(), resumed != nil && entry.Written.Before(resumed()):
+		return KeptForRestore, nil
+	case settings.Window == 0:
+		return keptWindowOff, nil
+	}
+
+	if reported, err := s.Reports.IsReported(ctx, entry, entry.Deferred.Members()); !reported {
+		return "", err
+	}
+	return abandoned.KeptForReport, nil
+}
+
+// checkMayExpire is the last check of an expiry. Its operation may come from a backup, or have waited for long.
+func (s *Service) checkMayExpire(ctx context.Context, entry *record.Record) error {
+	reason, err := s.KeptBecause(ctx, entry)
+	if err != nil {
+		return err
+	}
+	for _, at := range entry.Namespaces {
+		if in, err := cluster.NewConnections(s.Resolver).Get(ctx, at.Cluster); err == nil && at.ConfigID != "" && in.ConfigID != at.ConfigID {
+			reason = KeptForRestore
+		}
+	}
+	if reason != "" {
+		return core.Errorf(core.CodeDeletionRefused, "%s is not destroyed, because %s", entry.Deferred, reason)
+	}
+
+	now, err := s.Records.Resource(ctx, entry.Resource.ID)
+	outputs, outputsErr := s.Store.Outputs(ctx, entry.Resource.ID)
+	switch {
+	case err != nil, record.IgnoreNotFound(outputsErr) != nil:
+		return cmp.Or(err, outputsErr)
+	case slices.ContainsFunc(outputs, func(o core.Output) bool { return o.ID.Equal(entry.Deferred.Objects[0].Output) }):
+		return sharedError(entry, now.ID, "has run the same recipe without it, as release 0.5.0 does")
+	case now.State == core.StateSucceeded:
+		return nil
+	case !now.ID.IsZero():
+		return sharedError(entry, now.ID, "is not provisioned, and may be waiting for it")
+	}
+
+	users, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: entry.Resource.ID, Limit: 1})
+	if users.Count > 0 {
+		return sharedError(entry, users.IDs[0], "still connects to it")
+	}
+	return err
+}
+
+// ExpireDeferred follows the entries until ctx is done.
+func (s *Service) ExpireDeferred(ctx context.Context) {
+	concerns := func(c store.Change) bool { return record.IsOutside(c.ID) || core.IsEnvironment(c.ID.Type()) }
+	noted := -1
+	s.Loops.Repeat(ctx, "end the windows of data outside the cluster", concerns, func(changefeed.Batch) (next time.Time, _ error) {
+		entries, failure := s.Records.AllOutside.Get(ctx)
+		if failure != nil {
+			return next, failure
+		}
+
+		running := 0
+		for _, entry := range entries {
+			if !entry.Deferred.Forgotten {
+				running++
+			}
+			again, err := s.expire(ctx, entry)
+			next, failure = loop.Earliest(next, again), cmp.Or(failure, err)
+		}
+
+		if running != noted {
+			if err := s.NoteRunning(ctx, running); err != nil {
+				return next, err
+			}
+			noted = running
+		}
+		return next, failure
+	})
+}
+
+// expire takes the next step for a cached entry, and returns when to look at it again. A write causes another look by itself.
+func (s *Service) expire(ctx context.Context, cached *record.Record) (next time.Time, _ error) {
+	d, now := cached.Deferred, s.Now().UTC()
+	if review := abandoned.ReviewTime(d.Deadline, cached.Window); now.Before(review) {
+		return review, nil
+	}
+	due := d.Deadline
+	if retry := d.Attempted.Add(expiryBackoff.Delay(max(d.Attempts-1, 0))); !d.Forgotten && retry.After(due) {
+		due = retry
+	}
+
+	reason, err := s.KeptBecause(ctx, cached)
+	switch {
+	case err != nil, reason != "" && reason != abandoned.KeptForReport:
+		return next, err
+	case reason == "" && now.Before(due):
+		return due, nil
+	}
+
+	entry, err := s.Records.Get(ctx, cached.Name)
+	switch {
+	case entry == nil, entry.Row.ETag != cached.Row.ETag:
+	case d.Forgotten:
+		err = s.Records.OutsideTable.Remove(ctx, entry.Row)
+	case reason == abandoned.KeptForReport:
+		err = s.Records.AmendOutside(ctx, entry, func(d *record.Outside) { d.Deadline = now.Add(entry.Window) })
+	default:
+		if err = s.Records.AmendOutside(ctx, entry, func(d *record.Outside) { d.Attempts, d.Attempted = d.Attempts+1, now }); err == nil {
+			_, err = s.startDestruction(ctx, entry, core.KindExpire, "")
+		}
+	}
+	return next, record.IgnoreRace(err)
+}

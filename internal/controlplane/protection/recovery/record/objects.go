@@ -1,0 +1,71 @@
+package record
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
+)
+
+// ExpectedClaims returns the claims of a record, with the first of each StatefulSet, which may be younger than the record.
+func (r *Record) ExpectedClaims() (all []Ref) {
+	for _, c := range r.Claims {
+		all = append(all, c.Ref)
+	}
+	for _, s := range r.Sets {
+		for _, template := range s.Templates {
+			if first := (Ref{s.NamespaceID, template + "-" + s.Name + "-0"}); !slices.Contains(all, first) {
+				all = append(all, first)
+			}
+		}
+	}
+	return all
+}
+
+// ClaimKind is the kind of a PVC.
+const ClaimKind = "PersistentVolumeClaim"
+
+// HasUnboundClaims reports whether a claim had no volume when the record was written.
+func (r *Record) HasUnboundClaims() bool {
+	return slices.ContainsFunc(r.Claims, func(c Claim) bool { return c.Volume == "" })
+}
+
+// Objects returns all that the recipe of a record has declared for its volumes.
+func (r *Record) Objects() (all []core.ID) {
+	for _, o := range r.CustomResources {
+		all = append(all, o.ID())
+	}
+	for _, s := range r.Sets {
+		all = append(all, SetID(s.Ref))
+	}
+	for _, c := range r.Claims {
+		if c.Set == "" && c.CustomResource == "" {
+			all = append(all, ClaimID(c.Ref))
+		}
+	}
+	return all
+}
+
+// RefOf returns the name of the object that a [core.KubernetesID] stands for.
+func RefOf(id core.ID) (r Ref) {
+	r.Cluster, r.Name = strings.ToLower(id.Plane.Name), id.Name()
+	if len(id.Scopes) > 0 {
+		r.Namespace = id.Scopes[0].Name
+	}
+	return r
+}
+
+func ClaimID(c Ref) core.ID {
+	return core.KubernetesID(c.Cluster, c.Namespace, "", ClaimKind, c.Name)
+}
+
+func SetID(s Ref) core.ID {
+	return core.KubernetesID(s.Cluster, s.Namespace, "apps", "StatefulSet", s.Name)
+}
+
+func (s StatefulSet) VersionRef() Ref { return Ref{s.NamespaceID, s.Name + dataloss.VersionSuffix} }
+
+func (s StatefulSet) VersionData() map[string]any {
+	return map[string]any{dataloss.VersionKey: s.Image}
+}

@@ -1,0 +1,84 @@
+package run
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/window"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// notice says which data a successful run has started with, if nobody has chosen that. unused lists the entries whose claims it
+// has replaced. The result is empty if there is nothing to say.
+func (r *run) notice(unused []window.Lifetime) string {
+	name, entry := r.data.Resource.ID.Name(), r.undeletedUnasked()
+	restored := slices.ContainsFunc(r.data.Survey.Claims, func(c cluster.Claim) bool {
+		return cluster.IsRestored(c.Live) || c.Live.GetCreationTimestamp().Time.Before(r.data.Resource.SystemData.CreatedAt.Truncate(time.Second))
+	})
+
+	switch {
+	case undelete.NamedEntry(r.job) != "":
+		return ""
+	case len(r.undeletion.Returned) > 0 && len(r.undeletion.UnusedClaims()) == len(r.undeletion.Returned):
+		return fmt.Sprintf("%s does not use its earlier data, because its recipe no longer declares the undeleted PVC %s", name,
+			r.undeletion.Returned[0])
+	case entry != "" && len(unused) == 0:
+		return returnNotice(name, entry) + unappliedSpec(r.data.Survey)
+	case entry != "":
+		return fmt.Sprintf("%s has its last data again: Radial has undeleted entry %s%s. Its other data %s",
+			name, entry, unappliedSpec(r.data.Survey), window.Advice(unused...))
+	case len(unused) == 0:
+		return ""
+	case restored:
+		return fmt.Sprintf("%s has taken over existing PVCs. Its other data %s", name, window.Advice(unused...))
+	}
+	return fmt.Sprintf("%s has new, empty volumes. Its earlier data %s", name, window.Advice(unused...))
+}
+
+// undeletedUnasked returns the entry that this run, or an attempt that has not succeeded, has brought back, or "".
+func (r *run) undeletedUnasked() string {
+	if r.automatic != nil {
+		return r.automatic.Name
+	}
+	for _, c := range r.data.Survey.Claims {
+		entry := c.Live.GetAnnotations()[radapp.AnnotationRecovered]
+		if last := r.predecessor; last != nil && last.Name == entry {
+			return entry
+		}
+	}
+	return ""
+}
+
+func returnNotice(resource, entry string) string {
+	return fmt.Sprintf("%s has its data again: Radial has undeleted entry %s", resource, entry)
+}
+
+// unappliedSpec returns a sentence for each way in which a returned claim differs from the one that its StatefulSet would create.
+func unappliedSpec(v *cluster.Survey) (text string) {
+	for _, w := range v.Workloads {
+		templates, _, _ := unstructured.NestedSlice(w.Object, "spec", "volumeClaimTemplates")
+		for _, template := range templates {
+			own := record.StatefulSet{Ref: w.Ref, Templates: []string{core.StringAt(template, "metadata", "name")}}
+			if i := slices.IndexFunc(v.Claims, func(c cluster.Claim) bool { return own.Uses(c.Ref) }); i >= 0 {
+				text += describeUnapplied(v.Claims[i].Live, template)
+			}
+		}
+	}
+	return text
+}
+
+func describeUnapplied(claim *unstructured.Unstructured, template any) (text string) {
+	for _, path := range [][]string{{"spec", "storageClassName"}, {"spec", "resources", "requests", "storage"}} {
+		if has, wanted := core.StringAt(claim.Object, path...), core.StringAt(template, path...); wanted != "" && wanted != has {
+			text += fmt.Sprintf(". The %s %s does not apply, because PVC %s keeps %q", path[len(path)-1], wanted, claim.GetName(), has)
+		}
+	}
+	return text
+}

@@ -1,0 +1,140 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/radial-project/radial/internal/controlplane/change/deployment"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
+	"github.com/radial-project/radial/internal/controlplane/request/worker"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/store"
+)
+
+// warnIfUnused says that an undeletion does not bring back those who have left the resource. They may be of another tenant.
+func (r *run) warnIfUnused(ctx context.Context) {
+	left, err := r.service.Reports.IsReported(ctx, &record.Record{Summary: record.Summary{Resource: record.IdentityOf(r.data.Resource)}}, nil)
+	r.warn("find out who has left this data", err)
+	if left {
+		r.job.Log(fmt.Sprintf("warning: the data of %s is back, but a workload or a Recipe has moved to another resource and stays there "+
+			"until that change is reverted: see `radial recovery abandoned`", r.data.Resource.ID.Name()))
+	}
+}
+
+// observeStores adds to the outcome of a successful run which stores the resource uses. known holds its records from before the run.
+func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*record.Record) (_ worker.Outcome, err error) {
+	if out.Failure != nil || out.Resource == nil || deployment.IsStack(r.data.Resource.ID) {
+		return out, nil
+	}
+
+	before, status := record.StatusOf(r.job.Resource), record.StatusOf(*out.Resource)
+	mayHaveVolumes := slices.ContainsFunc(r.data.Outputs, cluster.DeclaresVolumes)
+	if status.Existing || status.Refused != "" || (mayHaveVolumes && r.data.Survey == nil) {
+		return out, nil
+	}
+	outside, err := r.observeOutside(ctx, *out.Resource, before, &status)
+	if err != nil {
+		r.warn("look at the data outside the cluster", err)
+		return out, nil
+	}
+
+	current := outside.stores
+	if mayHaveVolumes {
+		current = append(current, abandoned.LiveStores(r.data.Survey, before.Stale, status.Stale)...)
+	} else if status.Data.Stores == nil && status.Data.Origin == nil && status.Data.Addresses == nil {
+		return out, nil
+	}
+	if status.Data.Stores == nil {
+		if status.Data.Stores, err = r.recordedStores(ctx, known, before); err != nil {
+			return out, err
+		}
+	}
+	status.Data.Stores = append(status.Data.Stores, outsideStores(r.unobserved, before.Stale)...)
+
+	observed := abandonment.Run{Stores: current, Returned: len(r.undeletion.Returned) > 0 || outside.returned != ""}
+	leftUnused, err := r.observeRun(ctx, observed, before, &status)
+	if err != nil {
+		return out, err
+	}
+
+	var warning string
+	switch name := r.data.Resource.ID.Name(); {
+	case undelete.NamedEntry(r.job) != "":
+		r.warnIfUnused(ctx)
+	case outside.returned != "":
+		warning = returnNotice(name, outside.returned)
+	case leftUnused:
+		warning = name + " starts empty, and leaves data that no workload has connected to: see `radial recovery list`"
+	}
+	if out.Resource.Status, err = status.Encode(); err != nil {
+		return out, err
+	}
+	return r.withWarning(out, warning)
+}
+
+// observeRun completes the facts about a run, and shows them to package abandonment.
+func (r *run) observeRun(
+	ctx context.Context, observed abandonment.Run, before resource.Status, status *resource.Status,
+) (leftUnused bool, _ error) {
+	if status.Data.Unused || !status.Data.OnlyUser.IsZero() {
+		users, err := r.service.Store.Dependents(ctx, store.DependentsQuery{Of: r.data.Resource.ID, Limit: 2})
+		if err != nil {
+			return false, err
+		}
+		for _, user := range users.IDs {
+			status.Data.NoteUser(user)
+		}
+	}
+	if r.data.Environment.ID.IsZero() {
+		if err := r.data.ReadSettings(ctx); err != nil {
+			return false, err
+		}
+	}
+
+	observed.Time = r.service.Now().UTC()
+	observed.First, observed.KeepsData = !before.IsProvisioned(), r.data.Settings.KeepsRemovedData()
+	observed.Unused = !observed.First && status.Data.IsUnused(observed.Time)
+	if !before.Existing && status.Data.Origin == nil {
+		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
+	}
+	observed.Database = core.StringAt(status.ComputedValues, "database")
+	leftUnused = status.Data.ObserveRun(observed)
+	if r.undeletion.LostInRebuild != "" {
+		status.Data.NoteLost(nil)
+	}
+	return leftUnused, nil
+}
+
+// recordedStores returns the stores of a resource whose status has none. If an earlier release has provisioned it, they are in its
+// record. For its first run, they are those that remain of a deleted resource of its id.
+func (r *run) recordedStores(ctx context.Context, known []*record.Record, before resource.Status) ([]abandonment.Store, error) {
+	provisioned := before.IsProvisioned()
+	for _, earlier := range known {
+		if earlier.Resource.Is(r.data.Resource) != provisioned {
+			continue
+		}
+		if provisioned {
+			return abandoned.StoresOf(earlier.Sets, earlier.CustomResources, earlier.Claims, before.Stale), nil
+		}
+
+		same, err := r.service.Records.SameTenant(ctx, earlier, r.data.Resource)
+		if err != nil {
+			return nil, err
+		}
+		if unused, err := r.service.Reports.WasUnused(ctx, earlier.Resource); err != nil {
+			return nil, err
+		} else if unused || !same {
+			continue
+		}
+		if remains, _ := r.data.Clusters.Needs(ctx, earlier, nil); remains { // Without an answer, it may remain.
+			return abandoned.StoresOf(earlier.Sets, earlier.CustomResources, earlier.Claims, resource.Stale{}), nil
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,79 @@
+package run
+
+import (
+	"context"
+	"slices"
+
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// provideData asks [start.Decide] what the run starts on, and carries that out. requested is the entry that a user has named, or nil.
+func (r *run) provideData(ctx context.Context, requested *record.Record) error {
+	g, err := r.gatherFacts(ctx, requested)
+	if err != nil {
+		return err
+	}
+
+	for {
+		d := start.Decide(&g.facts)
+		again := true
+		switch d.Action {
+		case start.Gather:
+			err = d.Missing.Gather(ctx)
+		case start.Return:
+			again, err = r.returnData(ctx, g, d)
+		case start.Present, start.Empty:
+			return r.undeletion.RestoreLeftPasswords(ctx)
+		default:
+			return d.Err(r.data.Resource.ID.Name())
+		}
+
+		if err != nil {
+			return err
+		}
+		if !again {
+			return nil
+		}
+	}
+}
+
+// returnData brings back the entry of a decision. It returns true if it has changed the facts, so that another decision must follow.
+func (r *run) returnData(ctx context.Context, g *gatherer, d start.Decision) (again bool, _ error) {
+	c := g.candidates[d.Entry]
+	switch d.Reason {
+	case start.Requested:
+		return false, r.undeletion.UndeleteNamed(ctx, c.from.Name)
+	case start.StillRunning:
+		return true, r.returnOutside(ctx, g, d.Entry)
+	}
+
+	r.undeletion.Reverts = d.Reason == start.RevertedEdit
+	err := r.undeletion.BringBack(ctx, c.from, c.returning)
+	if core.IsCode(err, core.CodeConflict) {
+		d.Entry.Conflict = err.Error()
+		return true, nil
+	}
+	r.automatic = c.from
+	return false, err
+}
+
+func (r *run) returnOutside(ctx context.Context, g *gatherer, e *start.Entry) error {
+	c := g.candidates[e]
+	held, err := r.service.Outside.HoldEntry(ctx, r.job, c.from)
+	if err != nil {
+		return err
+	}
+	if !held {
+		e.Conflict = "it is being purged or changed"
+		return nil
+	}
+	if err := r.service.Outside.PutBack(ctx, r.job, r.data, c.from, *c.outside); err != nil {
+		return err
+	}
+
+	g.facts.Outside = slices.DeleteFunc(g.facts.Outside, func(o *start.Outside) bool { return &o.Entry == e })
+	g.describeInventory(ctx)
+	return nil
+}
