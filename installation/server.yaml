@@ -69,6 +69,13 @@ rules:
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
+  # Required to show the addresses of applications.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [grpcroutes]
+    verbs: [list, watch]
   # Required to show the state of Recipes and adopted DaemonSets.
   - apiGroups: [apps]
     resources: [daemonsets]

@@ -1,5 +1,6 @@
-// Package discovery finds the edges of adopted workloads: it reads their settings, the ConfigMaps that they name and the Services of their
-// clusters, and keeps the result current. docs/development/decisions/0067-found-edges.md gives the reasons for the design.
+// Package discovery finds the edges of adopted workloads and the entry points of resources. It reads the workloads' settings, the
+// ConfigMaps that they name, and the Services, Ingresses and routes of their clusters, and keeps the result current.
+// docs/development/decisions/0067-found-edges.md gives the reasons for the design.
 //
 // # Guarantees
 //
@@ -8,6 +9,7 @@
 //   - The reads, the watches and the memory have limits of their own, which tenants divide by the rule of package share.
 //   - For a viewer who does not see the target of an address, [Findings.For] returns the same as if that target and its Service did not
 //     exist.
+//   - A resource gets only the hosts that lead to it, from objects in the namespace of its own Service.
 package discovery
 
 import (
@@ -24,10 +26,10 @@ import (
 )
 
 const (
-	// maxReads limits the concurrent reads, and maxBytes the memory of addresses, labels and Services.
+	// maxReads limits the concurrent reads, and maxBytes the memory of addresses, labels, Services and entry points.
 	maxReads = 4
 	maxBytes = 64 << 20
-	// maxWatches is the share of a lone tenant in the watches of ConfigMaps and Services.
+	// maxWatches is the share of a lone tenant in the watches.
 	maxWatches = 2000
 	// A pass is followed by a pause of pauseFactor times its duration, and at least minPause.
 	pauseFactor = 9
@@ -82,7 +84,7 @@ type Finder struct {
 	mu             sync.Mutex
 	bytes, watches *share.Usage
 	namespaces     map[core.Namespace]*namespace
-	clusters       map[string]*cluster
+	clusters       map[clusterKind]*clusterWatches
 	published      map[string]*Findings
 
 	progress progress
@@ -102,7 +104,7 @@ func New(o Options) *Finder {
 	return &Finder{
 		o: o, wake: make(chan struct{}, 1), reads: share.NewPool("reads for found edges", maxReads),
 		bytes: newByteUsage(), watches: share.NewUsage("watches for found edges", share.SizeFor(maxWatches)),
-		namespaces: map[core.Namespace]*namespace{}, clusters: map[string]*cluster{}, published: map[string]*Findings{},
+		namespaces: map[core.Namespace]*namespace{}, clusters: map[clusterKind]*clusterWatches{}, published: map[string]*Findings{},
 		progress: progress{requested: 1, advanced: make(chan struct{})},
 	}
 }
@@ -179,9 +181,10 @@ func (f *Finder) pass(ctx context.Context, resources []Resource) (changed map[st
 
 	r := newResolver(f, resources)
 	f.syncWorkloads(ctx, resources)
-	f.syncServices(ctx, r.residents)
+	f.syncWatches(ctx, r.residents)
 
 	current := r.resolveAll()
+	r.addEntryPoints(current)
 	changed = map[string]*Findings{}
 	for key := range f.published {
 		if current[key] == nil {

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/testenv/sharetest"
 )
@@ -31,6 +32,10 @@ type world struct {
 	// refuse says which lists are forbidden, and limit changes the limits of the finder.
 	refuse func(resource, namespace string) bool
 	limit  func(*Finder)
+	// lacks is a kind that the cluster does not serve.
+	lacks string
+	// finder is that of the latest call of find.
+	finder *Finder
 }
 
 func (w *world) add(namespace, name, manifest string) {
@@ -84,6 +89,8 @@ func (w *world) find() map[string]*Findings {
 		"Deployment": {Group: "apps", Version: "v1", Resource: "deployments"},
 		"Service":    {Version: "v1", Resource: "services"},
 		"ConfigMap":  {Version: "v1", Resource: "configmaps"},
+		"Ingress":    {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
+		"HTTPRoute":  {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"},
 	}
 	lists := map[schema.GroupVersionResource]string{}
 	for kind, resource := range served {
@@ -99,6 +106,9 @@ func (w *world) find() map[string]*Findings {
 	all := map[string]*Findings{}
 	f := New(Options{
 		Connect: func(_ context.Context, _ string, kind schema.GroupKind) (dynamic.NamespaceableResourceInterface, error) {
+			if served[kind.Kind].Empty() || kind.Kind == w.lacks {
+				return nil, listwatch.ErrNotServed
+			}
 			return client.Resource(served[kind.Kind]), nil
 		},
 		Resources: func() []Resource { return slices.Clone(w.resources) },
@@ -110,6 +120,7 @@ func (w *world) find() map[string]*Findings {
 			}
 		},
 	})
+	w.finder = f
 	if w.limit != nil {
 		w.limit(f)
 	}

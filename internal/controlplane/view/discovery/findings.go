@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/view/entrypoint"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -23,6 +24,8 @@ type Findings struct {
 	gap string
 	// unsure has, for each namespace that was asked for a name, the resources there to which edges may be missing.
 	unsure [][]*core.ID
+	// entryPoints is the only field that a resource without an adopted workload can have.
+	entryPoints []arm.EntryPoint
 }
 
 // finding says where one address leads.
@@ -43,6 +46,7 @@ type endpoint struct {
 
 func (f *Findings) equal(other *Findings) bool {
 	return f.gap == other.gap && slices.EqualFunc(f.unsure, other.unsure, slices.Equal) &&
+		slices.EqualFunc(f.entryPoints, other.entryPoints, entrypoint.Equal) &&
 		slices.EqualFunc(f.addresses, other.addresses, func(a, b finding) bool {
 			return a.place == b.place && a.private == b.private && a.external == b.external && a.fallback == b.fallback &&
 				slices.Equal(a.targets, b.targets)

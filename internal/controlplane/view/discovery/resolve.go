@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/radial-project/radial/internal/controlplane/view/entrypoint"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/address"
 )
@@ -49,7 +50,7 @@ func newResolver(f *Finder, resources []Resource) *resolver {
 			settle(namespaceOf(resource.Owner), resource.ID)
 		}
 		for _, key := range resource.Objects {
-			if in, ok := namespaceOfKey(key); ok {
+			if in, ok := NamespaceOfKey(key); ok {
 				r.creators[key] = append(r.creators[key], resource.ID)
 				settle(in, resource.ID)
 			}
@@ -58,8 +59,8 @@ func newResolver(f *Finder, resources []Resource) *resolver {
 	return r
 }
 
-// namespaceOfKey returns the namespace in the key of a Kubernetes object. Unlike parsing the id, it is cheap enough for every pass.
-func namespaceOfKey(key string) (in core.Namespace, ok bool) {
+// NamespaceOfKey returns the namespace in the key of a Kubernetes object. Unlike parsing the id, it is cheap enough for every pass.
+func NamespaceOfKey(key string) (in core.Namespace, ok bool) {
 	rest, isObject := strings.CutPrefix(key, "/planes/kubernetes/")
 	in.Cluster, rest, _ = strings.Cut(rest, "/")
 	rest, isNamespaced := strings.CutPrefix(rest, "namespaces/")
@@ -71,13 +72,13 @@ func namespaceOfKey(key string) (in core.Namespace, ok bool) {
 func (r *resolver) resolveAll() map[string]*Findings {
 	all := make(map[string]*Findings, len(r.f.published))
 	for _, c := range r.f.clusters {
-		for _, w := range c.namespaces {
+		for _, w := range c.all() {
 			r.awaits = r.awaits || w.state == starting
 		}
 	}
 
 	for _, ns := range r.f.namespaces {
-		services := r.f.clusters[ns.id.Cluster].watchOf(ns.id.Name)
+		services := r.f.watchOf(entrypoint.Service, ns.id)
 		for key, w := range ns.workloads {
 			if services.state == starting || (w.scan == nil && w.State.Presence != Unknown) {
 				r.awaits = true
@@ -89,7 +90,7 @@ func (r *resolver) resolveAll() map[string]*Findings {
 	return all
 }
 
-func (r *resolver) resolve(ns *namespace, w *adopted, services *serviceWatch) *Findings {
+func (r *resolver) resolve(ns *namespace, w *adopted, services *kindWatch) *Findings {
 	f := &Findings{gap: gapOf(ns, w, services)}
 	if w.scan == nil {
 		return f
@@ -123,7 +124,7 @@ func (r *resolver) resolve(ns *namespace, w *adopted, services *serviceWatch) *F
 }
 
 // gapOf says what could not be examined of a workload and of the Services in its namespace.
-func gapOf(ns *namespace, w *adopted, services *serviceWatch) string {
+func gapOf(ns *namespace, w *adopted, services *kindWatch) string {
 	switch {
 	case w.State.Presence == Unknown:
 		return unreadWorkload
@@ -134,7 +135,7 @@ func gapOf(ns *namespace, w *adopted, services *serviceWatch) string {
 		return overLimit
 	case services.state == refused:
 		return fmt.Sprintf("Radial may not watch the Services in namespace %s. An administrator can grant it list and watch.", ns.id.Name)
-	case services.state == unreachable:
+	case services.state == unreachable, services.state == notServed:
 		return fmt.Sprintf("Radial cannot read the Services of cluster %s. It keeps trying.", ns.id.Cluster)
 	}
 
@@ -153,12 +154,13 @@ func (r *resolver) targetsOf(cluster string, s *corev1.Service) []*core.ID {
 		return targets
 	}
 
-	for _, key := range r.f.clusters[cluster].watchOf(s.Namespace).services[serviceName{s.Namespace, s.Name}].keys {
+	in := core.Namespace{Cluster: cluster, Name: s.Namespace}
+	for _, key := range r.f.watchOf(entrypoint.Service, in).serviceNamed(s.Namespace, s.Name).keys {
 		if len(targets) == 0 {
 			targets = r.creators[key]
 		}
 	}
-	if ns := r.f.namespaces[core.Namespace{Cluster: cluster, Name: s.Namespace}]; ns != nil && len(targets) == 0 {
+	if ns := r.f.namespaces[in]; ns != nil && len(targets) == 0 {
 		targets = ns.workloadsWhere(func(w *adopted) bool { return w.scan != nil && address.Selects(s, w.kind, w.scan.labels) })
 	}
 
@@ -189,10 +191,10 @@ func (r *resolver) unsureIn(in core.Namespace) []*core.ID {
 		return ids
 	}
 
-	if w := r.f.clusters[in.Cluster].watchOf(in.Name); w == nil || w.state != synced || w.lacking[in.Name] {
+	if w := r.f.watchOf(entrypoint.Service, in); w == nil || w.state != synced || w.lacking[in.Name] {
 		ids = r.residents[in]
 	} else if ns := r.f.namespaces[in]; ns != nil {
-		ids = ns.workloadsWhere(func(w *adopted) bool { return w.scan == nil || !w.scan.hasLabels })
+		ids = ns.workloadsWhere((*adopted).isUnread)
 	}
 	r.unsure[in] = ids
 	return ids
@@ -202,10 +204,9 @@ func (r *resolver) unsureIn(in core.Namespace) []*core.ID {
 func (r *resolver) servicesByIP(cluster string) map[string]*corev1.Service {
 	if r.ips[cluster] == nil {
 		r.ips[cluster] = map[string]*corev1.Service{}
-		c := r.f.clusters[cluster]
-		for _, w := range append(slices.Collect(maps.Values(c.namespaces)), c.across) {
-			for _, s := range w.services {
-				r.ips[cluster][s.Spec.ClusterIP] = &s.Service
+		for _, w := range r.f.clusters[clusterKind{cluster, entrypoint.Service}].all() {
+			for _, o := range w.objects {
+				r.ips[cluster][o.service.Spec.ClusterIP] = &o.service.Service
 			}
 		}
 	}
@@ -225,14 +226,14 @@ func (d *directory) ServiceNamed(namespace, name string) *corev1.Service {
 	if d.only != "" && namespace != d.only {
 		return nil
 	}
-	if d.only == "" && d.r.residents[core.Namespace{Cluster: d.cluster, Name: namespace}] != nil && !slices.Contains(d.asked, namespace) {
+
+	in := core.Namespace{Cluster: d.cluster, Name: namespace}
+	if d.only == "" && d.r.residents[in] != nil && !slices.Contains(d.asked, namespace) {
 		d.asked = append(d.asked, namespace)
 	}
 
-	if w := d.r.f.clusters[d.cluster].watchOf(namespace); w != nil {
-		if s := w.services[serviceName{namespace, name}]; s != nil {
-			return &s.Service
-		}
+	if s := d.r.f.watchOf(entrypoint.Service, in).serviceNamed(namespace, name); s != nil {
+		return &s.Service
 	}
 	return nil
 }

@@ -47,6 +47,9 @@ type adopted struct {
 	listed bool
 }
 
+// isUnread reports whether the labels of the workload's pods are unknown.
+func (w *adopted) isUnread() bool { return w.scan == nil || !w.scan.hasLabels }
+
 // scan is what remains of a workload and its ConfigMaps after a read. It is immutable.
 type scan struct {
 	// generation and configMaps, which has their counts of changes, say what the read reflects.

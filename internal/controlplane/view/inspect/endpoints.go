@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -10,7 +11,6 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -18,6 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/view/entrypoint"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
@@ -31,34 +33,42 @@ const (
 	maxFacts = 200
 )
 
-var (
-	serviceKind = schema.GroupKind{Kind: "Service"}
-	ingressKind = schema.GroupKind{Group: "networking.k8s.io", Kind: "Ingress"}
-	routeKind   = schema.GroupKind{Group: "gateway.networking.k8s.io", Kind: "HTTPRoute"}
-)
-
-// entrance is a Service, an Ingress or an HTTP route.
+// entrance is a Service, an Ingress or a route.
 type entrance struct {
-	kind      schema.GroupKind
-	name      string
-	addresses []string
-	// selector selects the pods of a Service, and services names the Services that an Ingress or a route leads to.
+	kind schema.GroupKind
+	name string
+	// selector selects the pods of a Service, and internal has its addresses within the cluster.
 	selector map[string]string
-	services []string
+	internal []string
+	// entryPoint is nil unless the object is one.
+	entryPoint *entrypoint.Object
 }
 
-// entranceOf returns an entrance without addresses for an object of another kind. It leaves out paths, which may be secret.
+// entranceOf returns an entrance without addresses for an object of another kind.
 func entranceOf(live *unstructured.Unstructured) entrance {
-	e := entrance{kind: live.GroupVersionKind().GroupKind(), name: live.GetName()}
-	switch e.kind {
-	case serviceKind:
-		e.readService(decode[corev1.Service](live))
-	case ingressKind:
-		e.readIngress(decode[networkingv1.Ingress](live))
-	case routeKind:
-		e.readRoute(decode[httpRoute](live))
+	e := entrance{kind: live.GroupVersionKind().GroupKind(), name: live.GetName(), entryPoint: entrypoint.Of(live)}
+	if e.kind != entrypoint.Service.GroupKind {
+		return e
+	}
+
+	s := decode[corev1.Service](live)
+	e.selector = s.Spec.Selector
+	for _, p := range s.Spec.Ports[:min(len(s.Spec.Ports), maxFacts)] {
+		e.internal = append(e.internal, net.JoinHostPort(s.Name+"."+s.Namespace+".svc", strconv.Itoa(int(p.Port))))
 	}
 	return e
+}
+
+// addressesTo returns the addresses of the entrance that lead to some Services.
+func (e entrance) addressesTo(includes func(service string) bool) (addresses []string) {
+	if includes(e.name) {
+		addresses = e.internal
+	}
+	if e.entryPoint == nil {
+		return addresses
+	}
+	external, _ := e.entryPoint.To(includes)
+	return slices.Concat(addresses, external.Addresses)
 }
 
 func decode[T any](live *unstructured.Unstructured) *T {
@@ -67,73 +77,12 @@ func decode[T any](live *unstructured.Unstructured) *T {
 	return &o
 }
 
-func (e *entrance) readService(s *corev1.Service) {
-	hosts := []string{fmt.Sprintf("%s.%s.svc", s.Name, s.Namespace)}
-	for _, balancer := range s.Status.LoadBalancer.Ingress {
-		hosts = append(hosts, balancer.Hostname, balancer.IP)
-	}
-	for _, host := range slices.DeleteFunc(hosts, func(host string) bool { return host == "" }) {
-		for _, p := range s.Spec.Ports[:min(len(s.Spec.Ports), maxFacts)] {
-			e.addresses = append(e.addresses, net.JoinHostPort(host, strconv.Itoa(int(p.Port))))
-		}
-	}
-	e.selector = s.Spec.Selector
-}
-
-func (e *entrance) readIngress(i *networkingv1.Ingress) {
-	backends := []*networkingv1.IngressBackend{i.Spec.DefaultBackend}
-	for _, rule := range i.Spec.Rules {
-		scheme := "http://"
-		if slices.ContainsFunc(i.Spec.TLS, func(t networkingv1.IngressTLS) bool { return slices.Contains(t.Hosts, rule.Host) }) {
-			scheme = "https://"
-		}
-		if rule.Host != "" {
-			e.addresses = append(e.addresses, scheme+rule.Host)
-		}
-		for j := 0; rule.HTTP != nil && j < len(rule.HTTP.Paths); j++ {
-			backends = append(backends, &rule.HTTP.Paths[j].Backend)
-		}
-	}
-	for _, b := range backends {
-		if b != nil && b.Service != nil {
-			e.services = append(e.services, b.Service.Name)
-		}
-	}
-}
-
-// httpRoute is the part of an HTTPRoute of the Gateway API that names its hosts and its backends.
-type httpRoute struct {
-	Spec struct {
-		Hostnames []string `json:"hostnames"`
-		Rules     []struct {
-			BackendRefs []struct {
-				Name      string `json:"name"`
-				Namespace string `json:"namespace"`
-			} `json:"backendRefs"`
-		} `json:"rules"`
-	} `json:"spec"`
-}
-
-// readRoute assumes plain HTTP, because only the route's Gateway knows whether it has TLS.
-func (e *entrance) readRoute(r *httpRoute) {
-	for _, host := range r.Spec.Hostnames {
-		e.addresses = append(e.addresses, "http://"+host)
-	}
-	for _, rule := range r.Spec.Rules {
-		for _, b := range rule.BackendRefs {
-			if b.Namespace == "" {
-				e.services = append(e.services, b.Name)
-			}
-		}
-	}
-}
-
 // addFacts sets the endpoints, the ports and the connection variables of an object. around returns the Services, Ingresses and routes in
 // the object's namespace, and is called only for a workload.
 func addFacts(o *arm.ClusterObject, live *unstructured.Unstructured, around func() []entrance) {
 	w := workload.Of(live)
 	if w == nil {
-		o.Endpoints = distinct(entranceOf(live).addresses)
+		o.Endpoints = distinct(entranceOf(live).addressesTo(func(string) bool { return true }))
 		return
 	}
 	template := w.Template()
@@ -152,17 +101,16 @@ func addFacts(o *arm.ClusterObject, live *unstructured.Unstructured, around func
 	o.Ports, o.Variables, o.Endpoints = distinct(o.Ports), distinct(o.Variables), distinct(addressesOf(template.Labels, around()))
 }
 
-// addressesOf returns the addresses that lead to the pods with some labels. The Services come first among the entrances.
+// addressesOf returns the addresses that lead to the pods with some labels.
 func addressesOf(pod labels.Set, entrances []entrance) (addresses []string) {
 	services := map[string]bool{}
 	for _, e := range entrances {
-		selects := len(e.selector) > 0 && labels.SelectorFromSet(e.selector).Matches(pod)
-		if selects {
+		if len(e.selector) > 0 && labels.SelectorFromSet(e.selector).Matches(pod) {
 			services[e.name] = true
 		}
-		if selects || slices.ContainsFunc(e.services, func(name string) bool { return services[name] }) {
-			addresses = append(addresses, e.addresses...)
-		}
+	}
+	for _, e := range entrances {
+		addresses = append(addresses, e.addressesTo(func(name string) bool { return services[name] })...)
 	}
 	return addresses
 }
@@ -178,20 +126,23 @@ func distinct[T comparable](all []T) (first []T) {
 }
 
 // entrances reads the entrances of each namespace once for a request. The zero value is ready for use.
-type entrances struct{ byNamespace sync.Map }
+type entrances struct {
+	byNamespace sync.Map
+
+	mu sync.Mutex
+	// unread says which entrances could not be read.
+	unread []string
+}
 
 // around returns the Services, Ingresses and routes in the namespace of an object. They need not belong to a resource, so it returns only
-// the kinds that the guard allows reading. It also leaves out the kinds that the cluster lacks, or that the server may not list.
+// the kinds that the guard allows reading.
 func (n *entrances) around(ctx context.Context, cluster *kubernetes.Target, guard extension.Guard, o arm.ClusterObject) []entrance {
 	if o.Denied != "" {
 		return nil
 	}
 	read, _ := n.byNamespace.LoadOrStore(o.Cluster+"/"+o.Namespace, sync.OnceValue(func() (all []entrance) {
-		for _, kind := range []schema.GroupKind{serviceKind, ingressKind, routeKind} {
-			list, _ := cluster.InspectAll(ctx, kind, o.Namespace, metav1.ListOptions{Limit: maxEntrances})
-			for i := range list[:budget.From(ctx).Take(min(len(list), maxEntrances))] {
-				all = append(all, entranceOf(&list[i]))
-			}
+		for _, kind := range entrypoint.Kinds {
+			all = append(all, n.read(ctx, cluster, kind, o)...)
 		}
 		return all
 	}))
@@ -202,4 +153,25 @@ func (n *entrances) around(ctx context.Context, cluster *kubernetes.Target, guar
 		}
 		return !allowed[e.kind]
 	})
+}
+
+// read returns the entrances of a kind in the namespace of an object, and records why it could not read them all.
+func (n *entrances) read(ctx context.Context, cluster *kubernetes.Target, kind entrypoint.Kind, o arm.ClusterObject) (all []entrance) {
+	list, err := cluster.InspectAll(ctx, kind.GroupKind, o.Namespace, metav1.ListOptions{Limit: maxEntrances + 1})
+	for i := range list[:budget.From(ctx).Take(min(len(list), maxEntrances))] {
+		all = append(all, entranceOf(&list[i]))
+	}
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	switch {
+	case errors.Is(err, extension.ErrNotServed), core.IsCode(err, core.CodeNotFound): // The cluster has no such objects.
+	case core.IsCode(err, core.CodeForbidden):
+		n.unread = append(n.unread, kind.Forbidden(o.Cluster, o.Namespace))
+	case err != nil:
+		n.unread = append(n.unread, fmt.Sprintf("Radial cannot read the %s in namespace %s of cluster %s.", kind.Plural, o.Namespace, o.Cluster))
+	case len(all) < len(list):
+		n.unread = append(n.unread, fmt.Sprintf("Radial has read only %d of the %s in namespace %s.", len(all), kind.Plural, o.Namespace))
+	}
+	return all
 }

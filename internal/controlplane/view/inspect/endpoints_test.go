@@ -11,12 +11,13 @@ import (
 func TestWorkloadHasItsPortsItsConnectionVariablesAndTheAddressesThatLeadToIt(t *testing.T) {
 	var around []entrance
 	for _, text := range []string{
-		`{apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {selector: {app: web}, ports: [{port: 80}]},
-			status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}]}}}`,
+		`{apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {selector: {app: web}, ports: [{port: 80}],
+			type: LoadBalancer}, status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}]}}}`,
 		`{apiVersion: v1, kind: Service, metadata: {name: other, namespace: shop}, spec: {selector: {app: other}, ports: [{port: 80}]}}`,
 		`{apiVersion: v1, kind: Service, metadata: {name: manual, namespace: shop}, spec: {ports: [{port: 80}]}}`,
 		`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}, spec: {tls: [{hosts: [shop.example]}],
-			rules: [{host: shop.example, http: {paths: [{path: /hunter2, backend: {service: {name: web}}}]}}]}}`,
+			rules: [{host: shop.example, http: {paths: [{path: /hunter2, backend: {service: {name: web}}}]}},
+				{host: beside.example, http: {paths: [{backend: {service: {name: other}}}]}}]}}`,
 		`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: b},
 			spec: {defaultBackend: {service: {name: other}}, rules: [{host: other.example}]}}`,
 		`{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: c},

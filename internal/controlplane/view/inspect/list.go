@@ -69,6 +69,9 @@ func (s *Service) List(ctx context.Context, id core.ID) (arm.ObjectList, error) 
 		}
 	}
 	list.Skipped = slices.Compact(list.Skipped)
+
+	slices.Sort(known.unread)
+	list.UnreadEndpoints = known.unread[:min(len(known.unread), maxSkipped)]
 	return list, nil
 }
 

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/view/discovery"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/runtime/budget"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -19,10 +21,10 @@ const (
 	maxPossibleCauses = 5
 )
 
-// Addresses says where the addresses of an adopted workload, or of those in an application, lead for the request's caller. It includes the
-// external hosts of a workload only if mayInspect allows that.
+// Addresses returns the entry points of a resource or of an application's members for the request's caller, and says where the addresses
+// of the adopted workloads among them lead. It includes the external hosts of a workload only if mayInspect allows that.
 func (h *Hub) Addresses(ctx context.Context, subject store.Node, mayInspect func(OwnedObject) (bool, error)) (arm.AddressList, error) {
-	list := arm.AddressList{Edges: []arm.FoundEdge{}, ExternalHosts: []arm.ExternalHost{}}
+	list := arm.AddressList{Edges: []arm.FoundEdge{}, ExternalHosts: []arm.ExternalHost{}, EntryPoints: map[string][]arm.EntryPoint{}}
 	r, err := rightsOf(ctx)
 	if err != nil {
 		return list, err
@@ -36,23 +38,65 @@ func (h *Hub) Addresses(ctx context.Context, subject store.Node, mayInspect func
 		return list, err
 	}
 
-	var keys []string
-	for _, record := range m.recordsOf(strings.ToLower(subject.ID)) {
-		if r.plane || r.mayRead(record.id) {
-			keys = append(keys, record.key)
-		}
+	records := slices.DeleteFunc(m.recordsOf(strings.ToLower(subject.ID)), func(record *record) bool {
+		return !r.plane && !r.mayRead(record.id)
+	})
+	namespaces := namespacesOf(records)
+	if len(namespaces) == 0 {
+		return list, nil
 	}
 
-	for _, n := range m.adoptedWithFindings(ctx, keys) {
-		if err := r.addAddresses(&list, n, mayInspect); err != nil {
+	defer m.findEdges()()
+	finder := m.awaitFindings(ctx)
+	for _, record := range records {
+		if err := r.addAddresses(&list, m.nodesAt([]string{record.key})[0], mayInspect); err != nil {
 			return list, err
 		}
-		if err := budget.From(ctx).Need((len(list.Edges) + len(list.ExternalHosts)) * addressBytes); err != nil {
+		if err := budget.From(ctx).Need(sizeOf(list)); err != nil {
 			return list, err
 		}
 	}
+	for _, in := range namespaces {
+		c := finder.CoverageOf(in)
+		list.UnreadEntryPoints = append(list.UnreadEntryPoints, c.Unread...)
+		list.WithoutGatewayAPI = list.WithoutGatewayAPI || c.WithoutGatewayAPI
+	}
+
+	unread := slices.Compact(slices.Sorted(slices.Values(list.UnreadEntryPoints)))
+	list.UnreadEntryPoints = unread[:min(len(unread), maxWarnings)]
 	list.Incomplete = list.Incomplete[:min(len(list.Incomplete), maxWarnings)]
 	return list, ctx.Err()
+}
+
+// namespacesOf returns the namespaces in which some resources have an adopted workload, or an object that Radial has created.
+func namespacesOf(records []*record) (all []core.Namespace) {
+	add := func(cluster, name string) {
+		if in := (core.Namespace{Cluster: strings.ToLower(cluster), Name: name}); name != "" && !slices.Contains(all, in) {
+			all = append(all, in)
+		}
+	}
+	for _, r := range records {
+		if workload.KindNamed(r.owner.Kind) != nil {
+			add(r.owner.Cluster, r.owner.Namespace)
+		}
+		for _, l := range r.links {
+			if in, ok := discovery.NamespaceOfKey(l.key); ok && l.relation == verified {
+				add(in.Cluster, in.Name)
+			}
+		}
+	}
+	return all
+}
+
+// sizeOf estimates the memory of an answer.
+func sizeOf(list arm.AddressList) int {
+	n := len(list.Edges) + len(list.ExternalHosts)
+	for _, entryPoints := range list.EntryPoints {
+		for _, e := range entryPoints {
+			n += 1 + len(e.Addresses)
+		}
+	}
+	return n * addressBytes
 }
 
 // adoptedWithFindings returns the adopted workloads among some nodes. It has their edges found first, unless there are none.
@@ -70,8 +114,20 @@ func (m *model) adoptedAt(keys []string) []*node {
 	return slices.DeleteFunc(m.nodesAt(keys), func(n *node) bool { return n == nil || !n.isAdopted() })
 }
 
+// addAddresses adds what has been found for a node, which may be nil.
 func (r rights) addAddresses(list *arm.AddressList, n *node, mayInspect func(OwnedObject) (bool, error)) error {
-	from, seen := n.record.id.String(), r.findingsOf(n)
+	if n == nil {
+		return nil
+	}
+	from := n.record.id.String()
+	if entryPoints := n.findings.EntryPoints(); entryPoints != nil {
+		list.EntryPoints[from] = entryPoints
+	}
+	if !n.isAdopted() {
+		return nil
+	}
+
+	seen := r.findingsOf(n)
 	for _, e := range r.derivedEdges(n, true).edges {
 		if e.Kind == arm.EdgeFound {
 			list.Edges = append(list.Edges, arm.FoundEdge{From: from, To: e.To, FoundIn: e.FoundIn})

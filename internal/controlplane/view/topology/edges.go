@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/view/discovery"
+	"github.com/radial-project/radial/internal/controlplane/view/entrypoint"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -74,20 +75,31 @@ type derived struct {
 	edges []arm.TopologyEdge
 	// incomplete says why found edges may be missing.
 	incomplete string
+	// entryPoints are found like edges.
+	entryPoints []arm.EntryPoint
 }
 
 func (d derived) equal(other derived) bool {
-	return d.incomplete == other.incomplete && slices.Equal(d.edges, other.edges)
+	return d.incomplete == other.incomplete && slices.Equal(d.edges, other.edges) &&
+		slices.EqualFunc(d.entryPoints, other.entryPoints, entrypoint.Equal)
 }
 
 // derivedEdges returns the edges of a node's URLs, and with found also the found edges to the targets that no other edge leads to.
-// Of a resource that the caller may not read, only a GraphReader sees them, and only their targets and kinds.
+// Of a resource that the caller may not read, only a GraphReader sees them, and only their targets and kinds. found also adds the entry
+// points, which only the readers of the resource see.
 func (r rights) derivedEdges(n *node, found bool) derived {
+	var entryPoints []arm.EntryPoint
+	if found {
+		entryPoints = n.findings.EntryPoints()
+	}
+
 	switch {
-	case n.named == nil && (!found || !n.isAdopted()):
+	case n.named == nil && entryPoints == nil && (!found || !n.isAdopted()):
 		return derived{}
 	case r.plane || r.mayRead(n.record.id):
-		return r.resolveEdges(n, found)
+		d := r.resolveEdges(n, found)
+		d.entryPoints = entryPoints
+		return d
 	case !r.graph:
 		return derived{}
 	}

@@ -99,8 +99,8 @@ func (m *model) setFindings(changed map[string]*discovery.Findings) {
 }
 
 // awaitFindings waits until the nodes have the findings for all that they reflect now, or for maxCatchUp. The caller has called
-// [model.findEdges].
-func (m *model) awaitFindings(ctx context.Context) {
+// [model.findEdges]. It returns the finder.
+func (m *model) awaitFindings(ctx context.Context) *discovery.Finder {
 	m.mu.Lock()
 	finder := m.search.finder
 	m.mu.Unlock()
@@ -110,6 +110,7 @@ func (m *model) awaitFindings(ctx context.Context) {
 	task.CancelOn(limited, m.ended, cancel)
 	finder.Await(limited)
 	m.awaitPublication(ctx)
+	return finder
 }
 
 // searchedResources returns the published resources that may be the source or the target of a found edge.

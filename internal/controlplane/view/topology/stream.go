@@ -199,6 +199,11 @@ func writeNode(out *bufio.Writer, seen sight) {
 		out.WriteString(`,"incomplete":`)
 		out.Write(document.AppendString(out.AvailableBuffer(), seen.derived.incomplete))
 	}
+	if len(seen.derived.entryPoints) > 0 {
+		list, _ := json.Marshal(seen.derived.entryPoints) // Strings always encode.
+		out.WriteString(`,"entryPoints":`)
+		out.Write(list)
+	}
 	out.WriteString(`,"overallHealth":`)
 	out.Write(document.AppendString(out.AvailableBuffer(), seen.overall.Value))
 	if seen.overall.Reason != "" {
