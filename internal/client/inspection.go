@@ -65,6 +65,12 @@ func (c *Client) Addresses(ctx context.Context, id core.ID) (list arm.AddressLis
 	return list, err
 }
 
+// Revisions returns the latest revisions of an adopted Deployment, or of those in an application.
+func (c *Client) Revisions(ctx context.Context, id core.ID) (list arm.RevisionList, err error) {
+	err = c.CallJSON(ctx, http.MethodGet, arm.RevisionsPath, url.Values{"id": {id.String()}}, nil, &list)
+	return list, err
+}
+
 // Database returns the description of a database, which is empty for a resource of another kind.
 func (c *Client) Database(ctx context.Context, id core.ID) (d arm.Database, err error) {
 	err = c.CallJSON(ctx, http.MethodGet, arm.DatabasePath, url.Values{"id": {id.String()}}, nil, &d)

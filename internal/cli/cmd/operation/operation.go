@@ -38,7 +38,10 @@ func operationList(f *cmdutil.Factory) *cobra.Command {
 		Args:        cobra.MaximumNArgs(2),
 		Annotations: cmdutil.Formats("wide", "name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `List running and recently finished operations, newest first. By default, the control plane retains
-finished operations for seven days.`,
+finished operations for seven days.
+
+The change of an adopted workload has the status Recorded, because Radial does not wait for its rollout.
+radial show has the workload's health, and for a Deployment also the revisions that changed only variables.`,
 		PreRunE: resolve.CheckArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			if q.Limit < 0 {
@@ -60,7 +63,13 @@ finished operations for seven days.`,
 				op, err := cp.API.Operation(ctx, name)
 				return operationsView(ctx, cp, op), err
 			}
-			return f.Term.Show(v)
+			if err := f.Term.Show(v); err != nil {
+				return err
+			}
+			if len(args) > 0 && !f.Term.PrintsData() && slices.ContainsFunc(all, isOnlyRecorded) {
+				f.Term.PrintLine(recordedNote)
+			}
+			return nil
 		},
 	}
 	f.ListFlags(c, &filter)
@@ -174,10 +183,21 @@ func operationText(op arm.Operation) string {
 		"Attempts", attemptsText(op),
 		"Parent", op.Parent,
 	)
+	if isOnlyRecorded(op) {
+		out += "\n" + recordedNote + "\n"
+	}
 	if e := op.Error; e != nil {
 		out += "Error: " + ui.ErrorText(e.Message, core.ErrorFromWire(e).Details)
 	}
 	return out
+}
+
+// recordedNote explains the status Recorded.
+const recordedNote = "Recorded says nothing about a workload's rollout. radial show has its health, and the revisions of a Deployment."
+
+// isOnlyRecorded reports whether the success of an operation means no more than that Radial has recorded the change of a workload.
+func isOnlyRecorded(op arm.Operation) bool {
+	return op.Adopted && core.State(op.Status) == core.StateSucceeded
 }
 
 // operationStatus formats the status of an operation, including what it is waiting for.
@@ -185,6 +205,8 @@ func operationStatus(op arm.Operation) string {
 	switch {
 	case op.CancelRequested != nil && op.EndTime == nil:
 		return op.Status + " (cancel requested)"
+	case isOnlyRecorded(op):
+		return "Recorded"
 	case op.Parked:
 		return fmt.Sprintf("%s (waiting for %s)", op.Status, ui.Pluralize(op.Children, "operation"))
 	}

@@ -81,7 +81,7 @@ func routeCases(operation string) []routeCase {
 	add("POST", shopWriters, system+"/rotation/finish?id="+shop+extenders+"db")
 	add("GET", shopReaders, system+"/database?id="+shop+extenders+"db")
 	add("GET", shopReaders, system+"/health?id="+shop+extenders+"db", system+"/objects?id="+shop+extenders+"db",
-		system+"/addresses?id="+shop+extenders+"db")
+		system+"/addresses?id="+shop+extenders+"db", system+"/revisions?id="+shop+extenders+"db")
 	add("GET", shopWriters, system+"/objectyaml?resource="+shop+extenders+"db", system+"/podlog?resource="+shop+extenders+"db")
 	add("GET", withAnyRole, system+"/effectiveRecipes")                   // Its handler filters the environments and packs.
 	add("GET", withAnyRole, system+"/catalog")                            // Its handler filters the environments.

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
 	"github.com/radial-project/radial/internal/controlplane/request/worker"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -97,6 +98,9 @@ func (s *API) ShowOperation(ctx context.Context, op core.Operation) wire.Operati
 		Kind: string(op.Kind), Owner: op.Request.Owner, Manager: op.Request.Manager, Plan: op.Plan,
 		ChangeType: string(op.Request.ChangeType), Changes: optionalList(s.Provider.ShownChanges(op)), Omitted: op.Request.Omitted,
 	}
+	ownerKind, _, _ := strings.Cut(op.Request.Owner, " ")
+	out.Adopted = workload.KindNamed(ownerKind) != nil
+
 	visible := func(id core.ID) bool {
 		return auth.RecordViewer(ctx)(store.RecordOwner{Resource: id, Time: op.Created})
 	}

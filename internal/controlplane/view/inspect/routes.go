@@ -27,12 +27,13 @@ type API struct {
 	Types *manifest.Registry
 }
 
-// Routes adds the routes of health, objects, addresses, databases, clients and logs.
+// Routes adds the routes of health, objects, addresses, revisions, databases, clients and logs.
 func (api API) Routes(add auth.AddRoute) {
 	inspects := auth.AtQuery("resource", auth.Inspect)
 	add(armhttp.SystemPattern+"/health", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(api.health).As(quota.LongPolls)})
 	add(armhttp.SystemPattern+"/objects", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.objects)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/addresses", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.addresses)).As(quota.Lists)})
+	add(armhttp.SystemPattern+"/revisions", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.revisions)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/database", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(inspection(api.database)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/clients", auth.Methods{"GET": auth.AnyRole.To(inspection(api.clients)).As(quota.Lists)})
 	add(armhttp.SystemPattern+"/objectyaml", auth.Methods{"GET": inspects.To(inspection(api.yaml)).As(quota.Lists)})
@@ -102,6 +103,14 @@ func (api API) addresses(ctx context.Context, r *armhttp.Request) (wire.AddressL
 		return wire.AddressList{}, err
 	}
 	return api.Addresses(ctx, id)
+}
+
+func (api API) revisions(ctx context.Context, r *armhttp.Request) (wire.RevisionList, error) {
+	id, err := api.id(r, "id")
+	if err != nil {
+		return wire.RevisionList{}, err
+	}
+	return api.Revisions(ctx, id)
 }
 
 func (api API) database(ctx context.Context, r *armhttp.Request) (wire.Database, error) {

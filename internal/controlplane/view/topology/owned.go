@@ -31,6 +31,9 @@ type OwnedObject struct {
 	relation relation
 }
 
+// IsOwner reports whether the resource represents the object.
+func (b OwnedObject) IsOwner() bool { return b.ownerUID != "" }
+
 // IsSecret reports whether the object is a Secret.
 func (b OwnedObject) IsSecret() bool {
 	return b.Kind.Group == "" && strings.EqualFold(b.Kind.Kind, "Secret")
