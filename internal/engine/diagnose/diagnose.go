@@ -90,6 +90,8 @@ type link struct {
 	hidden bool
 	// broken means that the subject is a workload that has failed, or whose pods the API server rejects.
 	broken bool
+	// stopped means that the subject, or its server, is scaled to zero.
+	stopped bool
 	// unscheduled is when the subject, a pod that fits no node, began to wait.
 	unscheduled time.Time
 	// nextStep matters only in the last link of a chain.
@@ -124,6 +126,12 @@ func (l link) isReady(message string) *link {
 	return &l
 }
 
+// isStopped returns a copy of l that is ready, and scaled to zero.
+func (l link) isStopped() *link {
+	l.stopped = true
+	return l.isReady("it is stopped, because it is scaled to zero")
+}
+
 // fails returns a copy of l that is a root cause.
 func (l link) fails(reason, message, nextStep string) *link {
 	l.Reason, l.Message, l.nextStep = reason, message, nextStep
@@ -142,6 +150,11 @@ func firstFailing(links ...*link) *link {
 		return links[i]
 	}
 	return nil
+}
+
+// allStopped reports whether there are links, and all of them are known to be stopped.
+func allStopped(links ...*link) bool {
+	return len(links) > 0 && !slices.ContainsFunc(links, func(l *link) bool { return l == nil || !l.stopped })
 }
 
 // inquiry is the state of one explanation.

@@ -123,8 +123,13 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	case resource.failing():
 		return l.because("ResourceNotReady", "it was provisioned, but its resource is not ready now", resource)
 	}
-	if server := q.examineServers(ctx, p, l.object, r); server != nil {
+
+	servers := q.examineServers(ctx, p, l.object, r)
+	if server := firstFailing(servers...); server != nil {
 		return l.because("DependencyNotReady", "the workload that serves it is not ready", server)
+	}
+	if allStopped(resource) || allStopped(servers...) {
+		return l.isStopped()
 	}
 	return l.isReady(ready.Message)
 }

@@ -180,7 +180,21 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 	if all.owner != nil {
 		l.object = all.owner.object
 	}
+	if all.areStopped() {
+		return l.isStopped()
+	}
 	return l.isReady("it is provisioned")
+}
+
+// areStopped reports whether the owner of a resource is scaled to zero, or all its StatefulSets, or else all its Deployments.
+func (all parts) areStopped() bool {
+	for _, kind := range []*workload.Kind{workload.StatefulSet, workload.Deployment} {
+		servers := slices.DeleteFunc(slices.Clone(all.outputs), func(l *link) bool { return l == nil || l.Kind != kind.Name })
+		if len(servers) > 0 {
+			return allStopped(servers...)
+		}
+	}
+	return allStopped(all.owner)
 }
 
 func isOperated(l *link) bool { return l != nil && l.ready && strings.HasPrefix(l.Kind, "Ankka") }

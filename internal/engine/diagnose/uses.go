@@ -23,7 +23,12 @@ var containerTypes = []string{"Applications.Core/containers", "Radius.Compute/co
 // examineUses returns the first failing target of the radapp.io/uses- annotations of a workload or a Recipe, or nil.
 // A Recipe of another namespace is reached only through the paired resource, for which the controller has checked access.
 func (q *inquiry) examineUses(ctx context.Context, p path, o *object, uses []workload.Connection) *link {
-	return firstFailing(each(q, afford(q, uses), func(c workload.Connection) *link {
+	return firstFailing(q.followUses(ctx, p, o, uses)...)
+}
+
+// followUses returns the state of each target, which is nil for one that is not examined.
+func (q *inquiry) followUses(ctx context.Context, p path, o *object, uses []workload.Connection) []*link {
+	return each(q, afford(q, uses), func(c workload.Connection) *link {
 		var candidates []core.ID
 		if name, ok := strings.CutPrefix(c.Recipe, workload.UsesWorkload); ok {
 			if strings.Contains(name, "/") { // A workload that is named with its namespace only informs.
@@ -36,15 +41,15 @@ func (q *inquiry) examineUses(ctx context.Context, p path, o *object, uses []wor
 			candidates = append(candidates, o.sibling(radapp.GroupVersion.Group, "Recipe", key.Name))
 		}
 		return q.followFirst(ctx, p, c.Name, candidates)
-	})...)
+	})
 }
 
-// examineServers returns the first failing workload that serves a Recipe for an existing server, or nil.
-func (q *inquiry) examineServers(ctx context.Context, p path, o *object, r *radapp.Recipe) *link {
+// examineServers returns the states of the workloads that serve a Recipe for an existing server.
+func (q *inquiry) examineServers(ctx context.Context, p path, o *object, r *radapp.Recipe) []*link {
 	if r.Spec.Values == nil && r.Spec.ValuesFrom == nil {
 		return nil
 	}
-	return q.examineUses(ctx, p, o, slices.DeleteFunc(workload.ParseIntent(r.Annotations).Uses, func(c workload.Connection) bool {
+	return q.followUses(ctx, p, o, slices.DeleteFunc(workload.ParseIntent(r.Annotations).Uses, func(c workload.Connection) bool {
 		return !strings.HasPrefix(c.Recipe, workload.UsesWorkload)
 	}))
 }

@@ -143,6 +143,8 @@ func (q *inquiry) examineRollout(ctx context.Context, l link, w *workload.Worklo
 	switch {
 	case w.Kind.Runs == workload.OnSchedule && r.Reason == workload.ReasonReady:
 		return q.examineLatestJob(ctx, l, w)
+	case w.Stopped():
+		return l.isStopped()
 	case r.State == workload.Ready:
 		return l.isReady(r.Message)
 	case r.State == workload.Deleting:

@@ -100,7 +100,7 @@ func addOutbound(node *arm.GraphResource, source store.Node, e store.GraphEdge, 
 // Equal reports whether two nodes are the same.
 func Equal(a, b arm.GraphResource) bool {
 	return a.ID == b.ID && a.ProvisioningState == b.ProvisioningState && a.Health == b.Health && a.HealthReason == b.HealthReason &&
-		a.Incomplete == b.Incomplete && a.Team == b.Team && a.Outline == b.Outline &&
+		a.Incomplete == b.Incomplete && a.Team == b.Team && a.Outline == b.Outline && a.Stopped == b.Stopped &&
 		slices.Equal(a.Connections, b.Connections) && slices.Equal(a.OutputResources, b.OutputResources)
 }
 

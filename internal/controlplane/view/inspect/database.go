@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/arm"
@@ -15,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
@@ -155,13 +158,16 @@ func (s *Service) addServers(ctx context.Context, d *arm.Database, id core.ID) e
 	}
 	d.Skipped = append(d.Skipped, list.Skipped...)
 
-	pods := slices.DeleteFunc(list.Objects, func(o arm.ClusterObject) bool {
+	pods := slices.DeleteFunc(slices.Clone(list.Objects), func(o arm.ClusterObject) bool {
 		if o.Pod == nil || o.Pod.Phase == string(corev1.PodSucceeded) || o.Pod.Phase == string(corev1.PodFailed) {
 			return true
 		}
 		owner, _ := core.ParseID(o.Pod.Workload) // List has formatted it.
 		return owner.APIGroup() == "batch"
 	})
+	if len(pods) == 0 { // A server that is scaled to zero still has its version and its disks.
+		pods = slices.DeleteFunc(list.Objects, func(o arm.ClusterObject) bool { return o.Kind != "StatefulSet" && o.Kind != "Deployment" })
+	}
 	for i, o := range pods {
 		if i == maxServerPods {
 			return core.Errorf(core.CodeTooLarge, "the disks of the pods after the first %d", maxServerPods)
@@ -178,17 +184,25 @@ func (s *Service) addServer(ctx context.Context, d *arm.Database, o arm.ClusterO
 	if err != nil {
 		return err
 	}
-	live, err := cluster.Inspect(ctx, podKind, o.Namespace, o.Name)
-	if err != nil || string(live.GetUID()) != o.UID {
+	id, _ := core.ParseID(o.ID) // List has formatted it.
+	live, err := cluster.Inspect(ctx, schema.GroupKind{Group: id.APIGroup(), Kind: o.Kind}, o.Namespace, o.Name)
+	if err != nil {
 		return err
 	}
+	w := workload.Of(live)
+	if string(live.GetUID()) != o.UID || (w != nil && !w.Stopped()) {
+		return nil
+	}
 
-	image, disks := serverOf(decode[corev1.Pod](live))
+	image, disks := serverOf(firstPodOf(live))
 	if d.Image == "" || (len(d.Disks) == 0 && len(disks) > 0) { // A pod without a disk may be a proxy.
 		d.Image = image
 	}
 	for _, disk := range disks {
 		claim, err := cluster.Inspect(ctx, claimKind, disk.Namespace, disk.Claim)
+		if w != nil && core.IsCode(err, core.CodeNotFound) { // A StatefulSet may delete its claims with its pods.
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -196,6 +210,25 @@ func (s *Service) addServer(ctx context.Context, d *arm.Database, o arm.ClusterO
 		d.Disks = append(d.Disks, disk)
 	}
 	return nil
+}
+
+// firstPodOf returns a pod, or the first one that a workload would have, without a name.
+func firstPodOf(live *unstructured.Unstructured) *corev1.Pod {
+	w := workload.Of(live)
+	if w == nil {
+		return decode[corev1.Pod](live)
+	}
+
+	pod := &corev1.Pod{Spec: w.Template().Spec}
+	pod.Namespace = live.GetNamespace()
+	if w.Kind == workload.StatefulSet {
+		for _, claim := range decode[appsv1.StatefulSet](live).Spec.VolumeClaimTemplates {
+			source := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name + "-" + live.GetName() + "-0"}
+			volume := corev1.Volume{Name: claim.Name, VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: source}}
+			pod.Spec.Volumes = append(pod.Spec.Volumes, volume)
+		}
+	}
+	return pod
 }
 
 // serverOf returns the image and the disks of the first container that mounts a claim, or else the image of the first container.

@@ -80,6 +80,10 @@ func (b builder) resource(r *record) *node {
 	}
 	setRevision(&n, r.etag, state.version)
 	h := resourceHealth(r, state.health)
+	if !h.busy && b.isStopped(r, state) {
+		h.stopped, h.detail = true, detailStopped
+		n.Stopped = true
+	}
 	node := b.node.finish(n, h, state.warning)
 	node.named, node.findings = b.namedTargets(r), b.m.findings[r.key]
 	node.owner = stateOfOwner(state)

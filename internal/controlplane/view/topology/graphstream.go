@@ -173,7 +173,7 @@ func (g *graphEncoder) draw(seen sight) (arm.GraphResource, error) {
 	setHealth(&n, *seen.overall)
 	r.setRoles(&n)
 	if g.found {
-		n.Team = seen.node.team
+		n.Team, n.Stopped = seen.node.team, seen.view.subject.own.stopped
 	}
 	if isOutline {
 		reduceToOutline(&n, *seen.overall)

@@ -117,6 +117,8 @@ type health struct {
 	dangling bool
 	// run is true for one of the many Jobs of a scheduler, unless something keeps it from being connected.
 	run bool
+	// stopped is true for a resource whose servers are scaled to zero.
+	stopped bool
 	// outline is true if value is the overall health of a node whose details the viewer may not see. broken is then true if that node has
 	// failed, or uses one that has.
 	outline, broken bool

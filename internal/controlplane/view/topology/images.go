@@ -43,6 +43,14 @@ func imagesOf(key string, o *object, pods *watch) (images []arm.ContainerImage) 
 	return images
 }
 
+// mainImageOf returns the image of the container with a node's name, or else of its first one. It is nil if the node has none.
+func mainImageOf(n arm.TopologyNode) *arm.ContainerImage {
+	if len(n.Images) == 0 {
+		return nil
+	}
+	return &n.Images[max(slices.IndexFunc(n.Images, func(i arm.ContainerImage) bool { return i.Container == n.Name }), 0)]
+}
+
 // otherImages returns the images other than its own that a container has in some pods.
 func otherImages(c container, w *watch, pods []string) (images []string) {
 	for _, key := range pods {

@@ -36,6 +36,8 @@ type object struct {
 	// may have an earlier template.
 	containers []container
 	rollingOut bool
+	// stopped is true for a workload that is scaled to zero.
+	stopped bool
 	// registration is set for a Recipe and for an annotated workload.
 	registration *registration
 }
@@ -171,6 +173,7 @@ func (o *object) summarizeRecipe(id core.ID, u *unstructured.Unstructured) {
 // summarizeWorkload shows only the message of the assessment, because a viewer may not be allowed to see the Recipes.
 func (o *object) summarizeWorkload(id core.ID, w *workload.Workload) {
 	o.containers, o.rollingOut = containersAt(w.Unstructured, w.Kind.Template...), !w.Rollout.AllUpdated || w.Held()
+	o.stopped = w.Stopped()
 	a := w.Assess()
 	reason := sentence(a.Message)
 	if a.Stage == workload.InAdoption && w.Held() {

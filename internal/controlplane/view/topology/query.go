@@ -144,7 +144,7 @@ func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yi
 				nodes[i].record.setRoles(&n)
 			}
 			if nodes[i] != nil && found {
-				n.Team = nodes[i].team
+				n.Team, n.Stopped = nodes[i].team, nodes[i].full.subject.own.stopped
 			}
 			if outlined[n.ID] {
 				reduceToOutline(&n, nodes[i].overall)

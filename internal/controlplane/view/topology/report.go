@@ -157,7 +157,7 @@ func (a *answer) addSubject(nodes []*node, t *tracker, r rights, id string) {
 	if s == nil {
 		return
 	}
-	report, worst := arm.HealthReport{ID: id, Health: h.Value, Reason: h.Reason}, t.surroundingsOf(s).worst
+	report, worst := arm.HealthReport{ID: id, Health: h.Value, Reason: h.Reason, Stopped: s.own.stopped}, t.surroundingsOf(s).worst
 	for _, n := range nodes {
 		member := t.subjects[n.key]
 		if member == nil || n.key == key || member.memberOf.Value().application != key {
@@ -170,7 +170,7 @@ func (a *answer) addSubject(nodes []*node, t *tracker, r rights, id string) {
 		if member.layer == arm.LayerWorkload || member.layer == arm.LayerResource {
 			report.Members = append(report.Members, arm.MemberHealth{
 				ID: d.ID, Name: member.name, Type: member.kind, Layer: member.layer, Cluster: d.Cluster, Namespace: d.Namespace, Owner: d.Owner,
-				Health: h.Value, Reason: h.Reason, Detail: member.own.detail,
+				Health: h.Value, Reason: h.Reason, Detail: member.own.detail, Stopped: member.own.stopped, Image: mainImageOf(d),
 			})
 		}
 	}
