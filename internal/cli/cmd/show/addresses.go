@@ -16,19 +16,29 @@ type addresses struct {
 	FoundEdges    []arm.FoundEdge    `json:"foundEdges,omitempty"`
 	ExternalHosts []arm.ExternalHost `json:"externalHosts,omitempty"`
 	Incomplete    []string           `json:"incomplete,omitempty"`
+
+	EntryPoints       map[string][]arm.EntryPoint `json:"entryPoints,omitempty"`
+	UnreadEntryPoints []string                    `json:"unreadEntryPoints,omitempty"`
+	WithoutGatewayAPI bool                        `json:"withoutGatewayApi,omitempty"`
 }
 
-// addAddresses adds where the addresses of the adopted workloads of a subject lead.
+// addAddresses adds the entry points of a subject, and where the addresses of its adopted workloads lead.
 func (s *summary) addAddresses(ctx context.Context, api *client.Client, id core.ID) {
 	list, err := api.Addresses(ctx, id)
 	if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeInvalidResourceType) { // A server before 0.7.0 lacks the route.
+		if s.isOverview {
+			s.UnreadEntryPoints = []string{"The server is too old to know them."}
+		}
 		return
 	}
 	if err != nil {
-		s.Incomplete = []string{err.Error()}
+		s.Incomplete, s.UnreadEntryPoints = []string{err.Error()}, []string{"The server has not answered."}
 		return
 	}
-	s.addresses = addresses{FoundEdges: list.Edges, ExternalHosts: list.ExternalHosts, Incomplete: list.Incomplete}
+	s.addresses = addresses{
+		FoundEdges: list.Edges, ExternalHosts: list.ExternalHosts, Incomplete: list.Incomplete,
+		EntryPoints: list.EntryPoints, UnreadEntryPoints: list.UnreadEntryPoints, WithoutGatewayAPI: list.WithoutGatewayAPI,
+	}
 }
 
 func (a addresses) addressesText() (text string) {
@@ -50,5 +60,6 @@ func (a addresses) addressesText() (text string) {
 			text += "\n" + t.String()
 		}
 	}
-	return text + bullets("The list of found connections and external hosts is incomplete", a.Incomplete)
+	return text + bullets("The list of found connections and external hosts is incomplete", a.Incomplete) +
+		bullets("Addresses may be missing", a.UnreadEntryPoints)
 }

@@ -36,13 +36,21 @@ func (s *summary) addClients(ctx context.Context, api *client.Client, id core.ID
 }
 
 func (s *summary) setClients(r arm.ResourceClients, list arm.ClientList) {
-	s.Team = r.Team
+	s.Team, s.knowsTeam = r.Team, true
 	s.Clients, s.PartialClients = r.Clients, list.Partial
 	for _, skipped := range list.Skipped {
 		if !slices.Contains(s.Skipped, skipped) {
 			s.Skipped = append(s.Skipped, skipped)
 		}
 	}
+}
+
+// teamText returns the name of the team. Only of an application is it worth saying that it has none.
+func (s summary) teamText() string {
+	if s.isOverview && s.knowsTeam {
+		return cmp.Or(s.Team, "none")
+	}
+	return s.Team
 }
 
 // ofOutline describes a resource that the user may see but not read. It returns cause, the error of the lookup, if there is none.

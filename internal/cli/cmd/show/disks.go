@@ -26,6 +26,9 @@ func (s *summary) measureDisks(ctx context.Context, k *cmdutil.KubernetesFlags) 
 
 	s.Database.Usage = map[string]pods.DiskUsage{}
 	for _, disk := range s.Database.Disks {
+		if disk.Pod == "" { // The database is stopped.
+			continue
+		}
 		if u, err := measure(ctx, k, disk); err != nil {
 			s.Skipped = slices.Compact(append(s.Skipped, "the use of its disk: "+ui.OneLine(err.Error())))
 		} else {

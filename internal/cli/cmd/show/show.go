@@ -47,7 +47,15 @@ type summary struct {
 	Backups       *arm.BackupStatus     `json:"backups,omitempty"`
 	MemberBackups []arm.ResourceBackups `json:"memberBackups,omitempty"`
 	Database      *database             `json:"database,omitempty"`
+	// Databases is set for an application, and Revisions for an adopted Deployment.
+	Databases []memberDatabase `json:"databases,omitempty"`
+	Revisions []arm.Revision   `json:"revisions,omitempty"`
 	addresses
+
+	// isOverview is true for an application that the user may read. lacksDatabases means that Databases may be incomplete.
+	isOverview, lacksDatabases bool
+	// knowsTeam is true if an empty Team means that there is none.
+	knowsTeam bool
 }
 
 // NewCommand returns radial show.
@@ -57,7 +65,8 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 		Use: "show " + subject.Usage, Args: cobra.RangeArgs(1, 2),
 		Short: "Show the health, members and pods of an application, a workload or a resource",
 		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its team, its
-members and pods, and its direct and indirect clients with their teams. For a database, it adds the
+members and pods, and its direct and indirect clients with their teams. An application also has its
+addresses, its versions and its databases, and a Deployment its latest revisions. For a database, it adds the
 product and its version, the disks, the last backup, verification and rotation, and what a deletion would
 do. It measures the use of a disk by running df in the database's pod, with your own permissions in the
 cluster of --kubeconfig and --kube-context.
@@ -169,22 +178,30 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 		s.Skipped = append(s.Skipped, "its backups: "+err.Error())
 	}
 	s.addClients(ctx, cp.API, id)
-	if !core.IsApplication(r.Type) {
+	s.isOverview = core.IsApplication(r.Type)
+	if s.isOverview {
+		s.addMemberDatabases(ctx, cp.API)
+	} else {
 		s.addDatabase(ctx, cp.API, id)
 	}
-	s.addAddresses(ctx, cp.API, id)
+	if s.Database == nil { // The server would first read all adopted workloads.
+		s.addAddresses(ctx, cp.API, id)
+	}
+	if r.Owner != nil && r.Owner.Kind == "Deployment" {
+		s.addRevisions(ctx, cp.API, id)
+	}
 	return s, ctx.Err()
 }
 
 func (s summary) text() string {
 	fields := []string{
 		"Name", s.Name, "Type", s.Type, "Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
-		"Group", s.Group, "Team", s.Team, "Owner", s.Owner, "Health", s.Health, "Reason", s.Reason,
+		"Group", s.Group, "Team", s.teamText(), "Owner", s.Owner, "Health", healthText(s.Health, s.Stopped), "Reason", s.Reason,
 	}
-	text := ui.Fields(slices.Concat(fields, s.databaseFields(), s.clientFields())...) + s.backupsText()
-	members, podTable := ui.NewTable("MEMBER", "TYPE", "HEALTH", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
+	text := ui.Fields(slices.Concat(fields, s.overviewFields(), s.databaseFields(), s.clientFields())...) + s.backupsText()
+	members, podTable := ui.NewTable("MEMBER", "TYPE", "HEALTH", "VERSION", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
 	for _, m := range s.Members {
-		members.Add(m.Name, m.Type, m.Health, ui.OneLine(cmp.Or(m.Reason, m.Detail)))
+		members.Add(m.Name, m.Type, m.Health, versionOf(m.Image), ui.OneLine(cmp.Or(m.Reason, m.Detail)))
 	}
 	for _, o := range s.Objects {
 		if o.Pod != nil {
@@ -197,7 +214,7 @@ func (s summary) text() string {
 			text += "\n" + t.String()
 		}
 	}
-	return text + s.addressesText() + bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
+	return text + s.revisionsText() + s.addressesText() + bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
 }
 
 // statusOf returns the state of a pod in one word, and the restarts of all its containers.
