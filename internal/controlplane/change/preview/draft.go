@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/radial-project/radial/internal/controlplane/model/application"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
@@ -123,11 +124,30 @@ func (d *Draft) InputsOf(ctx context.Context, id core.ID) ([]Row, error) {
 	}), err
 }
 
-// Differs reports whether the draft has changed the properties of a stored resource or the packs that it holds, or may have.
+// Differs reports whether the draft has changed the properties of a stored resource or the packs that it holds, or may have. Further
+// namespaces that may use an environment do not count, because they change none of its resources.
 func (d *Draft) Differs(ctx context.Context, id core.ID) bool {
 	row, _ := d.Row(id)
-	content := func(r core.Resource, props map[string]any) any { return []any{props, len(recipe.HeldPacks(r))} }
+	keepsNamespaces := core.IsEnvironment(id.Type()) && !d.removesNamespace(ctx, row.Resource)
+	content := func(r core.Resource, props map[string]any) any {
+		if keepsNamespaces {
+			delete(props, "allowedNamespaces")
+		}
+		return []any{props, len(recipe.HeldPacks(r))}
+	}
 	return d.differsIn(ctx, row, content) || row.Unknown && !row.Deleted
+}
+
+// removesNamespace reports whether an environment of the draft lacks an entry of its stored allowedNamespaces.
+func (d *Draft) removesNamespace(ctx context.Context, environment core.Resource) bool {
+	if environment.ID.IsZero() {
+		return false
+	}
+
+	stored, _, _ := d.rows.reader.Get(ctx, environment.ID) // A new one has no entries, and the caller watches for outages.
+	before, _ := application.AllowedNamespaces(stored)     // An unreadable environment allows none.
+	after, _ := application.AllowedNamespaces(environment)
+	return slices.ContainsFunc(before, func(entry string) bool { return !slices.Contains(after, entry) })
 }
 
 // ChangesSecrets reports whether the draft has changed values of a stored resource that the API hides.

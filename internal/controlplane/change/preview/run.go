@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/registration"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/refresh"
@@ -46,7 +48,11 @@ func (d *Draft) Refresh(ctx context.Context, id core.ID) (bool, error) {
 	if r == nil || err != nil {
 		return false, nil // A resource that cannot be opened is not refreshed.
 	}
-	if !r.State.Terminal() || d.doubtAbout(ctx, row) != "" {
+
+	_, written := d.rows.row(id)
+	doubtful := d.doubtAbout(ctx, row) != ""
+	affected := func() bool { return written || d.changesInputsOf(ctx, r) }
+	if doubtful || (!r.State.Terminal() && affected()) {
 		row.Pending, row.Kind, row.Unknown = core.VerbPut, core.KindRefresh, true
 		d.rows.put(row)
 		return true, nil
@@ -54,8 +60,21 @@ func (d *Draft) Refresh(ctx context.Context, id core.ID) (bool, error) {
 	if _, err := refreshes.Refresh(ctx, id); core.IsCode(err, core.CodeUnavailable) || ctx.Err() != nil {
 		return false, cmp.Or(err, ctx.Err()) // Any other error says why the resource is not refreshed.
 	}
+
+	// A refresh that is due without the draft has a plan of its own. A revocation follows from no input.
 	row, _ = d.rows.row(id)
-	return row.Pending != "", nil
+	revokes := row.Kind == core.KindRevoke || row.Kind == core.KindRevokeOnly
+	return row.Pending != "" && (revokes || affected()), nil
+}
+
+// changesInputsOf reports whether the recipe of a resource has other inputs in the draft than in the store, or may have.
+func (d *Draft) changesInputsOf(ctx context.Context, r *resource.Opened) bool {
+	inputsIn := func(c *provision.Controller) *resource.Inputs {
+		inputs, _, _ := c.InputsWith(ctx, r, registration.New(c.Provider()).OpenFor(r.ID)) // They are nil if the recipe cannot run.
+		return inputs
+	}
+	stored := d.controller.ForDraft(&draftStore{reader: d.rows.reader, rows: map[string]Row{}})
+	return !reflect.DeepEqual(inputsIn(stored), inputsIn(d.controller)) || ctx.Err() != nil
 }
 
 // Run predicts the pending operation of a resource, and then those of the resources that its recipe writes or deletes. The
