@@ -197,17 +197,15 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 	if err != nil {
 		return Admission{}, err
 	}
-	for _, r := range open {
-		if r.State == arm.PlanReady || s.open(r) != nil || r.Kind != p.Kind || !r.content.sameRequest(p.Parts) {
-			continue
-		}
-		if err := s.verify(ctx, p, r); err == nil {
-			return s.admission(ctx, r)
-		} else if !core.IsCode(err, core.CodePlanStale) {
-			return Admission{}, err
-		}
+	r, err := s.reusePlan(ctx, p, open)
+	if err != nil {
+		return Admission{}, err
 	}
-	r, err := s.draft(ctx, p)
+	if r != nil {
+		return s.admission(ctx, r)
+	}
+
+	r, err = s.draft(ctx, p)
 	if err != nil {
 		return Admission{}, err
 	}
@@ -227,13 +225,57 @@ func (s *Service) Admit(ctx context.Context, p Proposal) (Admission, error) {
 	isLookedFor := p.Kind == arm.PlanOfRollout || p.Kind == arm.PlanOfRotation
 	if r.State == arm.PlanWaiting || r.Destructive || r.content.deletesAnything() || r.content.protects() || isLookedFor {
 		r.inheritApproval(p.rotation)
-		if err := s.create(ctx, r, p.Source.request()); err != nil {
+		if r, err = s.createOnce(ctx, p, r); err != nil {
 			return Admission{}, err
 		}
 		a, err = s.admission(ctx, r)
 		reason = "its author has sent another request, with plan " + r.Name
 	}
 	return a, cmp.Or(s.supersede(ctx, open, reason), err)
+}
+
+// plansOf returns those of some open plans that were made for a request, and that need a decision or have one.
+func (s *Service) plansOf(p Proposal, open []*record) []*record {
+	return slices.DeleteFunc(slices.Clone(open), func(r *record) bool {
+		return r.State == arm.PlanReady || s.open(r) != nil || r.Kind != p.Kind || !r.content.sameRequest(p.Parts)
+	})
+}
+
+// reusePlan returns the first open plan of a request that still holds, or nil. It supersedes the later ones.
+func (s *Service) reusePlan(ctx context.Context, p Proposal, open []*record) (*record, error) {
+	plans := s.plansOf(p, open)
+	for i, r := range plans {
+		err := s.verify(ctx, p, r)
+		if core.IsCode(err, core.CodePlanStale) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		return r, s.supersede(ctx, plans[i+1:], "plan "+r.Name+" is for the same request")
+	}
+	return nil, nil
+}
+
+// createOnce stores the plan of a request, and returns the plan to use. A client may repeat a request while that is still being
+// previewed. Each repetition then stores a plan, and all of them agree on the one that goes on waiting.
+func (s *Service) createOnce(ctx context.Context, p Proposal, r *record) (*record, error) {
+	if err := s.create(ctx, r, p.Source.request()); err != nil {
+		return nil, err
+	}
+	if r.State != arm.PlanWaiting {
+		return r, nil
+	}
+
+	open, err := s.openPlans(ctx, p.Target, r.Author)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(s.plansOf(p, open), func(other *record) bool { return other.Name != r.Name }) {
+		return r, nil
+	}
+	first, err := s.reusePlan(ctx, p, open)
+	return cmp.Or(first, r), err
 }
 
 // refusalOf returns the error for a change whose forecast is refused.
@@ -246,7 +288,9 @@ func (s *Service) openPlans(ctx context.Context, target core.ID, author string) 
 	found, err := s.find(ctx, indexOpen, target)
 	found = slices.DeleteFunc(found, func(r *record) bool { return !r.isOpen() || r.Author != author })
 	rank := func(r *record) int { return slices.Index([]string{arm.PlanRejected, arm.PlanApproved}, r.State) }
-	slices.SortFunc(found, func(a, b *record) int { return cmp.Or(rank(b)-rank(a), a.CreatedAt.Compare(b.CreatedAt)) })
+	slices.SortFunc(found, func(a, b *record) int {
+		return cmp.Or(rank(b)-rank(a), a.CreatedAt.Compare(b.CreatedAt), cmp.Compare(a.Name, b.Name))
+	})
 	return found, err
 }
 

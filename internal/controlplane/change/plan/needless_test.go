@@ -1,0 +1,138 @@
+package plan_test
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/authority"
+	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/server"
+	"github.com/radial-project/radial/internal/testenv/servertest"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+// hookedDriver calls a function at the start of each run and each preview. Its previews replace an object.
+type hookedDriver struct {
+	stallingDriver
+	onRun, onPreview func(context.Context)
+}
+
+func (d *hookedDriver) Execute(ctx context.Context, run recipe.Run) (recipe.Result, error) {
+	if d.onRun != nil {
+		d.onRun(ctx)
+	}
+	return d.stallingDriver.Execute(ctx, run)
+}
+
+func (d *hookedDriver) Preview(ctx context.Context, run recipe.Run) (recipe.Preview, error) {
+	if d.onPreview != nil {
+		d.onPreview(ctx)
+	}
+	preview, err := d.stallingDriver.Preview(ctx, run)
+	if strings.HasSuffix(run.Definition.Path, ":replaces") {
+		preview.Changes[0].Action = change.Replace
+	}
+	return preview, err
+}
+
+func startHooked(t *testing.T, driver *hookedDriver, environment string) *plane {
+	t.Parallel()
+	p := &plane{T: t}
+	p.Plane = servertest.StartWith(t, func(o *server.Options) {
+		o.Recipes = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{"bicep": driver}})
+	})
+	p.succeed("PUT", prod, environment)
+	return p
+}
+
+func (p *plane) waitingPlans() []arm.Plan {
+	var list struct{ Value []arm.Plan }
+	if err := json.Unmarshal([]byte(p.succeed("GET", arm.PlansPath+"?state="+arm.PlanWaiting, "").raw), &list); err != nil {
+		p.Fatal(err)
+	}
+	return list.Value
+}
+
+func TestRunningRecipeNeedsApprovalOnlyForAChangeOfItsInputs(t *testing.T) {
+	started, finish := make(chan struct{}), make(chan struct{})
+	signal := sync.OnceFunc(func() { close(started) })
+	driver := &hookedDriver{onRun: func(ctx context.Context) {
+		signal()
+		select {
+		case <-finish:
+		case <-ctx.Done():
+		}
+	}}
+	environment := strings.Replace(guarded, arm.ApprovalAll, arm.ApprovalDestructive, 1)
+	p := startHooked(t, driver, environment)
+
+	var write sync.WaitGroup
+	defer write.Wait()
+	defer close(finish)
+	write.Go(func() { p.send("PUT", extenders+"db", withRecipe) })
+	wait.Receive(t, "the run", started)
+
+	p.succeed("PATCH", prod, `{"properties":{"allowedNamespaces":["search"]}}`)
+	p.succeed("PUT", prod, strings.Replace(environment, "web:1", "web:2", 1))
+	p.fail(core.CodeApprovalRequired, "may delete or replace objects", "PUT", prod, strings.Replace(environment, "db:1", "db:2", 1))
+}
+
+func TestRefreshThatWaitsForApprovalHoldsUpNoOtherChangeOfItsEnvironment(t *testing.T) {
+	const shared = `{"properties":{"recipes":{"Applications.Core/extenders":{"kind":"bicep","source":"registry.invalid/db:1"}}}}`
+	p := startHooked(t, &hookedDriver{}, `{"properties":{"compute":{"kind":"kubernetes","namespace":"prod"}}}`)
+	p.succeed("PUT", pack, shared)
+	p.succeed("PUT", staging, strings.Replace(environment(""), "prod", "staging", 1))
+	p.succeed("PUT", prod, environment(arm.ApprovalDestructive))
+	p.succeed("PUT", extenders+"db", withRecipe)
+
+	// The rollout of a shared pack leaves the resource with a plan of its own.
+	p.succeed("POST", pack+"/startRollout", `{"resourceType":"Applications.Core/extenders","templatePath":"registry.invalid/db:replaces"}`)
+	wait.Until(t, "the end of the rollout", func() bool {
+		return strings.Contains(p.succeed("POST", pack+"/getRollout", `{"resourceType":"Applications.Core/extenders"}`).raw, arm.RolloutSucceeded)
+	})
+
+	p.succeed("PATCH", prod, `{"properties":{"allowedNamespaces":["search"]}}`)
+	p.succeed("PATCH", prod, `{"properties":{"recovery":{"window":"30d"}}}`)
+	if plans := p.waitingPlans(); len(plans) != 1 || plans[0].Kind != arm.PlanOfRefresh {
+		t.Errorf("got the plans %+v, want only that of the refresh", plans)
+	}
+}
+
+func TestRepeatedRequestLeavesOnePlanAlthoughItsPreviewsOverlap(t *testing.T) {
+	const requests = 3
+	arrivals, allArrived := make(chan struct{}, 100), make(chan struct{})
+	p := startHooked(t, &hookedDriver{onPreview: func(ctx context.Context) {
+		arrivals <- struct{}{}
+		select {
+		case <-allArrived:
+		case <-ctx.Done():
+		}
+	}}, guarded)
+
+	var all sync.WaitGroup
+	for range requests {
+		all.Go(func() {
+			if r := p.send("PUT", extenders+"db", withRecipe); r.err.Code != string(core.CodeApprovalRequired) {
+				t.Errorf("got %+v, want a wait for approval", r.err)
+			}
+		})
+	}
+	for range requests {
+		wait.Receive(t, "a preview", arrivals)
+	}
+	close(allArrived)
+	all.Wait()
+
+	plans := p.waitingPlans()
+	if len(plans) != 1 {
+		t.Fatalf("got the plans %+v, want one", plans)
+	}
+	p.succeed("POST", at(plans[0], "/approve"), "")
+	p.succeed("PUT", extenders+"db", withRecipe)
+}
