@@ -98,4 +98,11 @@ func TestTheStateOfBackupsIsToldAndHoldsNothing(t *testing.T) {
 	s.awaitBackups(radapp.ReasonBackupStopped)
 	s.mustSay("why deployment/web", "web is ready")
 	s.radial("wait", "app/"+s.name, "--timeout", wait.Timeout.String())
+
+	s.database("db", "parameters: {backupSchedule: '0 4 29 2 *'}")
+	s.kubectl("annotate", "configmap", name, radapp.AnnotationLastBackup+"-")
+	s.awaitBackups(radapp.ReasonBackupPending)
+	s.database("db", "")
+	s.awaitBackups(radapp.ReasonBackupScheduleRemoved)
+	s.mustSay("doctor", "the schedule of backups was removed")
 }

@@ -37,8 +37,8 @@ type decision struct {
 	recheck time.Time
 }
 
-// Decide returns the status of a database's backups, which is zero if it has neither backups nor a schedule. The previous status supplies
-// the times that a deleted object has taken with it. Unless recheck is zero, the status may differ then, although no part has changed.
+// Decide returns the status of a database's backups, which is zero if it has no backups and has not had a schedule. The previous status
+// supplies what a deleted object has taken with it. Unless recheck is zero, the status may differ then, although no part has changed.
 func Decide(o Objects, previous arm.BackupStatus, now time.Time) (status arm.BackupStatus, recheck time.Time) {
 	d := &decision{now: now, status: arm.BackupStatus{Scheduled: o.Parts.IsScheduled()}}
 	if o.Parts.Cluster.IsZero() {
@@ -46,11 +46,37 @@ func Decide(o Objects, previous arm.BackupStatus, now time.Time) (status arm.Bac
 	} else {
 		d.judgeArchive(o.Parts, o.Archive, previous)
 	}
+	d.judgeRemoval(o.Parts, previous)
 	return d.status, d.recheck
 }
 
+// judgeRemoval reports a schedule that the recipe no longer has. A later backup shows that the database has manual backups now.
+func (d *decision) judgeRemoval(p Parts, previous arm.BackupStatus) {
+	removed := removalTime(p, previous, d.now)
+	if removed.IsZero() || d.status.LastBackup.After(removed) {
+		return
+	}
+
+	d.status.ScheduleRemoved = removed
+	d.report(radapp.ReasonBackupScheduleRemoved, "the schedule of backups was removed at "+removed.Format(time.RFC3339),
+		"set the parameter backupSchedule again, in the Recipe or with radial recipe rollout; "+
+			"if manual backups are enough, run radial backup create")
+}
+
+// removalTime returns when a database was first seen without the schedule that it had, or zero.
+func removalTime(p Parts, previous arm.BackupStatus, now time.Time) time.Time {
+	switch {
+	case p.IsScheduled(), !p.HasServer:
+		return time.Time{}
+	case previous.Scheduled:
+		return now.UTC().Truncate(time.Second)
+	}
+	return previous.ScheduleRemoved
+}
+
 // Unreadable returns the status of a database whose objects cannot be read.
-func Unreadable(p Parts, previous arm.BackupStatus) arm.BackupStatus {
+func Unreadable(p Parts, previous arm.BackupStatus, now time.Time) arm.BackupStatus {
+	previous.ScheduleRemoved = removalTime(p, previous, now)
 	if previous.Scheduled = p.IsScheduled(); previous.Scheduled || len(p.ObjectStores) > 0 {
 		previous.Problem = arm.BackupProblem{
 			Reason: radapp.ReasonBackupUnreadable, Message: "Radial cannot read the state of the backups from their cluster",

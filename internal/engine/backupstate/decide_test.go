@@ -206,3 +206,39 @@ func TestArchivesOfCloudNativePG(t *testing.T) {
 		{"without its plugin", manifests{plain, store, schedule}, "2T04:00", "BackupStopped", ""},
 	})
 }
+
+func TestRemovedScheduleIsReportedUntilTheDatabaseIsBackedUpAgain(t *testing.T) {
+	scheduled, removed := arm.BackupStatus{Scheduled: true}, arm.BackupStatus{ScheduleRemoved: at("2T01:00")}
+	backupAt := func(short string) manifests { return manifests{settings("radapp.io/last-backup: @" + short)} }
+	for name, c := range map[string]struct {
+		declared string
+		objects  manifests
+		previous arm.BackupStatus
+		// want is the time of the removal.
+		want string
+	}{
+		"a bundled server":          {server, nil, scheduled, "2T04:00"},
+		"CloudNativePG":             {"postgresql.cnpg.io/Cluster/db", nil, scheduled, "2T04:00"},
+		"a recipe without settings": {"apps/StatefulSet/db", nil, scheduled, "2T04:00"},
+		"a later look":              {server, nil, removed, "2T01:00"},
+		"an earlier manual backup":  {server, backupAt("2T00:30"), removed, "2T01:00"},
+		"a later manual backup":     {server, backupAt("2T02:00"), removed, ""},
+		"a new schedule":            {server + " batch/CronJob/db-backup", manifests{cronJob("db-backup", nightly, succeeded)}, removed, ""},
+		"no schedule ever":          {server, nil, arm.BackupStatus{}, ""},
+		"a database in a cloud":     {"/Secret/db", nil, scheduled, ""},
+	} {
+		objects, err := Read(t.Context(), c.objects, Find(outputs(c.declared)))
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+
+		got, _ := Decide(objects, c.previous, at("2T04:00"))
+		if got.ScheduleRemoved != at(c.want) || (got.Problem.Reason == "BackupScheduleRemoved") != (c.want != "") {
+			t.Errorf("%s: got %+v, want a removal at %q", name, got, c.want)
+		}
+	}
+
+	if got := Unreadable(Find(outputs(server)), scheduled, at("2T04:00")); got.ScheduleRemoved != at("2T04:00") {
+		t.Errorf("got %+v while the cluster cannot be read, want the removal to be remembered", got)
+	}
+}

@@ -37,6 +37,8 @@ type Parts struct {
 	// These are the objects of CloudNativePG.
 	Cluster, ScheduledBackup core.ID
 	ObjectStores             []core.ID
+	// HasServer means that the database runs in the cluster. One in a cloud has backups of which Radial knows nothing.
+	HasServer bool
 }
 
 // Find returns the parts among the outputs of a resource.
@@ -50,7 +52,9 @@ func Find(outputs []core.ID) (p Parts) {
 		case kind == cronJobKind && isNamedAfterServer(id, proofSuffix, outputs):
 			p.Proofs = id
 		case kind == cloudnativepg.Kind:
-			p.Cluster = id
+			p.Cluster, p.HasServer = id, true
+		case kind == statefulSetKind:
+			p.HasServer = true
 		case kind == scheduledBackupKind:
 			p.ScheduledBackup = id
 		case kind == objectStoreKind:

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 )
 
 var (
@@ -51,11 +52,10 @@ func (c *backupCollector) Collect(out chan<- prometheus.Metric) {
 		timestamp(lastBackupDesc, b.Status.LastBackup)
 		timestamp(lastProofDesc, b.Status.LastProof)
 
-		var problem float64
-		if b.Status.HasProblem() {
-			problem = 1
+		problem, reason := 1.0, b.Status.Problem.Reason
+		if reason == "" || reason == radapp.ReasonBackupScheduleRemoved { // The alerts fire for any other reason.
+			problem, reason = 0, ""
 		}
-		reason := b.Status.Problem.Reason
 		out <- prometheus.MustNewConstMetric(backupProblemDesc, prometheus.GaugeValue, problem, b.Environment, b.ResourceID, reason)
 	}
 }

@@ -150,14 +150,15 @@ func (m *monitor) examine(ctx context.Context, text string) error {
 // observe returns the status to store, also with an error.
 func (m *monitor) observe(ctx context.Context, id string, parts backupstate.Parts, previous arm.BackupStatus) (arm.BackupStatus, error) {
 	if len(parts.IDs()) == 0 {
-		return arm.BackupStatus{}, nil
+		status, _ := backupstate.Decide(backupstate.Objects{Parts: parts}, previous, m.o.Now())
+		return status, nil
 	}
 	objects, err := m.read(ctx, parts)
 	switch {
 	case err != nil && m.queue.NumRequeues(id) < toleratedFailures:
 		return previous, err
 	case err != nil:
-		return backupstate.Unreadable(parts, previous), err
+		return backupstate.Unreadable(parts, previous, m.o.Now()), err
 	}
 
 	now := m.o.Now()
