@@ -47,6 +47,7 @@ func (c *checker) checkIgnoredConnections(o Object, isWorkload bool) {
 func (c *checker) checkWorkload(ctx context.Context, o Object, w *workload.Workload) error {
 	c.checkAnnotationTypes(o)
 	c.checkPodTemplate(o, w)
+	c.checkOrder(o, w)
 	for _, problem := range w.Intent.Problems {
 		isConnection := func(to workload.Connection) bool { return radapp.AnnotationConnection+to.Name == problem.Annotation }
 		if !slices.ContainsFunc(w.Intent.Connections, isConnection) && !workload.OptedOut(w.Annotations) { // Those are checked below.

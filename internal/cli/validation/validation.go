@@ -58,13 +58,15 @@ type Options struct {
 type checker struct {
 	Options
 	report Report
+	// objects is the whole input.
+	objects []Object
 	// recipes has the Recipes of the input by name.
 	recipes map[string][]Object
 }
 
 // Check validates objects. An error means that they could not be checked.
 func Check(ctx context.Context, objects []Object, o Options) (Report, error) {
-	c := &checker{Options: o, recipes: map[string][]Object{}}
+	c := &checker{Options: o, objects: objects, recipes: map[string][]Object{}}
 	c.report = Report{Environments: []string{}, Errors: []Finding{}, Warnings: []Finding{}}
 	for _, object := range objects {
 		if object.isRecipe() {
@@ -113,6 +115,7 @@ func (c *checker) check(ctx context.Context, o Object) error {
 		c.warn(o, "YAML", "a mapping has the same key twice, so its first value is lost")
 	}
 	c.checkIgnoredConnections(o, w != nil)
+	c.checkSecretKeys(o)
 
 	switch {
 	case w != nil:
@@ -153,6 +156,7 @@ func (c *checker) checkRecipe(ctx context.Context, o Object) error {
 	if recipespec.ReadsSecret(recipe.Spec, recipe.Spec.SecretName) {
 		c.fail(o, "spec.secretName", "must differ from the Secrets that the Recipe reads, because its keys are deleted with the Recipe")
 	}
+	c.checkServiceName(o)
 	if c.Server == nil {
 		return nil
 	}

@@ -21,7 +21,9 @@ import (
 const validateHelp = `Check Kubernetes objects in YAML, such as the output of helm template. Use - as FILE to read
 standard input. Each Recipe is checked against what the environment offers, with the server's own
 rules, and each connection must lead to a Recipe. Nothing is changed, and no Secret is read or sent.
-Each mistake is printed with its document and its field, and makes the command fail.
+Each mistake is printed with its document and its field, and makes the command fail. A warning does
+not. There is one for a Recipe that comes after its workload, such as in a later sync wave, for a key
+that secretKeys lacks, and for a serviceName that hides a variable such as DB_PORT.
 
 Without -e, the environment is the one that the object or its namespace's team names, or else the
 current one, or else default, or else each one that you may read. With --schema, the command needs

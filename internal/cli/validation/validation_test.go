@@ -1,0 +1,187 @@
+package validation
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// warningsOf returns the warnings for some YAML documents, without a server.
+func warningsOf(t *testing.T, documents ...string) (warnings []string, mistakes int) {
+	t.Helper()
+	objects, err := Read([]byte(strings.Join(documents, "\n---\n")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	schema, err := CRDSchema()
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := Check(t.Context(), objects, Options{Schema: schema})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, w := range report.Warnings {
+		warnings = append(warnings, w.String())
+	}
+	return warnings, len(report.Errors)
+}
+
+var abbreviations = strings.NewReplacer("wave:", annotationWave+":", "argo:", annotationHook+":",
+	"helm:", annotationHelmHook+":", "weight:", annotationHelmWeight+":", "connects", "radapp.io/connection-db: db")
+
+func recipeWith(annotations, spec string) string {
+	return "apiVersion: radapp.io/v1\nkind: Recipe\nmetadata: {name: db, annotations: {" + abbreviations.Replace(annotations) + "}}\n" +
+		"spec: {type: Radius.Data/postgreSqlDatabases, " + spec + "}"
+}
+
+// workloadWith returns a Deployment or a Job. pod has more fields of its pods, and container more of its one container.
+func workloadWith(kind, annotations, pod, container string) string {
+	version := map[string]string{"Deployment": "apps/v1", "Job": "batch/v1"}[kind]
+	return "apiVersion: " + version + "\nkind: " + kind + "\nmetadata: {name: app, annotations: {" + abbreviations.Replace(annotations) + "}}\n" +
+		"spec: {template: {spec: {containers: [{name: app, " + container + "}], " + pod + "}}}"
+}
+
+type warningCase struct {
+	documents []string
+	// want is a part of the only warning, or empty if there must be none.
+	want string
+}
+
+func checkWarnings(t *testing.T, cases map[string]warningCase) {
+	t.Helper()
+	for name, c := range cases {
+		warnings, mistakes := warningsOf(t, c.documents...)
+		if mistakes > 0 || len(warnings) != min(len(c.want), 1) || !strings.Contains(strings.Join(warnings, ""), c.want) {
+			t.Errorf("%s: got %d mistakes and the warnings %q, want only %q", name, mistakes, warnings, c.want)
+		}
+	}
+}
+
+func TestRecipeThatComesAfterItsWorkloadGetsAWarning(t *testing.T) {
+	pair := func(recipe, kind, workload string) []string {
+		return []string{recipeWith(recipe, ""), workloadWith(kind, "connects, "+workload, "", "")}
+	}
+	reader := workloadWith("Job", "argo: PreSync", "", "envFrom: [{secretRef: {name: login}}]")
+	otherWave := "apiVersion: v1\nkind: Service\nmetadata: {name: web, annotations: {" + annotationWave + ": '1'}}"
+
+	checkWarnings(t, map[string]warningCase{
+		"no order":                    {pair("", "Deployment", ""), ""},
+		"the same wave":               {pair("wave: '1'", "Deployment", "wave: '1'"), ""},
+		"an earlier wave":             {pair("wave: '9'", "Deployment", "wave: '10'"), ""},
+		"a later wave":                {pair("wave: '1'", "Deployment", ""), `is 0, but Recipe "db" is in the later wave 1`},
+		"a workload in an early wave": {pair("", "Deployment", "wave: '-1'"), "waits forever"},
+		"the waves of the guide":      {pair("wave: '-2'", "Job", "argo: Sync, wave: '-1'"), ""},
+		"a Sync hook that is early":   {pair("", "Job", "argo: Sync, wave: '-1'"), "waits forever"},
+		"a PreSync hook":              {pair("wave: '-5'", "Job", "argo: PreSync"), "migrates the old database"},
+		"a PreSync hook with Secrets": {[]string{recipeWith("", "secretName: login"), reader}, "migrates the old database"},
+		"two PreSync hooks":           {pair("argo: PreSync, wave: '-1'", "Job", "argo: PreSync"), ""},
+		"a PostSync hook":             {pair("wave: '5'", "Job", "argo: PostSync"), ""},
+		"a hook for failures":         {pair("wave: '5'", "Job", "argo: SyncFail"), ""},
+		"a PostSync Recipe":           {pair("argo: PostSync", "Deployment", ""), "make the Recipe an ordinary object"},
+		"the hook of the guide":       {pair("", "Job", "helm: 'post-install,pre-upgrade'"), ""},
+		"that hook in Argo CD":        {append(pair("", "Job", "helm: 'post-install,pre-upgrade'"), otherWave), "PreSync"},
+		"a hook for both tools":       {pair("wave: '-2'", "Job", "helm: pre-upgrade, argo: Sync, wave: '-1'"), ""},
+		"a pre-install hook":          {pair("", "Job", "helm: 'pre-install, pre-upgrade'"), "use post-install"},
+		"an earlier hook":             {pair("helm: pre-install, weight: '-1'", "Job", "helm: pre-install"), ""},
+		"a hook of the same weight":   {pair("helm: pre-install", "Job", "helm: pre-install"), "a lower weight"},
+		"a post-install Recipe":       {pair("helm: post-install", "Deployment", ""), "with --wait"},
+		"a test":                      {pair("", "Job", "helm: test"), ""},
+	})
+}
+
+func TestKeyThatSecretKeysLacksGetsAWarning(t *testing.T) {
+	recipe := recipeWith("", "secretName: login, secretKeys: {user: '{{username}}'}")
+	reads := func(ref string) string {
+		return workloadWith("Deployment", "", "", "env: [{name: A, valueFrom: {secretKeyRef: {"+ref+"}}}]")
+	}
+	mounts := func(volume string) string { return workloadWith("Job", "", "volumes: [{name: v, "+volume+"}]", "") }
+	password := reads("name: login, key: password")
+	const missing = `Recipe "db" writes no key "password" into Secret "login"`
+
+	checkWarnings(t, map[string]warningCase{
+		"a listed key":       {[]string{recipe, reads("name: login, key: user")}, ""},
+		"a missing key":      {[]string{recipe, password}, "containers[0].env[0].valueFrom.secretKeyRef: " + missing},
+		"an optional key":    {[]string{recipe, reads("name: login, key: password, optional: true")}, ""},
+		"another Secret":     {[]string{recipe, reads("name: other, key: password")}, ""},
+		"the default keys":   {[]string{recipeWith("", "secretName: login"), password}, ""},
+		"a volume":           {[]string{recipe, mounts("secret: {secretName: login, items: [{key: password, path: p}]}")}, missing},
+		"a projected volume": {[]string{recipe, mounts("projected: {sources: [{secret: {name: login, items: [{key: password}]}}]}")}, missing},
+		"another kind":       {[]string{recipe, strings.Replace(password, "apps/v1", "example.com/v1", 1)}, missing},
+		"a key of the chart": {[]string{recipe, password, "apiVersion: v1\nkind: Secret\nmetadata: {name: login}\nstringData: {password: a}"}, ""},
+		"an empty Secret":    {[]string{recipe, password, "apiVersion: v1\nkind: Secret\nmetadata: {name: login}"}, missing},
+		"another writer":     {[]string{recipe, password, "apiVersion: example.com/v1\nkind: SealedSecret\nmetadata: {name: login}"}, ""},
+		"another namespace": {[]string{
+			strings.Replace(recipe, "name: db", "name: db, namespace: a", 1), strings.Replace(password, "name: app", "name: app, namespace: b", 1),
+		}, ""},
+	})
+}
+
+func TestServiceNameThatShadowsAPortGetsAWarning(t *testing.T) {
+	named := func(service, pod, container string, more ...string) []string {
+		return append(more, recipeWith("", "parameters: {serviceName: "+service+"}"), workloadWith("Deployment", "connects", pod, container))
+	}
+	settings := "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {PORT: '5432'}"
+
+	checkWarnings(t, map[string]warningCase{
+		"db":                       {named("db", "", ""), "DB_PORT=tcp://"},
+		"redis":                    {named("redis", "", ""), "REDIS_PORT=tcp://"},
+		"no workload in the input": {named("db", "", "")[:1], "DB_PORT=tcp://"},
+		"a name of its own":        {named("blog-db", "", ""), ""},
+		"a variable in a command":  {named("blog-db", "", "args: ['--port=$(BLOG_DB_PORT)']"), "BLOG_DB_PORT=tcp://"},
+		"a variable that is set":   {named("db", "", "env: [{name: DB_PORT, value: '5432'}]"), ""},
+		"one from a ConfigMap":     {named("db", "", "envFrom: [{prefix: DB_, configMapRef: {name: settings}}]", settings), ""},
+		"no links":                 {named("db", "enableServiceLinks: false", ""), ""},
+		"a workload without a use": {named("db", "enableServiceLinks: false", "", workloadWith("Job", "", "", "")), ""},
+	})
+}
+
+// Each page and each file counts as one input. Templates of charts are left out, unless their braces are in quotes.
+func TestExamplesAndGuidesGetNoWarningAboutOrderKeysOrNames(t *testing.T) {
+	inputs := 0
+	visit := func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || (filepath.Ext(path) != ".md" && filepath.Ext(path) != ".yaml") {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+
+		documents := manifestsIn(string(text))
+		if !strings.Contains(strings.Join(documents, ""), "kind: Recipe") {
+			return nil
+		}
+		inputs++
+		warnings, _ := warningsOf(t, documents...)
+		for _, warning := range warnings {
+			if !strings.Contains(warning, "was not checked") {
+				t.Errorf("%s: %s", path, warning)
+			}
+		}
+		return nil
+	}
+
+	for _, root := range []string{"README.md", "docs", "examples"} {
+		if err := filepath.WalkDir(filepath.Join("../../..", root), visit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if inputs < 10 {
+		t.Errorf("found %d inputs with Recipes, want at least 10", inputs)
+	}
+}
+
+// manifestsIn returns a file of Kubernetes objects, or the code blocks of a page that are such files.
+func manifestsIn(text string) (manifests []string) {
+	for block := range strings.SplitSeq(text, "```") {
+		block = strings.TrimPrefix(block, "yaml")
+		if objects, err := Read([]byte(block)); err == nil && len(objects) > 0 {
+			manifests = append(manifests, block)
+		}
+	}
+	return manifests
+}
