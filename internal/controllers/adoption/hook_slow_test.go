@@ -60,6 +60,46 @@ func (s *system) checkHooks(t *testing.T, helm helmRelease) {
 	wantFailedHook(radapp.ReasonHookCannotConnect, "post-delete", 1)
 }
 
+func TestGitOpsHookOfARenameGetsThePredecessorsData(t *testing.T) {
+	t.Parallel()
+	tests := map[string]func(*testing.T, *system){}
+	for _, name := range []string{"Helm 3", "Helm 4"} {
+		tests[name] = func(t *testing.T, s *system) { s.checkHookOfARename(t, helmWaiters[name](t, s)) }
+	}
+	group(t, "with", tests)
+}
+
+func (s *system) checkHookOfARename(t *testing.T, helm helmRelease) {
+	started := s.watchPods(t)
+	release := func(name, spec string) []string {
+		return []string{
+			"apiVersion: radapp.io/v1\nkind: Recipe\nmetadata: {name: " + name + "}\nspec: {type: Applications.Datastores/redisCaches" + spec + "}\n",
+			strings.Replace(helmHookWithReleaseLabel("pre-upgrade,pre-rollback"), "redis: db", "redis: "+name, 1),
+		}
+	}
+	ready := func(name string) *radapp.Recipe {
+		return await(t, s.user, &radapp.RecipeList{}, kube.ObjectKey{Namespace: s.ns, Name: name}, "readiness", recipeReady)
+	}
+	helm.sync(t, release("db", ""))
+	resource := ready("db").Status.Resource
+
+	helm.wantFailure(t, helm.upgrade(t, release("orders", ""))...)
+	job := await(t, s.user, jobKind.newList(), kube.ObjectKey{Namespace: s.ns, Name: "job"}, "a failure", jobFinished)
+	message := job.Status.Conditions[len(job.Status.Conditions)-1].Message
+	if !strings.Contains(message, "to keep the data of Recipe db") || strings.Contains(message, "--no-hooks") {
+		t.Errorf("got %q, want the advice to continue db", message)
+	}
+
+	helm.sync(t, release("orders", ", continues: db"))
+	if got := ready("orders").Status.Resource; got != resource || len(started()) != 1 {
+		t.Fatalf("got %s and the pods %v, want %s and one run of the hook", got, started(), resource)
+	}
+	helm.run(t, "rollback", "app", "1")
+	if got := ready("db").Status.Resource; got != resource || len(started()) != 2 {
+		t.Errorf("got %s and the pods %v after the rollback, want %s and another run of the hook", got, started(), resource)
+	}
+}
+
 func helmHookWithReleaseLabel(events string) string {
 	return strings.Replace(helmHook(events), "name: job,", "name: job, labels: {release: app},", 1)
 }

@@ -60,9 +60,8 @@ func (h hook) obstacle(v recipeView) string {
 		return ""
 	}
 
-	const remedy = "; release the Recipe's change on its own with --no-hooks, and then upgrade again"
 	if v.recipe == nil {
-		return "the release creates Recipe " + v.Recipe + " only after this hook" + remedy + ", or run the Job later"
+		return h.newRecipeObstacle(v, change.desired)
 	}
 	if !change.missingFrom(fieldsOf(v.recipe.Spec)) {
 		return ""
@@ -72,13 +71,57 @@ func (h hook) obstacle(v recipeView) string {
 	if v.data.usable() {
 		current = v.data.Spec
 	}
+	after := h.fieldsAfterRelease(v.recipe)
+	continues, _ := after[continuesPointer].(string)
+	moves := !current.sameDatabase(h.specAfterRelease(v.recipe))
+	movesToData := after.hasValues() || (continues != "" && continues != v.recipe.Spec.Continues)
+
 	switch {
-	case !current.sameDatabase(h.specAfterRelease(v.recipe)):
-		return "the release points Recipe " + v.Recipe + " at another database, but only after this hook" + remedy
-	case !v.data.usable() && recipeNeedsCorrection(v.recipe):
-		return "Recipe " + v.Recipe + " has no data, and the release corrects it only after this hook" + remedy
+	case moves && movesToData:
+		return "the release points Recipe " + v.Recipe + " at another database, but only after this hook" + skipHooks
+	case moves:
+		return "the release points Recipe " + v.Recipe + " at another database, which is empty unless it was used before" +
+			"; to move there, request it with a second Recipe and copy the data" + h.undoAdvice()
+	case v.data.usable(), !recipeNeedsCorrection(v.recipe):
+		return ""
+	case v.recipe.Spec.Continues != "" && continues == "" && !after.hasValues():
+		return "Recipe " + v.Recipe + " has no data, and without spec.continues it starts empty; radial why recipe/" + v.key.Name +
+			" says how to bring the data back; for an empty database, first remove that field with kubectl"
 	}
-	return ""
+	return "Recipe " + v.Recipe + " has no data, and the release corrects it only after this hook" + skipHooks
+}
+
+// skipHooks is advice only for a change that takes no workload from its data to an empty database.
+const skipHooks = "; release the Recipe's change on its own with --no-hooks, and then upgrade again"
+
+// newRecipeObstacle is [hook.obstacle] for a Recipe that the release creates with a spec.
+func (h hook) newRecipeObstacle(v recipeView, spec specFields) string {
+	if predecessor, _ := h.predecessorOf(v); predecessor != nil {
+		return "Recipe " + v.Recipe + " takes over from Recipe " + predecessor.Name + ", but names another database; " +
+			"copy the rest of that Recipe's spec, and change it in a later release"
+	}
+
+	late := "the release creates Recipe " + v.Recipe + " only after this hook"
+	switch dropped := h.droppedLike(spec); {
+	case spec.hasValues(), spec[continuesPointer] != nil:
+		return late + skipHooks + ", or run the Job later"
+	case h.revision.Operation() == "rollback":
+		return late + h.undoAdvice()
+	case dropped != "":
+		return late + ", and its database is empty unless it had one before; to keep the data of Recipe " + dropped +
+			", which the release removes, name that Recipe in spec.continues" + h.undoAdvice()
+	case h.revision.Operation() == "install":
+		return late + "; run the Job at post-install, or make the Recipe an earlier hook"
+	}
+	return late + "; add the Recipe in a release of its own before the hook connects to it, or run the Job later"
+}
+
+// undoAdvice says how a release whose change may be a revert returns to earlier data.
+func (h hook) undoAdvice() string {
+	if h.revision.Operation() == "rollback" {
+		return "; if radial recovery list or radial resource list --retained still has the earlier data, roll back with --no-hooks"
+	}
+	return "; to undo an earlier release, run helm rollback"
 }
 
 // followsDeletion reports whether the hook runs after the objects of its release were deleted. By then, nothing may lead to a release.

@@ -25,9 +25,12 @@ type hook struct {
 	// events are those of the annotation, in lower case.
 	events []string
 	byArgo bool
-	// revision is the Helm revision that waits for the Job, if it was found, and changes is what it does to Recipes.
+	// revision is the revision of a Helm release that waits for the Job, if it was found, and changes is what it does to Recipes.
+	release  string
 	revision helmstorage.Revision
 	changes  map[client.ObjectKey]recipeChange
+	// recipes are those of the Job's namespace. They are read only if the Recipe of a connection has yet to get its resource.
+	recipes []radapp.Recipe
 	// abandonedBy names the Job's release if that no longer waits for it. failure is the cause for which an earlier pass has failed it.
 	abandonedBy string
 	failure     cause
@@ -40,11 +43,19 @@ func (h hook) runsAt(stage string) bool {
 
 // specAfterRelease returns the spec that a Recipe has once the hook's release has written it. For other workloads, that is its own.
 func (h hook) specAfterRelease(recipe *radapp.Recipe) specDigest {
-	spec := fieldsOf(recipe.Spec)
-	if h.runsAt("pre") {
-		spec = h.changes[client.ObjectKeyFromObject(recipe)].appliedTo(spec)
+	spec := h.fieldsAfterRelease(recipe)
+	if spec[continuesPointer] == nil && recipe.Spec.Continues != "" { // A Recipe keeps its resource without that field.
+		spec[continuesPointer] = recipe.Spec.Continues
 	}
 	return digestOf(spec, recipe.Namespace)
+}
+
+func (h hook) fieldsAfterRelease(recipe *radapp.Recipe) specFields {
+	spec := fieldsOf(recipe.Spec)
+	if h.runsAt("pre") {
+		return h.changes[client.ObjectKeyFromObject(recipe)].appliedTo(spec)
+	}
+	return spec
 }
 
 // followsChange reports whether the hook runs after its release has changed a Recipe since the last deployed revision.
@@ -131,7 +142,7 @@ func (p *pass) findHookRelease(ctx context.Context) error {
 	}
 
 	p.report.requeueWithin(helmRecheck)
-	p.facts.hook.revision = latest
+	p.facts.hook.release, p.facts.hook.revision = s.hookRelease.Name, latest
 	if latest.Pending() {
 		p.facts.hook.changes, err = recipeChanges(history.Records(ctx, latest))
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -56,6 +57,23 @@ func (f specFields) add(pointer string, value any) {
 
 func (f specFields) sameAt(pointer string, other specFields) bool {
 	return reflect.DeepEqual(f[pointer], other[pointer])
+}
+
+// without returns a copy that lacks one field.
+func (f specFields) without(pointer string) specFields {
+	rest := maps.Clone(f)
+	delete(rest, pointer)
+	return rest
+}
+
+// hasValues reports whether the spec of a Recipe describes a server that exists already.
+func (f specFields) hasValues() bool {
+	for pointer := range f {
+		if strings.HasPrefix(pointer, "/values/") || strings.HasPrefix(pointer, "/valuesFrom/") {
+			return true
+		}
+	}
+	return false
 }
 
 // differences returns the pointers at which two specs differ.

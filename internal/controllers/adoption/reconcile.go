@@ -104,6 +104,7 @@ var (
 		{"recipes", (*pass).findRecipes},
 		{"upgrade", (*pass).readUpgradeHold},
 		{"hook release", (*pass).findHook},
+		{"predecessors", (*pass).followPredecessors},
 		{"data", (*pass).readConnections},
 		{"access", (*pass).planAccess},
 		{"finalizer", (*pass).guardJobDeletion},
