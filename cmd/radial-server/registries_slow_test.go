@@ -74,6 +74,8 @@ func TestPrivateTemplateIsPublishedPinnedAndRun(t *testing.T) {
 	u.radial("(?s)"+second+".*large", "recipe show tagged --digest")
 	u.provision("tagged", `"text":"second"`)
 	u.provision("pinned", `"digest":"`+first)
+	u.radial("Succeeded", "recipe rollout tagged --pin")
+	u.radial("(?s)/r:1@"+second+".*large", "recipe show tagged")
 
 	u.writeFile("cosign.pub",
 		"-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAXnhdtxUQkn/zQfYujBxdwHbnWVKk4aX6nfqXfNeiuKQ=\n-----END PUBLIC KEY-----\n")

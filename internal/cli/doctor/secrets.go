@@ -79,7 +79,7 @@ func (e *examination) checkLiterals(ctx context.Context, r *secretReader, l lite
 		e.add(Finding{Severity: Warning, Reason: "SecretInPlainText", Object: l.workload,
 			Cause: "anyone who may view it can read a secret " + strings.Join(found, ", and "),
 			NextStep: "refer to a Secret instead, and rotate the secret; if the recipe of " + l.owner.Type() +
-				" copies it, register that recipe again with --connection-secrets=false"})
+				" copies it, run radial recipe rollout with --connection-secrets=false"})
 	}
 	return err
 }

@@ -115,7 +115,7 @@ func (e *examination) reportUnreadable(environment string, all []*attempt) {
 		}
 		e.add(Finding{Severity: severity, Reason: "RecipeUnreadable", Object: Object{Kind: "Environment", Name: environment},
 			Cause:    fmt.Sprintf("the server cannot read %s: %v", what, failed[0].err),
-			NextStep: "add missing credentials with radial env update --registry-secret, or correct the path with radial recipe register"})
+			NextStep: "add missing credentials with radial env update --registry-secret, or correct the path with radial recipe rollout"})
 	}
 }
 

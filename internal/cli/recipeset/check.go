@@ -30,9 +30,19 @@ func (c Checked) AffectsResources() bool {
 func Check(
 	ctx context.Context, cp *cmdutil.ControlPlane, recipeSet core.ID, version string, recipes map[string]any,
 ) (Checked, error) {
+	return check(ctx, cp, recipeSet, version, arm.RecipeCheckRequest{Recipes: recipes})
+}
+
+// CheckChange is [Check] for the change of a registered recipe.
+func CheckChange(ctx context.Context, cp *cmdutil.ControlPlane, recipeSet resolve.Resource, change arm.RecipeChange) error {
+	_, err := check(ctx, cp, recipeSet.ParsedID, recipeSet.APIVersion, arm.RecipeCheckRequest{Change: &change})
+	return err
+}
+
+func check(ctx context.Context, cp *cmdutil.ControlPlane, recipeSet core.ID, version string, q arm.RecipeCheckRequest) (Checked, error) {
 	var checks arm.RecipeChecks
 	stop := cp.Term.StartSpinner("checking the templates")
-	err := cp.API.Action(ctx, recipeSet, "checkRecipes", version, arm.RecipeCheckRequest{Recipes: recipes}, &checks)
+	err := cp.API.Action(ctx, recipeSet, "checkRecipes", version, q, &checks)
 	stop()
 	if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) {
 		return Checked{}, nil // An older server has no such action, and the write reports any other cause.

@@ -112,7 +112,7 @@ func (r *Rotation) findSecret(ctx context.Context, candidates []arm.RotationSecr
 	}
 
 	return cmp.Or(unread, fmt.Errorf("its recipe does not declare how, with the annotation %s on a Secret. For a bundled template, "+
-		"register the current version (see radial recipe what-if first). For a cloud provider's bucket, raise the Recipe's parameter "+
+		"get the current version with radial recipe rollout. For a cloud provider's bucket, raise the Recipe's parameter "+
 		"credentialGeneration", annotationRotation))
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
 
@@ -242,9 +243,9 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	current := TemplateOf(have)
 	r.DeletionPolicy = cmp.Or(r.DeletionPolicy, current.DeletionPolicy)
 	r.LockedParameters = slices.Concat(r.LockedParameters, firstLocks(current.Path, r.Path))
-	r.LockedParameters = namesAfter(current.LockedParameters, r.LockedParameters, r.Unlock)
-	r.SecretParameters, r.PublicParameters = namesAfter(current.SecretParameters, r.SecretParameters, r.PublicParameters),
-		namesAfter(current.PublicParameters, r.PublicParameters, r.SecretParameters)
+	r.LockedParameters = rule.NamesAfter(current.LockedParameters, r.LockedParameters, r.Unlock)
+	r.SecretParameters, r.PublicParameters = rule.NamesAfter(current.SecretParameters, r.SecretParameters, r.PublicParameters),
+		rule.NamesAfter(current.PublicParameters, r.PublicParameters, r.SecretParameters)
 	if r.ConnectionSecrets == nil && recipe.SameSource(current.Path, r.Path) {
 		r.ConnectionSecrets = current.ConnectionSecrets
 	}
@@ -257,16 +258,6 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	}
 	ofType[r.Name] = r.entry()
 	return true
-}
-
-// namesAfter returns a list of parameters after a registration has added and removed some.
-func namesAfter(current, added, removed []string) (names []string) {
-	for _, name := range slices.Concat(current, added) {
-		if !slices.ContainsFunc(slices.Concat(names, removed), func(other string) bool { return strings.EqualFold(name, other) }) {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // Unregister removes a recipe from an environment's properties and reports whether it existed.

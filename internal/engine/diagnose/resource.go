@@ -352,7 +352,7 @@ func describeFailure(op arm.Operation) string {
 // errorSteps maps the codes of operations' errors to what the user should do.
 var errorSteps = map[core.Code]string{
 	core.CodeRecipeNotFound:   "register a recipe for the type with radial recipe register",
-	core.CodeRecipeDownload:   "correct the path with radial recipe register, or add credentials with radial env update --registry-secret",
+	core.CodeRecipeDownload:   "correct the path with radial recipe rollout, or add credentials with radial env update --registry-secret",
 	core.CodeRecipeInvalid:    "correct the recipe or its parameters (radial recipe test checks them)",
 	core.CodeRecipeDeployment: "correct the recipe or its parameters (radial recipe test checks them)",
 	core.CodeInvalidTemplate:  "correct the template or its parameters",

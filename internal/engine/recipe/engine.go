@@ -351,7 +351,7 @@ func (e *Engine) driver(kind, resourceType string) (Driver, *core.Error) {
 	}
 	kinds := slices.Sorted(maps.Keys(e.o.Drivers))
 	return nil, core.Errorf(core.CodeRecipeInvalid,
-		"unsupported recipe kind %q (supported: %s): register the recipe again with a supported kind",
+		"unsupported recipe kind %q (supported: %s): roll out a supported kind",
 		kind, strings.Join(kinds, ", "))
 }
 

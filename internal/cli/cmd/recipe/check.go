@@ -65,7 +65,8 @@ func register(
 		err := setup.UpdateEnvironment(ctx, cp.API, env.ParsedID, setup.CoreVersion, func(env *arm.Resource) bool {
 			warnings = keptResults(env, r)
 			changed := setup.Register(env, registrations[i], true)
-			warnings = append(warnings, remainingLocks(env, r)...)
+			locks := setup.TemplateOf(entryOf(env, r)).LockedParameters
+			warnings = append(warnings, remainingLocks(env, r.ResourceType, locks, r.Unlock)...)
 			return changed
 		})
 		if err != nil && i > 0 {

@@ -41,7 +41,7 @@ func confirmLosses(
 		warnings = append(warnings, lockedOutClients(current, r.Template)...)
 		if names := droppedParameters(current.Parameters, r.Parameters); len(names) > 0 {
 			warnings = append(warnings, fmt.Sprintf("this drops the parameters %s from the recipe in environment %q, because a registration "+
-				"replaces them all. To keep one, add -p NAME=VALUE.", strings.Join(names, ", "), env.Name))
+				"replaces them all. To keep them, use radial recipe rollout, which changes only what you name.", strings.Join(names, ", "), env.Name))
 		}
 		if checked[i].AffectsResources() {
 			warnings = append(warnings, predictLosses(limited, cp, env, r)...)

@@ -189,7 +189,9 @@ type changeOptions struct {
 	recipeSelector
 	template   setup.Template
 	parameters parameterFlags
+	settings   settingFlags
 	unset      []string
+	pin        bool
 	changed    func(flag string) bool
 }
 
@@ -201,10 +203,12 @@ func (o *changeOptions) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.CompleteFlag(c, "template-kind", cmdutil.OneOf("bicep", "helm", "template", "terraform"))
 	flags.StringVar(&o.template.Version, "template-version", "", "new version of the template")
 	flags.BoolVar(&o.template.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
+	pinFlag(c, &o.pin)
 	o.parameters.addTo(c, "parameter to set as name=value, or to remove as name=null (may be repeated)")
 	flags.StringSliceVar(&o.unset, "unset-parameter", nil, "`names` of registered parameters that return to the template's defaults")
 	f.CompleteFlag(c, "unset-parameter", nil)
 	cmdutil.ConnectionSecretsFlag(c, &o.template.ConnectionSecrets)
+	o.settings.addTo(f, c)
 	f.LockedFlag(c)
 	o.changed = flags.Changed
 }
@@ -241,6 +245,11 @@ func (o *changeOptions) read(
 	if t.Path, err = recipesource.PinBundled(ctx, cp, t.Path); err != nil {
 		return f, err
 	}
+	if o.pin {
+		if t.Path, err = o.pinned(ctx, cp, f.recipe.template); err != nil {
+			return f, err
+		}
+	}
 	f.change = arm.RecipeChange{RecipeRef: f.recipe.RecipeRef, TemplateKind: t.Kind, TemplatePath: t.Path}
 	f.change.ConnectionSecrets = t.ConnectionSecrets
 	if o.changed("template-version") {
@@ -261,7 +270,30 @@ func (o *changeOptions) read(
 
 	current := f.recipe.template
 	f.change.Parameters = keepClientsConnected(cli.Term.Err, current, cmp.Or(t.Path, current.Path), f.change.Parameters)
-	return f, nil
+	if err := o.settings.applyToChange(&f.change, current, cli.Term.In); err != nil {
+		return f, err
+	}
+	return f, checkSettings(ctx, cp, f.recipe, f.change)
+}
+
+// pinned returns the path that the flags give a registered template, with its current digest.
+func (o *changeOptions) pinned(ctx context.Context, cp *cmdutil.ControlPlane, current setup.Template) (string, error) {
+	env, err := o.environment(ctx, cp.Names)
+	if err != nil {
+		return "", err
+	}
+
+	t := setup.Template{
+		Kind: cmp.Or(o.template.Kind, current.Kind), Path: cmp.Or(o.template.Path, current.Path),
+		Version: current.Version, PlainHTTP: current.PlainHTTP,
+	}
+	if o.changed("template-version") {
+		t.Version = o.template.Version
+	}
+	if o.changed("plain-http") {
+		t.PlainHTTP = o.template.PlainHTTP
+	}
+	return pinnedPath(ctx, cp, env, t)
 }
 
 // savePlan saves the rollout of the change as a plan, and shows it.

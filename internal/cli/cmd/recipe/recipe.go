@@ -14,7 +14,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/preview"
 	"github.com/radial-project/radial/internal/cli/recipeset"
 	"github.com/radial-project/radial/internal/cli/recipesource"
@@ -24,7 +23,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/engine/recipe/helm"
 )
 
 // recipeOptions select the environment of the recipe commands.
@@ -189,8 +187,9 @@ it in several environments.
 The server first fetches the template. A parameter that the template refuses is an error, and a
 template that cannot be fetched is a warning.
 
-A registration replaces all parameters. Before it writes, the command names those that it drops and
-the resources that would lose data, and asks in a terminal.
+To change a recipe that is in use, run radial recipe rollout. A registration replaces all parameters.
+Before it writes, the command names those that it drops and the resources that would lose data, and
+asks in a terminal.
 
 The template path is an OCI reference (host/repository:tag or host/repository@sha256:...), a .bicep
 or ARM JSON file, or the folder of a Terraform module or a Helm chart. --publish pushes such a file or
@@ -215,24 +214,11 @@ const registerExample = `  radial recipe register default --resource-type Radius
     --template-kind helm --template-path oci://registry.example.com/charts/redis --template-version 1.2.0 \
     --result 'host=Service/*-master:metadata.name' --result secrets.password=Secret:data.redis-password`
 
-// assignResults sets the outputs of a chart from the values of --result.
-func assignResults(t *setup.Template, results []string) error {
-	if len(results) == 0 {
-		return nil
-	}
-	if !strings.EqualFold(t.Kind, helm.Kind) {
-		return exit.Usagef("--result is for Helm charts: map the outputs of another template in a recipe pack")
-	}
-	outputs := map[string]any{}
-	t.Outputs = outputs
-	return input.Assign("result", outputs, results)
-}
-
 func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	r := &registerOptions{recipeOptions: o, template: setup.Template{Parameters: map[string]any{}}}
 	c := &cobra.Command{
 		Use:         "register NAME --resource-type TYPE --template-path PATH",
-		Short:       "Register or update a recipe",
+		Short:       "Register a recipe, or replace it",
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeRecipes),
 		Long: registerHelp, Example: registerExample, Args: cobra.ExactArgs(1),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
@@ -245,12 +231,8 @@ func recipeRegister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {
 	f.CompleteFlag(c, "publish", nil)
 	r.parameters.addTo(c, "recipe parameter as name=value; the value may be JSON (may be repeated)")
 	cmdutil.ConnectionSecretsFlag(c, &r.template.ConnectionSecrets)
-	c.Flags().BoolVar(&r.pin, "pin", false, "add the current digest to the path, so that no other content can run")
-	r.constraints.addTo(f, c)
-	f.DeletionPolicyFlag(c, &r.template.DeletionPolicy)
-	c.Flags().StringArrayVar(&r.results, "result", nil, "result of a Helm chart as name=KIND/NAME:FIELD (may be repeated)")
-	c.Flags().StringSliceVar(&r.unsetResults, "unset-result", nil, "`names` of registered results to remove, or * for all")
-	f.CompleteFlag(c, "unset-result", nil)
+	pinFlag(c, &r.pin)
+	r.settings.addTo(f, c)
 	f.LockedFlag(c)
 	cmdutil.ConfirmFlag(c, &r.yes)
 	cmdutil.RequireFlags(c, "resource-type", "template-path")
@@ -263,15 +245,13 @@ type registerOptions struct {
 	typeName, target string
 	template         setup.Template
 	parameters       parameterFlags
-	results          []string
-	unsetResults     []string
 	pin, yes         bool
-	constraints      constraintFlags
+	settings         settingFlags
 }
 
 func (o *registerOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdutil.ControlPlane, name string) error {
 	known, err := cp.Names.FindType(ctx, o.typeName)
-	r := setup.Registration{ResourceType: known.Name, Name: name, Template: o.template, UnsetResults: o.unsetResults}
+	r := setup.Registration{ResourceType: known.Name, Name: name, Template: o.template}
 	if err == nil {
 		err = locateRecipe(ctx, f, &r.Template, o.target != "")
 	}
@@ -280,7 +260,7 @@ func (o *registerOptions) run(ctx context.Context, f *cmdutil.Factory, cp *cmdut
 	}
 	if err == nil {
 		r.Parameters, err = o.parameters.apply(r.Kind, r.Parameters, f.Term.In)
-		err = cmp.Or(err, assignResults(&r.Template, o.results), o.constraints.apply(&r, f.Term.In))
+		err = cmp.Or(err, o.settings.apply(&r, f.Term.In))
 	}
 	if err != nil {
 		return err
@@ -313,6 +293,10 @@ func templateFlags(f *cmdutil.Factory, c *cobra.Command, t *setup.Template) {
 		"an OCI reference, the address or folder of a module or chart, a Bicep or JSON file, or a file:// URL")
 	c.Flags().StringVar(&t.Version, "template-version", "", "version of the template, for kinds that have one")
 	c.Flags().BoolVar(&t.PlainHTTP, "plain-http", false, "connect to the registry without TLS")
+}
+
+func pinFlag(c *cobra.Command, pin *bool) {
+	c.Flags().BoolVar(pin, "pin", false, "add the current digest to the path, so that no other content can run")
 }
 
 func recipeUnregister(f *cmdutil.Factory, o *recipeOptions) *cobra.Command {

@@ -26,9 +26,13 @@ func recipeRollout(f *cmdutil.Factory, environment *recipeOptions) *cobra.Comman
 first shows the preview of radial recipe what-if, and does not start if a resource would fail, be
 replaced, or cannot be predicted.
 
+Settings without a flag stay as they are registered. Locks, rules and the deletion policy take effect
+when the rollout has succeeded.
+
 A recipe pack that other environments use too must be named with --pack.
 The server carries out the rollout, also if this command is interrupted.`,
-		Example: "  radial recipe rollout redis --template-path registry.example.com/recipes/redis:2.0",
+		Example: `  radial recipe rollout redis --template-path registry.example.com/recipes/redis:2.0
+  radial recipe rollout redis -p image=registry.example.com/redis:7.4 --lock-parameter image --rules rules.yaml`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			effects, err := o.preview(ctx, f, cp, args[0])
 			if err != nil {

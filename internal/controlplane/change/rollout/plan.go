@@ -134,5 +134,14 @@ func (s API) previewRollout(ctx context.Context, proposal registration.Proposal)
 	for _, name := range slices.Sorted(maps.Keys(proposal.Change.Parameters)) {
 		c.Delta = append(c.Delta, wire.PropertyChange{Path: at + ".parameters." + name, Kind: "Modify", After: proposal.Shown(name)})
 	}
-	return s.Plans.PreviewRollout(ctx, c, ref, whole)
+	for _, setting := range proposal.Settings {
+		setting.Path = at + "." + setting.Path
+		c.Delta = append(c.Delta, setting)
+	}
+
+	v, err := s.Plans.PreviewRollout(ctx, c, ref, whole)
+	if proposal.LostProtection != "" {
+		v.Destruction = "weakens the " + proposal.LostProtection
+	}
+	return v, err
 }

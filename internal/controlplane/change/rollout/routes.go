@@ -91,7 +91,7 @@ func (s API) read(w http.ResponseWriter, r *armhttp.Request, body any) (core.ID,
 
 // authorizeLinks checks the caller's access to the resources that a change names, as a write of the recipe set does.
 func (s API) authorizeLinks(ctx context.Context, recipeSet core.ID, change wire.RecipeChange) error {
-	properties := map[string]any{"recipes": []any{change.Parameters, change.TemplatePath}}
+	properties := map[string]any{"recipes": []any{change.Parameters, change.TemplatePath, change.Outputs, change.Rules}}
 	if change.TemplateVersion != nil {
 		properties["templateVersion"] = *change.TemplateVersion
 	}
@@ -108,11 +108,26 @@ func (s API) check(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	checks, err := s.Registrations.Check(r.Context(), recipeSet, q.Recipes)
+	checks, err := s.checkRecipes(r.Context(), recipeSet, q)
 	if err != nil {
 		return err
 	}
 	return armhttp.WriteJSON(w, http.StatusOK, wire.RecipeChecks{Recipes: checks})
+}
+
+func (s API) checkRecipes(ctx context.Context, recipeSet core.ID, q wire.RecipeCheckRequest) ([]wire.RecipeCheck, error) {
+	if q.Change == nil {
+		return s.Registrations.Check(ctx, recipeSet, q.Recipes)
+	}
+
+	if err := s.authorizeLinks(ctx, recipeSet, *q.Change); err != nil {
+		return nil, err
+	}
+	proposal, err := s.Registrations.Propose(ctx, recipeSet, *q.Change)
+	if err != nil {
+		return nil, err
+	}
+	return s.Registrations.CheckProposal(ctx, proposal)
 }
 
 // previewRequest asks for one page of a preview.

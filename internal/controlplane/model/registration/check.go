@@ -53,15 +53,46 @@ func (c Registrations) Check(ctx context.Context, recipeSet core.ID, recipes map
 	if err != nil {
 		return nil, secrets.Error(err)
 	}
+	checks, err := c.checkAll(ctx, stored, proposed)
+	return checks, secrets.Error(err)
+}
+
+// CheckProposal is [Registrations.Check] for a registered recipe with a proposal applied.
+func (c Registrations) CheckProposal(ctx context.Context, proposal Proposal) (_ []arm.RecipeCheck, err error) {
+	ctx, secrets := redact.With(ctx)
+	defer func() { err = secrets.Error(err) }()
+
+	stored, _, err := c.provider.Store.Get(ctx, proposal.RecipeSet)
+	if err != nil {
+		return nil, err
+	}
+	next, err := c.provider.WithOpenParameters(ctx, stored)
+	if err != nil {
+		return nil, err
+	}
+	if next, err = c.WithProposal(ctx, next, proposal); err != nil {
+		return nil, err
+	}
+
+	proposed, err := c.compare(ctx, stored, next)
+	if err != nil {
+		return nil, err
+	}
+	proposed = slices.DeleteFunc(proposed, func(r proposedRecipe) bool { return r.RecipeRef != proposal.Change.RecipeRef })
+	return c.checkAll(ctx, stored, proposed)
+}
+
+// checkAll compares recipes with their templates, and redacts the warnings with the secrets of ctx.
+func (c Registrations) checkAll(ctx context.Context, stored core.Resource, proposed []proposedRecipe) ([]arm.RecipeCheck, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	checks := []arm.RecipeCheck{}
 	for _, r := range proposed {
 		warning, err := c.checkRecipe(ctx, stored, r)
 		if err != nil {
-			return nil, secrets.Error(err)
+			return nil, err
 		}
-		r.Warning = secrets.Text(warning)
+		r.Warning = redact.Text(ctx, warning)
 		checks = append(checks, r.RecipeCheck)
 	}
 	return checks, nil
@@ -168,7 +199,7 @@ func (c Registrations) checkRecipe(ctx context.Context, stored core.Resource, r 
 	case len(finding.Missing) > 0 && r.AffectedResources > 0:
 		return "its template requires " + strings.Join(finding.Missing, ", ") + ", so resources that get no value for that fail", nil
 	case r.losesSecrets:
-		return "its new source does not get the secret values of connections: if it needs them, register it with --connection-secrets", nil
+		return "its new source does not get the secret values of connections: if it needs them, add --connection-secrets", nil
 	case finding.Superuser && r.changed:
 		return "applications become permanent superusers of its new databases: set the parameter unprivilegedOwner to true, or to false if " +
 			"they need that", nil

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/secrecy"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/redact"
@@ -47,6 +49,10 @@ type Proposal struct {
 	Empty bool `json:"empty,omitempty"`
 	// From and To describe the template before and after the change. Only [Registrations.Propose] sets them.
 	From, To string `json:"-"`
+	// Settings lists the changes of locks, rules and the like, and LostProtection names a protection of data that the change removes.
+	// Only [Registrations.Propose] sets them.
+	Settings       []arm.PropertyChange `json:"-"`
+	LostProtection string               `json:"-"`
 }
 
 // addsSecret reports whether the change sets a parameter that the recipe set would seal.
@@ -149,7 +155,69 @@ func (r entry) apply(p Proposal) (moved bool) {
 		r.fields[recipe.FieldConnectionSecrets] = true
 	}
 	r.applyParameters(p)
+	r.applySettings(change)
 	return moved
+}
+
+// applySettings writes the fields of a change that concern neither the template nor the values of its parameters.
+func (r entry) applySettings(change arm.RecipeChange) {
+	r.editNames("lockedParameters", change.LockParameters, change.UnlockParameters)
+	r.editNames("secretParameters", change.SecretParameters, change.PublicParameters)
+	r.editNames("publicParameters", change.PublicParameters, change.SecretParameters)
+	if change.Rules != nil {
+		r.setOrRemove("rules", jsonvalue.Clone(change.Rules), len(change.Rules) > 0)
+	}
+	if change.Outputs != nil {
+		r.setOrRemove("outputs", jsonvalue.Clone(change.Outputs), len(change.Outputs) > 0)
+	}
+	if change.DeletionPolicy != "" {
+		r.fields["deletionPolicy"] = change.DeletionPolicy
+	}
+}
+
+// editNames adds names to a list of parameters, and removes others.
+func (r entry) editNames(field string, added, removed []string) {
+	if len(added)+len(removed) == 0 {
+		return
+	}
+
+	var current []string
+	registered, _ := r.fields[field].([]any)
+	for _, name := range registered {
+		current = append(current, fmt.Sprint(name))
+	}
+
+	var names []any
+	for _, name := range rule.NamesAfter(current, added, removed) {
+		names = append(names, name)
+	}
+	r.setOrRemove(field, names, len(names) > 0)
+}
+
+func (r entry) setOrRemove(field string, value any, set bool) {
+	if set {
+		r.fields[field] = value
+	} else {
+		delete(r.fields, field)
+	}
+}
+
+// settingsTo lists how the fields that hold no parameters differ in another entry. Their paths are the names of those fields.
+func (r entry) settingsTo(next entry) (delta []arm.PropertyChange) {
+	for _, field := range []string{"deletionPolicy", "lockedParameters", "outputs", "publicParameters", "rules", "secretParameters"} {
+		before, after := jsonvalue.Normalize(r.fields[field]), jsonvalue.Normalize(next.fields[field])
+		c := arm.PropertyChange{Path: field, Kind: "Modify", Before: before, After: after}
+		switch {
+		case reflect.DeepEqual(before, after):
+			continue
+		case before == nil:
+			c.Kind = "Create"
+		case after == nil:
+			c.Kind = "Delete"
+		}
+		delta = append(delta, c)
+	}
+	return delta
 }
 
 func (r entry) applyParameters(p Proposal) {
@@ -170,15 +238,30 @@ func (r entry) applyParameters(p Proposal) {
 	}
 }
 
-// Propose validates a change as if the caller wrote it to the recipe set. It stores nothing.
-func (c Registrations) Propose(ctx context.Context, recipeSet core.ID, change arm.RecipeChange) (Proposal, error) {
+// checkChange refuses a change that no rollout can carry out.
+func checkChange(recipeSet core.ID, change arm.RecipeChange) error {
 	if recipe.IsPack(recipeSet.Type()) && change.TemplateVersion != nil {
-		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
+		return core.Errorf(core.CodeInvalidContent, "a recipe pack has no template version: put the version in the template path").
 			WithTarget("templateVersion")
 	}
 	if secrecy.HasPlaceholder(change.Parameters) { // The stages of a rollout run with the values as they are given.
-		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a parameter has the placeholder %q: give the value of its secret",
+		return core.Errorf(core.CodeInvalidContent, "a parameter has the placeholder %q: give the value of its secret",
 			secrecy.Placeholder).WithTarget("parameters")
+	}
+
+	changesTemplate := change.TemplateKind != "" || change.TemplatePath != "" || change.TemplateVersion != nil
+	changesInputs := len(change.Parameters) > 0 || change.ConnectionSecrets != nil || change.Outputs != nil
+	if change.DeletionPolicy != "" && (changesTemplate || changesInputs) {
+		return core.Errorf(core.CodeInvalidContent, "a deletion policy applies only after its rollout, so it would not cover the rest "+
+			"of this change: roll it out on its own first").WithTarget("deletionPolicy")
+	}
+	return nil
+}
+
+// Propose validates a change as if the caller wrote it to the recipe set. It stores nothing.
+func (c Registrations) Propose(ctx context.Context, recipeSet core.ID, change arm.RecipeChange) (Proposal, error) {
+	if err := checkChange(recipeSet, change); err != nil {
+		return Proposal{}, err
 	}
 	stored, _, err := c.provider.Store.Get(ctx, recipeSet)
 	if err != nil {
@@ -208,9 +291,19 @@ func (c Registrations) Propose(ctx context.Context, recipeSet core.ID, change ar
 	if err != nil {
 		return Proposal{}, err
 	}
-	proposal.From = entry.template()
+
+	before := entry
+	entry.fields = jsonvalue.Clone(entry.fields)
 	entry.apply(proposal)
-	proposal.To = entry.template()
+	proposal.From, proposal.To = before.template(), entry.template()
+	proposal.Settings = before.settingsTo(entry)
+	if change.DeletionPolicy != "" {
+		proposal.LostProtection = c.provider.LostProtection(ctx, stored, w.Resource)
+	}
+	if proposal.LostProtection != "" && recipe.IsPack(stored.ID.Type()) { // Only a write lets its environments hold the earlier version.
+		return Proposal{}, core.Errorf(core.CodeInvalidContent, "a rollout cannot weaken the %s in a recipe pack: update the pack instead",
+			proposal.LostProtection).WithTarget("deletionPolicy")
+	}
 	return proposal, nil
 }
 

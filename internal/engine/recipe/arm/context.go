@@ -38,7 +38,7 @@ func contextValue(run recipe.Run) (any, error) {
 			pointers = append(pointers, "/"+core.EscapePointer(secret))
 		}
 		connection["properties"] = lang.MarkRedacted(properties, pointers, "connection "+name,
-			"read it with listSecrets(), or register the recipe with --connection-secrets")
+			"read it with listSecrets(), or roll the recipe out with --connection-secrets")
 	}
 	return value, nil
 }

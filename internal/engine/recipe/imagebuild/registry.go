@@ -31,7 +31,7 @@ func readRegistry(parameters map[string]any) (registry, error) {
 			r.secret, ok = value.(string)
 		}
 		if !ok && value != nil {
-			return r, core.Errorf(core.CodeRecipeInvalid, "the parameter %s must be a string: register the recipe again", name)
+			return r, core.Errorf(core.CodeRecipeInvalid, "the parameter %s must be a string: roll out another value", name)
 		}
 	}
 	if !prefixPattern().MatchString(r.prefix) {

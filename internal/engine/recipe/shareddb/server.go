@@ -67,7 +67,7 @@ func (d *Driver) serverOf(ctx context.Context, run recipe.Run) (server, error) {
 	mismatch, isMismatch := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case isMismatch:
-		return s, core.Errorf(core.CodeRecipeInvalid, "the parameter %s has the wrong type: register the recipe again", mismatch.Field)
+		return s, core.Errorf(core.CodeRecipeInvalid, "the parameter %s has the wrong type: roll out another value", mismatch.Field)
 	case s.Host == "" || s.AdminPassword == "" || strings.Contains(s.Host, "/"):
 		return s, core.Errorf(core.CodeRecipeInvalid, "register the recipe with the server's name or address in host, and with adminPassword")
 	case s.SSLMode == "verify-ca" && s.CACertificate == "": // Anybody can get a certificate of a public CA.

@@ -24,12 +24,12 @@ var deadEnds = []deadEnd{
 	{
 		problem: lazyregexp.New(`(Provider configuration not present.*has been removed)\..*`),
 		advice: "Only the configuration that created these resources can destroy them. If it is an alias of the environment, " +
-			"configure it again. If it is a provider block of the earlier module, register that module again; then register " +
+			"configure it again. If it is a provider block of the earlier module, roll that module out again; then register " +
 			"the new one under another recipe name and select it in the resource",
 	},
 	{
 		problem: preventDestroy, code: core.CodeRecipeDeletion,
-		advice: "A deletion uses the module of the last successful run, also with --force. To delete the resource, register " +
+		advice: "A deletion uses the module of the last successful run, also with --force. To delete the resource, roll out " +
 			"a module without prevent_destroy, write the resource again, and then repeat the deletion",
 	},
 	{

@@ -37,7 +37,7 @@ const (
 	danglingLink = "is a link to a file that the package does not have: replace it with a copy"
 	specialFile  = "is not a regular file: remove it"
 	submodule    = "is a git submodule, which Radial does not fetch: commit its files, or call it by its own address"
-	notPinned    = "is not covered by the digest that an earlier version of Radial pinned: register the recipe again with --pin"
+	notPinned    = "is not covered by the digest that an earlier version of Radial pinned: roll the recipe out with --pin"
 )
 
 type file struct {
