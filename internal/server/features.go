@@ -52,6 +52,7 @@ func (s *Server) newPlans() *plan.Service {
 	o := plan.Options{
 		Store: s.o.Store, Feed: s.o.Feed, Sealer: s.o.Sealer, Provider: s.provider, WhatIf: s.whatIf(), Stopping: s.stopping, Log: s.o.Log,
 		Now: s.o.Now, DefaultWindow: func(ctx context.Context) (time.Duration, error) { return s.recovery.Records.DefaultWindow(ctx) },
+		Connect: s.connectCluster, Resumed: s.pause.Resumed,
 	}
 	if policy := s.o.Deployments.Confine; policy != nil {
 		o.AuthorsGovern = policy.AuthorsGovern

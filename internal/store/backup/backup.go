@@ -182,7 +182,7 @@ func Restore(ctx context.Context, to Destination, from io.Reader, p Progress) (S
 		if err == nil {
 			p.report(r.done, total)
 		}
-		if row := rec.Resource; row != nil && row.Resource.ID.Type() == store.TypeDeferredDeletion {
+		if row := rec.Resource; row != nil && mayDelete(row.Resource.ID.Type()) {
 			row.Resource.Tags = map[string]string{store.TagRestored: "true"}
 		}
 		return rec, err
@@ -193,6 +193,11 @@ func Restore(ctx context.Context, to Destination, from io.Reader, p Progress) (S
 		err = cmp.Or(r.findDamage(ctx), err)
 	}
 	return Summary{Header: r.header, SHA256: r.digest, StoreCreated: r.storeCreated}, err
+}
+
+// mayDelete reports whether the server deletes data by itself because of a row of a type.
+func mayDelete(rowType string) bool {
+	return rowType == store.TypeDeferredDeletion || rowType == store.TypePlan
 }
 
 // Verify reads and validates a whole file as Restore would, without storing anything.

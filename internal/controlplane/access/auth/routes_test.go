@@ -93,6 +93,7 @@ func routeCases(operation string) []routeCase {
 	add("POST", withAnyRole, system+"/deletedResources/e/undelete", system+"/deletedResources/e/expunge", system+"/deletedResources/e/forget")
 	add("GET", withAnyRole, system+"/abandonedData")  // Its handler filters the resources.
 	add("GET", withAnyRole, system+"/backupStatuses") // So does this one.
+	add("GET", withAnyRole, system+"/pendingDeletions")
 	add("POST", shopWriters, system+"/abandonedData/a/acknowledge?id="+shop+extenders+"db")
 	add("POST", shopWriters, system+"/abandonedData/copied?id="+shop+extenders+"db")
 	add("GET", withAnyRole, system+"/recovery/placements") // Its handler filters the resources.

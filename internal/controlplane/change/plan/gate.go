@@ -58,6 +58,10 @@ func (s *Service) clear(ctx context.Context, c admission.Pending) (free Admissio
 		return free, nil
 	case c.Kind == core.KindWrite && onlyReleasesRoles(c.Stored, next):
 		return free, nil
+	case c.Releases && c.Write != nil:
+		return free, s.admitRetention(ctx, next)
+	case c.TakesBack && s.onlyWithdrawsAccess(ctx, c.Stored, next):
+		return free, nil
 	case c.Nested:
 		return Admission{binds: noPlan}, s.checkNested(ctx, &run{}, c, concerned)
 	}
@@ -133,6 +137,9 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 	if err := s.checkAcceptable(ctx, c); err != nil {
 		return Admission{}, err
 	}
+	if c.Releases {
+		return s.admitRelease(ctx, p, c)
+	}
 	return s.Admit(ctx, p)
 }
 
@@ -146,7 +153,8 @@ func previewForgetting(r core.Resource) (v Preview) {
 
 // checkAcceptable returns the conflict with which the store would refuse a request, so that nobody approves it in vain.
 func (s *Service) checkAcceptable(ctx context.Context, c admission.Pending) error {
-	if c.Live != nil && !c.Live.Kind.Yields() && !c.Undeletion.Awaited {
+	endsLive := c.Undeletion.Awaited || (c.Releases && c.Supersedes)
+	if c.Live != nil && !c.Live.Kind.Yields() && !endsLive {
 		return core.Errorf(core.CodeConflict, "The target resource is in progress state: %s.", c.Stored.State).WithTarget(c.Stored.ID.String())
 	}
 	if c.Delete == nil || !c.Delete.RequireUnused {

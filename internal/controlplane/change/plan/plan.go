@@ -2,7 +2,8 @@
 // demands it.
 //
 // A request that needs approval is not accepted. It leaves a plan, and succeeds when it is sent again after the approval. So
-// nothing waits in the server, and a change always runs with the present rights of its author.
+// nothing waits in the server, and a change always runs with the present rights of its author. The exception is a pending deletion, whose
+// Recipe is no longer there to send it again; see [Service.RunDeletions].
 //
 // # Guarantees
 //
@@ -28,6 +29,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/change/preview"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/store/changefeed"
 	"github.com/radial-project/radial/internal/store/records"
@@ -35,7 +37,7 @@ import (
 )
 
 // Type is the type of the rows of plans.
-const Type = "System.Resources/plans"
+const Type = store.TypePlan
 
 const (
 	// lifetime is how long a plan can be approved and applied. Its row is deleted after twice that time.
@@ -64,6 +66,10 @@ type Options struct {
 	AuthorsGovern func(ctx context.Context, environment core.Resource, target core.ID) (bool, error)
 	// DefaultWindow returns the recovery window of an environment that sets none.
 	DefaultWindow func(context.Context) (time.Duration, error)
+	// Connect reaches a cluster with the server's own rights.
+	Connect func(ctx context.Context, cluster string) (*kubernetes.Target, error)
+	// Resumed returns when the control plane last resumed with a restored store.
+	Resumed func() time.Time
 	// Stopping is closed to end long polls.
 	Stopping <-chan struct{}
 	Log      *slog.Logger
@@ -75,6 +81,9 @@ type Service struct {
 	o        Options
 	table    records.Table[summary]
 	policies *changefeed.Cache[Policies]
+	// summaries has all plans by their names, and pending the ids of the pending deletions by their keys.
+	summaries *changefeed.Cache[map[string]summary]
+	pending   *changefeed.Cache[map[string]core.ID]
 	// running is the applied plan that an operation has read last. The operations of one plan follow each other.
 	running atomic.Pointer[record]
 }
@@ -88,15 +97,27 @@ func New(o Options) *Service {
 		Load:     s.loadPolicies,
 		Update:   s.updatePolicies,
 	})
+	s.summaries = records.NewCache(s.table, func(r records.Record[summary]) summary { return r.Summary.ifUnattended() })
+	s.pending = changefeed.NewCache(o.Feed, changefeed.Source[map[string]core.ID]{
+		Concerns: func(c store.Change) bool { return c.ID.Group() != "" },
+		Load:     s.loadPending,
+		Update:   s.updatePending,
+	})
 	return s
 }
 
 // IsPlan reports whether id is that of a plan.
 func IsPlan(id core.ID) bool { return strings.EqualFold(id.Type(), Type) }
 
+// authorKey is the key of the author in the context of a request that the server repeats.
+type authorKey struct{}
+
 // authorOf returns the author of a request.
 func authorOf(ctx context.Context, kind string) string {
+	repeatedFor, _ := ctx.Value(authorKey{}).(string)
 	switch caller := auth.From(ctx); {
+	case repeatedFor != "":
+		return repeatedFor
 	case caller != nil:
 		return caller.Principal().String()
 	case kind == arm.PlanOfRefresh:

@@ -34,6 +34,9 @@ type summary struct {
 	Saved bool `json:"saved,omitempty"`
 	// Deleted hides the plan. Its row remains to tell a controller or the server, which wait for its target, to ask again.
 	Deleted bool `json:"deleted,omitempty"`
+	// Unattended marks the plan of a pending deletion, which the server applies. Forgets means that this leaves the resource's objects.
+	Unattended bool `json:"unattended,omitempty"`
+	Forgets    bool `json:"forgets,omitempty"`
 	// Changed lists the applications and the resources that the plan changes. It is empty in the plans of released versions.
 	Changed []core.ID `json:"changed,omitempty"`
 }
@@ -46,8 +49,8 @@ type record struct {
 	content *content
 }
 
-func (r *record) target() core.ID {
-	id, _ := core.ParseID(r.Target) // The server wrote it.
+func (s summary) target() core.ID {
+	id, _ := core.ParseID(s.Target) // The server wrote it.
 	return id
 }
 
@@ -64,8 +67,8 @@ func (r *record) owner() store.RecordOwner {
 }
 
 // isOpen reports whether the plan still decides about its request.
-func (r *record) isOpen() bool {
-	return r.State == arm.PlanReady || r.State == arm.PlanWaiting || r.State == arm.PlanApproved || r.State == arm.PlanRejected
+func (s summary) isOpen() bool {
+	return s.State == arm.PlanReady || s.State == arm.PlanWaiting || s.State == arm.PlanApproved || s.State == arm.PlanRejected
 }
 
 func (s *Service) recordOf(stored records.Record[summary]) *record {

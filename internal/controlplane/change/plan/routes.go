@@ -41,6 +41,7 @@ func (s API) Routes(add func(pattern string, methods auth.Methods)) {
 		"GET":    auth.AnyRole.To(s.get).As(quota.LongPolls),
 		"DELETE": auth.AnyRole.To(s.delete).Within(boundary.Exempt),
 	})
+	add(armhttp.SystemPattern+"/pendingdeletions", auth.Methods{"GET": auth.AnyRole.To(s.listPending).As(quota.Lists)})
 	add(plans+"/{name}/approve", auth.Methods{"POST": auth.AnyRole.To(s.decide(true)).Within(boundary.Exempt)})
 	add(plans+"/{name}/reject", auth.Methods{"POST": auth.AnyRole.To(s.decide(false)).Within(boundary.Exempt)})
 	add(plans+"/{name}/apply", auth.Methods{"POST": auth.AnyRole.To(s.apply).Within(boundary.InHandler)})
@@ -99,6 +100,14 @@ func (s API) list(w http.ResponseWriter, r *armhttp.Request) error {
 	return respond(w, out)
 }
 
+func (s API) listPending(w http.ResponseWriter, r *armhttp.Request) error {
+	all, err := s.PendingDeletions(r.Context())
+	if err != nil {
+		return err
+	}
+	return respond(w, arm.PendingResourceDeletionList{Value: all})
+}
+
 // load reads the plan of a route, and charges its content to the request.
 func (s API) load(r *armhttp.Request) (*record, error) {
 	p, err := s.readVisible(r.Context(), strings.ToLower(r.Vars["name"]))
@@ -155,6 +164,7 @@ func (s API) decide(approve bool) armhttp.Handler {
 				return core.Errorf(core.CodePlanRefused, "plan %s does not wait for approval: it is %s", p.Name, p.State)
 			}
 			p.State, p.Decision = state, &arm.PlanDecision{Approved: approve, By: authorOf(ctx, ""), At: s.o.Now().UTC(), Comment: comment}
+			p.row = p.row.Confirmed()
 			return nil
 		})
 		if err != nil {
@@ -188,7 +198,7 @@ func (s API) apply(w http.ResponseWriter, r *armhttp.Request) error {
 	if err != nil {
 		return err
 	}
-	if p.Author == server {
+	if p.Author == server || p.Unattended {
 		return core.Errorf(core.CodePlanRefused, "the server applies plan %s automatically when it is approved", p.Name)
 	}
 	if p, err = s.readOwn(r.Context(), p.Name); err == nil {
@@ -242,7 +252,7 @@ func (s API) delete(w http.ResponseWriter, r *armhttp.Request) error {
 		return core.Errorf(core.CodePlanRefused, "plan %s was applied, and stays as the record of that until %s", p.Name,
 			p.ExpiresAt.Add(lifetime).Format("2006-01-02"))
 	}
-	if p.isOpen() && (p.Owner != nil || p.Kind == arm.PlanOfRefresh) {
+	if asksAgain := p.isOpen() && (p.Owner != nil || p.Kind == arm.PlanOfRefresh); asksAgain || p.Unattended {
 		p.State, p.Deleted = arm.PlanSuperseded, true
 		err = s.write(tenant.WithOperation(ctx, core.Operation{Tenant: tenant.Anonymous}), p)
 	} else {

@@ -67,6 +67,9 @@ func (p *Provider) Delete(ctx context.Context, req Request, ownerUID string) (Re
 
 // decide asks the rule for deletions whether the resource is deleted or retained.
 func (m *removal) decide(ctx context.Context) (err error) {
+	if m.Releases, err = m.releasesRecipe(ctx); err != nil {
+		return err
+	}
 	if m.req.Forget {
 		return m.forget(ctx)
 	}
@@ -76,7 +79,11 @@ func (m *removal) decide(ctx context.Context) (err error) {
 		}
 	}
 
-	m.verdict, err = m.p.admitDeletion(ctx, m.Stored, m.req, m.Delete.OwnerUID)
+	judged := m.Stored
+	if m.Releases { // Only a policy retains it, and not the wait for this very deletion.
+		judged.Tags = requestedTags(judged)
+	}
+	m.verdict, err = m.p.admitDeletion(ctx, judged, m.req, m.Delete.OwnerUID)
 	if err != nil {
 		return err
 	}
@@ -118,9 +125,32 @@ func (m *removal) forget(ctx context.Context) error {
 // retain tags a resource in place of deleting it. The owner remains recorded, so that only the same namespace
 // can read the resource or take it over.
 func (m *removal) retain() error {
-	m.Delete = nil
+	m.SkipTo(admission.Approval)
+	tags := retainedTags(m.Stored, m.p.Now())
+	if endsWait := m.Releases || m.req.Retain; endsWait || !IsPendingDeletion(m.Stored) {
+		retainForGood(tags)
+	}
+	return m.keepWithTags(tags)
+}
+
+// retainedTags returns the tags of a resource with [radapp.TagRetained].
+func retainedTags(r core.Resource, now time.Time) map[string]string {
+	tags := map[string]string{radapp.TagRetained: now.UTC().Format(time.RFC3339)}
+	maps.Copy(tags, r.Tags)
+	return tags
+}
+
+// retainForGood edits the tags of a retained resource for which no plan waits.
+func retainForGood(tags map[string]string) {
+	delete(tags, radapp.TagPendingDeletion)
+	delete(tags, core.TagAllowedNamespaces) // The owner could no longer withdraw its consent.
+}
+
+// keepWithTags turns the deletion into a write of the resource's tags.
+func (m *removal) keepWithTags(tags map[string]string) error {
+	m.Delete, m.Forgets = nil, false
 	r := m.Stored
-	if alreadyRetained := r.Tags[radapp.TagRetained] != ""; alreadyRetained {
+	if maps.Equal(tags, r.Tags) {
 		m.Result = r
 		m.Finish()
 		return nil
@@ -136,14 +166,8 @@ func (m *removal) retain() error {
 		return err
 	}
 
-	now := m.p.Now()
-	r.Tags = map[string]string{}
-	maps.Copy(r.Tags, m.Stored.Tags)
-	delete(r.Tags, core.TagAllowedNamespaces) // The owner could no longer withdraw its consent.
-	r.Tags[radapp.TagRetained] = now.UTC().Format(time.RFC3339)
-
-	m.Write = store.Write{Resource: r, Edges: edges, Expect: r.ETag, ForDeletion: true, Now: now}
-	m.SkipTo(admission.Approval)
+	r.Tags = tags
+	m.Write = store.Write{Resource: r, Edges: edges, Expect: r.ETag, ForDeletion: true, Now: m.p.Now()}
 	return nil
 }
 
@@ -156,6 +180,9 @@ func (m *removal) recordAuthor(ctx context.Context) error {
 
 func (m *removal) askGate(ctx context.Context) (err error) {
 	m.Clearance, err = m.p.Gate(ctx, m.Pending())
+	if unapproved := core.IsCode(err, core.CodeApprovalRequired) || core.IsCode(err, core.CodePlanRejected); unapproved && m.Releases {
+		return m.postpone()
+	}
 	return err
 }
 

@@ -250,6 +250,8 @@ type Request struct {
 	Force, Retain bool
 	// Forget makes a deletion remove only the resource's row, and none of its outputs.
 	Forget bool
+	// NamespaceUID is the value of [arm.QueryNamespaceUID].
+	NamespaceUID string
 	// Cause is why a resource is deleted. It defaults to [deletion.Named].
 	Cause deletion.Cause
 	// Rerun runs the recipe even if its inputs are unchanged.

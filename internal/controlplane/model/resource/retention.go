@@ -32,11 +32,6 @@ func isProtected(r core.Resource) bool {
 // IsRetained reports whether a resource has outlived its owner.
 func IsRetained(r core.Resource) bool { return r.Tags[radapp.TagRetained] != "" }
 
-// IsPendingDeletion reports whether a resource is retained only because nobody has approved the deletion that its Recipe asked for.
-func IsPendingDeletion(r core.Resource) bool {
-	return r.Owner.Kind == "Recipe" && IsRetained(r) && r.Tags[radapp.TagPendingDeletion] != ""
-}
-
 // HoldsNoData reports whether the type of a resource has [Kind].HoldsNoData.
 func (p *Provider) HoldsNoData(id core.ID) bool { return p.Kinds[lower(id.Type())].HoldsNoData }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
 	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
@@ -63,6 +64,9 @@ func (w *write) runsRecipe() bool { return RunsRecipe(w.tv, w.body.Properties) }
 
 func (w *write) readBody(context.Context) (err error) {
 	w.body, err = w.buildBody(w.Stored, w.tv)
+	if w.body.Tags[radapp.TagPendingDeletion] != "" && !w.Undeletion.Record.IsZero() { // No earlier plan may delete what has returned.
+		retainForGood(w.body.Tags)
+	}
 	return err
 }
 

@@ -26,6 +26,9 @@ func (w *write) checkTakeover(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := w.checkTakeBack(ctx); err != nil {
+		return err
+	}
 	if w.req.Move {
 		return nil
 	}

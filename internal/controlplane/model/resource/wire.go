@@ -326,7 +326,7 @@ func (p *Provider) Fields(ctx context.Context, r core.Resource) map[string]any {
 	for name, v := range props {
 		fields["properties."+name] = jsonvalue.Normalize(v)
 	}
-	for name, v := range r.Tags {
+	for name, v := range requestedTags(r) {
 		if fields["tags."+name] = v; name == radapp.TagRetained {
 			fields["tags."+name] = true // Its value is the time of the request.
 		}

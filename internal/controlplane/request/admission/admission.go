@@ -97,8 +97,10 @@ type Attempt struct {
 	Delete *store.Delete
 	// RunsOn, if set, is the row of an operation that does not run on the subject itself. Accept must store that row.
 	RunsOn core.ID
-	// Forgets, Supersedes and Accept are as in [Pending].
+	// These fields are as in [Pending].
 	Forgets    bool
+	Releases   bool
+	TakesBack  bool
 	Supersedes bool
 	Accept     func(context.Context) error
 
@@ -128,6 +130,7 @@ func (a *Attempt) Missing() bool { return a.Stored.ID.IsZero() }
 // Pending returns the change that the attempt has prepared.
 func (a *Attempt) Pending() Pending {
 	c := Pending{Stored: a.Stored, Live: a.Live, Nested: a.Parent != "", Supersedes: a.Supersedes, Undeletion: a.Undeletion, Accept: a.Accept}
+	c.Releases, c.TakesBack = a.Releases, a.TakesBack
 	if a.Delete != nil {
 		c.Kind, c.Delete = core.KindDelete, a.Delete
 		c.Forgets = a.Forgets

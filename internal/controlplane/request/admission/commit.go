@@ -41,6 +41,10 @@ type Pending struct {
 	Delete *store.Delete
 	// Forgets means that a deletion leaves the outputs of its resource.
 	Forgets bool
+	// Releases means that a deleted Recipe asks, which does not wait for an approval. Its resource does, as a pending deletion.
+	Releases bool
+	// TakesBack means that a Recipe of the same namespace ends a pending deletion.
+	TakesBack bool
 	// Nested means that a running operation makes the change.
 	Nested bool
 	// Supersedes means that the change ends Live, whatever its kind.

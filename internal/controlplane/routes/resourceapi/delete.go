@@ -90,7 +90,10 @@ func awaitDeletion(ctx context.Context, changes *changefeed.Subscription, timeou
 
 // forget serves [wire.ActionForget].
 func (s *API) forget(w http.ResponseWriter, r *armhttp.Request, id core.ID) error {
-	req := resource.Request{ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Forget: true}
+	req := resource.Request{
+		ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Forget: true,
+		NamespaceUID: namespaceUID(r),
+	}
 	a, err := s.Provider.Delete(forChange(r, nil), req, r.Header.Get(wire.HeaderOwnerUID))
 	if err == nil && a.Missing {
 		w.WriteHeader(http.StatusNoContent)

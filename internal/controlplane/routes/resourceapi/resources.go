@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/google/uuid"
+
 	wire "github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/change/cascade"
@@ -31,8 +33,16 @@ func resourceRequest(r *armhttp.Request) (resource.Request, error) {
 	return resource.Request{
 		ID: id, APIVersion: r.APIVersion, Preconditions: r.Preconditions(), SystemData: r.SystemData(), Move: r.Move(), Visible: visibleTo(r),
 		Drift: driftpolicy.Write{Force: r.ForceConflicts()}, Manager: r.Header.Get(wire.HeaderOwnerManager), Predecessor: predecessor,
-		LegacyController: useragent.IsLegacyController(r.UserAgent()),
+		LegacyController: useragent.IsLegacyController(r.UserAgent()), NamespaceUID: namespaceUID(r),
 	}, nil
+}
+
+// namespaceUID returns the value of [wire.QueryNamespaceUID], or "" if that is no uid.
+func namespaceUID(r *armhttp.Request) string {
+	if uid := r.Query(wire.QueryNamespaceUID); uuid.Validate(uid) == nil {
+		return uid
+	}
+	return ""
 }
 
 // visibleTo returns a function that reports whether the caller may read a resource.

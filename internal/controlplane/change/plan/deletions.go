@@ -1,0 +1,240 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/request/armhttp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/store"
+	"github.com/radial-project/radial/internal/store/changefeed"
+)
+
+// The Recipe of a pending deletion is gone, so the server repeats its request. That passes the gate as the controller's did: it starts the
+// deletion if the plan is approved and still exact, and otherwise leaves a plan that waits.
+
+const (
+	// commitGrace is how long another replica may take between using up a plan and starting its operation.
+	commitGrace = 5 * time.Second
+	// failurePause precedes the next request after a failed deletion, which needs no new plan if approval has been turned off.
+	failurePause = 10 * time.Second
+)
+
+// recheckBackoff spaces out the looks at a pending deletion that no change of the store announces: a Recipe may stop requesting the
+// resource, and its objects may change, which makes a waiting plan stale.
+var recheckBackoff = core.Backoff{Initial: 2 * time.Second, Max: 5 * time.Minute}
+
+// ifUnattended returns what [Service.RunDeletions] needs of a plan, which is nothing of most.
+func (s summary) ifUnattended() summary {
+	if !s.Unattended {
+		return summary{}
+	}
+	s.Changed = nil
+	return s
+}
+
+// deciding returns the plan that says what happens to a pending deletion. Concurrent replicas may have left several.
+func deciding(plans []summary, now time.Time) summary {
+	plans = slices.Clone(plans)
+	for i, p := range plans {
+		if p.isOpen() && !now.Before(p.ExpiresAt) {
+			plans[i].State = arm.PlanExpired
+		}
+	}
+
+	rank := func(p summary) int {
+		return slices.Index([]string{arm.PlanWaiting, arm.PlanApproved, arm.PlanRejected}, p.State)
+	}
+	return slices.MaxFunc(plans, func(a, b summary) int { return cmp.Or(rank(a)-rank(b), a.CreatedAt.Compare(b.CreatedAt)) })
+}
+
+// unattendedPlans returns the plans of pending deletions, also of those that have ended, by the key of their target.
+func (s *Service) unattendedPlans(ctx context.Context) (map[string][]summary, error) {
+	all, err := s.summaries.Get(ctx)
+	byTarget := map[string][]summary{}
+	for _, p := range all {
+		if p.Unattended {
+			byTarget[keyOf(p.Target)] = append(byTarget[keyOf(p.Target)], p)
+		}
+	}
+	return byTarget, err
+}
+
+// recheck says when to look at a target again, and how many looks since its last change have preceded that. at is zero for never.
+type recheck struct {
+	at    time.Time
+	count int
+}
+
+// RunDeletions carries out the pending deletions that are approved, and withdraws the plans of those that were taken back, until ctx is
+// done. It may run in several processes.
+func (s *Service) RunDeletions(ctx context.Context) {
+	changes := s.o.Feed.SubscribeFromNow()
+	rechecks := map[string]recheck{}
+	for batch := (changefeed.Batch{Reset: true}); ctx.Err() == nil; {
+		byTarget, err := s.unattendedPlans(ctx)
+		if err != nil {
+			_ = core.Sleep(ctx, time.Second) // The store's outage is reported elsewhere.
+			continue
+		}
+
+		before, delay := rechecks, time.Duration(math.MaxInt64)
+		rechecks = map[string]recheck{}
+		for key, plans := range byTarget {
+			next, known := before[key]
+			if !known || s.callsForLook(batch, plans) {
+				next = recheck{at: s.o.Now()}
+			}
+			if !next.at.IsZero() && !s.o.Now().Before(next.at) {
+				next = s.lookAt(ctx, plans, next.count)
+			}
+			if rechecks[key] = next; !next.at.IsZero() {
+				delay = min(delay, next.at.Sub(s.o.Now()))
+			}
+		}
+
+		waiting, cancel := context.WithTimeout(ctx, delay)
+		batch, _ = changes.NextMatch(waiting, func(c store.Change) bool {
+			return c.Kind == store.ChangeReset || IsPlan(c.ID) || (len(byTarget) > 0 && (isSettings(c.ID) || byTarget[c.ID.Key()] != nil))
+		})
+		cancel()
+	}
+}
+
+func isSettings(id core.ID) bool { return core.IsEnvironment(id.Type()) || recipe.IsPack(id.Type()) }
+
+// callsForLook reports whether a batch may change what follows from the plans of one target. A new plan that waits does not, so a
+// preview that differs each time makes no flood of plans.
+func (s *Service) callsForLook(batch changefeed.Batch, plans []summary) bool {
+	target, waits := plans[0].target(), deciding(plans, s.o.Now()).State == arm.PlanWaiting
+	return batch.Reset || slices.ContainsFunc(batch.Changes, func(c store.Change) bool {
+		isOwnPlan := IsPlan(c.ID) && slices.ContainsFunc(plans, func(p summary) bool { return p.Name == c.ID.Name() })
+		return (isOwnPlan && !waits) || isSettings(c.ID) || c.ID.Equal(target)
+	})
+}
+
+// lookAt takes the next step for the target of some plans, after count earlier looks.
+func (s *Service) lookAt(ctx context.Context, plans []summary, count int) recheck {
+	settled, err := s.advance(ctx, plans)
+	isRace := core.IsCode(err, core.CodePrecondition) || core.IsCode(err, core.CodePlanRefused)
+	if err != nil && !isRace && ctx.Err() == nil {
+		s.o.Log.Warn("cannot go on with a pending deletion; will retry", "resource", plans[0].Target, "error", err.Error())
+	}
+	if settled && err == nil {
+		return recheck{}
+	}
+	return recheck{at: s.o.Now().Add(recheckBackoff.Delay(count)), count: count + 1}
+}
+
+// advance takes the next step for the target of some plans. It reports whether only a change of the store can call for another.
+func (s *Service) advance(ctx context.Context, plans []summary) (settled bool, _ error) {
+	r, live, err := s.o.Store.Get(ctx, plans[0].target())
+	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		return false, err
+	}
+	if plans, err = s.withdrawObsolete(ctx, r, plans); err != nil {
+		return false, err
+	}
+	if len(plans) == 0 || !resource.IsPendingDeletion(r) || live != nil {
+		return true, nil
+	}
+
+	p := deciding(plans, s.o.Now())
+	switch p.State {
+	case arm.PlanRejected, arm.PlanExpired:
+		return true, nil
+	case arm.PlanApplied:
+		if interrupted, err := s.resumeInterrupted(ctx, p); interrupted || err != nil {
+			return false, err
+		}
+	}
+
+	if !p.isOpen() {
+		last, err := s.o.Store.Operations(ctx, store.OperationQuery{Resource: r.ID, Limit: 1})
+		if err != nil {
+			return false, err
+		}
+		if ops := last.Operations; len(ops) > 0 && ops[0].Kind == core.KindDelete && s.o.Now().Sub(ops[0].Ended) < failurePause {
+			return false, nil
+		}
+	}
+	return false, s.repeatDeletion(ctx, r, p)
+}
+
+// repeatDeletion sends the request of a plan again, unless a Recipe wants the resource.
+func (s *Service) repeatDeletion(ctx context.Context, r core.Resource, p summary) error {
+	if requested, err := s.isRequested(ctx, r); requested || err != nil {
+		return err
+	}
+	version, err := s.o.Provider.Types.Default(r.ID.Type())
+	if err != nil {
+		return err
+	}
+
+	_, err = s.o.Provider.Delete(context.WithValue(ctx, authorKey{}, p.Author), resource.Request{
+		ID: r.ID, APIVersion: s.o.Provider.StoredVersion(r, version).APIVersion, Preconditions: armhttp.Preconditions{IfMatch: r.ETag},
+		SystemData: core.SystemData{LastModifiedBy: server}, Forget: p.Forgets, NamespaceUID: r.Tags[radapp.TagPendingDeletion],
+	}, r.Owner.UID)
+	return err
+}
+
+// withdrawObsolete ends the plans of a resource, which may be zero, that its Recipe's deletion no longer concerns. It returns the others.
+func (s *Service) withdrawObsolete(ctx context.Context, r core.Resource, plans []summary) (current []summary, _ error) {
+	for _, p := range plans {
+		var reason string
+		switch {
+		case r.ID.IsZero():
+			reason = "its target no longer exists"
+		case r.Owner.UID != p.Owner.UID:
+			reason = "a Recipe has taken the resource back"
+		case resource.IsRetained(r) && !resource.IsPendingDeletion(r):
+			reason = "the resource is retained"
+		default:
+			current = append(current, p)
+			continue
+		}
+
+		if p.isOpen() && s.o.Now().Before(p.ExpiresAt) {
+			open, err := s.read(ctx, p.Name)
+			if err != nil {
+				return nil, err
+			}
+			if err := s.end(ctx, open, arm.PlanSuperseded, reason); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return current, nil
+}
+
+// resumeInterrupted gives a plan its approval back if its process has ended between using it up and starting the deletion. It reports
+// false if the deletion has started, and so has failed.
+func (s *Service) resumeInterrupted(ctx context.Context, p summary) (bool, error) {
+	if p.Operation != "" {
+		if _, err := s.o.Store.Operation(ctx, p.Operation); !core.IsCode(err, core.CodeNotFound) {
+			return false, err
+		}
+	}
+	if s.o.Now().Sub(*p.AppliedAt) < commitGrace {
+		return true, nil
+	}
+
+	r, err := s.read(ctx, p.Name)
+	if err != nil {
+		return true, err
+	}
+	return true, s.update(ctx, r, func() error {
+		if r.State != arm.PlanApplied || r.Operation != p.Operation {
+			return core.Errorf(core.CodePlanRefused, "another process has resumed plan %s", r.Name)
+		}
+		r.State, r.AppliedAt, r.Operation = arm.PlanApproved, nil, ""
+		return nil
+	})
+}
