@@ -64,8 +64,9 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err := mgr.Add(waker); err != nil {
 		return err
 	}
+	removed := &pairing.RemovedRecipes{Writer: mgr.GetClient(), Reader: mgr.GetAPIReader(), Namespace: c.namespace}
 	deployments := &adoption.Reconciler{
-		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, WorkerProbe: deploymentProbe,
+		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: server, Waker: waker, WorkerProbe: deploymentProbe, Removed: removed,
 		Runner: &pairing.Runner{
 			API: server, OwnerGone: recipe.OwnerGone(mgr.GetAPIReader(), c.cluster), OwnerManager: recipe.OwnerManager(mgr.GetAPIReader()), Log: log,
 		},
@@ -73,6 +74,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	}
 	if err := recipe.Setup(mgr, recipe.Options{
 		Cluster: c.cluster, Server: server, Waker: waker, WorkerProbe: recipeProbe, Log: log, OutdatedWorkload: deployments.OutdatedWorkload,
+		Removed: removed,
 	}); err != nil {
 		return fmt.Errorf("cannot set up the Recipe controller: %w", err)
 	}

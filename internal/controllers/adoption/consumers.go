@@ -41,6 +41,7 @@ func (r *Reconciler) OutdatedWorkload(ctx context.Context, recipe *radapp.Recipe
 		}
 		reader := &Reconciler{
 			Client: r.Client, Reader: r.Reader, API: r.API, Waker: r.Waker, Cluster: r.Cluster, Now: r.Now, kind: kind, key: key, parent: r,
+			Removed: r.Removed,
 		}
 		// Rollouts are checked first, because that needs no request.
 		i := slices.IndexFunc(workloads, func(w *Snapshot) bool { return !w.rolledOut() })

@@ -69,6 +69,8 @@ type Reconciler struct {
 	API    *radial.Client
 	Runner *pairing.Runner
 	Waker  *pairing.Waker
+	// Removed, if set, has the deleted Recipes whose resources wait for approval.
+	Removed *pairing.RemovedRecipes
 	// WorkerProbe, if set, detects when the workers have started.
 	WorkerProbe *pairing.WorkerProbe
 	Events      events.EventRecorder
@@ -244,7 +246,7 @@ func (r *Reconciler) Setup(ctx context.Context, mgr manager.Manager) error {
 			continue
 		}
 		other := &Reconciler{
-			Client: r.Client, Reader: r.Reader, API: r.API, Runner: r.Runner, Waker: r.Waker, Events: r.Events, Log: r.Log,
+			Client: r.Client, Reader: r.Reader, API: r.API, Runner: r.Runner, Waker: r.Waker, Events: r.Events, Log: r.Log, Removed: r.Removed,
 			Cluster: r.Cluster, Namespace: r.Namespace, Now: r.Now, DeletionTimeout: r.DeletionTimeout, kind: kind, parent: r,
 		}
 		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return other.runWhenAllowed(ctx, mgr) })); err != nil {
@@ -301,7 +303,8 @@ func (r *Reconciler) setupKind(ctx context.Context, mgr manager.Manager) error {
 		Watches(r.kind.newObject(), r.availability()).
 		Watches(r.kind.newObject(), r.hookDeletions()).
 		Watches(&radapp.Recipe{}, handler.EnqueueRequestsFromMapFunc(r.connectedTo), builder.WithPredicates(recipePredicate())).
-		Watches(&radapp.Recipe{}, r.deliveries().evictions()).
+		Watches(&radapp.Recipe{}, r.evictions()).
+		WatchesRawSource(r.endsOfRemoved()).
 		WatchesRawSource(r.replicaSets.source(metadataClient)).
 		WatchesRawSource(r.Waker.Source(r.kind.Kind)).
 		WatchesRawSource(r.secrets.Source(r.Reader)).

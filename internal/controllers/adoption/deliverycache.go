@@ -56,12 +56,20 @@ func (c *deliveryCache) add(namespace string, d delivery) {
 	c.byRecipe[d.RecipeUID][namespace] = d
 }
 
-// evictions returns a handler that drops the data of deleted Recipes.
-func (c *deliveryCache) evictions() handler.EventHandler {
-	return handler.Funcs{DeleteFunc: func(_ context.Context, e event.DeleteEvent, _ pairing.Queue) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		delete(c.byRecipe, e.Object.GetUID())
+func (c *deliveryCache) evict(recipe types.UID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.byRecipe, recipe)
+}
+
+// evictions returns a handler that drops the data of deleted Recipes, unless their resources wait for approval.
+func (r *Reconciler) evictions() handler.EventHandler {
+	return handler.Funcs{DeleteFunc: func(ctx context.Context, e event.DeleteEvent, _ pairing.Queue) {
+		uid := e.Object.GetUID()
+		removed, _ := r.Removed.Named(ctx, client.ObjectKeyFromObject(e.Object)) // They were read before a Recipe was added.
+		if !slices.ContainsFunc(removed, func(r pairing.RemovedRecipe) bool { return r.Recipe.UID == uid }) {
+			r.deliveries().evict(uid)
+		}
 	}}
 }
 

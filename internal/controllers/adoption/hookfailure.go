@@ -50,7 +50,7 @@ func isSuspension(c batchv1.JobCondition) bool { return c.Type == batchv1.JobSus
 
 // obstacle says why the hook can never get the right data of a connection, or returns "". It is pure.
 func (h hook) obstacle(v recipeView) string {
-	gone := v.reason == radapp.ReasonRecipeNotFound || (v.recipe != nil && v.recipe.DeletionTimestamp != nil)
+	gone := v.removed || v.reason == radapp.ReasonRecipeNotFound || (v.recipe != nil && v.recipe.DeletionTimestamp != nil)
 	if gone && h.followsDeletion() && v.Valid() {
 		return "Recipe " + v.Recipe + " is gone before this post-delete hook; use a pre-delete hook"
 	}

@@ -23,6 +23,8 @@ type recipeView struct {
 	workload.Connection
 	// recipe is the cached Recipe, or nil if it is not found.
 	recipe *radapp.Recipe
+	// removed means that recipe is the record of a deleted one, whose resource waits for the approval of its deletion.
+	removed bool
 	// id identifies the Recipe's resource and is zero until the resource has been requested. reported is the id
 	// in the Recipe's status, which has the canonical type name; it is used only to requeue the workload.
 	id, reported core.ID
@@ -147,6 +149,7 @@ func (p *pass) findRecipes(ctx context.Context) error {
 			v.id = core.ID{} // The server refuses an id in another group until the resource exists.
 		}
 		p.recipes = append(p.recipes, v)
+		p.warnIfRemoved(v)
 	}
 	p.track()
 	return p.findUses(ctx)
@@ -164,11 +167,15 @@ func (r *Reconciler) findRecipe(ctx context.Context, from string, c workload.Con
 	}
 	recipe := new(radapp.Recipe)
 	err := r.Client.Get(ctx, key, recipe)
-	if err != nil && !apierrors.IsNotFound(err) {
+	if apierrors.IsNotFound(err) {
+		recipe, err = r.findRemoved(ctx, key)
+		v.removed = recipe != nil && allows(recipe, from)
+	}
+	if err != nil {
 		return v, err
 	}
 	// A Recipe that does not allow the namespace is reported as missing, so that its existence is not revealed.
-	if err != nil || !allows(recipe, from) {
+	if recipe == nil || !allows(recipe, from) {
 		v.reason = radapp.ReasonRecipeNotFound
 		v.cause = fmt.Sprintf("connection %s: Recipe %s not found in namespace %s; create it, or correct the annotation %s%s",
 			c.Name, key.Name, key.Namespace, radapp.AnnotationConnection, c.Name)

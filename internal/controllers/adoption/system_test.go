@@ -236,14 +236,15 @@ func (s *system) startControllers(t *testing.T, others ...string) {
 	if err := mgr.Add(waker); err != nil {
 		t.Fatal(err)
 	}
+	removed := &pairing.RemovedRecipes{Writer: mgr.GetClient(), Reader: mgr.GetAPIReader(), Namespace: installation.Namespace}
 	deployments := &Reconciler{
-		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: api, Waker: waker,
+		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), API: api, Waker: waker, Removed: removed,
 		Runner: &pairing.Runner{API: api, OwnerGone: recipecontroller.OwnerGone(mgr.GetAPIReader(), core.LocalCluster)},
 		Events: mgr.GetEventRecorder(FieldManager), Log: log, Cluster: core.LocalCluster, Namespace: installation.Namespace,
 		Now: s.now, DeletionTimeout: s.deletionTimeout,
 	}
 	if err := recipecontroller.Setup(mgr, recipecontroller.Options{
-		Cluster: core.LocalCluster, Server: api, Waker: waker, Log: log, OutdatedWorkload: deployments.OutdatedWorkload,
+		Cluster: core.LocalCluster, Server: api, Waker: waker, Log: log, OutdatedWorkload: deployments.OutdatedWorkload, Removed: removed,
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -28,6 +28,7 @@ func (p *pass) findUses(ctx context.Context) error {
 			v.cause = "Recipe " + c.Recipe + " does not exist or does not allow this namespace; create it, or correct " +
 				radapp.AnnotationUses + c.Name
 		}
+		p.warnIfRemoved(v)
 		if v.cause != "" {
 			p.report.warn(radapp.ConditionUnresolvedConnection, v.cause)
 		}

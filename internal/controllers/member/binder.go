@@ -25,6 +25,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/installation"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 )
@@ -42,7 +43,7 @@ var namespacedPath = regexp.MustCompile(`/(?:api|apis/[^/]+)/[^/]+/namespaces/([
 type Binder struct {
 	Options
 	API *client.Client
-	// Recipes lists Recipe objects. A wildcard in an environment applies only to namespaces that have one.
+	// Recipes lists Recipe objects, and the records of deleted ones. A wildcard in an environment applies only to namespaces that have one.
 	Recipes kube.Reader
 }
 
@@ -144,6 +145,13 @@ func (b *Binder) checkWanted(ctx context.Context, wanted arm.ClusterNamespaces, 
 		var recipes radapp.RecipeList
 		if err := b.Recipes.List(ctx, &recipes, kube.InNamespace(name), kube.Limit(1)); err != nil || len(recipes.Items) > 0 {
 			return err
+		}
+		removed, err := pairing.ListRemovedRecipes(ctx, b.Recipes, b.Namespace)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(removed, func(r pairing.RemovedRecipe) bool { return r.Recipe.Namespace == name }) {
+			return nil
 		}
 	}
 	return apierrors.NewForbidden(corev1.Resource("namespaces"), name, reason)

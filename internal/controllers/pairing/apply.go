@@ -224,6 +224,12 @@ func (r *Runner) put(ctx context.Context, desired Desired, hash string, live *ar
 	if r.OwnerManager != nil && desired.Body.Owner != nil {
 		options.Manager = r.OwnerManager(ctx, *desired.Body.Owner)
 	}
+	if r.UIDOfNamespace != nil && live != nil && live.Tags[radapp.TagPendingDeletion] != "" {
+		var err error
+		if options.NamespaceUID, err = r.UIDOfNamespace(ctx, desired.Body.Owner.Namespace); err != nil {
+			return Outcome{}, err
+		}
+	}
 	a, err := r.API.Put(ctx, desired.ID, desired.APIVersion, desired.request(), options)
 	switch core.CodeOf(err) {
 	case "":

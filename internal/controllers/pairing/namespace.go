@@ -36,6 +36,15 @@ func (n *Namespace) read(ctx context.Context) error {
 	return nil
 }
 
+// NamespaceUID returns the uid of a namespace, or "" if it does not exist.
+func NamespaceUID(ctx context.Context, live kube.Reader, name string) (string, error) {
+	var n corev1.Namespace
+	if err := live.Get(ctx, kube.ObjectKey{Name: name}, &n); kube.IgnoreNotFound(err) != nil {
+		return "", fmt.Errorf("cannot read namespace %s: %w", name, err)
+	}
+	return string(n.UID), nil
+}
+
 func (n *Namespace) annotation(key string) string { return strings.TrimSpace(n.annotations[key]) }
 
 // Defaults returns the defaults of an object's reference. It prefers those with which the object stays where it is, and reports whether

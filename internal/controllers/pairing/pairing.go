@@ -176,6 +176,8 @@ type Outcome struct {
 	NeedsCleanup bool
 	// Diverged means that this call started an operation because of [Record.Unverified].
 	Diverged bool
+	// Answered lists the resources whose deletion has needed no operation. They may be retained.
+	Answered []Former
 }
 
 // Retry delays.
@@ -195,6 +197,8 @@ type Runner struct {
 	Retain bool
 	// Forget makes the control plane forget them instead.
 	Forget bool
+	// NamespaceUID, if set, lets Remove end without an approval where the control plane keeps the resource as a pending deletion.
+	NamespaceUID string
 	// Interrupt makes Remove ask for the deletion while the object's PUT is running. The server ends that run if it safely can.
 	Interrupt bool
 	// OwnerGone reports whether an owner is confirmed to be deleted. If it is nil or returns an error, the
@@ -202,6 +206,8 @@ type Runner struct {
 	OwnerGone func(ctx context.Context, o arm.Owner) (bool, error)
 	// OwnerManager, if set, names the field manager that last changed an owner, for the history of its resource. It may return "".
 	OwnerManager func(ctx context.Context, o arm.Owner) string
+	// UIDOfNamespace, if set, returns what a write must name to take a pending deletion back.
+	UIDOfNamespace func(ctx context.Context, name string) (string, error)
 	// Supersede, if set, is [client.Client.Supersede]. Apply then does not wait for the readiness of a state that is no longer desired.
 	Supersede func(ctx context.Context, operation string) error
 	// Log, if set, receives the reason for each deletion.

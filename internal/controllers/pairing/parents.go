@@ -45,6 +45,8 @@ type Parents struct {
 	Application core.ID
 	// Group is the scope of the object's resource.
 	Group core.ID
+	// PostponesDeletions means that the environment keeps the resource of a deleted Recipe until its deletion is approved.
+	PostponesDeletions bool
 }
 
 // Scope returns the resource group of an object's resources. It is deterministic and sends no request, so
@@ -123,6 +125,7 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 			return Parents{}, err
 		case p.Environment.IsZero():
 			p.Environment, p.ETag = canonical(env.ID, id), etag
+			p.PostponesDeletions = postponesDeletions(env)
 		default:
 			return Parents{}, core.Errorf(core.CodeConflict,
 				"environment %q is ambiguous: both %s and %s exist; use the full id of one of them",
@@ -138,6 +141,12 @@ func FindParents(ctx context.Context, api API, r Reference) (Parents, error) {
 		p.Application = group.Resource(p.Environment.Provider+"/applications", r.application())
 	}
 	return p, err
+}
+
+func postponesDeletions(environment *arm.Resource) bool {
+	keepsData, _, _ := core.LookupPointer(environment.Properties, "/recovery/keepData")
+	approval := core.StringAt(environment.Properties, "approval")
+	return keepsData == true && (approval == arm.ApprovalDestructive || approval == arm.ApprovalAll)
 }
 
 // Reads returns the reads that [FindParents] sends.

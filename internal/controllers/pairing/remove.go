@@ -51,6 +51,7 @@ func (r *Runner) Remove(ctx context.Context, id core.ID, apiVersion, ownerUID st
 
 // deleteAll deletes the targets in order. It returns at the first asynchronous deletion.
 func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID string, cause deletion.Cause, rec *Record) (Outcome, error) {
+	var answered []Former
 	for _, t := range targets {
 		target := t.ID
 		hash := hashJSON([]string{DELETE, target})
@@ -83,10 +84,13 @@ func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID strin
 			rec.Operation = &Operation{ResumeToken: a.Token, OperationKind: DELETE, Hash: hash, Target: target, Started: r.now()}
 			return Outcome{State: InProgress}, nil
 		}
+		if !a.Missing {
+			answered = append(answered, t)
+		}
 		rec.forget(target)
 	}
 	rec.Failure = nil
-	return Outcome{State: Done}, nil
+	return Outcome{State: Done, Answered: answered}, nil
 }
 
 // Delete asks the control plane to delete or retain one resource of an object, and logs the reason. The control plane
@@ -98,7 +102,7 @@ func (r *Runner) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID st
 		candidate.Keep = deletion.Retained
 	}
 	verdict := deletion.Decide(candidate)
-	options := client.RemoveOptions{OwnerUID: ownerUID, Retain: verdict.Action != deletion.Delete, Forget: r.Forget}
+	options := client.RemoveOptions{OwnerUID: ownerUID, Retain: verdict.Action != deletion.Delete, Forget: r.Forget, NamespaceUID: r.NamespaceUID}
 	a, err := r.request(ctx, id, apiVersion, options)
 	switch {
 	case r.Log == nil:

@@ -77,6 +77,8 @@ type Options struct {
 	Server  Server
 	// Waker requeues Recipes when their resources change.
 	Waker *pairing.Waker
+	// Removed records the deleted Recipes whose resources wait for approval. If it is nil, the Recipes themselves wait.
+	Removed *pairing.RemovedRecipes
 	// OutdatedWorkload, if set, names an object whose pods may still use a Recipe's earlier data, or returns "". Nothing that
 	// was replaced is deleted while there is one. It should wake the Recipe when that object changes.
 	OutdatedWorkload func(context.Context, *radapp.Recipe) (string, error)
@@ -111,6 +113,7 @@ func Setup(mgr manager.Manager, o Options) error {
 	r.runner = pairing.Runner{
 		API: o.Server, Supersede: o.Server.Supersede, OwnerGone: OwnerGone(r.live, o.Cluster), OwnerManager: OwnerManager(r.live),
 		Log: o.Log, Now: o.Now,
+		UIDOfNamespace: func(ctx context.Context, name string) (string, error) { return pairing.NamespaceUID(ctx, r.live, name) },
 	}
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("recipe").
@@ -119,6 +122,8 @@ func Setup(mgr manager.Manager, o Options) error {
 		Watches(&radapp.Recipe{}, r.handoverHandler()).
 		Watches(&radapp.Recipe{}, handler.Funcs{DeleteFunc: r.noteDeletedHook}).
 		WatchesRawSource(o.Waker.Source(Kind)).
+		WatchesRawSource(o.Waker.Source(kindRemoved)).
+		WatchesRawSource(r.removedAtStart()).
 		WatchesRawSource(r.secrets.Source(r.live)).
 		WatchesRawSource(r.sources.Source(r.live)).
 		WatchesRawSource(o.WorkerProbe.Source()).
@@ -237,9 +242,19 @@ func (r *reconciler) fetch(ctx context.Context, key types.NamespacedName) (*rada
 
 func (r *reconciler) recordWrite(uid types.UID, version string) { r.written.Store(uid, version) }
 
-// Reconcile advances one Recipe as far as it can without blocking.
+// Reconcile advances one Recipe, and what deleted Recipes of its name have left, as far as it can without blocking.
 func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	ctx = client.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
+	result, err := r.reconcileRecipe(ctx, req)
+
+	if failure := r.followRemoved(ctx, req.NamespacedName); failure != nil && err == nil {
+		r.Log.Debug("cannot follow the resource of a deleted Recipe", "recipe", req.String(), "error", failure)
+		result.RequeueAfter = min(cmp.Or(result.RequeueAfter, pairing.RefusalRetry), pairing.RefusalRetry)
+	}
+	return result, err
+}
+
+func (r *reconciler) reconcileRecipe(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
 	object := pairing.Object{Kind: Kind, Namespace: req.Namespace, Name: req.Name}
 	retryAfter := r.retainDeletedHook(ctx, req.NamespacedName)
 

@@ -31,6 +31,12 @@ import (
 //radial:annotation on Secrets; by the controller
 const annotationRecipe = "radapp.io/recipe"
 
+// annotationCreated marks a Secret that Radial has created for a Recipe, and that has no owner because it must last as long as the
+// Recipe's resource.
+//
+//radial:annotation on Secrets; by the controller
+const annotationCreated = "radapp.io/created-for-recipe"
+
 // secretData converts values to Secret data. Keys are property names with invalid characters replaced by "_".
 // It returns an error if two properties map to the same key.
 func secretData(values map[string]any) (map[string][]byte, error) {
@@ -73,7 +79,11 @@ func ownedKeys(s *corev1.Secret) map[string]bool {
 	return owned
 }
 
-// isOwnedBy reports whether the Secret was created for the Recipe and is therefore deleted with it.
+// isMadeFor reports whether the Secret was created for the Recipe, or for one whose place it has taken, and so is Radial's to delete.
+func isMadeFor(s *corev1.Secret, recipe *radapp.Recipe) bool {
+	return isOwnedBy(s, recipe) || (s.Annotations[annotationCreated] != "" && s.Annotations[annotationRecipe] == recipe.Name)
+}
+
 func isOwnedBy(s *corev1.Secret, recipe *radapp.Recipe) bool {
 	return slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == recipe.UID })
 }
@@ -81,6 +91,24 @@ func isOwnedBy(s *corev1.Secret, recipe *radapp.Recipe) bool {
 // leavesSecret reports whether the Secret outlives the Recipe. It then has no owner reference, which a foreground deletion would follow.
 func leavesSecret(recipe *radapp.Recipe) bool {
 	return isRetainedHook(recipe) || hasPolicyForget(recipe)
+}
+
+// mayOutliveRecipe reports whether the resource may wait for approval when the Recipe is gone. A foreground deletion must then not
+// reach the Secret.
+func (p *pass) mayOutliveRecipe() bool {
+	return p.leavesPending || (p.parents.PostponesDeletions && p.r.Removed != nil)
+}
+
+// disown replaces the Recipe's owner reference in a Secret, if there is one, with [annotationCreated].
+func (p *pass) disown(ctx context.Context, s *corev1.Secret) error {
+	if !isOwnedBy(s, p.recipe) {
+		return nil
+	}
+	patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
+	s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == p.recipe.UID })
+	metav1.SetMetaDataAnnotation(&s.ObjectMeta, annotationCreated, "true")
+	p.r.histories.Delete(p.recipe.UID) // This change must not count as an overwrite.
+	return p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
 }
 
 // secretPlan lists the changes that a Secret needs.
@@ -173,11 +201,15 @@ func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]b
 		if err := p.checkSecretConflict(ctx, s); err != nil {
 			return err
 		}
-		if leavesSecret(p.recipe) && isOwnedBy(s, p.recipe) {
-			if err := detachSecret(ctx, p.r.cache, s, p.recipe.UID); err != nil {
-				return p.secretError(name, err)
-			}
+		switch {
+		case leavesSecret(p.recipe) && isMadeFor(s, p.recipe):
+			err = detachSecret(ctx, p.r.cache, s, p.recipe.UID)
 			p.r.histories.Delete(p.recipe.UID) // This change must not count as an overwrite.
+		case p.mayOutliveRecipe():
+			err = p.disown(ctx, s)
+		}
+		if err != nil {
+			return p.secretError(name, err)
 		}
 		version = s.ResourceVersion
 	}
@@ -243,7 +275,11 @@ func (p *pass) newSecret(name string, data map[string][]byte) *corev1.Secret {
 		},
 		Data: data,
 	}
-	if !leavesSecret(p.recipe) {
+	switch {
+	case leavesSecret(p.recipe):
+	case p.mayOutliveRecipe():
+		s.Annotations[annotationCreated] = "true"
+	default:
 		s.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(p.recipe, radapp.GroupVersion.WithKind(Kind))}
 	}
 	return s
@@ -278,7 +314,7 @@ func (p *pass) cleanUpSecret(ctx context.Context, name string) error {
 	if err != nil || s == nil {
 		return err
 	}
-	candidate := deletion.Candidate{Cause: deletion.Removed, Made: isOwnedBy(s, p.recipe), Keep: deletion.KeptBy(s.Annotations)}
+	candidate := deletion.Candidate{Cause: deletion.Removed, Made: isMadeFor(s, p.recipe), Keep: deletion.KeptBy(s.Annotations)}
 	if !candidate.Made && s.Annotations[annotationRecipe] != p.recipe.Name {
 		return nil // Another Recipe or the user has taken the Secret over.
 	}
@@ -311,6 +347,7 @@ func detachSecret(ctx context.Context, c kube.Client, s *corev1.Secret, recipe t
 	patch := kube.MergeFromWithOptions(s.DeepCopy(), kube.MergeFromWithOptimisticLock{})
 	s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == recipe })
 	delete(s.Annotations, annotationRecipe)
+	delete(s.Annotations, annotationCreated)
 	return c.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
 }
 
@@ -368,12 +405,17 @@ func (p *pass) secretError(name string, err error) error {
 	return wrapped
 }
 
-// removeSecrets removes the Recipe's data from every Secret that it may have written.
+// removeSecrets removes the Recipe's data from every Secret that it may have written. That of a pending deletion stays, also if an
+// earlier Recipe of this name has left it.
 func (p *pass) removeSecrets(ctx context.Context) error {
+	removed, err := p.r.Removed.Named(ctx, kube.ObjectKeyFromObject(p.recipe))
+	if err != nil {
+		return err
+	}
 	names := []string{p.recipe.Spec.SecretName, secretName(p.recipe)}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if name == "" {
+		if name == "" || slices.ContainsFunc(removed, func(r pairing.RemovedRecipe) bool { return secretName(r.Recipe) == name }) {
 			continue
 		}
 		if err := p.cleanUpSecret(ctx, name); err != nil {

@@ -43,6 +43,8 @@ type pass struct {
 	successor *radapp.Recipe
 	// predecessorReturns means that the continued resource is deleted, and that writing it brings its data back.
 	predecessorReturns bool
+	// leavesPending means that the resource of a deleted Recipe waits for the approval of its deletion.
+	leavesPending bool
 	// sourceValues are those of spec.valuesFrom or spec.parametersFrom, and values is the connection data for spec.secretName.
 	sourceValues, values map[string]any
 	// valuesWarning says what the values of an existing database lack.
@@ -429,7 +431,7 @@ func (p *pass) removeResource(ctx context.Context) error {
 		}
 		version = t.APIVersion
 	}
-	out, err := p.remover().Remove(ctx, id, version, string(p.recipe.UID), &p.record)
+	out, err := p.requestRemoval(ctx, id, version)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,245 @@
+package recipe
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/client/recipespec"
+	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// Where an environment keeps data, a deleted Recipe does not wait for approval, because its tool would wait too. The server keeps the
+// resource as a pending deletion. The controller records the Recipe, leaves its Secret, and cleans up when the resource is deleted or
+// taken back.
+
+// kindRemoved is the kind under which the Waker tracks the resources of the removed Recipes of one name.
+const kindRemoved = "RemovedRecipe"
+
+// requestRemoval asks for the deletion of the Recipe's resources, and records the Recipe if one of them waits for approval.
+func (p *pass) requestRemoval(ctx context.Context, id core.ID, version string) (out pairing.Outcome, err error) {
+	remover, before := p.remover(), p.record
+	if p.r.Removed != nil {
+		if remover.NamespaceUID, err = pairing.NamespaceUID(ctx, p.r.live, p.recipe.Namespace); err != nil {
+			return out, err
+		}
+	}
+
+	out, err = remover.Remove(ctx, id, version, string(p.recipe.UID), &p.record)
+	if err != nil || remover.NamespaceUID == "" || remover.Retain {
+		return out, err
+	}
+	if err := p.recordIfPending(ctx, out.Answered, remover.NamespaceUID); err != nil {
+		p.record = before // The next attempt must find the same resources.
+		return out, err
+	}
+	return out, nil
+}
+
+// recordIfPending records the Recipe with the newest of its resources that waits for approval, if there is one.
+func (p *pass) recordIfPending(ctx context.Context, resources []pairing.Former, namespaceUID string) error {
+	for _, r := range slices.Backward(resources) {
+		id, _ := core.ParseID(r.ID) // It has just been used.
+		live, err := p.r.getResource(ctx, id, r.APIVersion)
+		if err != nil {
+			return err
+		}
+		if live == nil || live.Tags[radapp.TagPendingDeletion] == "" {
+			continue
+		}
+
+		p.leavesPending = true
+		removed := pairing.RemovedRecipe{Recipe: remainsOf(p.recipe, live, r.APIVersion), NamespaceUID: namespaceUID, Time: p.r.Now()}
+		if err := p.r.Removed.Add(ctx, removed); err != nil {
+			return err
+		}
+		p.r.events.Eventf(p.recipe, nil, corev1.EventTypeWarning, radapp.ReasonDeletionPending, "Delete",
+			"%s stays until its deletion is approved; to keep it, create the Recipe again", live.ID)
+		return p.leaveSecretToResource(ctx, live, id, r.APIVersion)
+	}
+	return nil
+}
+
+// getResource returns a resource, or nil if it does not exist.
+func (r *reconciler) getResource(ctx context.Context, id core.ID, version string) (*arm.Resource, error) {
+	live, _, err := r.Server.Get(ctx, id, version)
+	if core.IsCode(err, core.CodeInvalidAPIVersion) {
+		var t client.Type
+		if t, err = r.Server.Type(ctx, id.Type()); err == nil {
+			live, _, err = r.Server.Get(ctx, id, t.APIVersion)
+		}
+	}
+	if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeInvalidResourceType) {
+		return nil, nil
+	}
+	return live, err
+}
+
+// remainsOf returns what workloads need of a deleted Recipe. It is Ready if the resource is.
+func remainsOf(recipe *radapp.Recipe, live *arm.Resource, version string) *radapp.Recipe {
+	ready := metav1.Condition{Type: radapp.ConditionReady, Status: metav1.ConditionTrue, Reason: radapp.ReasonReady}
+	if client.State(live) != core.StateSucceeded {
+		ready.Status, ready.Reason = metav1.ConditionFalse, radapp.ReasonDeletionPending
+		ready.Message = "it was deleted before its last change had succeeded"
+	}
+
+	status := recipe.Status.DeepCopy()
+	status.Resource, status.Pairing, status.Operation = live.ID, &radapp.Pairing{APIVersion: version}, nil
+	status.ObservedGeneration, status.Conditions = 0, []metav1.Condition{ready}
+	return &radapp.Recipe{
+		ObjectMeta: metav1.ObjectMeta{Namespace: recipe.Namespace, Name: recipe.Name, UID: recipe.UID},
+		Spec:       *recipe.Spec.DeepCopy(),
+		Status:     *status,
+	}
+}
+
+// leaveSecretToResource makes the Secret outlive the Recipe. A foreground deletion may have taken one that the Recipe still owned, as
+// after an upgrade, and that is written again if possible.
+func (p *pass) leaveSecretToResource(ctx context.Context, live *arm.Resource, id core.ID, version string) error {
+	name := secretName(p.recipe)
+	if name == "" {
+		return nil
+	}
+	s, err := p.getSecret(ctx, name)
+	if err != nil {
+		return err
+	}
+	if s != nil {
+		if err := p.disown(ctx, s); !apierrors.IsNotFound(err) {
+			return p.secretError(name, err)
+		}
+	}
+
+	keys, invalid := recipespec.ParseSecretKeys(p.recipe.Spec)
+	values, err := pairing.Values(ctx, p.r.Server, live, id, version)
+	if err != nil {
+		return err
+	}
+	_, refused := pairing.ResolveCloudAccess(ctx, p.r.live, p.recipe, id, p.recipe.Namespace, values)
+	data, incomplete := composeSecret(keys, values)
+	if invalid != nil || refused != nil || incomplete != nil || client.State(live) != core.StateSucceeded {
+		return nil
+	}
+	if err := p.r.cache.Create(ctx, p.newSecret(name, data), kube.FieldOwner(fieldManager)); err != nil {
+		p.log.Info("the Secret of the deleted Recipe is not written again", "secret", name) // Its namespace may be terminating.
+	}
+	return nil
+}
+
+// removedAtStart queues the names of the Recipes that an earlier process has recorded.
+func (r *reconciler) removedAtStart() source.Source {
+	return source.Func(func(ctx context.Context, q pairing.Queue) error {
+		go func() {
+			for retry := 0; ctx.Err() == nil; retry++ {
+				all, err := r.Removed.All(ctx)
+				if err == nil {
+					for _, removed := range all {
+						q.Add(reconcile.Request{NamespacedName: kube.ObjectKeyFromObject(removed.Recipe)})
+					}
+					return
+				}
+				r.Log.Warn("the Secrets of deleted Recipes are not cleaned up; will retry", "error", err.Error())
+				_ = core.Sleep(ctx, core.Backoff{Initial: time.Second, Max: time.Minute}.Delay(retry))
+			}
+		}()
+		return nil
+	})
+}
+
+// followRemoved cleans up after the removed Recipes of a name whose resources no longer wait.
+func (r *reconciler) followRemoved(ctx context.Context, key types.NamespacedName) error {
+	all, err := r.Removed.Named(ctx, key)
+	if err != nil {
+		return err
+	}
+	object := pairing.Object{Kind: kindRemoved, Namespace: key.Namespace, Name: key.Name}
+	if len(all) == 0 {
+		r.Waker.Forget(object)
+		return nil
+	}
+
+	var ids []core.ID
+	for _, removed := range all {
+		id, _ := core.ParseID(removed.Recipe.Status.Resource) // The server has written it.
+		ids = append(ids, id)
+	}
+	r.Waker.Track(object, true, ids...)
+
+	for i, removed := range all {
+		waits, err := r.stillWaits(ctx, removed.Recipe, ids[i])
+		if err == nil && !waits {
+			err = r.cleanUpRemoved(ctx, removed)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stillWaits reports whether a removed Recipe's resource still exists without another owner, and is not retained for good. In a restored
+// store it may lack both tags.
+func (r *reconciler) stillWaits(ctx context.Context, recipe *radapp.Recipe, id core.ID) (bool, error) {
+	live, err := r.getResource(ctx, id, recipe.Status.Pairing.APIVersion)
+	if core.IsCode(err, core.CodeForbidden) { // It is another namespace's.
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	if live == nil || live.Owner == nil || live.Owner.UID != string(recipe.UID) {
+		return false, nil
+	}
+	return live.Tags[radapp.TagPendingDeletion] != "" || live.Tags[radapp.TagRetained] == "", nil
+}
+
+// cleanUpRemoved does what the deletion of a Recipe has left undone. A Secret that another Recipe asks for passes to that.
+func (r *reconciler) cleanUpRemoved(ctx context.Context, removed pairing.RemovedRecipe) error {
+	p := newPass(r, removed.Recipe.DeepCopy())
+	p.recipe.DeletionTimestamp = &metav1.Time{Time: removed.Time}
+
+	name := secretName(p.recipe)
+	uid, err := pairing.NamespaceUID(ctx, r.live, p.recipe.Namespace)
+	if err != nil {
+		return err
+	}
+	if name == "" || uid != removed.NamespaceUID {
+		return r.Removed.Remove(ctx, removed)
+	}
+
+	var present radapp.RecipeList
+	if err := r.live.List(ctx, &present, kube.InNamespace(p.recipe.Namespace)); err != nil {
+		return err
+	}
+	for i, other := range present.Items {
+		if other.Spec.SecretName == name && other.DeletionTimestamp == nil {
+			p.successor = &present.Items[i]
+		}
+	}
+	namesakes, err := r.Removed.Named(ctx, kube.ObjectKeyFromObject(p.recipe))
+	if err != nil {
+		return err
+	}
+
+	hasItNow := func(other pairing.RemovedRecipe) bool {
+		return other.Time.After(removed.Time) && secretName(other.Recipe) == name
+	}
+	if !slices.ContainsFunc(namesakes, hasItNow) {
+		if err := p.cleanUpSecret(ctx, name); err != nil {
+			return err
+		}
+	}
+	return r.Removed.Remove(ctx, removed)
+}
