@@ -129,6 +129,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.checkPlainSecrets(ctx)
 		e.checkSources(ctx)
 		e.recordError("recovery window", e.checkRecovery(ctx))
+		e.recordError("pending deletions", e.checkPendingDeletions(ctx))
 		e.noteKeepData()
 	}
 	if e.serverUsable && clusterUsable {

@@ -22,7 +22,14 @@ import (
 func Subject(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, id core.ID) (arm.Explanation, error) {
 	sources := whySources(f, k)
 	explanation, err := diagnose.Explain(ctx, sources, id)
+	if err == nil && explanation.Chain[0].Reason == diagnose.ReasonNotFound {
+		if left, found := leftBy(ctx, f, explanation.Chain[0]); found {
+			explanation, err = diagnose.Explain(ctx, sources, left)
+		}
+	}
 	if f.Connection != nil && err == nil {
+		pending, _ := f.Connection.API.PendingDeletions(ctx) // An older server has none.
+		diagnose.AddPendingDeletions(&explanation, id, pending)
 		diagnose.AddWaiting(&explanation, waitingPlans(ctx, f.Connection.API))
 		pause, _ := f.Connection.API.Pause(ctx) // The explanation says if the server cannot be reached.
 		diagnose.AddPause(&explanation, pause)
@@ -34,6 +41,26 @@ func Subject(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 		err = subject.WithHint(id, suggestSubject(ctx, f, sources, id, err))
 	}
 	return explanation, err
+}
+
+// leftBy returns the resource of a missing Recipe, if that waits for the approval of its deletion.
+func leftBy(ctx context.Context, f *cmdutil.Factory, missing arm.Cause) (_ core.ID, found bool) {
+	if missing.Kind != "Recipe" {
+		return core.ID{}, false
+	}
+	cp, err := f.Connect()
+	if err != nil {
+		return core.ID{}, false
+	}
+
+	pending, _ := cp.API.PendingDeletions(ctx) // The Recipe is then reported as missing.
+	for _, d := range pending {
+		if d.Owner.Namespace == missing.Namespace && d.Owner.Name == missing.Name {
+			id, err := core.ParseID(d.ResourceID)
+			return id, err == nil
+		}
+	}
+	return core.ID{}, false
 }
 
 // maxReadPlans limits the plans whose changes one explanation reads.

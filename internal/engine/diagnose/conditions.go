@@ -62,6 +62,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonHelmReleaseIncomplete:   "wait for Helm; if it has ended, upgrade or roll back the release",
 	radapp.ReasonHeldBeforeUpgrade:       "start the rollout with the command in the message, or roll the release back",
 	radapp.ReasonJobImmutable:            "delete the Job and create it again",
+	radapp.ReasonDeletionPending:         "roll back or apply the Recipe again, or remove the connection",
 	radapp.ConditionUnresolvedConnection: "create or repair the Recipe, or " + correctAnnotation,
 	radapp.ReasonInvalidAnnotation:       correctAnnotation,
 	radapp.ConditionUnknownAnnotation:    correctAnnotation,

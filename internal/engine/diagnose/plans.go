@@ -16,7 +16,8 @@ import (
 // target, or if they list its deletion.
 func AddWaiting(e *arm.Explanation, waiting []arm.Plan) {
 	for _, p := range waiting {
-		if step := waitingStep(e.Chain, p); step != "" && !strings.Contains(e.NextStep, p.Name) {
+		warnsOfIt := slices.ContainsFunc(e.Warnings, func(c arm.Cause) bool { return strings.Contains(c.Message, p.Name) })
+		if step := waitingStep(e.Chain, p); step != "" && !warnsOfIt && !strings.Contains(e.NextStep, p.Name) {
 			e.NextStep = strings.TrimSpace(fmt.Sprintf("%s %s waits for approval: see `radial plan show %s`.", e.NextStep, step, p.Name))
 		}
 	}

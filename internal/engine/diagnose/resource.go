@@ -70,6 +70,7 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 	l.ID, l.Kind, l.Name, l.resource = r.ID, r.Type, r.Name, r
 	q.noteAbandoned(abandonedBy(id, r))
 	q.noteWarnings(warningsOf(r))
+	q.noteWarnings(pendingDeletionOf(r))
 	q.noteBackups(arm.ResourceBackups{ResourceID: r.ID, Status: arm.BackupStatusOf(r)})
 	state := core.State(core.StringAt(r.Properties, "provisioningState"))
 	if state != core.StateSucceeded && hasType(id, typeBucket, typeCredential) {
@@ -95,7 +96,7 @@ func (q *inquiry) examineParts(ctx context.Context, p path, id core.ID, r *arm.R
 		all.dependencies = each(q, edges, func(e core.Edge) *link { return connection(e.Name, q.follow(ctx, p, e.To)) })
 		all.dependencies = append(all.dependencies, q.examineURLs(ctx, p, id, r)...)
 	}, func() {
-		if r.Owner != nil {
+		if r.Owner != nil && !isPendingDeletion(r) {
 			all.owner = q.follow(ctx, p, workload.OwnerID(core.Owner(*r.Owner)))
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -84,7 +85,11 @@ func (q *inquiry) examineConnection(ctx context.Context, p path, o *object, c wo
 	id := core.KubernetesID(o.id.Plane.Name, key.Namespace, radapp.GroupVersion.Group, "Recipe", key.Name)
 	if !slices.Contains(a.Blockers, workload.Blocker{Connection: c, Reason: radapp.ReasonRecipeNotFound}) {
 		// The status may be one that does not name the missing Recipe.
-		if target := q.follow(ctx, p, id); target.Reason != ReasonNotFound || a.Reason != radapp.ReasonRecipeNotFound {
+		target := q.follow(ctx, p, id)
+		if target.Reason == ReasonNotFound && meta.FindStatusCondition(a.Status.Conditions, radapp.ReasonDeletionPending) != nil {
+			return link{}.isReady("") // The paired resource leads to what the Recipe has left.
+		}
+		if target.Reason != ReasonNotFound || a.Reason != radapp.ReasonRecipeNotFound {
 			return connection(c.Name, target)
 		}
 	}

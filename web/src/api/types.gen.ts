@@ -469,6 +469,22 @@ export interface PackReference {
   message?: string;
 }
 
+export interface PendingResourceDeletion {
+  resourceId: string;
+  application?: string;
+  environment?: string;
+  owner: Owner;
+  since: string;
+  plan?: string;
+  planState?: string;
+  message: string;
+  nextStep: string;
+}
+
+export interface PendingResourceDeletionList {
+  value: PendingResourceDeletion[];
+}
+
 export interface Permissions {
   principal?: string;
   denied: Record<string, string>;

@@ -13,6 +13,7 @@
 
   // A retained resource has outlived its owner, and only a forced deletion removes it.
   const retained = $derived(resource.tags?.['radapp.io/retained'] !== undefined);
+  const pending = $derived(resource.tags?.['radapp.io/pending-deletion'] !== undefined);
   const owner = $derived(retained ? undefined : resource.owner);
   const users = $derived([...new Set(graph.users.get(keyOf(node.id)))].map((key) => graph.nodes.get(key)?.name));
 
@@ -38,7 +39,11 @@
   <Action label="Delete" question="Delete {node.name}?" id={node.id} verb="delete" ready={() => ++asked > 0} {run}>
     <p>This deletes the resource and everything that was created for it, including its data.</p>
     {#key asked}{#if asked}<Outlook id={node.id} />{/if}{/key}
-    {#if retained}<p class="notice">Its deletion policy has retained it to protect that data.</p>{/if}
+    {#if pending}
+      <p class="notice">Its Recipe is gone, and nobody has approved its deletion.</p>
+    {:else if retained}
+      <p class="notice">Its deletion policy has retained it to protect that data.</p>
+    {/if}
     {#if users.length}
       <p class="notice">
         It is used by {users.slice(0, 5).join(', ')}{users.length > 5 ? ` and ${users.length - 5} more` : ''}.

@@ -75,6 +75,9 @@ func showRetained(f *cmdutil.Factory, all []arm.Resource, environments map[strin
 		what := ui.Pluralize(len(outputs), "object")
 		if since := r.Tags[radapp.TagRetained]; since != "" {
 			what = "since " + since
+			if r.Tags[radapp.TagPendingDeletion] != "" {
+				what += ", until its deletion is approved"
+			}
 		} else if len(outputs) == 0 {
 			continue
 		}

@@ -78,7 +78,7 @@ func (s API) explain(w http.ResponseWriter, r *armhttp.Request) error {
 		err = s.explainMembers(ctx, s.Types.CanonicalID(id), &explanation)
 	}
 	if err == nil {
-		err = s.explainPlans(ctx, &explanation)
+		err = s.explainPlans(ctx, s.Types.CanonicalID(id), &explanation)
 	}
 	if err != nil {
 		return err
@@ -105,8 +105,16 @@ func (s API) explainMembers(ctx context.Context, subject core.ID, e *wire.Explan
 	return err
 }
 
-// explainPlans adds the waiting plans of the resources in an explanation, and of the stacks that manage them.
-func (s API) explainPlans(ctx context.Context, e *wire.Explanation) error {
+// explainPlans adds the pending deletions and the waiting plans of the resources in an explanation, and of the stacks that manage them.
+func (s API) explainPlans(ctx context.Context, subject core.ID, e *wire.Explanation) error {
+	if len(e.Warnings) > 0 || core.IsApplication(subject.Type()) || core.IsEnvironment(subject.Type()) {
+		pending, err := s.Plans.PendingDeletions(ctx)
+		if err != nil {
+			return err
+		}
+		diagnose.AddPendingDeletions(e, subject, pending)
+	}
+
 	for _, cause := range e.Chain {
 		id, err := core.ParseID(cause.ID)
 		if err != nil {

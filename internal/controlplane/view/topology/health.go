@@ -237,6 +237,8 @@ func serviceHealth(status json.RawMessage) health {
 // missingOwnerHealth returns the health that a resource gets from an owner that no longer exists in the watch with the key s.
 func missingOwnerHealth(r *record, s watchKey) health {
 	switch {
+	case r.deletionPending:
+		return health{value: arm.HealthReady, detail: "deletion pending"}
 	case s.isRecipes(): // A deletion policy can retain the resource.
 		return health{value: arm.HealthReady, detail: "Recipe deleted"}
 	case r.state == core.StateDeleting:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
@@ -54,6 +55,8 @@ type record struct {
 	backups         *arm.BackupStatus
 	// links lead to the outputs, and to the other targets of edges that are not resources.
 	links []link
+	// deletionPending is true if the resource has [radapp.TagPendingDeletion].
+	deletionPending bool
 	// truncated is true if some edges or links exceeded maxEdges.
 	truncated bool
 }
@@ -114,6 +117,7 @@ func newRecord(r core.Resource, outputs []core.Output, edges []core.Edge, usesRe
 		application: unique.Make(r.Application.String()), environment: unique.Make(r.Environment.String()),
 		layer: layerOf(r), state: r.State, status: storedHealth(r),
 		origin: auth.OriginOf(r).Namespace, allowedNamespaces: r.Tags[core.TagAllowedNamespaces],
+		deletionPending: r.Tags[radapp.TagPendingDeletion] != "",
 	}
 	rec.declare(outputs, edges)
 	if isSummary(rec.layer) {

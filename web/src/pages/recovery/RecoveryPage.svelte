@@ -13,6 +13,7 @@
   import { live } from '../catalog/live.svelte.ts';
   import Table from '../catalog/Table.svelte';
   import Abandoned from './Abandoned.svelte';
+  import PendingDeletions from './PendingDeletions.svelte';
   import { DELETED, formatBytes } from './recovery.ts';
 
   const deleted = live(
@@ -39,6 +40,7 @@
 
 <Frame title="Recovery" about="The data of deleted resources and stacks, which can still be brought back.">
   <Abandoned />
+  <PendingDeletions />
   <Loaded query={deleted}>
     {#snippet children({ value: entries, bytes, unreachable })}
       {#if unreachable?.length}
