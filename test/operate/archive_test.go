@@ -102,7 +102,7 @@ func (l ledger) restoreAll(folder string) {
 		l.Errorf("the folder had\n%s\nand now has\n%s", files, got)
 	}
 
-	l.do(`eventually approve_plan; eventually '! k get recipes -o name | grep recovery-'; ! files '*.recovery-*'`)
+	l.do(`eventually approve_plan; eventually '! radial resource list | grep recovery-'; ! files '*.recovery-*'`)
 	l.want("radial recovery abandoned 2>&1", "No data is abandoned")
 	l.do("end_approval; radial env update default --keep-data=false --yes")
 }

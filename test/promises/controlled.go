@@ -144,6 +144,8 @@ func (r *run) sendManifests(o *owner) outcome {
 			switch {
 			case w == nil && declared: // It was applied while it was being deleted.
 				r.declare(o.site, o.manifests()...)
+			case w == nil && it.driver.manifest == nil:
+				out = r.deletionAnswer(o, it)
 			case w == nil, it.driver.manifest != nil && worst.state != succeeded:
 				continue
 			case it.driver.manifest != nil:
@@ -160,6 +162,27 @@ func (r *run) sendManifests(o *owner) outcome {
 		}
 		return worst
 	})
+}
+
+// deletionAnswer says what has become of the resource of a Recipe that is gone. Under the rule for data, it waits for its plan alone.
+func (r *run) deletionAnswer(o *owner, it item) outcome {
+	var stored struct{ Tags map[string]string }
+	r.read(o.resourceID(it)+when(it.driver.bundled != "", "?api-version="+coreAPIVersion), &stored)
+	if stored.Tags["radapp.io/pending-deletion"] == "" {
+		return outcome{state: succeeded}
+	}
+
+	out := outcome{message: "its deletion is pending"}
+	for _, pending := range about[struct{ ResourceID, Plan, PlanState string }](r, o.site, systemPath+"/pendingDeletions") {
+		switch {
+		case !strings.EqualFold(pending.ResourceID, o.resourceID(it)):
+		case pending.PlanState == "WaitingForApproval" && r.awaitsApproval(o.site, pending.Plan):
+			out.state = waiting
+		case pending.PlanState == "Rejected" && r.rejecting:
+			out.state = failed
+		}
+	}
+	return out
 }
 
 // awaitReplacements waits for the last step of a staged replacement, because a Recipe is Ready before its replaced objects are deleted.
