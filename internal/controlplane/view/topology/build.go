@@ -136,15 +136,28 @@ func (m *model) placeholder(r *record) *node {
 }
 
 // addConnections adds the connections in a workload's annotations that edges lacks, because their Recipes are
-// missing or not registered.
+// missing or not registered. The stored edges of a held workload may not lead to the Recipes that it waits for, so it corrects those.
 func (b builder) addConnections(edges []arm.TopologyEdge, workload *object) []arm.TopologyEdge {
 	if workload == nil || workload.registration == nil {
 		return edges
 	}
 	for _, c := range workload.registration.connections {
-		if slices.ContainsFunc(edges, func(e arm.TopologyEdge) bool { return e.Name == c.name }) {
+		i := slices.IndexFunc(edges, func(e arm.TopologyEdge) bool { return e.Name == c.name })
+		if i >= 0 && !workload.held {
 			continue
 		}
+
+		if i >= 0 {
+			key := strings.ToLower(edges[i].To)
+			b.read(key)
+			switch stored := b.m.records[key]; {
+			case stored == nil: // The controller has named a resource that the server has refused, or has yet to get.
+				edges = slices.Delete(edges, i, i+1)
+			case stored.ownerKey == c.recipe.Key():
+				continue
+			}
+		}
+
 		to := c.recipe
 		b.read(to.Key())
 		// Only the controller checks whether a Recipe allows another namespace, so its resource is not revealed here.

@@ -136,6 +136,30 @@ func (c cluster) reconcile(name, reason string) {
 	c.kubectl("", "annotate", "deployment", name, "--overwrite", radapp.AnnotationStatus+"="+string(status))
 }
 
+func TestHeldWorkloadHasAnEdgeToTheRecipeThatItWaitsFor(t *testing.T) {
+	f, c := startWithCluster(t)
+	const web, queue, earlier = shop + containers + "web", shop + extenders + "queue", shop + extenders + "earlier"
+	recipe := c.id("local", "radapp.io", "Recipe", "queue")
+	uid := c.kubectl(`{"apiVersion":"radapp.io/v1alpha3","kind":"Recipe","metadata":{"name":"queue"},
+		"spec":{"type":"Applications.Core/extenders"}}`, "apply", "-f", "-", "-o", "jsonpath={.metadata.uid}")
+	owner := c.deploy("web", "", map[string]string{radapp.AnnotationConnection + "jobs": "queue", radapp.AnnotationHeld: "true"})
+	v := f.watch("?application=" + shopApp)
+
+	// The controller connects a workload to the resource of a Recipe even if the server refuses that resource.
+	f.put(web, manual("jobs", queue), owner)
+	v.awaitEdges(web, connection("jobs", recipe))
+	v.awaitHealth(recipe, arm.HealthProgressing, "not processed")
+
+	// The pods still use the Recipe that the annotation named before.
+	f.put(earlier, manual())
+	f.put(web, manual("jobs", earlier), owner)
+	v.awaitEdges(web, connection("jobs", earlier), connection("jobs", recipe))
+
+	f.put(queue, manual(), arm.Owner{Cluster: "local", Namespace: c.namespace, Kind: "Recipe", Name: "queue", UID: uid})
+	f.put(web, manual("jobs", queue), owner)
+	v.awaitEdges(web, connection("jobs", queue))
+}
+
 func TestWorkloadsAndRecipesAppearBeforeAndAfterRegistration(t *testing.T) {
 	f, c := startWithCluster(t)
 	const web, cache = shop + containers + "web", shop + extenders + "cache"

@@ -38,6 +38,8 @@ type object struct {
 	rollingOut bool
 	// stopped is true for a workload that is scaled to zero.
 	stopped bool
+	// held is true for a workload whose rollout waits for its connections.
+	held bool
 	// registration is set for a Recipe and for an annotated workload.
 	registration *registration
 }
@@ -174,6 +176,7 @@ func (o *object) summarizeRecipe(id core.ID, u *unstructured.Unstructured) {
 func (o *object) summarizeWorkload(id core.ID, w *workload.Workload) {
 	o.containers, o.rollingOut = containersAt(w.Unstructured, w.Kind.Template...), !w.Rollout.AllUpdated || w.Held()
 	o.stopped = w.Stopped()
+	o.held = w.Held()
 	a := w.Assess()
 	reason := sentence(a.Message)
 	if a.Stage == workload.InAdoption && w.Held() {
