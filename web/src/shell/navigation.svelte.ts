@@ -6,6 +6,9 @@ import { pages, type Page } from '../pages/pages.ts';
 import { address } from './address.svelte.ts';
 import { api, session, shownTopology } from './session.svelte.ts';
 
+/** The tabs appear together, except that a check which takes longer than this does not hold back the others. */
+const PATIENCE_MS = 3_000;
+
 /**
  * Returns a function that reports whether a page gets a tab. A page that has had content keeps its tab, so that the
  * navigation does not move under the pointer. The others are checked again when the user goes elsewhere, gets a role,
@@ -15,13 +18,18 @@ export function followTabs(): (page: Page) => boolean {
   const filled = new SvelteSet<Page>();
 
   async function check(signal: AbortSignal) {
-    // The requests go one at a time, because the server limits the lists that one caller has in progress.
-    for (const page of pages.filter((page) => page.hasContent && !filled.has(page))) {
+    const found: Page[] = [];
+    const publish = () => signal.aborted || found.forEach((page) => filled.add(page));
+    const timer = setTimeout(publish, PATIENCE_MS);
+
+    const unchecked = pages.filter((page) => page.hasContent && !filled.has(page));
+    const checks = [...Map.groupBy(unchecked, (page) => page.hasContent!)].map(async ([hasContent, alike]) => {
       // After a temporary failure, the page itself says what is wrong.
-      const hasContent = await page.hasContent!(api, signal).catch(isTemporary);
-      if (signal.aborted) return;
-      if (hasContent) filled.add(page);
-    }
+      if (await hasContent(api, signal).catch(isTemporary)) found.push(...alike);
+    });
+    await Promise.all(checks);
+    clearTimeout(timer);
+    publish();
   }
 
   const connected = $derived(!session.rejection && shownTopology().status === 'live');
