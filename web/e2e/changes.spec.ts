@@ -31,7 +31,7 @@ test('a stack shows its versions, its history, its drift and its waiting plan', 
   await test.step('the history has the changes, and the other writes on request', async () => {
     await row.getByRole('link', { name: 'shop', exact: true }).click();
     await expect(box(page, 'api, containers')).toContainText('1.5');
-    await expect(box(page, 'Objects of db')).toContainText('from postgres');
+    await expect(page.getByRole('button', { name: 'Show the objects of db' })).toBeVisible();
     await openTab(page, 'History');
     await expect(entry(page, 'Update web')).toContainText(/through stack shop.*image web:1.4 → web:1.5/s);
     await expect(entry(page, 'no change')).toHaveCount(0);

@@ -1,6 +1,6 @@
 import type { Page } from '@playwright/test';
-import { CARD } from '../src/graph/layout.ts';
 import { installation, sample } from '../src/graph/samples.ts';
+import { CARD } from '../src/graph/size.ts';
 import { expect, expectAccessible } from './fixtures.ts';
 import { applicationOf, box, expectFinalLayout, installWalkthrough, setFate, test } from './picture.ts';
 
@@ -17,11 +17,14 @@ test('the walkthrough runs from left to right, and follows health without moving
   const namespace = unique('picture');
   await installWalkthrough(stack, namespace);
   await page.goto(`?application=${await applicationOf(stack, namespace)}`);
-  const [workload, resource] = [box(page, 'demo, Deployment'), box(page, 'db, redisCaches')];
+  const [workload, resource] = [box(page, 'demo, Deployment'), box(page, 'db, Redis')];
   const [recipe, object] = ['recipe', 'object'].map((layer) => page.locator(`[data-layer=${layer}] button`).first());
   await expect(workload).toContainText('Ready');
   await expect(resource).toContainText('Ready');
   await expect(page.locator('.graph-label')).toHaveText('redis');
+  await expect(page.locator('.graph-card')).toHaveCount(2);
+  await page.getByRole('button', { name: 'Show the objects of db' }).click();
+  await expect(object!).toBeVisible();
   await expectFinalLayout(page);
   const lefts = await Promise.all([workload, resource, recipe!, object!].map(async (b) => (await b.boundingBox())!.x));
   expect(lefts).toEqual([...new Set(lefts)].sort((a, b) => a - b));
@@ -42,7 +45,7 @@ test('the walkthrough runs from left to right, and follows health without moving
   await expect(resource).toBeFocused();
   await page.keyboard.press('Enter');
   await expect(resource).toHaveAttribute('aria-pressed', 'true');
-  await expect(page.locator('.graph-label.on-path')).toHaveText('redis');
+  await expect(page.locator('.graph-label.affected')).toHaveText('redis');
   await expect(resource).toBeInViewport({ ratio: 0.99 });
   await stack.helm('uninstall', 'demo', '-n', namespace);
 });
@@ -69,7 +72,7 @@ test('a cycle is drawn, and markup in names stays text', async ({ page, stack })
   await expect(page.locator('.graph-links > path')).toHaveCount(2);
   await expect(page.locator('.graph-view img')).toHaveCount(0);
   await box(page, 'ping').click();
-  await expect(page.locator('.graph-card.on-path')).toHaveCount(2);
+  await expect(page.locator('.graph-card.needed')).toContainText('pong');
 });
 
 test('long names, markup, loops and absent targets leave the boxes intact', async ({ page, host }) => {
@@ -82,7 +85,7 @@ test('long names, markup, loops and absent targets leave the boxes intact', asyn
   await expectFinalLayout(page);
   await expect(box(page, '"><b>bold</b>')).toContainText('east');
   await expect(page.locator('.graph-view b')).toHaveCount(0);
-  expect((await box(page, 'xxx').boundingBox())!.width).toBe((await box(page, 'last').boundingBox())!.width);
+  expect((await box(page, 'xxx').boundingBox())!.width).toBeLessThan(2 * CARD.width);
   await box(page, 'xxx').focus();
   await page.keyboard.press('ArrowLeft');
   await expect(box(page, '"><b>bold</b>')).toBeFocused();
@@ -98,10 +101,7 @@ test('the picture is drawn even if the layout engine cannot be loaded', async ({
   await expect(page.locator('[data-node-id]')).toHaveCount(20);
 });
 
-test('a picture that does not fit opens at a readable size on its failure, and long names keep their end', async ({
-  page,
-  host,
-}) => {
+test('a picture that does not fit opens at a readable size on its failure', async ({ page, host }) => {
   const name = 'payments-reconciliation-europe-settlement-worker';
   const chain = Array.from({ length: 15 }, (_, i) => sample(`n${i}`, [`n${i + 1}`]));
   host.serveTopology([...chain, sample('n15', [], { name, health: 'Failed' })]);
@@ -114,7 +114,6 @@ test('a picture that does not fit opens at a readable size on its failure, and l
     await expect(page.getByText('Drag to see more')).toBeVisible();
   }
   await expect(box(page, name)).toHaveAccessibleName(new RegExp(`^${name}`));
-  await expect(box(page, name).locator('[data-tail]')).toHaveAttribute('data-tail', /-worker$/);
 });
 
 test('ten thousand nodes are folded by layer, and unfold step by step', async ({ page, host }) => {
@@ -123,7 +122,7 @@ test('ten thousand nodes are folded by layer, and unfold step by step', async ({
   host.serveTopology(nodes);
   await page.goto(`${host.url}/dashboard/?page=graph`);
   const count = workloads.length.toLocaleString('en');
-  await expect(box(page, 'Workloads')).toHaveAccessibleName(new RegExp(`Workloads ${count} workloads Ready$`));
+  await expect(box(page, 'Workloads')).toHaveAccessibleName(new RegExp(`Workloads Ready ${count} workloads$`));
   host.send({ nodes: [{ ...workloads[0]!, health: 'Failed' }] });
   await expect(box(page, 'Workloads')).toContainText(`Failed 1 of ${count}`);
   await expectAccessible(page);

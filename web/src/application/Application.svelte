@@ -117,7 +117,7 @@
   {:else if node && !application?.members.length && tab !== 'history'}
     <p class="page muted">This application has no workloads or resources that you may see.</p>
   {:else if tab === '' || !node}
-    <Picture nodes={filtered.picture} />
+    <Picture nodes={filtered.picture} subject={keyOf(id)} />
   {:else if tab === 'list'}
     <NodeList nodes={filtered.matches} />
   {:else if tab === 'history'}

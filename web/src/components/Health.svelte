@@ -19,9 +19,18 @@
 <script lang="ts">
   import Icon from './Icon.svelte';
 
-  /** `plain` omits the colour of a success that does not mean that all is well. */
-  let { value, label = value, plain }: { value: string; label?: string; plain?: boolean } = $props();
+  interface Props {
+    value: string;
+    label?: string;
+    /** Omits the colour of a success that does not mean that all is well. */
+    plain?: boolean;
+    /** Leaves the word to screen readers. */
+    quiet?: boolean;
+  }
+  let { value, label = value, plain, quiet }: Props = $props();
   const tone = $derived(toneOf(value));
 </script>
 
-<span class="health {plain && tone === 'good' ? 'muted' : tone}"><Icon name={tone} /> {label}</span>
+<span class="health {plain && tone === 'good' ? 'muted' : tone}">
+  <Icon name={tone} /> <span class={{ 'visually-hidden': quiet }}>{label}</span>
+</span>

@@ -1,17 +1,20 @@
 <!-- @component The picture of a topology. It fills its parent. The page and the web component share it. -->
 <script lang="ts">
   import { tick, untrack } from 'svelte';
+  import { ALL, nodesIn, type Box, type Nodes } from './box.ts';
   import { Camera } from './camera.svelte.ts';
-  import { withDetours } from './detour.ts';
+  import { captionOf } from './caption.ts';
+  import { routeAround, withDetours } from './detour.ts';
   import { engine } from './engine.ts';
   import { cheapest, contains, neighbor, type Point } from './geometry.ts';
   import './graph.css';
   import { severityOf } from './health.ts';
   import { FRAME_WIDTH, HEADER, layOut, type Layout, type PlacedBox } from './layout.ts';
-  import { pathOf } from './path.ts';
-  import { ALL, foldingOf, pictureOf, sameStructure, type Box, type Nodes } from './picture.ts';
-  import { Refiner } from './refine.ts';
-  import { captionOf, placesOf, setScene } from './scene.ts';
+  import { partsKeyOf } from './parts.ts';
+  import { Impact, pathOf } from './path.ts';
+  import { pictureOf, sameStructure } from './picture.ts';
+  import { DESKTOP, PHONE, Refiner } from './refine.ts';
+  import { setScene } from './scene.ts';
   import Surface from './Surface.svelte';
 
   interface Props {
@@ -22,8 +25,20 @@
     /** The keys of the open folds. Without `onunfold`, the graph remembers them itself. */
     unfolded?: string[];
     onunfold?: (keys: string[]) => void;
+    /** The keys of the nodes that no fold may hide. */
+    revealed?: string[];
+    /** The key of the application that the page is about. */
+    subject?: string;
   }
-  let { nodes, selected, onselect, unfolded = [], onunfold = (keys) => (unfolded = keys) }: Props = $props();
+  let {
+    nodes,
+    selected,
+    onselect,
+    unfolded = [],
+    onunfold = (keys) => (unfolded = keys),
+    revealed = [],
+    subject,
+  }: Props = $props();
 
   /** The most nodes of the selected path that are taken out of their folds. */
   const MAX_REVEALED = 24;
@@ -36,7 +51,7 @@
     ArrowDown: { x: 0, y: 1 },
   };
   const camera = new Camera();
-  const refiner = new Refiner(engine);
+  const refiner = new Refiner(engine, innerWidth < 700 ? PHONE : DESKTOP);
   let root: HTMLElement;
 
   // Each of these values stays the same while only health changes, so the layout and the viewport do too.
@@ -46,17 +61,19 @@
     return latest;
   });
   const selection = $derived(selected);
-  const path = $derived(pathOf(structure, selection));
-  const open = $derived(JSON.stringify(unfolded));
-  const folding = $derived(foldingOf(structure, unfolded));
-  const closed = $derived(pictureOf(structure, JSON.parse(open)));
+  const viewText = $derived(JSON.stringify({ unfolded, revealed, subject }));
+  const unselected = $derived(pictureOf(structure, JSON.parse(viewText)));
   const picture = $derived.by(() => {
+    if (!selection) return unselected;
     // Among the smaller folds, only the one that hides the selected node opens.
-    const revealed = [...path].slice(0, folding === 'layers' ? MAX_REVEALED : 1);
-    const hidden = closed.boxes.some(({ fold }) => revealed.some((key) => fold?.members.includes(key)));
-    return hidden ? pictureOf(structure, JSON.parse(open), revealed) : closed;
+    const wanted =
+      unselected.folding === 'layers' ? [...pathOf(structure, selection)].slice(0, MAX_REVEALED) : [selection];
+    const hides = (box: Box) => wanted.some((key) => key !== box.key && nodesIn(box).includes(key));
+    if (!unselected.boxes.some(hides)) return unselected;
+    const view = JSON.parse(viewText);
+    return pictureOf(structure, { ...view, revealed: [...view.revealed, ...wanted] });
   });
-  const folded = $derived(picture.boxes.some(({ fold }) => fold));
+  const folded = $derived(picture.boxes.some(({ fold, parts }) => fold || parts?.state === 'closed'));
 
   let layout: Layout = $state.raw(layOut(pictureOf(new Map())));
   /** `fallback` means that the layout is final, but that the engine has failed or could not be loaded. */
@@ -81,14 +98,13 @@
     };
   });
 
-  const highlighted = $derived.by(() => {
-    const folds = picture.boxes.filter(({ fold }) => path.size && fold?.members.some((key) => path.has(key)));
-    return new Set([...path, ...folds.map(({ key }) => key)]);
-  });
-  const places = $derived(placesOf(nodes));
+  const impact = $derived(new Impact(picture, structure, selection));
+  const hubLinks = $derived(routeAround(layout, impact.hubLinks));
+  /** The key of the box that stands for the selected node. */
+  const chosen = $derived(impact.origin ?? selection);
   let focused: string | undefined = $state();
   $effect.pre(() => {
-    if (selection) focused = selection;
+    if (chosen) focused = chosen;
   });
   const active = $derived(focused && layout.boxes.has(focused) ? focused : layout.boxes.keys().next().value);
 
@@ -97,18 +113,16 @@
       return nodes;
     },
     get selected() {
-      return selection;
+      return chosen;
     },
-    get path() {
-      return highlighted;
+    get impact() {
+      return impact;
     },
     get active() {
       return active;
     },
-    get places() {
-      return places;
-    },
     activate,
+    toggle,
     focused(box) {
       focused = box.key;
       const target = layout.boxes.get(box.key);
@@ -139,7 +153,7 @@
   function aim(first: boolean) {
     const boxes = [...layout.boxes.values()];
     const contents = boxes.filter((box) => opened?.members.has(box.fold?.members[0] ?? box.key));
-    const target = layout.boxes.get(selection ?? '');
+    const target = layout.boxes.get(chosen ?? '');
     if (first || !(target || contents.length)) camera.open(layout.bounds, target ? titleOf(target) : worstOf(boxes));
     if (opened && contents.length && !layout.boxes.has(opened.key)) {
       camera.fit(layout.bounds);
@@ -147,25 +161,37 @@
       if (opened.focus) void focus(contents[0]!.key);
       opened.focus = false;
     } else if (target) {
-      camera.reveal(titleOf(target), [target, ...boxes.filter(({ key }) => path.has(key))]);
+      camera.reveal(titleOf(target), [target, ...boxes.filter(({ key }) => impact.relationOf(key))]);
     }
   }
 
   /** Returns the first card with the worst health. */
   function worstOf(boxes: PlacedBox[]): PlacedBox | undefined {
     const cards = boxes.filter(({ isFrame }) => !isFrame);
-    return cheapest(cards, (card) => -severityOf(captionOf(card, nodes, places).health)) ?? boxes[0];
+    return cheapest(cards, (card) => (card.reference ? 0 : -severityOf(captionOf(card, nodes).health))) ?? boxes[0];
   }
 
   function titleOf(box: PlacedBox) {
     return box.isFrame ? { ...box, width: FRAME_WIDTH, height: HEADER } : box;
   }
 
-  function activate({ key, fold }: Box) {
+  function activate({ key, fold, reference }: Box) {
+    if (reference) return onselect(reference.by);
     if (!fold) return nodes.has(key) ? onselect(key) : undefined;
     opened = { key, members: new Set(fold.members), focus: Boolean(root.querySelector(':focus-visible')) };
     camera.manual = false;
     onunfold([...unfolded, key]);
+  }
+
+  function toggle({ key, parts }: Box) {
+    const entry = partsKeyOf(key);
+    camera.manual = false;
+    if (parts?.state === 'closed') {
+      opened = { key: entry, members: new Set([key, ...parts.keys]), focus: false };
+      return onunfold([...unfolded, entry]);
+    }
+    opened = undefined;
+    onunfold(unfolded.filter((other) => other !== entry));
   }
 
   async function focus(key: string) {
@@ -188,7 +214,7 @@
 
   /** Moves the focus. Left and right follow a link if there is one in that direction. */
   function step(from: PlacedBox, direction: Point) {
-    const linked = layout.links
+    const linked = [...layout.links, ...hubLinks]
       .filter((link) => direction.x && (link.from === from.key || link.to === from.key))
       .map((link) => layout.boxes.get(link.from === from.key ? link.to : link.from)!);
     const next = neighbor(from, linked, direction) ?? neighbor(from, layout.boxes.values(), direction);
@@ -222,7 +248,7 @@
   bind:clientHeight={camera.height}
   {onkeydown}
 >
-  <Surface {layout} {camera} onblank={() => selection && onselect(undefined)} />
+  <Surface {layout} {hubLinks} {camera} onblank={() => selection && onselect(undefined)} />
   <div class="graph-controls">
     <button type="button" aria-label="Zoom in" title="Zoom in (+)" onclick={() => camera.zoomBy(1.5)}>+</button>
     <button type="button" aria-label="Zoom out" title="Zoom out (-)" onclick={() => camera.zoomBy(1 / 1.5)}>−</button>
@@ -231,6 +257,8 @@
       <button type="button" disabled={!unfolded.length} onclick={() => refold([])}>Fold all</button>
       <button type="button" disabled={!folded} onclick={() => refold([ALL])}>Unfold all</button>
     {/if}
+    {#if impact.needed.size}<span class="graph-hint graph-key needed">Needs {impact.needed.size}</span>{/if}
+    {#if impact.affected.size}<span class="graph-hint graph-key affected">Affects {impact.affected.size}</span>{/if}
     {#if camera.width && !contains(camera.around(1), layout.bounds)}<span class="graph-hint">
         Drag to see more
       </span>{/if}

@@ -7,24 +7,26 @@
   let { links }: { links: PlacedLink[] } = $props();
   const scene = getScene();
   const id = $props.id();
-  const onPath = ({ from, to }: PlacedLink) => scene.path.has(from) && scene.path.has(to);
-  // The path is drawn last, because links share their first and last stretches.
-  const ordered = $derived([...links.filter((link) => !onPath(link)), ...links.filter(onPath)]);
+  /** Links share their first and last stretches, so those that matter are drawn last. */
+  const TONES = ['unrelated', 'plain', 'affected', 'needed'];
+  const toneOf = (link: PlacedLink) =>
+    scene.impact.relationOfLink(link) ?? (scene.impact.origin ? 'unrelated' : 'plain');
+  const ordered = $derived(TONES.flatMap((tone) => links.filter((link) => toneOf(link) === tone)));
 </script>
 
 <svg class="graph-links" aria-hidden="true">
-  {#each [false, true] as highlighted (highlighted)}
-    <marker id="{id}-{highlighted}" class={{ 'on-path': highlighted }} orient="auto" markerUnits="userSpaceOnUse">
+  {#each TONES as tone (tone)}
+    <marker id="{id}-{tone}" class={tone} orient="auto" markerUnits="userSpaceOnUse">
       <path d="M0 0l-8 -4v8z" />
     </marker>
   {/each}
   {#each ordered as link (link)}
-    <path class={{ 'on-path': onPath(link) }} d={link.path} marker-end="url(#{id}-{onPath(link)})" />
+    <path class={toneOf(link)} d={link.path} marker-end="url(#{id}-{toneOf(link)})" />
   {/each}
 </svg>
 {#each links.filter(({ label }) => label) as link (link)}
   <span
-    class={['graph-label', { 'on-path': onPath(link) }]}
+    class={['graph-label', toneOf(link)]}
     style:left="{link.labelAt.x}px"
     style:top="{link.labelAt.y}px"
     style:max-width="{labelWidth(link.label) + 24}px"

@@ -1,9 +1,10 @@
 <!-- @component Paints a part of the layout on one canvas, when it has too many boxes to make an element for each. -->
 <script lang="ts">
   import { clipMiddle } from '../forms/text.ts';
+  import { captionOf } from './caption.ts';
   import type { Rect } from './geometry.ts';
   import { HEADER, type PlacedBox, type PlacedLink } from './layout.ts';
-  import { captionOf, getScene } from './scene.ts';
+  import { getScene } from './scene.ts';
 
   let { area, boxes, links }: { area: Rect & { zoom: number }; boxes: PlacedBox[]; links: PlacedLink[] } = $props();
   const scene = getScene();
@@ -49,10 +50,10 @@
   }
 
   function paintBox(pen: CanvasRenderingContext2D, box: PlacedBox) {
-    const health = box.fold ? captionOf(box, scene.nodes, scene.places).health : scene.nodes.get(box.key)?.health;
+    const health = box.fold || box.parts ? captionOf(box, scene.nodes).health : scene.nodes.get(box.key)?.health;
     const [tone, sign = ''] = (health && Object.hasOwn(signs, health) && signs[health]) || [];
     const lettered = area.zoom > (box.isFrame ? 0.15 : 0.25);
-    const fill = tone ?? (scene.path.has(box.key) ? 'accent' : undefined);
+    const fill = tone ?? (box.key === scene.selected || scene.impact.relationOf(box.key) ? 'accent' : undefined);
     if (!box.isFrame) {
       pen.fillStyle = colors[fill ?? (lettered ? 'surface' : 'control')]!;
       // A failed node is taller than the others, so that it stands out without colour where its sign is too small.
@@ -61,8 +62,7 @@
     }
     if (!lettered) return;
     const size = box.isFrame ? 40 : 26;
-    const name = box.fold?.title ?? scene.nodes.get(box.key)?.name ?? '';
-    const text = clipMiddle(`${sign} ${name}`.trim(), Math.floor((box.width / size) * 1.8));
+    const text = clipMiddle(`${sign} ${box.name}`.trim(), Math.floor((box.width / size) * 1.8));
     pen.font = `${size}px system-ui, sans-serif`;
     pen.fillStyle = colors[box.isFrame ? (tone ?? 'text') : fill ? 'surface' : 'text']!;
     pen.fillText(text, box.x + 10, box.y + (box.isFrame ? HEADER : box.height) / 2 + size / 3, box.width - 20);

@@ -11,11 +11,13 @@
 
   interface Props {
     layout: Layout;
+    /** The links that are drawn in addition to those of the layout. */
+    hubLinks: PlacedLink[];
     camera: Camera;
     /** Reports a click beside the boxes. */
     onblank: () => void;
   }
-  let { layout, camera, onblank }: Props = $props();
+  let { layout, hubLinks, camera, onblank }: Props = $props();
   const scene = getScene();
   const id = $props.id();
   const nodeTypes = { card: Card };
@@ -40,8 +42,9 @@
   const small = $derived(all.length <= SMALL);
   const boxes = $derived(small ? all : all.filter((box) => overlaps(box, area)));
   const lengthOf = ({ bounds }: PlacedLink) => bounds.width + bounds.height;
-  const shortestFirst = $derived(layout.links.toSorted((a, b) => lengthOf(a) - lengthOf(b)));
-  const links = $derived(small && layout.links.length <= 2 * SMALL ? layout.links : linksNear(area));
+  const allLinks = $derived([...layout.links, ...hubLinks]);
+  const shortestFirst = $derived(allLinks.toSorted((a, b) => lengthOf(a) - lengthOf(b)));
+  const links = $derived(small && allLinks.length <= 2 * SMALL ? allLinks : linksNear(area));
   const overview = $derived(!small && boxes.length > MAX_NEAR && area.zoom < 0.9);
 
   // Svelte Flow skips the nodes that are the same objects as before.
@@ -73,7 +76,7 @@
   /** Returns the links that begin or end in an area. Those on the selected path, and then short ones, have priority. */
   function linksNear(area: Rect & { zoom: number }): PlacedLink[] {
     const near = ({ points }: PlacedLink) => contains(area, points[0]!) || contains(area, points.at(-1)!);
-    const onPath = ({ from, to }: PlacedLink) => scene.path.has(from) && scene.path.has(to);
+    const onPath = (link: PlacedLink) => scene.impact.relationOfLink(link);
     const candidates = shortestFirst.filter(near);
     let pixels = 0;
     return [...candidates.filter(onPath), ...candidates.filter((link) => !onPath(link))].filter(

@@ -1,9 +1,12 @@
-import { boundsOf, type Point, type Rect, type Size } from './geometry.ts';
+import { boundsOf, contains, grow, overlaps, type Point, type Rect, type Size } from './geometry.ts';
 
 /** A connected graph without names, so that graphs of the same shape can share their arrangement. */
 export interface Shape {
-  /** No item is left of an item with a lower rank, unless an edge demands it. Ranks start at 0 and have no gaps. */
-  items: (Size & { rank: number })[];
+  /**
+   * The linear arrangement puts no item left of one with a lower rank, unless an edge demands it. Ranks start at 0 and
+   * have no gaps. The layout engine follows the edges alone, and puts the `first` items into its first column.
+   */
+  items: (Size & { rank: number; first: boolean })[];
   /** The ends of an edge are indexes of different items. `label` is the width of its label, or 0. */
   edges: { from: number; to: number; label: number }[];
 }
@@ -18,10 +21,14 @@ export interface Route {
   points: Point[];
   /** The centre of the label. */
   label?: Point;
+  direction: Direction;
 }
 
-export const COLUMN_GAP = 48;
-export const ROW_GAP = 18;
+/** The direction in which the edges of an arrangement lead. */
+export type Direction = 'RIGHT' | 'DOWN';
+
+export const COLUMN_GAP = 56;
+export const ROW_GAP = 16;
 /** The ratio of width to height that packing and wrapping aim at. */
 const ASPECT = 1.8;
 /** An arrangement that is longer than this is wrapped. */
@@ -115,6 +122,31 @@ function wrap(positions: Point[], along: 'x' | 'y', across: 'x' | 'y', length: n
     position[along] -= strip * length;
     position[across] += strip * (breadth + 2 * COLUMN_GAP);
   }
+}
+
+/**
+ * Returns positions for blocks in the empty corner at the bottom left of an arrangement, or nothing unless all fit
+ * there. A few cards without links would otherwise take a row of their own.
+ */
+export function intoCorner({ items }: Shape, main: Arrangement, blocks: Size[], gap: number): Point[] | undefined {
+  if (!main.routes.length) return undefined;
+  const cards = items.map((item, i) => ({ ...item, ...main.positions[i]! }));
+  const lines = main.routes.flatMap((r) => r?.points.slice(1).map((to, i) => boundsOf([r.points[i]!, to])) ?? []);
+  const taken = [...cards, ...lines].map((rect) => grow(rect, gap));
+  const area = { x: 0, y: 0, width: main.width, height: main.height };
+  const isFree = (rect: Rect) => contains(area, rect) && !taken.some((other) => overlaps(rect, other));
+
+  const positions: Point[] = [];
+  let row = { x: 0, bottom: main.height, top: main.height };
+  for (const { width, height } of blocks) {
+    const next = () => ({ x: row.x, y: row.bottom - height, width, height });
+    if (!isFree(next())) row = { x: 0, bottom: row.top - gap, top: row.top - gap };
+    const rect = next();
+    if (!isFree(rect)) return undefined;
+    positions.push(rect);
+    row = { x: rect.x + width + gap, bottom: row.bottom, top: Math.min(row.top, rect.y) };
+  }
+  return positions;
 }
 
 /** Packs blocks into rows in their given order, so that a new block moves the others as little as possible. */

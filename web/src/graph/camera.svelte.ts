@@ -1,13 +1,24 @@
 import type { Viewport } from '@xyflow/svelte';
-import { boundsOf, centerOf, cheapest, contains, grow, overlaps, type Point, type Rect } from './geometry.ts';
+import {
+  boundsOf,
+  centerOf,
+  cheapest,
+  contains,
+  grow,
+  overlaps,
+  type Point,
+  type Rect,
+  type Size,
+} from './geometry.ts';
 import type { Layout } from './layout.ts';
 
 export const MIN_ZOOM = 0.005;
 export const MAX_ZOOM = 2;
 /** Names can be read at this zoom. */
 const READABLE = 0.7;
-/** The space around a picture that fits, in pixels. It leaves room for the controls. */
-const MARGIN = { x: 20, y: 52 };
+/** The space around a picture that fits, and the height of the controls below it, in pixels. */
+const MARGIN = { x: 20, y: 16 };
+const CONTROLS = 36;
 
 /** Decides which part of a layout is on the screen. */
 export class Camera {
@@ -48,12 +59,12 @@ export class Camera {
 
   zoomBy(factor: number) {
     this.manual = true;
-    this.center(centerOf(this.visible), Math.min(Math.max(this.viewport.zoom * factor, MIN_ZOOM), MAX_ZOOM));
+    this.center(this.middle, Math.min(Math.max(this.viewport.zoom * factor, MIN_ZOOM), MAX_ZOOM));
   }
 
   /** Keeps the box in the middle of the screen where it is. It returns false if the layouts have too little in common. */
   anchor(before: Layout, after: Layout): boolean {
-    const middle = centerOf(this.visible);
+    const { middle } = this;
     const anchor = cheapest(before.boxes.values(), (box) =>
       after.boxes.has(box.key) && overlaps(box, this.visible)
         ? Math.hypot(box.x - middle.x, box.y - middle.y)
@@ -70,21 +81,33 @@ export class Camera {
     return grow(this.visible, pixels / this.viewport.zoom);
   }
 
+  /** The part of the screen that a picture may fill. */
+  private get space(): Size {
+    return { width: this.width - 2 * MARGIN.x, height: this.height - 2 * MARGIN.y - CONTROLS };
+  }
+
+  /** The point of the layout that is in the middle of that space. */
+  private get middle(): Point {
+    const { x, y } = centerOf(this.visible);
+    return { x, y: y - CONTROLS / 2 / this.viewport.zoom };
+  }
+
   private zoomFor({ width, height }: Rect): number {
-    const zoom = Math.min((this.width - 2 * MARGIN.x) / (width || 1), (this.height - 2 * MARGIN.y) / (height || 1), 1);
+    const zoom = Math.min(this.space.width / (width || 1), this.space.height / (height || 1), 1);
     return Math.max(zoom, MIN_ZOOM);
   }
 
   /** Centres a rectangle, except where that would show empty space beside the bounds instead of their content. */
   private centerWithin(bounds: Rect, main: Rect, zoom: number) {
     const along = (axis: 'x' | 'y', size: 'width' | 'height') => {
-      const half = Math.min((this[size] / 2 - MARGIN[axis]) / zoom, bounds[size] / 2);
+      const half = Math.min(this.space[size] / 2 / zoom, bounds[size] / 2);
       return Math.min(Math.max(centerOf(main)[axis], bounds[axis] + half), bounds[axis] + bounds[size] - half);
     };
     this.center({ x: along('x', 'width'), y: along('y', 'height') }, zoom);
   }
 
   private center({ x, y }: Point, zoom: number) {
-    this.viewport = { x: Math.round(this.width / 2 - x * zoom), y: Math.round(this.height / 2 - y * zoom), zoom };
+    const height = this.height - CONTROLS;
+    this.viewport = { x: Math.round(this.width / 2 - x * zoom), y: Math.round(height / 2 - y * zoom), zoom };
   }
 }

@@ -1,8 +1,10 @@
+import { ROW_GAP } from './arrange.ts';
+import type { Link } from './box.ts';
 import { boundsOf, centerOf, contains, grow, overlaps, type Point, type Rect } from './geometry.ts';
-import type { Layout, PlacedBox, PlacedLink } from './layout.ts';
+import { draw, type Layout, type PlacedBox, type PlacedLink } from './layout.ts';
 
 /** A detour keeps this distance from cards. It is half of the narrowest gap between them, so every gap is open. */
-const CLEARANCE = 9;
+const CLEARANCE = ROW_GAP / 2;
 /** A bend costs as much as this length. */
 const BEND = 60;
 /** A detour may leave the rectangle between its ends by this much. */
@@ -16,19 +18,34 @@ const MAX_POINTS = 300_000;
  * of the shape that it arranges, but it does not route the links between frames, nor those of large shapes.
  */
 export function withDetours(layout: Layout): Layout {
-  if (layout.boxes.size > MAX_BOXES) return layout;
-  const cards = [...layout.boxes.values()].filter(({ isFrame }) => !isFrame);
+  return { ...layout, links: reroute(layout, layout.links, (link, cards) => Boolean(cardBehind(link, cards))) };
+}
+
+/** Draws further links through the gaps of a layout, without moving its boxes. */
+export function routeAround(layout: Layout, links: Link[]): PlacedLink[] {
+  const { boxes } = layout;
+  const placed = links.filter(({ from, to }) => boxes.has(from) && boxes.has(to));
+  const direct = placed.map((link) => draw(link, boxes.get(link.from)!, boxes.get(link.to)!));
+  return reroute(layout, direct, () => true);
+}
+
+function reroute(
+  { boxes }: Layout,
+  links: PlacedLink[],
+  needsDetour: (link: PlacedLink, cards: PlacedBox[]) => boolean,
+): PlacedLink[] {
+  if (boxes.size > MAX_BOXES) return links;
+  const cards = [...boxes.values()].filter(({ isFrame }) => !isFrame);
   let budget = MAX_POINTS;
-  const links = layout.links.map((link) => {
-    if (budget < 0 || link.from === link.to || !cardBehind(link, cards)) return link;
-    const [from, to] = [layout.boxes.get(link.from)!, layout.boxes.get(link.to)!];
+  return links.map((link) => {
+    if (budget < 0 || link.from === link.to || !needsDetour(link, cards)) return link;
+    const [from, to] = [boxes.get(link.from)!, boxes.get(link.to)!];
     const start = { x: from.x + from.width, y: centerOf(from).y };
     const end = { x: to.x, y: centerOf(to).y };
     const grid = new Grid({ ...start, x: start.x + CLEARANCE }, { ...end, x: end.x - CLEARANCE }, cards);
     const route = (budget -= grid.size) >= 0 && grid.search();
     return route ? redrawn(link, corners([start, ...route, end])) : link;
   });
-  return { ...layout, links };
 }
 
 /** Returns a card that a link passes behind, other than its ends. */

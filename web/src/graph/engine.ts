@@ -1,6 +1,6 @@
 import type { ElkNode } from 'elkjs/lib/elk-api';
 import workerUrl from 'elkjs/lib/elk-worker.min.js?url';
-import type { Arrangement, Shape } from './arrange.ts';
+import type { Arrangement, Direction, Shape } from './arrange.ts';
 import { fromElk, toElk } from './elk.ts';
 
 /** The layout engine, ELK, in a worker. All graphs of a page share it, and it is loaded when it is first needed. */
@@ -13,17 +13,21 @@ class Engine {
   private readonly waiting = new Map<number, (graph?: ElkNode) => void>();
 
   /** Resolves to undefined if the engine fails, or if the page may not start it. */
-  async arrange(shape: Shape): Promise<Arrangement | undefined> {
+  async arrange(shape: Shape, direction: Direction): Promise<Arrangement | undefined> {
     const graph = await new Promise<ElkNode | undefined>((resolve) => {
       if (this.failed) return resolve(undefined);
       this.waiting.set(++this.requests, resolve);
       try {
-        (this.worker ??= this.start()).postMessage({ id: this.requests, cmd: 'layout', graph: toElk(shape) });
+        (this.worker ??= this.start()).postMessage({
+          id: this.requests,
+          cmd: 'layout',
+          graph: toElk(shape, direction),
+        });
       } catch {
         this.fail();
       }
     });
-    return graph && fromElk(graph);
+    return graph && fromElk(graph, direction);
   }
 
   private start(): Worker {

@@ -1,13 +1,15 @@
 import { expect, test } from 'vitest';
 import type { TopologyNode } from '../api/types.gen.ts';
 import { arrange, type Shape } from './arrange.ts';
+import { ALL } from './box.ts';
 import { contains, overlaps } from './geometry.ts';
-import { CARD, layOut, type Layout } from './layout.ts';
-import { ALL, pictureOf } from './picture.ts';
+import { layOut, type Layout } from './layout.ts';
+import { pictureOf } from './picture.ts';
 import { Refiner } from './refine.ts';
 import { byKey, installation, sample, tangle } from './samples.ts';
+import { CARD } from './size.ts';
 
-const unfolded = (nodes: TopologyNode[]) => pictureOf(byKey(nodes), [ALL]);
+const unfolded = (nodes: TopologyNode[]) => pictureOf(byKey(nodes), { unfolded: [ALL] });
 
 /** Lists the boxes that overlap another one, or that are outside their frame or the layout. */
 function faultsOf({ boxes, links, bounds }: Layout): string[] {

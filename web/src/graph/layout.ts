@@ -1,14 +1,17 @@
-import { arrange, pack, ROW_GAP, type Arrangement, type Route, type Shape } from './arrange.ts';
+import { clipMiddle } from '../forms/text.ts';
+import { arrange, intoCorner, pack, ROW_GAP, type Arrangement, type Route, type Shape } from './arrange.ts';
+import type { Box, Link } from './box.ts';
 import { boundsOf, centerOf, type Point, type Rect, type Size } from './geometry.ts';
 import { rankOf } from './layers.ts';
-import type { Box, Link, Picture } from './picture.ts';
+import type { Picture } from './picture.ts';
+import { sizeOf, widthOf } from './size.ts';
 
-export const CARD: Size = { width: 204, height: 68 };
 /** The height of a frame's title, the least width of a frame, and the space around its members. */
 export const HEADER = 48;
 export const FRAME_WIDTH = 280;
 const PADDING = 16;
 const FRAME_GAP = 28;
+const ARROWHEAD = 7;
 
 export interface PlacedBox extends Box, Rect {
   isFrame: boolean;
@@ -38,6 +41,17 @@ export function labelWidth(label: string): number {
 
 type Item = Size & { key: string; rank: number };
 
+/** An entry point comes before all layers. */
+const ENTRY_RANK = -1;
+
+function rankOfBox({ layer }: Box): number {
+  return layer === 'entry' ? ENTRY_RANK : rankOf(layer === 'team' ? 'application' : layer);
+}
+
+function titleWidthOf({ name }: Box): number {
+  return Math.ceil(widthOf(clipMiddle(name))) + 4 * PADDING;
+}
+
 /**
  * Lays out the members of each frame, and then the frames and the remaining boxes. Each connected part takes its
  * arrangement from `known` if its signature is there, and is otherwise arranged in linear time.
@@ -55,12 +69,12 @@ export function layOut(picture: Picture, known: ReadonlyMap<string, Arrangement>
     frameOf.get(from) === frameOf.get(to) ? frameOf.get(from) : undefined,
   );
   const cardsIn = (frame?: string) =>
-    (members.get(frame) ?? []).map(({ key, layer }) => ({ key, ...CARD, rank: rankOf(layer) }));
+    (members.get(frame) ?? []).map((box) => ({ key: box.key, ...sizeOf(box), rank: rankOfBox(box) }));
 
   const insides = picture.frames.map(({ key }) => place(cardsIn(key), linksIn.get(key) ?? [], ROW_GAP, arrangementOf));
   const frames = insides.map(({ width, height }, i) => ({
     key: picture.frames[i]!.key,
-    width: Math.max(width + 2 * PADDING, FRAME_WIDTH),
+    width: Math.max(width + 2 * PADDING, FRAME_WIDTH, titleWidthOf(picture.frames[i]!)),
     height: HEADER + (height && height + PADDING),
     rank: rankOf(members.get(picture.frames[i]!.key)?.[0]?.layer ?? 'environment'),
   }));
@@ -88,8 +102,9 @@ export function layOut(picture: Picture, known: ReadonlyMap<string, Arrangement>
 /** Arranges each connected part of a graph, and packs the parts. */
 function place(items: Item[], links: Link[], gap: number, arrangementOf: (shape: Shape) => Arrangement) {
   const parts = partsOf(items, links);
-  const arrangements = parts.map((part) => arrangementOf(shapeOf(part.items, part.links)));
-  const { width, height, positions } = pack(arrangements, gap);
+  const shapes = parts.map((part) => shapeOf(part.items, part.links));
+  const arrangements = shapes.map(arrangementOf);
+  const { width, height, positions } = combine(shapes, arrangements, gap);
   const rects = new Map<string, Rect>();
   const routes = new Map<Link, Route>();
   parts.forEach((part, p) => {
@@ -101,6 +116,15 @@ function place(items: Item[], links: Link[], gap: number, arrangementOf: (shape:
     arrangement.routes.forEach((route, i) => route && routes.set(part.links[i]!, moveRoute(route, origin)));
   });
   return { width, height, rects, routes };
+}
+
+/** Puts the other parts into the empty corner of the one with the most items, or else packs all. */
+function combine(shapes: Shape[], arrangements: Arrangement[], gap: number): Size & { positions: Point[] } {
+  const most = shapes.reduce((best, { items }, i) => (items.length > shapes[best]!.items.length ? i : best), 0);
+  const main = arrangements[most];
+  const others = main && intoCorner(shapes[most]!, main, arrangements.toSpliced(most, 1), gap);
+  if (!others) return pack(arrangements, gap);
+  return { width: main.width, height: main.height, positions: others.toSpliced(most, 0, { x: 0, y: 0 }) };
 }
 
 function partsOf(items: Item[], links: Link[]): { items: Item[]; links: Link[] }[] {
@@ -128,7 +152,12 @@ function shapeOf(items: Item[], links: Link[]): Shape {
   const indexes = new Map(items.map(({ key }, i) => [key, i]));
   const ranks = [...new Set(items.map(({ rank }) => rank))].sort((a, b) => a - b);
   return {
-    items: items.map(({ width, height, rank }) => ({ width, height, rank: ranks.indexOf(rank) })),
+    items: items.map(({ width, height, rank }) => ({
+      width,
+      height,
+      rank: ranks.indexOf(rank),
+      first: rank === ENTRY_RANK,
+    })),
     edges: links.map(({ from, to, label }) => ({
       from: indexes.get(from)!,
       to: indexes.get(to)!,
@@ -137,35 +166,47 @@ function shapeOf(items: Item[], links: Link[]): Shape {
   };
 }
 
-/** Draws a link as curves that leave and reach each point horizontally. */
-function draw(link: Link, from: Rect, to: Rect, route: Route | undefined): PlacedLink {
+/** Draws a link as curves that leave and reach each point in the direction of its route. */
+export function draw(link: Link, from: Rect, to: Rect, route?: Route): PlacedLink {
   const forward = to.x > from.x + from.width;
   const backward = from.x > to.x + to.width;
   // Links in opposite directions, and the ends of a loop, are kept apart.
   const shift = forward ? 0 : 14;
-  const points = route?.points ?? [
-    { x: backward ? from.x : from.x + from.width, y: centerOf(from).y + shift },
-    { x: forward ? to.x : to.x + to.width, y: centerOf(to).y + (backward ? shift : -shift) },
-  ];
+  const points = route
+    ? withStraightEnd(route)
+    : [
+        { x: backward ? from.x : from.x + from.width, y: centerOf(from).y + shift },
+        { x: forward ? to.x : to.x + to.width, y: centerOf(to).y + (backward ? shift : -shift) },
+      ];
   const [first, last] = [points[0]!, points.at(-1)!];
   // A link between boxes in the same column makes a bow on their right.
   const bow = route || forward || backward ? undefined : Math.max(first.x, last.x) + 40;
   let path = `M${first.x} ${first.y}`;
   for (let i = 1; i < points.length; i++) {
     const [a, b] = [points[i - 1]!, points[i]!];
-    const x = bow ?? (a.x + b.x) / 2;
-    path += `C${x} ${a.y} ${x} ${b.y} ${b.x} ${b.y}`;
+    const [x, y] = [bow ?? (a.x + b.x) / 2, (a.y + b.y) / 2];
+    const controls = route?.direction === 'DOWN' ? `${a.x} ${y} ${b.x} ${y}` : `${x} ${a.y} ${x} ${b.y}`;
+    path += `C${controls} ${b.x} ${b.y}`;
   }
   const labelAt = route?.label ?? { x: bow ?? (first.x + last.x) / 2, y: (first.y + last.y) / 2 };
   return { ...link, path, points, labelAt, bounds: boundsOf([...points, labelAt]) };
+}
+
+/** Returns the points of a route with one more before its end, so that the arrowhead sits on a straight line. */
+function withStraightEnd({ points, direction }: Route): Point[] {
+  const axis = direction === 'DOWN' ? 'y' : 'x';
+  const last = points.at(-1)!;
+  const length = last[axis] - points.at(-2)![axis];
+  if (Math.abs(length) < 2 * ARROWHEAD) return points;
+  return points.toSpliced(-1, 0, { ...last, [axis]: last[axis] - Math.sign(length) * ARROWHEAD });
 }
 
 function move<T extends Point>(point: T, by: Point): T {
   return { ...point, x: point.x + by.x, y: point.y + by.y };
 }
 
-function moveRoute({ points, label }: Route, by: Point): Route {
-  return { points: points.map((point) => move(point, by)), label: label && move(label, by) };
+function moveRoute({ points, label, direction }: Route, by: Point): Route {
+  return { points: points.map((point) => move(point, by)), label: label && move(label, by), direction };
 }
 
 function groupBy<T, K>(list: T[], by: (item: T) => K): Map<K, T[]> {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { ALL, pictureOf, sameStructure, type Picture } from './picture.ts';
-import { byKey, installation, sample, seeded } from './samples.ts';
-import { captionOf, placesOf } from './scene.ts';
+import { ALL, type Nodes } from './box.ts';
+import { captionOf } from './caption.ts';
+import { pictureOf, sameStructure, type Picture } from './picture.ts';
+import { byKey, installation, microservices, sample, seeded } from './samples.ts';
 
 const large = byKey(installation(10_000));
 const membersOf = ({ boxes }: Picture) => boxes.flatMap((box) => box.fold?.members ?? [box.key]).sort();
@@ -19,32 +20,110 @@ test('each of many applications is a card in its environment, until it is opened
   expect(picture.frames.map(({ key }) => key)).toEqual(['/production']);
   expect(picture.boxes[0]).toMatchObject({ key: 'application /app-0000', frame: '/production' });
   expect(membersOf(picture)).toHaveLength(nodes.size - 1);
-  for (const { frames } of [pictureOf(nodes, ['application /app-0001']), pictureOf(nodes, [], ['/app-0001/web'])]) {
+  for (const { frames } of [
+    pictureOf(nodes, { unfolded: ['application /app-0001'] }),
+    pictureOf(nodes, { revealed: ['/app-0001/web'] }),
+  ]) {
     expect(frames.map(({ key }) => key)).toEqual(['/production', '/app-0001']);
   }
-  expect(pictureOf(nodes, ['resource']).boxes.map(({ key }) => key)).toContain('resource.0');
+  expect(pictureOf(nodes, { unfolded: ['resource'] }).boxes.map(({ key }) => key)).toContain('resource.0');
 });
 
-test('the Kubernetes objects of a resource share a card', () => {
-  const names = Array.from({ length: 20 }, (_, i) => `planes/kubernetes/local/o${i}`);
-  const nodes = byKey([sample('db', names), ...names.map((n) => sample(n, [], { layer: 'object', resource: '/db' }))]);
-  expect(pictureOf(nodes).links).toEqual([{ from: '/db', to: 'object /db', label: '' }]);
-  expect(pictureOf(nodes, ['object /db']).boxes).toHaveLength(21);
-  expect(pictureOf(nodes, [], [`/${names[3]}`]).boxes).toHaveLength(21);
-});
-
-test('a recipe joins the card of its objects, and is named after its template', () => {
-  const names = Array.from({ length: 20 }, (_, i) => `planes/kubernetes/local/o${i}`);
+/** Returns a database with its recipe and two objects, of which the first has the given health. */
+function provisioned(health = 'Ready'): Nodes {
+  const names = ['planes/kubernetes/local/server', 'planes/kubernetes/local/secret'];
   const recipe = { name: 'default', layer: 'recipe', resource: '/db', detail: 'file:///recipes/redis/template.json' };
-  const objects = names.map((name) => sample(name, [], { layer: 'object', resource: '/db' }));
-  const nodes = byKey([sample('db', ['run']), sample('run', names, recipe), ...objects]);
-  const captions = (...unfolded: string[]) =>
-    pictureOf(nodes, unfolded).boxes.map((box) => captionOf(box, nodes, placesOf(nodes)));
-  expect(captions()).toMatchObject([
-    { name: 'db' },
-    { name: 'Objects of db', kind: '20 objects', detail: 'from redis' },
-  ]);
-  expect(captions('object /db')[1]).toMatchObject({ name: 'redis', kind: 'Recipe', detail: 'for db' });
+  const objects = names.map((name, i) =>
+    sample(name, [], { layer: 'object', resource: '/db', health: i ? 'Unknown' : health }),
+  );
+  return byKey([sample('db', ['run']), sample('run', names, recipe), ...objects]);
+}
+
+const captionsOf = (nodes: Nodes, { boxes } = pictureOf(nodes)) =>
+  boxes.map((box) => ({ name: box.name, ...captionOf(box, nodes) }));
+
+test('a database is one card, whose recipe and objects open on request', () => {
+  const nodes = provisioned();
+  expect(pictureOf(nodes)).toMatchObject({ boxes: [{ key: '/db', parts: { state: 'closed' } }], links: [] });
+  const open = pictureOf(nodes, { unfolded: ['object /db'] });
+  expect(open.links).toHaveLength(3);
+  expect(captionsOf(nodes, open)[1]).toMatchObject({ name: 'redis', kind: 'Recipe', detail: 'for db' });
+  expect(pictureOf(nodes, { revealed: ['/planes/kubernetes/local/secret'] }).boxes).toHaveLength(4);
+});
+
+test('the card of a database has the failure of an object, but not an unknown state', () => {
+  expect(captionsOf(provisioned('Failed'))).toMatchObject([{ health: 'Failed' }]);
+  expect(captionsOf(provisioned())).toMatchObject([{ health: 'Ready' }]);
+});
+
+test('a database that is scaled to zero is called stopped', () => {
+  expect(captionsOf(byKey([sample('db', [], { stopped: true })]))).toMatchObject([{ health: 'Stopped' }]);
+});
+
+const workload = (name: string, uses: string[] = [], fields = {}) =>
+  sample(name, uses, { layer: 'workload', ...fields });
+const adopted = (name: string) => sample(name, ['server'], { owner: `Recipe/${name}`, health: 'Degraded' });
+
+test('an adopted database and its server are one card, which has the clients of both', () => {
+  const server = workload('server', [], { health: 'Failed', detail: '0/1 pods' });
+  const nodes = byKey([workload('web', ['db', 'server']), workload('job', ['server']), server, adopted('db')]);
+  const picture = pictureOf(nodes, { revealed: ['/server'] });
+  expect(picture.links.map(({ from, to }) => from + to)).toEqual(['/job/db', '/web/db']);
+  expect(captionsOf(nodes, picture)[2]).toMatchObject({ name: 'db', health: 'Failed', detail: '0/1 pods' });
+  expect(pictureOf(nodes, { unfolded: ['object /db'] }).boxes).toHaveLength(4);
+});
+
+test.each([
+  ['has two databases', [workload('server'), adopted('other')]],
+  ['belongs to another application', [workload('server', [], { application: '/other' })]],
+])('a server that %s keeps its card', (_, others) => {
+  expect(pictureOf(byKey([adopted('db'), ...others])).boxes.map(({ key }) => key)).toContain('/server');
+});
+
+test('an entry point is one card with its address, and a link to each workload behind it', () => {
+  const behind = (name: string, address: string) =>
+    workload(name, [], { entryPoints: [{ kind: 'Ingress', namespace: 'shop', name: 'public', addresses: [address] }] });
+  const nodes = byKey([behind('api', 'https://api.example.com'), behind('web', 'https://example.com')]);
+  expect(captionsOf(nodes)[0]).toMatchObject({ name: 'api.example.com', kind: 'Ingress', detail: 'and 1 more' });
+  expect(pictureOf(nodes).links.map(({ to }) => to)).toEqual(['/api', '/web']);
+});
+
+test('a workload has its link to a Recipe that is absent', () => {
+  const nodes = byKey([workload('web', ['planes/kubernetes/local/namespaces/shop/providers/radapp.io/Recipe/queue'])]);
+  const { boxes, links } = pictureOf(nodes);
+  expect(captionsOf(nodes)[0]).toMatchObject({ name: 'queue', kind: 'Recipe', detail: 'not available' });
+  expect(links).toEqual([{ from: '/web', to: boxes[0]!.key, label: '' }]);
+});
+
+test.each([
+  ['orders', 'orders', ''],
+  ['db', 'web-db', ''],
+  ['product-catalog-addr', 'productcatalogservice', ''],
+  ['redis', 'db', 'redis'],
+  ['orders-replica', 'orders', 'orders-replica'],
+])('the connection %s to %s has the label "%s"', (name, target, label) => {
+  const edges = [{ to: `/${target}`, kind: 'Connection', name }];
+  expect(pictureOf(byKey([sample('web', [], { edges }), sample(target)])).links).toMatchObject([{ label }]);
+});
+
+test('the links of a service that nearly everything uses are set apart, but not its own dependencies', () => {
+  const { boxes, links } = pictureOf(byKey(microservices()));
+  const hubs = boxes.filter(({ users }) => users);
+  expect(hubs.map(({ name, users }) => `${name} ${users}`)).toEqual(['feature-flags 12', 'telemetry-collector 18']);
+  expect(links.filter(({ to }) => hubs.some(({ key }) => key === to))).toEqual([]);
+  expect(links).toContainEqual({ from: '/telemetry-collector', to: '/trace-store', label: '' });
+});
+
+test('shared services keep their links if there are no others to bury', () => {
+  const workers = Array.from({ length: 12 }, (_, i) => workload(`w${i}`, ['db', 'cache']));
+  expect(pictureOf(byKey([...workers, sample('db'), sample('cache')])).links).toHaveLength(24);
+});
+
+test('the picture of one application has no frames, and says whose the other cards are', () => {
+  const db = sample('db', [], { application: '/ledger', team: 'books' });
+  const nodes = byKey([workload('web', ['db'], { application: '/bank' }), db]);
+  const { boxes, frames } = pictureOf(nodes, { subject: '/bank' });
+  expect([frames, boxes.map(({ place }) => place)]).toEqual([[], [undefined, 'in ledger, team books']]);
 });
 
 test('an environment counts its applications that are not ready, and is not called failed', () => {
@@ -53,7 +132,7 @@ test('an environment counts its applications that are not ready, and is not call
     sample('prod', [], { ...fields, layer: 'environment' }),
     sample('a', [], { ...fields, layer: 'application' }),
   ]);
-  const caption = captionOf(pictureOf(nodes).frames[0]!, nodes, { cluster: false, namespace: false });
+  const caption = captionOf(pictureOf(nodes).frames[0]!, nodes);
   expect(caption).toMatchObject({ health: '', detail: '1 needs attention' });
 });
 
@@ -61,7 +140,7 @@ test('a grant says what it is and in which cloud, and is never folded with the o
   const grant = sample('planes/azure/azurecloud/g', [], { layer: 'grant', name: 'Blob Reader', resource: '/web' });
   const nodes = byKey([grant, ...installation(20)]);
   const box = pictureOf(nodes).boxes.find(({ key }) => key === grant.id)!;
-  expect(captionOf(box, nodes, { cluster: false, namespace: false })).toMatchObject({ kind: 'Grant', place: 'Azure' });
+  expect([captionOf(box, nodes).kind, box.place]).toEqual(['Grant', 'Azure']);
 });
 
 test('links to absent nodes are left out, and the connections between two nodes share a link', () => {
@@ -95,7 +174,7 @@ test('each step of unfolding adds few boxes, and every node remains in exactly o
   for (let step = 0; step < 20; step++) {
     const folds = picture.boxes.filter(({ fold }) => fold);
     unfolded.push(folds[random(folds.length)]!.key);
-    const next = pictureOf(large, unfolded);
+    const next = pictureOf(large, { unfolded });
     expect(next.boxes.map(({ key }) => key)).not.toContain(unfolded.at(-1));
     expect(next.boxes.length - picture.boxes.length).toBeLessThan(24);
     expect(membersOf(next).join() === keys).toBe(true);
@@ -106,18 +185,18 @@ test('each step of unfolding adds few boxes, and every node remains in exactly o
 test('four steps lead to a node, even if ten thousand differ only in their names', () => {
   const nodes = byKey(Array.from({ length: 10_000 }, (_, i) => sample(`n${i}`)));
   const steps = ['resource', 'resource.0', 'resource.0.0', 'resource.0.0.0'];
-  expect(pictureOf(nodes, steps.slice(0, 3)).boxes[0]!.fold!.title).toMatch(/^n0 – n\d+$/);
-  expect(pictureOf(nodes, steps).boxes[0]).toEqual({ key: '/n0', layer: 'resource' });
+  expect(pictureOf(nodes, { unfolded: steps.slice(0, 3) }).boxes[0]!.name).toMatch(/^n0 – n\d+$/);
+  expect(pictureOf(nodes, { unfolded: steps }).boxes[0]).toMatchObject({ key: '/n0', layer: 'resource' });
 });
 
 test('a revealed node is taken out of its fold', () => {
-  const picture = pictureOf(large, [], ['/app-0100/web']);
-  expect(picture.boxes).toContainEqual({ key: '/app-0100/web', layer: 'workload' });
+  const picture = pictureOf(large, { revealed: ['/app-0100/web'] });
+  expect(picture.boxes.map(({ key }) => key)).toContain('/app-0100/web');
   expect(membersOf(picture)).toHaveLength(large.size);
 });
 
 test('unfolding everything leaves no fold', () => {
-  const { boxes, frames } = pictureOf(large, [ALL]);
+  const { boxes, frames } = pictureOf(large, { unfolded: [ALL] });
   expect(boxes.length + frames.length).toBe(large.size);
 });
 
@@ -127,7 +206,7 @@ test('a fold shows its size and its worst health', () => {
       sample(`n${i}`, [], { health: ['Failed', 'Degraded', 'Failed'][i] ?? 'Ready' }),
     ),
   );
-  const caption = captionOf(pictureOf(nodes).boxes[0]!, nodes, { cluster: false, namespace: false });
+  const caption = captionOf(pictureOf(nodes).boxes[0]!, nodes);
   expect(caption).toMatchObject({ kind: '1,200 resources', health: 'Failed', detail: '2 of 1,200' });
 });
 
@@ -150,5 +229,28 @@ test('the cards of applications name their teams, and have an arrow for the edge
   nodes.set('/app-0000', { ...nodes.get('/app-0000')!, team: 'bank' });
   const { boxes, links } = pictureOf(nodes);
   expect(links).toContainEqual({ from: 'application /app-0000', to: 'application /app-0001', label: '' });
-  expect(captionOf(boxes[0]!, nodes, placesOf(nodes)).place).toBe('team bank');
+  expect(captionOf(boxes[0]!, nodes).kind).toBe('team bank');
+});
+
+/** Returns about 300 applications in 30 teams, in which the first calls the second. */
+function company(): Nodes {
+  const nodes = byKey(installation(4000));
+  [...nodes.values()].filter(({ layer }) => layer === 'application').forEach((node, i) => (node.team = `t${i % 30}`));
+  nodes.get('/app-0000/web')!.edges!.push({ to: '/app-0001/web', kind: 'Found' });
+  return nodes;
+}
+
+test('hundreds of applications are folded by team, with the arrows between the teams', () => {
+  const nodes = company();
+  const picture = pictureOf(nodes);
+  expect(picture.boxes.filter(({ layer }) => layer === 'team')).toHaveLength(30);
+  expect(membersOf(picture)).toHaveLength(nodes.size - 1);
+  expect(picture.links).toContainEqual({ from: 'team /production t0', to: 'team /production t1', label: '' });
+  const { links } = pictureOf(nodes, { unfolded: ['team /production t0'] });
+  expect(links).toContainEqual({ from: 'application /app-0000', to: 'team /production t1', label: '' });
+});
+
+test('among the folds of layers, applications have the arrows between their members', () => {
+  const { links } = pictureOf(company(), { unfolded: ['application', 'application.0', 'application.0.0'] });
+  expect(links).toContainEqual({ from: '/app-0000', to: '/app-0001', label: '' });
 });

@@ -68,3 +68,59 @@ export function installation(count: number, seed = 1): TopologyNode[] {
   }
   return nodes.slice(0, count);
 }
+
+/** The workloads of `microservices`, each with those that it calls. */
+const CALLS: Record<string, string[]> = {
+  'traffic-simulator': ['edge-gateway'],
+  'edge-gateway': ['storefront', 'thumbnail-renderer', 'operator-console'],
+  storefront: ['reservations', 'timetable', 'recommendations', 'basket', 'exchange-rates', 'promotions'],
+  reservations: ['basket', 'timetable', 'exchange-rates', 'card-payments', 'notifications', 'ticketing', 'events'],
+  recommendations: ['timetable'],
+  timetable: ['timetable-db'],
+  basket: ['basket-cache'],
+  ticketing: ['seat-allocation'],
+  'revenue-accounting-and-settlement-worker': ['events', 'timetable-db'],
+  'fraud-screening': ['events'],
+  'operator-console': ['trace-store', 'metrics-store'],
+  'telemetry-collector': ['trace-store', 'metrics-store', 'edge-gateway', 'timetable-db'],
+  'thumbnail-renderer': [],
+  'exchange-rates': [],
+  promotions: [],
+  'card-payments': [],
+  notifications: [],
+  'seat-allocation': [],
+  events: [],
+  'feature-flags': [],
+  'trace-store': [],
+  'metrics-store': [],
+  'timetable-db': [],
+  'basket-cache': [],
+  'nightly-export': [],
+};
+
+/**
+ * Returns the application /tickets as `radial adopt` leaves it: 25 workloads, of which most use a collector and many a
+ * server of feature flags, two adopted databases, and an Ingress.
+ */
+export function microservices(): TopologyNode[] {
+  const where = { application: '/tickets', cluster: 'local', namespace: 'tickets' };
+  const databases = ['timetable-db', 'basket-cache'];
+  const connection = (name: string, to = name) => ({ to: `/${to}`, kind: 'Connection', name });
+  const workloads = Object.entries(CALLS).map(([name, calls], i) => {
+    const shared = [i < 19 && 'telemetry-collector', i < 16 && i % 4 !== 3 && 'feature-flags'];
+    const edges = [...calls, ...shared].flatMap((to) =>
+      to && to !== name ? connection(to, databases.includes(to) ? `recipes/${to}` : to) : [],
+    );
+    const images = [{ container: name, image: `example.com/tickets:2.14.0-${name}` }];
+    const fields = { layer: 'workload', owner: `Deployment/${name}`, detail: '1/1 pods', edges, images };
+    return sample(name, [], { ...where, ...fields });
+  });
+  workloads[1]!.entryPoints = [
+    { kind: 'Ingress', namespace: 'tickets', name: 'public', addresses: ['https://tickets.example.com'] },
+  ];
+
+  const recipes = databases.map((name) =>
+    sample(`recipes/${name}`, [], { ...where, name, owner: `Recipe/${name}`, edges: [connection(name)] }),
+  );
+  return [sample('tickets', [], { layer: 'application' }), ...workloads, ...recipes];
+}

@@ -21,6 +21,11 @@ function parse(reference: string): Image {
  */
 export function versionOf({ image, earlier = [] }: ContainerImage, subject: string): string {
   const images = [...earlier, image].map(parse);
+  // Some projects have one repository, and end each tag with the name of its service.
+  const suffix = `-${subject.toLowerCase()}`;
+  if (images.every(({ name, tag }) => name === images[0]!.name && tag.endsWith(suffix))) {
+    for (const each of images) [each.name, each.tag] = [subject.toLowerCase(), each.tag.slice(0, -suffix.length)];
+  }
   const renamed = images.some(({ name }) => name !== images[0]!.name);
   const texts = images.map(({ name, tag, digest }, i) => {
     const ambiguous = !tag || images.some((other, j) => j !== i && other.tag === tag);
@@ -55,4 +60,9 @@ export function sourceOf(path = ''): { name: string; version: string } {
   const last = segments.at(-1) ?? '';
   const { name, tag, digest } = parse(last);
   return { name: name.replace(/\.(json|bicep|git|tgz|zip)$/, ''), version: /[:@]/.test(last) ? tag || digest : '' };
+}
+
+/** Shortens the digest in a reference to the length that people compare. */
+export function withShortDigest(reference: string): string {
+  return reference.replace(/(@sha\d+:[\da-f]{12})[\da-f]+/i, '$1…');
 }

@@ -6,6 +6,7 @@
   import type { RecoverySettings } from '../api/types.gen.ts';
   import Loaded from '../components/Loaded.svelte';
   import Paged from '../components/Paged.svelte';
+  import { withShortDigest } from '../graph/versions.ts';
   import { formatWindow, SETTINGS } from '../pages/recovery/recovery.ts';
   import { href } from '../shell/address.svelte.ts';
   import { api, topology } from '../shell/session.svelte.ts';
@@ -123,7 +124,7 @@
                 <a href={href({ page: 'recipes', id: `${id}/recipes/${type}/${name}` })}>{name}</a>
               </td>
               <td data-label="Kind">{templateKind}</td>
-              <td><code>{templatePath}</code></td>
+              <td><code title={templatePath}>{withShortDigest(templatePath)}</code></td>
             </tr>
           {/each}
         {/each}

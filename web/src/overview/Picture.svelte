@@ -12,7 +12,7 @@
   /** This separates the unfolded groups in the address, because their keys can contain any printable character. */
   const SEPARATOR = '\n';
 
-  let { nodes }: { nodes: Nodes } = $props();
+  let { nodes, revealed, subject }: { nodes: Nodes; revealed?: string[]; subject?: string } = $props();
   // The string in between prevents a new layout when another parameter of the address changes.
   const unfoldedText = $derived(address.get('unfolded'));
   const unfolded = $derived(unfoldedText.split(SEPARATOR).filter(Boolean));
@@ -23,6 +23,8 @@
 {:then { default: Graph }}
   <Graph
     {nodes}
+    {revealed}
+    {subject}
     selected={selection()}
     onselect={select}
     {unfolded}

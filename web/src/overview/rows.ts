@@ -53,5 +53,7 @@ function groupOf(node: TopologyNode, by: string, all: Nodes): [string, string] {
 
 /** Describes what a node is. Most recipes are named "default", so a recipe is identified by its resource. */
 export function kindOf(node: TopologyNode): string {
-  return node.layer === 'recipe' ? `recipe of ${nameOf(node.resource)}` : node.type;
+  if (node.layer === 'recipe') return `recipe of ${nameOf(node.resource)}`;
+  // The kind of an adopted workload is that of its Kubernetes object, as in "Deployment/web".
+  return (node.layer === 'workload' && node.owner?.split('/')[0]) || node.type;
 }

@@ -1,6 +1,8 @@
 <!-- @component The whole installation: the filters, and the picture or its list. -->
 <script lang="ts">
-  import { filterNames, filterNodes, type Filters } from '../overview/filter.ts';
+  import { keyOf } from '../api/client.ts';
+  import { isPart } from '../graph/parts.ts';
+  import { filterNames, filterNodes, keysWhere, type Filters } from '../overview/filter.ts';
   import FilterBar from '../overview/FilterBar.svelte';
   import FirstSteps from '../overview/FirstSteps.svelte';
   import { graph } from '../overview/graph.svelte.ts';
@@ -9,6 +11,8 @@
   import Screen from '../overview/Screen.svelte';
   import { address } from '../shell/address.svelte.ts';
 
+  const MAX_REVEALED = 24;
+
   // The string in between prevents a new layout when another parameter of the address changes.
   const filtersText = $derived(JSON.stringify(filterNames.map((name) => [name, address.get(name)])));
   const filters: Filters = $derived(Object.fromEntries(JSON.parse(filtersText)));
@@ -16,6 +20,12 @@
   const filtered = $derived(filterNodes(graph.nodes, filters));
   const unfiltered = $derived(!Object.values(filters).some(Boolean));
   const unused = $derived([...graph.nodes.values()].every(({ layer }) => layer === 'environment'));
+  // An object that somebody looks for must not be hidden in the card of a resource that is no match itself.
+  const revealed = $derived.by(() => {
+    const { matches } = filtered;
+    if (!filters.text && !filters.type) return [];
+    return keysWhere(matches, (node) => isPart(node) && !matches.has(keyOf(node.resource))).slice(0, MAX_REVEALED);
+  });
   const list = $derived(address.get('view') === 'list');
 </script>
 
@@ -37,7 +47,7 @@
   {:else if list}
     <NodeList nodes={filtered.matches} />
   {:else}
-    <Picture nodes={filtered.picture} />
+    <Picture nodes={filtered.picture} {revealed} />
   {/if}
 </Screen>
 

@@ -9,9 +9,12 @@
   import Loaded from '../components/Loaded.svelte';
   import Time from '../components/Time.svelte';
   import { isContainer, layerOf } from '../graph/layers.ts';
-  import { cloudOf } from '../graph/scene.ts';
+  import { serversOf } from '../graph/parts.ts';
+  import { cloudOf } from '../graph/places.ts';
   import { keysWhere, reachable } from '../overview/filter.ts';
   import { graph } from '../overview/graph.svelte.ts';
+  import NodeLink from '../overview/NodeLink.svelte';
+  import { kindOf } from '../overview/rows.ts';
   import { api } from '../shell/session.svelte.ts';
   import Causes from './Causes.svelte';
   import Clients from './Clients.svelte';
@@ -119,6 +122,13 @@
 {#if drifting}<Drift id={drifting} />{/if}
 {#if node.images}<Images images={node.images} />{/if}
 {#if provisioned && !cloudOf(id)}<Inspection {node} />{/if}
+{#each serversOf(node, graph.nodes).filter(({ outline }) => !outline) as server (server.id)}
+  <section aria-label="Server {server.name}">
+    <h3>Server</h3>
+    <p><NodeLink id={server.id} /> <small class="muted">{kindOf(server)}, {server.detail}</small></p>
+    <Inspection node={server} />
+  </section>
+{/each}
 <Neighbours title="Not ready" team={node.team} entries={entriesOf(troubled)} />
 {#if operations.length || history.error}
   <section aria-label="Operations" tabindex="-1">

@@ -4,7 +4,7 @@
   import type { TopologyNode } from '../api/types.gen.ts';
   import Copy from '../components/Copy.svelte';
   import { isContainer } from '../graph/layers.ts';
-  import { cloudOf } from '../graph/scene.ts';
+  import { cloudOf } from '../graph/places.ts';
   import { applicationPage, environmentPage, nodePage } from '../overview/links.ts';
   import NodeLink from '../overview/NodeLink.svelte';
   import { href } from '../shell/address.svelte.ts';

@@ -3,6 +3,7 @@
   import { nameOf } from '../api/client.ts';
   import type { TopologyNode } from '../api/types.gen.ts';
   import Health from '../components/Health.svelte';
+  import { hasFailedPart } from '../graph/parts.ts';
   import { graph } from '../overview/graph.svelte.ts';
   import Marks from '../overview/Marks.svelte';
   import { kindOf } from '../overview/rows.ts';
@@ -41,6 +42,8 @@
         {:else if node}
           {#if warned && node.health === 'Ready'}
             <Health value="Degraded" label="Ready, with a warning" />
+          {:else if hasFailedPart(node, graph.nodes)}
+            <Health value="Failed" />
           {:else}
             <Health value={node.health} />
           {/if}

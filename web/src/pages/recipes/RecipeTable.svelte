@@ -1,6 +1,7 @@
 <!-- @component Lists recipes with their templates and the number of their resources. -->
 <script lang="ts">
   import { clip } from '../../forms/text.ts';
+  import { withShortDigest } from '../../graph/versions.ts';
   import { href } from '../../shell/address.svelte.ts';
   import { topology } from '../../shell/session.svelte.ts';
   import Table from '../catalog/Table.svelte';
@@ -40,7 +41,12 @@
       {/if}
       {#if recipe.inPack}<small>from pack {recipe.source.name}{recipe.heldVersion ? ' (held)' : ''}</small>{/if}
     </td>
-    <td><code>{clip(recipe.templatePath)}</code><small>{recipe.templateKind} {clip(recipe.templateVersion)}</small></td>
+    <td>
+      <code title={clip(recipe.templatePath)}>{clip(withShortDigest(recipe.templatePath))}</code><small>
+        {recipe.templateKind}
+        {clip(recipe.templateVersion)}
+      </small>
+    </td>
     <td>{topology.snapshots ? copies.flatMap(usersOf).length : ''}</td>
   {/snippet}
 </Table>
