@@ -3,6 +3,7 @@
   import { nameOf } from '../api/client.ts';
   import type { Explanation } from '../api/types.gen.ts';
   import NodeLink from '../overview/NodeLink.svelte';
+  import { withoutRepeats } from './chain.ts';
   import NextStep from './NextStep.svelte';
 
   let { explanation }: { explanation: Explanation } = $props();
@@ -12,7 +13,7 @@
   <p class="sentence">{explanation.chain[0]?.message}</p>
 {:else}
   <ol aria-label="Chain of causes">
-    {#each explanation.chain as { id, kind, name, reason, message }, i (i)}
+    {#each withoutRepeats(explanation.chain) as { id, kind, name, reason, message }, i (i)}
       {const label = $derived(`${nameOf(kind)} ${name ?? ''}`.trim())}
       <li>
         <strong>
