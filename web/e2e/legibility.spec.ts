@@ -50,7 +50,7 @@ test('the picture of 25 workloads fits, with whole names and no link behind a ca
 
   await expect(box(page, 'telemetry-collector')).toContainText('used by 18');
   await box(page, 'telemetry-collector').click();
-  await expect.poll(() => faultsOf(page)).toEqual({ links: 50, cut: [], covering: [] });
+  await expect.poll(() => faultsOf(page)).toEqual({ links: 49, cut: [], covering: [] });
 });
 
 test('a failure stands out, and a selection shows what a card needs and what it affects', async ({ page, host }) => {

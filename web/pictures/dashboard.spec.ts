@@ -25,6 +25,10 @@ test('an application whose rollout is held', async ({ page, stack }) => {
     deployment('worker', 'orders', 'reports'),
   ];
   await stack.apply(objects.join('\n---\n'));
+  await stack.kubectl('-n', 'shop', 'expose', 'deployment', 'web', '--port=80');
+  await stack.kubectl('-n', 'shop', 'create', 'ingress', 'web', '--rule=shop.example.com/*=web:80');
+  await stack.kubectl('-n', 'shop', 'expose', 'deployment', 'api', '--port=80');
+  await stack.kubectl('-n', 'shop', 'set', 'env', 'deployment/web', 'API_URL=http://api');
   for (const name of ['web', 'api', 'worker']) await stack.radial('wait', `deployment/${name}`, '-n', 'shop');
   await stack.apply(recipe('queue', 'redisCaches', 'size: XL'));
   await stack.apply(deployment('worker', 'orders', 'reports', 'queue').replace(':1.4', ':1.5'));
@@ -33,6 +37,8 @@ test('an application whose rollout is held', async ({ page, stack }) => {
   await box(page, 'worker, Deployment').click();
   await expect(partsOf(page).panel).toContainText('must be one of');
   await expect(partsOf(page).panel).toContainText('held');
+  await expect(box(page, 'shop.example.com, Ingress')).toBeVisible();
+  await expect(page.locator('.graph-card.needed[data-health=Failed]')).toContainText('queue');
   await expectFinalLayout(page);
   await page.getByRole('button', { name: 'Fit', exact: true }).click();
   await page.mouse.move(0, 0);

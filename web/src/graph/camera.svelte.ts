@@ -51,7 +51,7 @@ export class Camera {
   reveal(main: Rect, context: Rect[] = []) {
     const all = boundsOf([main, ...context]);
     const fits = this.zoomFor(all) >= READABLE;
-    if (this.readable && contains(this.visible, fits ? all : main)) return;
+    if (this.readable && contains(this.visible, all)) return;
     if (fits) this.fit(all);
     else if (context.length) this.centerWithin(all, main, READABLE);
     else this.center(centerOf(main), Math.max(this.viewport.zoom, READABLE));

@@ -22,7 +22,7 @@ export interface Caption {
   marks?: ('drift' | 'plan')[];
 }
 
-/** The types whose names would fill a card. */
+/** The products behind the types of the bundled servers, whose own names would fill a card. */
 const products = new Map(
   Object.entries({
     postgresqldatabases: 'PostgreSQL',
@@ -31,6 +31,9 @@ const products = new Map(
     mongodatabases: 'MongoDB',
     rediscaches: 'Redis',
     rabbitmqqueues: 'RabbitMQ',
+    rabbitmq: 'RabbitMQ',
+    kafka: 'Kafka',
+    neo4jdatabases: 'Neo4j',
   }),
 );
 

@@ -40,9 +40,12 @@ function reroute(
   return links.map((link) => {
     if (budget < 0 || link.from === link.to || !needsDetour(link, cards)) return link;
     const [from, to] = [boxes.get(link.from)!, boxes.get(link.to)!];
-    const start = { x: from.x + from.width, y: centerOf(from).y };
-    const end = { x: to.x, y: centerOf(to).y };
-    const grid = new Grid({ ...start, x: start.x + CLEARANCE }, { ...end, x: end.x - CLEARANCE }, cards);
+    // A link leaves and reaches the sides of its cards that face each other.
+    const backward = to.x + to.width < from.x;
+    const start = { x: backward ? from.x : from.x + from.width, y: centerOf(from).y };
+    const end = { x: backward ? to.x + to.width : to.x, y: centerOf(to).y };
+    const step = backward ? -CLEARANCE : CLEARANCE;
+    const grid = new Grid({ ...start, x: start.x + step }, { ...end, x: end.x - step }, cards);
     const route = (budget -= grid.size) >= 0 && grid.search();
     return route ? redrawn(link, corners([start, ...route, end])) : link;
   });

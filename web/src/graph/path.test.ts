@@ -38,6 +38,9 @@ test('a failure that reaches a hub is not shown to affect all users of the hub',
   expect([affected.has('/telemetry-collector'), affected.has('/promotions')]).toEqual([true, false]);
 });
 
-test('a selected hub affects all its users', () => {
-  expect(impactOf('/telemetry-collector').affected.has('/promotions')).toBe(true);
+test('a selected hub affects all its users, by their own links to it', () => {
+  const impact = impactOf('/telemetry-collector');
+  const relationOf = (from: string, to: string) => impact.relationOfLink({ from, to, label: '' });
+  expect(relationOf('/promotions', '/telemetry-collector')).toBe('affected');
+  expect(relationOf('/storefront', '/promotions')).toBeUndefined();
 });

@@ -60,6 +60,9 @@ export class Impact {
 
   relationOfLink({ from, to }: Link): Relation | undefined {
     if (to === this.origin && this.affected.has(from)) return 'affected';
+    // The users of a selected hub have their own links to it, so the links among them would add nothing.
+    if (from !== this.origin && this.hubLinks.some((link) => link.from === from && link.to === this.origin))
+      return undefined;
     if (this.needed.has(to) && (from === this.origin || this.needed.has(from))) return 'needed';
     return this.affected.has(from) && this.affected.has(to) ? 'affected' : undefined;
   }

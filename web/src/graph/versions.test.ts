@@ -26,6 +26,7 @@ test.each([
   ['file:///recipes/queue.json', 'queue', ''],
   ['registry.example.com:5000/recipes/postgres:1.2', 'postgres', '1.2'],
   [`oci://example.com/charts/valkey${A}`, 'valkey', '@aaaaaaa'],
+  [`builtin:postgresql${A}`, 'postgresql', '@aaaaaaa'],
   ['git::https://example.com/modules.git', 'modules', ''],
   ['', '', ''],
 ])('the source of the recipe %s', (path, name, version) => {

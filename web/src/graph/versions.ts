@@ -55,7 +55,10 @@ export function imagesOf({ images = [] }: TopologyNode): string[] {
 
 /** Returns the name and the version in the path of a recipe. A file such as template.json is named by its folder. */
 export function sourceOf(path = ''): { name: string; version: string } {
-  const segments = path.split('/').filter(Boolean);
+  const segments = path
+    .replace(/^builtin:/, '')
+    .split('/')
+    .filter(Boolean);
   if (segments.length > 1 && /^(template|main|azuredeploy)\.\w+$/.test(segments.at(-1)!)) segments.pop();
   const last = segments.at(-1) ?? '';
   const { name, tag, digest } = parse(last);
