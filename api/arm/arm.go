@@ -226,6 +226,10 @@ type GraphResource struct {
 	Outline bool   `json:"outline,omitempty"`
 	// Stopped is as in a [TopologyNode], and is set only with [FoundParameter].
 	Stopped bool `json:"stopped,omitempty"`
+	// Application, Namespace and Owner are as in a [TopologyNode] too, and are set only with [FoundParameter].
+	Application string `json:"application,omitempty"`
+	Namespace   string `json:"namespace,omitempty"`
+	Owner       string `json:"owner,omitempty"`
 }
 
 // These are the values of [GraphResource.Health]. It equals [TopologyNode.OverallHealth], except that a graph writes

@@ -41,6 +41,8 @@ type Cause struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name,omitempty"`
+	// Owner is set for the resource that Radial keeps for a workload or a Recipe.
+	Owner Owner `json:"owner,omitzero"`
 	// Reason identifies the kind of problem for scripts, and Message describes it.
 	Reason  string `json:"reason"`
 	Message string `json:"message"`

@@ -1,4 +1,5 @@
-// Package step names the reasons for which a running step of a deployment or a stack reports again.
+// Package step names the reasons for which a running step of a deployment or a stack reports again, and says what a line of
+// an operation's log means to a person who waits.
 package step
 
 // Reason is the field reason of an event in an operation's log. It is empty if the step only starts or ends.

@@ -15,7 +15,7 @@ func driftIn(first *link) (all []arm.Cause) {
 	for l := first; l != nil; l = l.cause {
 		if r := l.resource; r != nil && !l.hidden {
 			at := func(name string) string { return core.StringAt(r.Properties, "status", "drift", name) }
-			all = withDrift(all, driftCause(arm.Cause{ID: r.ID, Kind: r.Type, Name: r.Name}, at("summary"), at("repairStopped")))
+			all = withDrift(all, driftCause(causeOf(r), at("summary"), at("repairStopped")))
 		}
 		for _, c := range l.drift {
 			all = withDrift(all, c)

@@ -115,13 +115,13 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 	resource := q.followPaired(ctx, p, &l, r.Status.Resource)
 	switch {
 	case failing && resource.failing() && resource.Reason != ReasonNotFound:
-		return l.because(ready.Reason, "its resource is not ready"+note, resource)
+		return l.because(ready.Reason, resourceNotReady+note, resource)
 	case reason == radapp.ReasonProvisioningFailed && refusedAsInvalid(r):
 		return l.fails(reason, ready.Message, "correct the Recipe; radial resource-type show "+typeOf(r)+" lists its valid parameters")
 	case failing:
 		return conditionProblem(l, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 	case resource.failing():
-		return l.because("ResourceNotReady", "it was provisioned, but its resource is not ready now", resource)
+		return l.because(reasonResourceNotReady, "it was provisioned, but "+resourceNotReady+" now", resource)
 	}
 
 	servers := q.examineServers(ctx, p, l.object, r)

@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/reference"
+	steps "github.com/radial-project/radial/internal/core/step"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/extension"
@@ -67,7 +68,7 @@ func (q *inquiry) examineResource(ctx context.Context, p path, l link, id core.I
 	case len(operations) > 0:
 		l.operation = &operations[0]
 	}
-	l.ID, l.Kind, l.Name, l.resource = r.ID, r.Type, r.Name, r
+	l.Cause, l.resource = causeOf(r), r
 	q.noteAbandoned(abandonedBy(id, r))
 	q.noteWarnings(warningsOf(r))
 	q.noteWarnings(pendingDeletionOf(r))
@@ -147,7 +148,7 @@ func connection(name string, target *link) *link {
 	if name == "" || target.ready {
 		return target
 	}
-	l := link{Cause: arm.Cause{Kind: "Connection", Name: name}, err: target.err}
+	l := link{Cause: arm.Cause{Kind: kindConnection, Name: name}, err: target.err}
 	return l.because("ConnectionNotReady", "it needs "+Describe(target.Cause), target)
 }
 
@@ -161,8 +162,8 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 		return l.because(reasonStateUnknown, "it was provisioned, but its objects cannot be examined", output.cause)
 	case output != nil && (dependency == nil || !symptoms[output.root().Reason]):
 		if output.Reason == ReasonNotFound {
-			output.nextStep = "create it again with radial drift repair, or by running the recipe again, for example by changing a tag of the " +
-				"resource (docs/guides/offer-a-type.md)"
+			output.nextStep = "restore it with radial drift repair " + id.Name() + " -g " + id.Group() +
+				", or by running the recipe again (docs/guides/drift.md)"
 		}
 		return l.because("OutputNotReady", "it is provisioned, but one of its objects is not ready", output)
 	case all.owner.failing() && r.Owner.Kind != "Recipe":
@@ -285,7 +286,7 @@ func (q *inquiry) describeProgress(ctx context.Context, op arm.Operation) string
 	last, err := read(ctx, q, "log "+op.Name, func(ctx context.Context) (string, error) { return q.Plane.LastMessage(ctx, op.Name) })
 	if err != nil {
 		q.skip("the log of operation " + op.Name + ": " + err.Error())
-	} else if last != "" {
+	} else if steps.Progress(last) != "" { // A step of a template says nothing about why the operation lasts.
 		progress += ", and last reported: " + last
 	}
 	return progress
@@ -336,7 +337,7 @@ func failedOperation(op arm.Operation, all parts, outdated bool) *link {
 		}
 	}
 	for _, d := range all.dependencies {
-		if d.Kind == "Connection" && inner.Target == reference.ConnectionPath(d.Name) {
+		if d.Kind == kindConnection && inner.Target == reference.ConnectionPath(d.Name) {
 			root.cause = d
 		}
 	}

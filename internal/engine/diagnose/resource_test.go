@@ -51,7 +51,7 @@ func (p plane) Operations(_ context.Context, id core.ID, _ int) ([]arm.Operation
 }
 
 func (plane) LastMessage(context.Context, string) (string, error) {
-	return "it creates the server", nil
+	return "waiting for the server", nil
 }
 
 func objectID(group, kind, name string) core.ID {
@@ -99,7 +99,7 @@ func TestResourceIsFollowedToItsRootCause(t *testing.T) {
 		"all outputs exist":      {stored{state: succeeded, outputs: []core.ID{objectID("", "ConfigMap", "settings")}}, root{}},
 		"a finished Job is gone": {stored{state: succeeded, outputs: []core.ID{objectID("batch", "Job", "migrate")}}, root{}},
 		"an output was deleted": {stored{state: succeeded, outputs: []core.ID{objectID("", "ConfigMap", "gone")}},
-			root{Reason: "NotFound", Object: "ConfigMap shop/gone", Next: "running the recipe again"}},
+			root{Reason: "NotFound", Object: "ConfigMap shop/gone", Next: "radial drift repair db -g "}},
 		"an output is not ready": {stored{state: succeeded, outputs: server}, unavailable},
 		"a load balancer has no address": {stored{state: succeeded, outputs: []core.ID{objectID("", "Service", "s")}},
 			root{Reason: "LoadBalancerPending", Object: "Service shop/s", Next: "load balancer"}},
@@ -108,7 +108,7 @@ func TestResourceIsFollowedToItsRootCause(t *testing.T) {
 		"the operation is queued": {stored{state: updating, operations: []arm.Operation{operation(0)}},
 			root{Reason: "OperationQueued", Object: "Operation op", Next: "workers"}},
 		"the operation runs": {stored{state: updating, operations: []arm.Operation{running}},
-			root{Reason: "OperationRunning", Object: "Operation op", Says: "last reported: it creates the server", Next: "radial wait"}},
+			root{Reason: "OperationRunning", Object: "Operation op", Says: "last reported: waiting for the server", Next: "radial wait"}},
 		"the operation waits for an output": {stored{state: updating, outputs: server, operations: []arm.Operation{running}}, unavailable},
 		"the operation is a retry": {stored{state: updating, operations: append([]arm.Operation{running}, inServer(core.CodeForbidden)...)},
 			root{Reason: "AuthorizationFailed", Object: "Template resource server", Says: "tried again", Next: "grant"}},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -35,15 +36,26 @@ func (o Object) Kubectl(verb string) string {
 // readEvents is the next step for a problem that has no better one.
 func (o Object) readEvents() string { return "read its events: " + o.Kubectl("describe") }
 
-func objectOf(c arm.Cause) Object { return Object{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name} }
+// objectOf returns the subject of a link as its user knows it.
+func objectOf(c arm.Cause) Object {
+	switch {
+	case c.Owner.Kind != "":
+		return Object{Kind: c.Owner.Kind, Namespace: c.Owner.Namespace, Name: c.Owner.Name}
+	case core.IsApplication(c.Kind):
+		return Object{Kind: "Application", Name: c.Name}
+	case core.IsEnvironment(c.Kind):
+		return Object{Kind: "Environment", Name: c.Name}
+	}
+	return Object{Kind: c.Kind, Namespace: c.Namespace, Name: c.Name}
+}
 
 // Describe names the subject of a link, as in "Deployment shop/web".
 func Describe(c arm.Cause) string { return objectOf(c).String() }
 
-// Text formats an explanation for a terminal: one line for each link, and then the next step.
+// Text formats an explanation for a terminal: one line for each subject of the chain, and then the next step.
 func Text(e arm.Explanation) string {
 	var b strings.Builder
-	for i, c := range e.Chain {
+	for i, c := range shorten(e.Chain) {
 		switch {
 		case e.Ready:
 			fmt.Fprintf(&b, "%s is ready: %s\n", Describe(c), c.Message)
@@ -102,5 +114,6 @@ func bound(text string) string { return v1alpha1.Clean(Clean(text)) }
 
 func boundCause(c arm.Cause) arm.Cause {
 	c.Kind, c.Namespace, c.Name, c.Reason, c.Message = bound(c.Kind), bound(c.Namespace), bound(c.Name), bound(c.Reason), bound(c.Message)
+	c.Owner.Namespace, c.Owner.Name = bound(c.Owner.Namespace), bound(c.Owner.Name)
 	return c
 }

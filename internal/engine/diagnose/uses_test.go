@@ -45,7 +45,7 @@ func usedObjects(t *testing.T, uses string) workloadtest.Cluster {
 }
 
 func TestUsesLeadToTheWorkloadBehindADatabase(t *testing.T) {
-	down := workloadtest.Root{Reason: "PodsUnavailable", Object: "StatefulSet shop/sql", Says: "Connection it"}
+	down := workloadtest.Root{Reason: "PodsUnavailable", Object: "StatefulSet shop/sql", Says: "something that it uses"}
 	for uses, want := range map[string]workloadtest.Root{
 		"workload:sql": down, "db": down, "shop/db": down, "workload:api": down,
 		"workload:peer": {}, "workload:absent": {}, "absent": {}, "provisioned": {},

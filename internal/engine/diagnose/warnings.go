@@ -18,7 +18,9 @@ func warningsOf(r *arm.Resource) (all []arm.Cause) {
 		{"noVolume", radapp.ConditionNoVolume}, {"refused", radapp.ConditionChangeRefused}, {"recipeWarning", radapp.ConditionRecipeWarning},
 	} {
 		if message := core.StringAt(r.Properties, "status", w.field); message != "" {
-			all = append(all, arm.Cause{ID: r.ID, Kind: r.Type, Name: r.Name, Reason: w.reason, Message: message})
+			c := causeOf(r)
+			c.Reason, c.Message = w.reason, message
+			all = append(all, c)
 		}
 	}
 	return all

@@ -133,7 +133,7 @@ func adoptionProblem(l link, w *workload.Workload, a workload.Assessment, connec
 	case c.Reason == radapp.ReasonConnectionFailed && cause.failing():
 		return l.because(c.Reason, prefix+"the data of a connection cannot be read", cause)
 	case provisioningReasons[c.Reason] && paired.failing() && paired.Reason != ReasonNotFound:
-		return l.because(c.Reason, prefix+"its resource is not ready", paired)
+		return l.because(c.Reason, prefix+resourceNotReady, paired)
 	}
 	problem := conditionProblem(l, c, cmp.Or(w.Intent.Environment, a.Status.Defaults.Environment))
 	if problem.Message = prefix + problem.Message; c.Reason == radapp.ReasonRecipeNotFound {

@@ -88,6 +88,7 @@ export interface Cause {
   kind: string;
   namespace?: string;
   name?: string;
+  owner?: Owner;
   reason: string;
   message: string;
 }

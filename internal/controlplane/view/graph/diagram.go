@@ -55,12 +55,15 @@ var planColors = map[string]string{
 func newDiagram(nodes []arm.GraphResource) diagram {
 	d := diagram{groups: map[string][]box{}, colors: maps.Clone(healthColors)}
 	numbers := make(map[string]int, len(nodes))
-	add := func(id, health string) int {
+	add := func(id, owner, health string) int {
 		key := strings.ToLower(id)
 		if _, exists := numbers[key]; !exists {
 			name, kind, err := NameAndType(id)
 			if err != nil {
 				name = id
+			}
+			if ownerKind, _, isOwned := strings.Cut(owner, "/"); isOwned && IsContainer(kind) {
+				kind = ownerKind
 			}
 			group, number := groupOf(key), len(numbers)
 			d.groups[group], numbers[key] = append(d.groups[group], box{number, name, kind, health}), number
@@ -68,7 +71,7 @@ func newDiagram(nodes []arm.GraphResource) diagram {
 		return numbers[key]
 	}
 	for _, n := range nodes {
-		add(n.ID, healthOf(n))
+		add(n.ID, n.Owner, healthOf(n))
 		if color, ok := planColors[n.Health]; ok {
 			d.colors[n.Health] = color
 		}
@@ -76,7 +79,7 @@ func newDiagram(nodes []arm.GraphResource) diagram {
 	for i, n := range nodes {
 		for _, c := range n.Connections {
 			if c.Direction == Outbound {
-				d.arrows = append(d.arrows, arrow{i, add(c.ID, arm.HealthUnknown), c.Name, c.Kind == arm.EdgeFound})
+				d.arrows = append(d.arrows, arrow{i, add(c.ID, "", arm.HealthUnknown), c.Name, c.Kind == arm.EdgeFound})
 			}
 		}
 	}

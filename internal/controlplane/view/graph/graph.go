@@ -101,6 +101,7 @@ func addOutbound(node *arm.GraphResource, source store.Node, e store.GraphEdge, 
 func Equal(a, b arm.GraphResource) bool {
 	return a.ID == b.ID && a.ProvisioningState == b.ProvisioningState && a.Health == b.Health && a.HealthReason == b.HealthReason &&
 		a.Incomplete == b.Incomplete && a.Team == b.Team && a.Outline == b.Outline && a.Stopped == b.Stopped &&
+		a.Application == b.Application && a.Namespace == b.Namespace && a.Owner == b.Owner &&
 		slices.Equal(a.Connections, b.Connections) && slices.Equal(a.OutputResources, b.OutputResources)
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -94,12 +95,29 @@ func (s *Service) Database(ctx context.Context, id core.ID) (d arm.Database, _ e
 		return d, err
 	}
 
-	if err := s.addServers(ctx, &d, id); err != nil {
+	if err := s.addServers(ctx, &d, s.holderOfPods(ctx, stored)); err != nil {
 		d.Skipped = append(d.Skipped, core.AsError(err).Message)
 	}
 	d.Product, d.Version = identify(id.Type(), d.Image)
 	d.Product = cmp.Or(d.Product, path.Base(id.Type()))
 	return d, nil
+}
+
+// holderOfPods returns the workload that serves an adopted database, if the caller may read it, and otherwise the database.
+func (s *Service) holderOfPods(ctx context.Context, database core.Resource) core.ID {
+	connections := graph.URLConnections(database.Properties)
+	if !resource.IsExisting(database) || len(connections) != 1 || connections[0].Namespace != "" {
+		return database.ID
+	}
+
+	server, _, err := s.Store.Get(ctx, database.ID.Scope().Resource("Applications.Core/containers", connections[0].Host))
+	if err != nil {
+		return database.ID
+	}
+	if !auth.Viewer(ctx)(server.ID) || server.Owner.ClusterNamespace() != database.Owner.ClusterNamespace() {
+		return database.ID
+	}
+	return server.ID
 }
 
 func staysOnSharedServer(o core.Output) bool {

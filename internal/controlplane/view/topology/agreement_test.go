@@ -3,6 +3,7 @@
 package topology_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -61,13 +62,18 @@ func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 		if got := describe(read(), id); got != want {
 			t.Errorf("the graph has %q for %s, want %q", got, id, want)
 		}
-		command := exec.Command(proctest.Program(t, "radial"), "env", "graph", "default", "--server", f.URL)
+		command := exec.Command(proctest.Program(t, "radial"), "env", "graph", "default", "-o", "json", "--server", f.URL)
 		command.Env = append(os.Environ(), "HOME="+t.TempDir(), "RADIAL_CONTEXT=")
-		out, err := command.CombinedOutput()
-		name := core.MustParseID(id)
-		block := fmt.Sprintf("Name: %s (%s)\nGroup: bank\nHealth: %s\n", name.Name(), name.Type(), want)
-		if !strings.Contains(string(out), block) {
-			t.Errorf("the command line printed (error: %v):\n%s\nwant:\n%s", err, out, block)
+		out, err := command.Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var printed arm.Graph
+		if err := json.Unmarshal(out, &printed); err != nil {
+			t.Fatal(err)
+		}
+		if got := describe(printed.Resources, id); got != want {
+			t.Errorf("the command line has %q for %s, want %q", got, id, want)
 		}
 	}
 	why := func(id, want string) {

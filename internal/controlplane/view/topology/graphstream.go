@@ -173,7 +173,8 @@ func (g *graphEncoder) draw(seen sight) (arm.GraphResource, error) {
 	setHealth(&n, *seen.overall)
 	r.setRoles(&n)
 	if g.found {
-		n.Team, n.Stopped = seen.node.team, seen.view.subject.own.stopped
+		seen.node.locate(&n)
+		n.Stopped = seen.view.subject.own.stopped
 	}
 	if isOutline {
 		reduceToOutline(&n, *seen.overall)

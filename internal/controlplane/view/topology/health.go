@@ -37,10 +37,20 @@ func isWorse(value, than string) bool {
 // subject is what [overallHealth] needs to know about a node, in the form in which a viewer sees it. It is immutable.
 type subject struct {
 	key, name, kind, layer string
-	own                    health
+	// owner is as in [arm.TopologyNode].
+	owner string
+	own   health
 	// uses holds the keys of the nodes that it has edges to, and needs the ids of those among them that must exist.
 	uses, needs []string
 	memberOf    unique.Handle[filter]
+}
+
+// title names a node in a reason, as the Kubernetes object that it represents if there is one.
+func (s *subject) title() string {
+	if kind, name, isOwned := strings.Cut(s.owner, "/"); isOwned {
+		return kind + " " + name
+	}
+	return s.name + " (" + s.kind + ")"
 }
 
 // surroundings are the facts about other nodes that affect one. They cover only the nodes that the viewer may see.
@@ -59,9 +69,9 @@ func overallHealth(s *subject, around surroundings) Health {
 	h := Health{s.own.value, s.own.reason}
 	switch c := around.cause; {
 	case c != nil && c.own.outline:
-		h = Health{arm.HealthDegraded, fmt.Sprintf("It uses %s (%s), which is %s. Its team can see why.", c.name, c.kind, c.own.value)}
+		h = Health{arm.HealthDegraded, fmt.Sprintf("It uses %s, which is %s. Its team can see why.", c.title(), c.own.value)}
 	case c != nil:
-		h = Health{arm.HealthDegraded, fmt.Sprintf("It uses %s (%s), which has failed: %s", c.name, c.kind, c.own.reason)}
+		h = Health{arm.HealthDegraded, fmt.Sprintf("It uses %s, which has failed: %s", c.title(), c.own.reason)}
 	case s.own.dangling:
 		h.Value = arm.HealthDegraded
 	case around.missing != "" && h.Value == arm.HealthReady:

@@ -66,7 +66,8 @@ type sharedFields struct {
 // newView returns a form of the node with its own health.
 func (n *node) newView(described arm.TopologyNode, h health, warning string) view {
 	s := &subject{
-		key: n.key, name: described.Name, kind: described.Type, layer: described.Layer, own: h, uses: targetsOf(described.Edges),
+		key: n.key, name: described.Name, kind: described.Type, owner: described.Owner, layer: described.Layer,
+		own: h, uses: targetsOf(described.Edges),
 		memberOf: unique.Make(filter{application: strings.ToLower(described.Application), environment: strings.ToLower(described.Environment)}),
 	}
 	if n.record != nil {

@@ -73,7 +73,7 @@ func (n *node) outlineSubject() *subject {
 	full := n.full.subject
 	isDegradedByFailure := n.overall.Value == arm.HealthDegraded && !full.own.dangling
 	return &subject{
-		key: n.key, name: full.name, kind: full.kind, layer: full.layer, memberOf: unique.Make(filter{}),
+		key: n.key, name: full.name, kind: full.kind, owner: full.owner, layer: full.layer, memberOf: unique.Make(filter{}),
 		own: health{
 			value: n.overall.Value, outline: true,
 			broken: !isSummary(full.layer) && (n.overall.Value == arm.HealthFailed || isDegradedByFailure),
@@ -143,7 +143,7 @@ func withoutEdgesFrom(g store.Graph, ids map[string]bool) store.Graph {
 // reduceToOutline leaves of a graph's node what an outline has. Its connections must be those of an outline already.
 func reduceToOutline(n *arm.GraphResource, overall Health) {
 	*n = arm.GraphResource{
-		ID: n.ID, Name: n.Name, Type: n.Type, Team: n.Team, Outline: true,
+		ID: n.ID, Name: n.Name, Type: n.Type, Team: n.Team, Outline: true, Application: n.Application, Namespace: n.Namespace, Owner: n.Owner,
 		Connections: n.Connections, Incomplete: n.Incomplete, OutputResources: []arm.GraphOutput{},
 	}
 	setHealth(n, Health{Value: overall.Value})

@@ -144,7 +144,8 @@ func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yi
 				nodes[i].record.setRoles(&n)
 			}
 			if nodes[i] != nil && found {
-				n.Team, n.Stopped = nodes[i].team, nodes[i].full.subject.own.stopped
+				nodes[i].locate(&n)
+				n.Stopped = nodes[i].full.subject.own.stopped
 			}
 			if outlined[n.ID] {
 				reduceToOutline(&n, nodes[i].overall)
@@ -152,6 +153,13 @@ func (h *Hub) Graph(ctx context.Context, root core.ID, found bool) (each func(yi
 			return yield(n)
 		})
 	}, nil
+}
+
+// locate gives a graph's node the team, the application and the owner of a resource.
+func (n *node) locate(in *arm.GraphResource) {
+	o := n.outline(Health{})
+	in.Team, in.Application = o.Team, o.Application
+	in.Namespace, in.Owner = o.Namespace, o.Owner
 }
 
 // setHealth sets the health of a graph's node. The released form of a graph has another word for Ready.

@@ -165,7 +165,7 @@ func (a *answer) addSubject(nodes []*node, t *tracker, r rights, id string) {
 		}
 		d, h := n.describe(r), t.healthOf(n.key)
 		if member == worst {
-			a.cause = strings.TrimSuffix(cmp.Or(d.Resource, d.ID), recipeSuffix)
+			a.cause = strings.TrimSuffix(cmp.Or(d.Resource, n.resourceFor(member), d.ID), recipeSuffix)
 		}
 		if member.layer == arm.LayerWorkload || member.layer == arm.LayerResource {
 			report.Members = append(report.Members, arm.MemberHealth{
@@ -176,6 +176,16 @@ func (a *answer) addSubject(nodes []*node, t *tracker, r rights, id string) {
 	}
 	slices.SortFunc(report.Members, func(x, y arm.MemberHealth) int { return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.ID, y.ID)) })
 	a.Value = append(a.Value, report)
+}
+
+// resourceFor returns the id of the resource through which a caller below the plane sees a node as a subject, or "".
+func (n *node) resourceFor(s *subject) string {
+	for _, v := range n.views {
+		if v.subject == s && n.record == nil {
+			return v.requires.String()
+		}
+	}
+	return ""
 }
 
 // describe decodes the form in which the readers of the plane see a node. Other callers get only its id, unless it is a

@@ -38,6 +38,8 @@ type podProblems struct {
 	owner    *unstructured.Unstructured
 	byPod    map[string]string
 	reported map[string]bool
+	// unscheduled is the name of the pod whose wait for a node was the latest report, or "".
+	unscheduled string
 }
 
 // watchPods reports why a workload's pods are not running, which its own status does not show. The returned
@@ -92,6 +94,10 @@ func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, repo
 	}
 	delete(p.byPod, pod.GetName())
 	problem := workload.ProblemOf(pod)
+	if problem == nil && !deleted && p.unscheduled == pod.GetName() && core.StringAt(pod.Object, "spec", "nodeName") != "" {
+		p.unscheduled = ""
+		report("pod " + pod.GetName() + " has a node and is starting")
+	}
 	if problem == nil || deleted || len(p.byPod) >= maxPodProblems {
 		return
 	}
@@ -107,7 +113,10 @@ func (p *podProblems) observe(pod *unstructured.Unstructured, deleted bool, repo
 	}
 	p.byPod[pod.GetName()] = text
 	if !p.reported[reason] && len(p.reported) < maxPodProblems {
-		p.reported[reason] = true
+		p.reported[reason], p.unscheduled = true, ""
+		if problem.Container == "" {
+			p.unscheduled = pod.GetName()
+		}
 		report(text)
 	}
 }

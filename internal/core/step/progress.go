@@ -1,0 +1,53 @@
+package step
+
+import "strings"
+
+// notReady precedes the reason for which a run waits for an object, in a line of its log.
+const notReady = "not ready: "
+
+// causes maps the words in the reason for a wait to what the run waits for. The first match counts. Kubernetes writes a part of each
+// reason, so it has no code.
+var causes = []struct{ words, progress string }{
+	{"has a node and is starting", "waiting for its pod to start"},
+	{"PersistentVolumeClaim", "waiting for the volume"},
+	{"persistentvolumeclaim", "waiting for the volume"},
+	{"volume node affinity", "waiting for a node that can use the volume"},
+	{"it is not scheduled", "waiting for a node that can run its pod"},
+	{"cannot pull its image", "waiting for its image, which cannot be pulled"},
+	{"resizing the PVCs", "waiting for the volume to grow"},
+	{" to grow to ", "waiting for the volume to grow"},
+	{"has grown", "waiting for the volume to grow"},
+	{"for the Job to complete", "waiting for its Job to complete"},
+	{"of an earlier run is still running", "waiting for the Job of an earlier run"},
+	{"give the load balancer an address", "waiting for the address of the load balancer"},
+	{"waiting for its operator", "waiting for its operator"},
+}
+
+// Progress says in a few words what a line of an operation's log means to a person who waits for that operation. It returns "" for a
+// line that only records a step or a warning.
+func Progress(line string) string {
+	_, reason, waits := strings.Cut(line, notReady)
+	switch {
+	case strings.HasPrefix(line, "warning: "), strings.HasPrefix(reason, "warning: "):
+		return ""
+	case waits:
+		return progressOfWait(reason)
+	case strings.HasPrefix(line, "fetching "):
+		return "running its recipe"
+	case strings.HasPrefix(line, "waiting for "), strings.HasPrefix(line, "stopping the pods "), line == "building the image":
+		return line
+	}
+	return ""
+}
+
+func progressOfWait(reason string) string {
+	for _, c := range causes {
+		if strings.Contains(reason, c.words) {
+			return c.progress
+		}
+	}
+	if strings.HasPrefix(reason, "pod ") {
+		return "waiting for " + reason
+	}
+	return reason
+}

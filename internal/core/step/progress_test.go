@@ -1,0 +1,28 @@
+package step
+
+import "testing"
+
+func TestProgressHasWaitsAndOmitsSteps(t *testing.T) {
+	const unscheduled = "not ready: pod db-0: it is not scheduled: 0/3 nodes are available: "
+	for line, want := range map[string]string{
+		"continuing without earlierServer, which is optional and does not exist": "",
+		"Succeeded  server (apps/StatefulSet@v1)  1.2s":                          "",
+		"warning: the Terraform state was reset":                                 "",
+		"not ready: warning: Radial may not list the namespace's limits":         "",
+
+		unscheduled + "pod has unbound immediate PersistentVolumeClaims.":          "waiting for the volume",
+		unscheduled + `persistentvolumeclaim "data" not found.`:                    "waiting for the volume",
+		unscheduled + "3 Insufficient cpu.":                                        "waiting for a node that can run its pod",
+		"not ready: pod db-0 has a node and is starting":                           "waiting for its pod to start",
+		"not ready: pod db-0: container db cannot pull its image (ErrImagePull)":   "waiting for its image, which cannot be pulled",
+		"not ready: pod db-0: container db exited with code 1":                     "waiting for pod db-0: container db exited with code 1",
+		"Running  init (batch/Job@v1): not ready: waiting for the Job to complete": "waiting for its Job to complete",
+		"not ready: the role assignment has not spread yet":                        "the role assignment has not spread yet",
+		"fetching registry.example/recipes/postgresql@sha256:0123":                 "running its recipe",
+		"building the image": "building the image",
+	} {
+		if got := Progress(line); got != want {
+			t.Errorf("%q means %q, want %q", line, got, want)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package diagnose
+
+import (
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core/workload"
+)
+
+const (
+	kindConnection = "Connection"
+	// resourceNotReady is the clause with which the link of a workload or a Recipe leaves the rest to the link of its resource.
+	resourceNotReady = "its resource is not ready"
+	// reasonResourceNotReady means that a Recipe has no problem but that of its resource.
+	reasonResourceNotReady = "ResourceNotReady"
+)
+
+// RepresentedBy returns the workload or the Recipe for which Radial keeps a resource. It is zero if there is none, or none any longer.
+func RepresentedBy(r *arm.Resource) arm.Owner {
+	if r.Owner == nil || r.Tags[radapp.TagRetained] != "" {
+		return arm.Owner{}
+	}
+	if r.Owner.Kind != "Recipe" && workload.KindNamed(r.Owner.Kind) == nil {
+		return arm.Owner{}
+	}
+	return *r.Owner
+}
+
+// causeOf returns a cause that names a resource.
+func causeOf(r *arm.Resource) arm.Cause {
+	return arm.Cause{ID: r.ID, Kind: r.Type, Name: r.Name, Owner: RepresentedBy(r)}
+}
+
+// shorten returns a chain in which each workload and each Recipe appears once. The data has one link for such an object and one for its
+// resource, and before a workload that another uses, one for the annotation.
+func shorten(chain []arm.Cause) (short []arm.Cause) {
+	for i, c := range chain {
+		if c.Kind == kindConnection && i+1 < len(chain) && workload.KindNamed(objectOf(chain[i+1]).Kind) != nil {
+			continue
+		}
+
+		last := len(short) - 1
+		switch {
+		case last < 0 || objectOf(short[last]) != objectOf(c) || c.Owner == short[last].Owner:
+			short = append(short, c)
+		case c.Owner == arm.Owner{}: // The link of the resource has only led to this one.
+			short[last] = c
+		default:
+			short[last].Message = joinMessages(short[last], c, i == len(chain)-1)
+		}
+	}
+	return short
+}
+
+// joinMessages returns the message of a workload or a Recipe with what the link of its resource adds.
+func joinMessages(object, resource arm.Cause, isRootCause bool) string {
+	switch {
+	case object.Reason == reasonResourceNotReady:
+		return resource.Message
+	case strings.Contains(object.Message, resourceNotReady):
+		return strings.Replace(object.Message, resourceNotReady, resource.Message, 1)
+	case isRootCause:
+		return object.Message + ": " + resource.Message
+	}
+	return object.Message
+}
