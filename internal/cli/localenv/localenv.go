@@ -110,10 +110,15 @@ func inList(name, before, after string) (listed, bare bool) {
 	return inURL && !strings.Contains(entry, "@") && (ends || hasPort || after[0] == '/'), false
 }
 
-// Bare returns the names of the variables that list a host without a port. They lead to it only if its ports keep their numbers.
+// Bare returns the names of the variables that have a host without a port, also in no other variable. They lead to it only if its ports
+// keep their numbers.
 func Bare(variables map[string]string, namespace string, host Host) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		if slices.ContainsFunc(mentions(name, variables[name], namespace), func(m mention) bool { return m.bare && m.Host == host }) {
+		isBare := func(m mention) bool {
+			isAlone := m.end-m.start == len(variables[name]) && len(portsOf(variables, name)) == 0
+			return m.Host == host && (m.bare || isAlone)
+		}
+		if slices.ContainsFunc(mentions(name, variables[name], namespace), isBare) {
 			names = append(names, name)
 		}
 	}
@@ -149,6 +154,9 @@ func Rewrite(variables map[string]string, namespace string, ports Ports, address
 		switch {
 		case len(found) == 1 && !found[0].bare && found[0].end-found[0].start == len(value):
 			rewritten[name], ok = rewriteHost(variables, rewritten, name, ports[found[0].Host])
+			if address := addresses[found[0].Host]; address != "" && len(portsOf(variables, name)) == 0 {
+				rewritten[name], ok = address, true
+			}
 		case len(found) > 0:
 			rewritten[name], ok = rewriteText(value, found, ports, addresses)
 		}
@@ -159,22 +167,40 @@ func Rewrite(variables map[string]string, namespace string, ports Ports, address
 	return rewritten, unclear
 }
 
-// rewriteHost rewrites the ports that belong to a variable with only a host, such as DB_PORT and DB_ADMINPORT for DB_HOST,
-// and returns its own value. DB_READHOST shares those ports, and thus leads to the same server.
-func rewriteHost(variables, rewritten map[string]string, name string, local map[int]int) (value string, ok bool) {
+// portsOf returns the names of the ports that belong to a variable with only a host, such as DB_PORT and DB_ADMINPORT for DB_HOST. Each
+// maps to true if that is its own host, and to false if it only shares the port, as DB_READHOST does. Case does not matter.
+func portsOf(variables map[string]string, name string) map[string]bool {
+	name = strings.ToUpper(name)
 	prefix, primary := name[:strings.LastIndexByte(name, '_')+1], false
-	for _, suffix := range hostSuffixes {
-		if own, cut := strings.CutSuffix(name, suffix); cut && variables[own+"PORT"] != "" {
-			prefix, primary = own, true
+	for other, text := range variables {
+		for _, suffix := range hostSuffixes {
+			if own, cut := strings.CutSuffix(name, suffix); cut && text != "" && strings.EqualFold(other, own+"PORT") {
+				prefix, primary = own, true
+			}
 		}
 	}
-	for other, text := range variables {
-		port, _ := strconv.Atoi(text) // Zero is never forwarded.
-		rest, near := strings.CutPrefix(other, prefix)
-		if near && strings.HasSuffix(rest, "PORT") && !strings.Contains(rest, "_") && local[port] != 0 && (primary || prefix != "") {
-			if ok = true; primary || rewritten[other] == text {
-				rewritten[other] = strconv.Itoa(local[port])
-			}
+
+	ports := map[string]bool{}
+	for other := range variables {
+		rest, near := strings.CutPrefix(strings.ToUpper(other), prefix)
+		if near && strings.HasSuffix(rest, "PORT") && !strings.Contains(rest, "_") && (primary || prefix != "") {
+			ports[other] = primary
+		}
+	}
+	return ports
+}
+
+// rewriteHost rewrites the ports that belong to a variable with only a host, and returns its own value. A host that shares the ports
+// of another thus leads to the same server.
+func rewriteHost(variables, rewritten map[string]string, name string, local map[int]int) (value string, ok bool) {
+	for other, primary := range portsOf(variables, name) {
+		port, _ := strconv.Atoi(variables[other]) // Zero is never forwarded.
+		if local[port] == 0 {
+			continue
+		}
+		ok = true
+		if primary || rewritten[other] == variables[other] {
+			rewritten[other] = strconv.Itoa(local[port])
 		}
 	}
 	if !ok {

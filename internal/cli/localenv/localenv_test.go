@@ -123,3 +123,16 @@ func FuzzRewrite(f *testing.F) {
 	f.Add("Host=db.shop.svc;Port=5432 http://u@db:5432")
 	f.Fuzz(checkRewrite)
 }
+
+func TestHostFindsItsPortInAnyCaseOrGetsAnAddress(t *testing.T) {
+	db := Host{Service: "db", Namespace: "shop", Certain: true}
+	variables := map[string]string{"host": "db.shop.svc", "port": "5432", "DB_HOST": "db.shop.svc"}
+	if got := Bare(variables, "shop", db); !slices.Equal(got, []string{"DB_HOST"}) {
+		t.Errorf("got the variables without a port %q, want only DB_HOST", got)
+	}
+
+	got, unclear := Rewrite(variables, "shop", testPorts, Addresses{db: "127.0.0.2"})
+	if diff := cmp.Diff(map[string]string{"host": loopback, "port": "40001", "DB_HOST": "127.0.0.2"}, got); diff != "" || unclear != nil {
+		t.Errorf("got the unclear variables %q and (-want +got):\n%s", unclear, diff)
+	}
+}

@@ -2,13 +2,16 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -25,9 +28,13 @@ const help = `Open the prompt of a database, or run a program on this machine wi
 workload or a resource. Hosts in the cluster are forwarded to ports of 127.0.0.1 while the program runs.
 
 For a database, the command starts psql, mysql, mongosh or redis-cli from your PATH, and signs it in.
-To give that client arguments, name it after --. For a workload, a program also gets the variables
-that are built from the CONNECTION_ ones. A connected container, whose variable has no port, gets a
-loopback address at which its ports keep their numbers.
+To give that client arguments, name it after --. A host without a port gets a loopback address at
+which its ports keep their numbers.
+
+For a workload, a program also gets what the pod has from the Secrets of its Recipes, such as
+DATABASE_URL, and the variables that are built from any of these. It gets only keys that a Recipe
+writes, and never PATH, LD_*, NODE_OPTIONS or the like. If your shell has set a variable from such a
+Secret, a terminal asks which to use. Without a terminal, the shell's stays, with a warning.
 
 ` + subject.Help + `
 
@@ -113,7 +120,15 @@ func (o *options) open(ctx context.Context, args []string) (*pods.Subject, error
 
 // prepare gives a program the connections of the subject's workload, or else the connection to the subject itself.
 func (o *options) prepare(ctx context.Context, s *pods.Subject, p *program) error {
-	connected := slices.DeleteFunc(s.Owners, func(w *unstructured.Unstructured) bool { return findContainer(pods.SpecOf(w), "") == nil })
+	secrets := map[*unstructured.Unstructured]recipeSecrets{}
+	connected := slices.DeleteFunc(s.Owners, func(w *unstructured.Unstructured) bool {
+		secrets[w] = readRecipeSecrets(ctx, s.Cluster, w)
+		return findContainer(pods.SpecOf(w), "", secrets[w]) == nil
+	})
+	if injected := slices.DeleteFunc(slices.Clone(connected), lacksConnectionVariables); len(injected) > 0 {
+		connected = injected // A workload that only reads a Secret does not make the choice ambiguous.
+	}
+
 	offersConnection := !s.Resource.IsZero() && !core.IsApplication(s.Resource.Type()) && !connection.IsContainer(s.Resource.Type())
 	switch {
 	case offersConnection && (len(connected) == 0 || len(p.command) == 0):
@@ -130,9 +145,13 @@ func (o *options) prepare(ctx context.Context, s *pods.Subject, p *program) erro
 	w := connected[0]
 	err := o.checkEnvironment(pods.Describe(w), w.GetNamespace(), func() ([]string, error) { return o.environmentsOf(ctx, s, w) })
 	if err == nil {
-		p.variables, err = o.variablesOf(ctx, s.Cluster, w)
+		p.variables, err = o.variablesOf(ctx, s.Cluster, w, secrets[w])
 	}
 	return err
+}
+
+func lacksConnectionVariables(w *unstructured.Unstructured) bool {
+	return findContainer(pods.SpecOf(w), "", nil) == nil
 }
 
 // openNamespace returns the workloads of the selected namespace that keep running.
@@ -166,20 +185,19 @@ func openNamespace(ctx context.Context, f *cmdutil.Factory, o *subject.Selector)
 }
 
 // variablesOf forwards the ports that a workload's variables lead to, and returns the variables.
-func (o *options) variablesOf(ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured) (map[string]string, error) {
-	c := findContainer(pods.SpecOf(w), o.container)
+func (o *options) variablesOf(
+	ctx context.Context, cluster *pods.Cluster, w *unstructured.Unstructured, secrets recipeSecrets,
+) (map[string]string, error) {
+	spec := pods.SpecOf(w)
+	c := cmp.Or(findContainer(spec, o.container, nil), findContainer(spec, o.container, secrets))
 	if c == nil {
 		return nil, core.Errorf(core.CodeNotFound, "%s has no container %q with connection variables", pods.Describe(w), o.container)
 	}
-	references := newReferences(ctx, cluster, w.GetNamespace())
-	env, err := references.expand(c)
+	v, err := readContainer(newReferences(ctx, cluster, w.GetNamespace()), c, secrets, cluster.Notify)
 	if err != nil {
 		return nil, err
 	}
-	v, err := readVariables(env, references.lookup)
-	if err != nil {
-		return nil, err
-	}
+
 	r := redirection{cluster: cluster, namespace: w.GetNamespace(), ownPorts: pods.ToWorkload(w).Ports, takePorts: o.takePorts}
 	values, err := r.apply(ctx, v.values)
 	if err != nil {
@@ -188,5 +206,30 @@ func (o *options) variablesOf(ctx context.Context, cluster *pods.Cluster, w *uns
 	for alias, name := range v.aliases {
 		values[alias] = values[name]
 	}
-	return values, nil
+	return values, yieldToShell(o.factory.Term, os.LookupEnv, values, v.fromRecipes)
+}
+
+// readContainer returns the variables that a program gets in place of a container, and warns of those that it does not get.
+func readContainer(r references, c *corev1.Container, secrets recipeSecrets, notify func(string)) (variables, error) {
+	warn := func(secret string, err error) {
+		notify(fmt.Sprintf("Warning: the program gets no variable from Secret %s: %v.", secret, err))
+	}
+	env, err := r.expand(c, secrets, warn)
+	if err != nil {
+		return variables{}, err
+	}
+	v, err := readVariables(env, r.withoutUnreadable(secrets, c, warn), r.lookup)
+	if err != nil {
+		return v, err
+	}
+
+	if len(v.foreign) > 0 {
+		notify("Warning: the program does not get the pod's " + strings.Join(v.foreign, ", ") +
+			": radial run passes only the keys of a Secret that a connected Recipe has written.")
+	}
+	if len(v.unsafe) > 0 {
+		notify("Warning: the program does not get the pod's " + strings.Join(v.unsafe, ", ") +
+			": radial run passes no variable that controls programs on this machine.")
+	}
+	return v, nil
 }

@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -28,48 +29,138 @@ func isConnectedSecret(s corev1.EnvFromSource) bool {
 	return s.SecretRef != nil && strings.HasPrefix(s.Prefix, connectionPrefix)
 }
 
-// findContainer returns the container with a name, or any container if name is empty, that has connection variables.
-func findContainer(spec corev1.PodSpec, name string) *corev1.Container {
+// findContainer returns the container with a name, or any container if name is empty, that has connection variables or reads the Secret
+// of a connected Recipe.
+func findContainer(spec corev1.PodSpec, name string, secrets recipeSecrets) *corev1.Container {
+	isVariable := func(e corev1.EnvVar) bool {
+		inSecret, _ := secrets.feeds(e)
+		return inSecret || isConnection(e)
+	}
+	isSource := func(s corev1.EnvFromSource) bool { return isConnectedSecret(s) || secrets.isSource(s) }
 	for _, c := range slices.Concat(spec.Containers, spec.InitContainers) {
-		if (name == "" || name == c.Name) && (slices.ContainsFunc(c.Env, isConnection) || slices.ContainsFunc(c.EnvFrom, isConnectedSecret)) {
+		if (name == "" || name == c.Name) && (slices.ContainsFunc(c.Env, isVariable) || slices.ContainsFunc(c.EnvFrom, isSource)) {
 			return &c
 		}
 	}
 	return nil
 }
 
-// variables are the connection variables of a container, and those that refer to them.
+// origin says whether a program gets a variable, and why. A variable that refers to others has the greatest of their origins.
+type origin int
+
+const (
+	unrelated origin = iota
+	fromRecipe
+	// withheld is a key in a Recipe's Secret that the Recipe does not write.
+	withheld
+	fromConnection
+)
+
+// variables are those that a container has from its connections and from the Secrets of its Recipes, and those that refer to them.
 type variables struct {
 	values map[string]string
 	// aliases are the variables that are nothing but a reference to one of values, with its name.
 	aliases map[string]string
+	// fromRecipes has the names of the values and aliases that come from no connection variable.
+	fromRecipes []string
+	// foreign has the names that are left out because they need a key that no Recipe writes, and unsafe those that control a program.
+	foreign, unsafe []string
 }
 
 // lookup returns the value that a variable takes from an object, and false if it has none.
 type lookup func(*corev1.EnvVarSource) (string, bool, error)
 
-// readVariables evaluates variables as a kubelet does. It looks up only the values that the connection variables and their
-// users need, so the workload's other secrets are not read.
-func readVariables(env []corev1.EnvVar, from lookup) (variables, error) {
+// originOf returns the origin of a variable, given those of the variables before it. secret has the names of those with another
+// Secret's value.
+func originOf(variable corev1.EnvVar, secrets recipeSecrets, earlier map[string]origin, secret map[string]bool) (o origin) {
+	inSecret, written := secrets.feeds(variable)
+	switch {
+	case isConnection(variable):
+		return fromConnection
+	case written:
+		return fromRecipe
+	case inSecret:
+		return withheld
+	}
+
+	for _, name := range referencesIn(variable) {
+		o = max(o, earlier[name])
+	}
+	if o == fromRecipe && slices.ContainsFunc(referencesIn(variable), func(name string) bool { return secret[name] }) {
+		return withheld
+	}
+	return o
+}
+
+func referencesIn(variable corev1.EnvVar) (names []string) {
+	for _, ref := range reference().FindAllString(variable.Value, -1) {
+		names = append(names, nameIn(ref))
+	}
+	return names
+}
+
+// readVariables evaluates variables as a kubelet does, so the last of a name counts. It looks up only the values that the program's
+// variables need, so the workload's other secrets are not read.
+func readVariables(env []corev1.EnvVar, secrets recipeSecrets, from lookup) (variables, error) {
 	v := variables{values: map[string]string{}, aliases: map[string]string{}}
-	wanted := map[string]bool{}
+	origins, secret := map[string]origin{}, map[string]bool{}
 	e := evaluation{env: env, from: from, known: map[int]*string{}}
 	for i, variable := range env {
-		uses := slices.DeleteFunc(reference().FindAllString(variable.Value, -1), func(ref string) bool { return !wanted[nameIn(ref)] })
-		if !isConnection(variable) && len(uses) == 0 {
-			continue
+		name, o := variable.Name, originOf(variable, secrets, origins, secret)
+		var value *string
+		if o == fromRecipe || o == fromConnection {
+			value = e.value(i)
+			if e.err != nil {
+				return v, e.err
+			}
+			if value == nil { // An optional key is missing, so an earlier variable of that name stays.
+				continue
+			}
 		}
-		value := e.value(i)
-		if e.err != nil {
-			return v, e.err
-		}
-		if wanted[variable.Name] = value != nil; value != nil && len(uses) == 1 && uses[0] == variable.Value && !isConnection(variable) {
-			v.aliases[variable.Name] = cmp.Or(v.aliases[nameIn(uses[0])], nameIn(uses[0]))
-		} else if value != nil {
-			v.values[variable.Name] = *value
+
+		isSecret := variable.ValueFrom != nil && variable.ValueFrom.SecretKeyRef != nil
+		secret[name] = o == unrelated && (isSecret || slices.ContainsFunc(referencesIn(variable), func(n string) bool { return secret[n] }))
+		origins[name] = o
+		v.set(variable, value)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(origins)) {
+		switch o := origins[name]; {
+		case o == unrelated:
+		case controlsProgram(name):
+			v.unsafe = append(v.unsafe, name)
+			v.set(corev1.EnvVar{Name: name}, nil)
+		case o == withheld:
+			v.foreign = append(v.foreign, name)
+		case o == fromRecipe:
+			v.fromRecipes = append(v.fromRecipes, name)
 		}
 	}
 	return v, nil
+}
+
+// set replaces a variable with its value, or removes it if that is nil. The aliases of the earlier value keep that.
+func (v variables) set(variable corev1.EnvVar, value *string) {
+	name := variable.Name
+	for alias, target := range v.aliases {
+		if target == name {
+			v.values[alias] = v.values[name]
+			delete(v.aliases, alias)
+		}
+	}
+	delete(v.values, name)
+	delete(v.aliases, name)
+
+	target := nameIn(variable.Value)
+	target = cmp.Or(v.aliases[target], target)
+	_, isPassed := v.values[target]
+	switch {
+	case value == nil:
+	case isPassed && strings.HasPrefix(variable.Value, "$(") && strings.HasSuffix(variable.Value, ")") && !isConnection(variable):
+		v.aliases[name] = target
+	default:
+		v.values[name] = *value
+	}
 }
 
 func nameIn(reference string) string {
@@ -151,21 +242,70 @@ func newReferences(ctx context.Context, cluster *pods.Cluster, namespace string)
 	}}
 }
 
-// expand returns the variables of a container, after one for each key of the Secrets that its connections provide as a whole.
-func (r references) expand(c *corev1.Container) (env []corev1.EnvVar, _ error) {
+// expand returns the variables of a container, after one for each key of the Secrets that its connections and its Recipes provide as a
+// whole. The keys of any other source matter only if they replace one of those. It passes warn the error of a Recipe's Secret.
+func (r references) expand(c *corev1.Container, secrets recipeSecrets, warn func(secret string, err error)) (env []corev1.EnvVar, _ error) {
+	followsRecipe := false
 	for _, source := range c.EnvFrom {
-		if !isConnectedSecret(source) {
+		followsRecipe = followsRecipe || secrets.isSource(source)
+		if !isConnectedSecret(source) && !followsRecipe {
 			continue
 		}
-		data, err := r.read("secrets", source.SecretRef.Name)
-		if err != nil {
+
+		keys, err := r.variablesIn(source)
+		switch {
+		case err != nil && isConnectedSecret(source):
 			return nil, err
+		case err != nil && secrets.isSource(source):
+			warn(source.SecretRef.Name, err)
+		case len(keys) == 0 && secrets.isSource(source):
+			warn(source.SecretRef.Name, errors.New("it is not written yet"))
 		}
-		for _, key := range slices.Sorted(maps.Keys(data)) {
-			env = append(env, corev1.EnvVar{Name: source.Prefix + key, Value: strings.ReplaceAll(data[key], "$", "$$")})
-		}
+		env = append(env, keys...)
 	}
 	return append(env, c.Env...), nil
+}
+
+// variablesIn returns a variable that refers to each key of a Secret or a ConfigMap.
+func (r references) variablesIn(source corev1.EnvFromSource) (env []corev1.EnvVar, err error) {
+	var data map[string]string
+	if source.SecretRef != nil {
+		data, err = r.read("secrets", source.SecretRef.Name)
+	} else if source.ConfigMapRef != nil {
+		data, err = r.read("configmaps", source.ConfigMapRef.Name)
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(data)) {
+		from := &corev1.EnvVarSource{}
+		if source.SecretRef != nil {
+			from.SecretKeyRef = &corev1.SecretKeySelector{LocalObjectReference: source.SecretRef.LocalObjectReference, Key: key}
+		} else {
+			from.ConfigMapKeyRef = &corev1.ConfigMapKeySelector{LocalObjectReference: source.ConfigMapRef.LocalObjectReference, Key: key}
+		}
+		env = append(env, corev1.EnvVar{Name: source.Prefix + key, ValueFrom: from})
+	}
+	return env, err
+}
+
+// withoutUnreadable returns the Secrets with no keys for those that the user cannot read, and passes warn their errors. A role that
+// was enough for the connection variables stays enough for them.
+func (r references) withoutUnreadable(secrets recipeSecrets, c *corev1.Container, warn func(secret string, err error)) recipeSecrets {
+	readable := maps.Clone(secrets)
+	for _, variable := range c.Env {
+		if _, written := readable.feeds(variable); !written {
+			continue
+		}
+		name := variable.ValueFrom.SecretKeyRef.Name
+		data, err := r.read("secrets", name)
+		if err != nil {
+			warn(name, err)
+		}
+		readable[name] = slices.DeleteFunc(slices.Clone(readable[name]), func(key string) bool {
+			_, exists := data[key]
+			return !exists
+		})
+	}
+	return readable
 }
 
 // lookup is the [lookup] in the namespace.
