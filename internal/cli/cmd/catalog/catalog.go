@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/resolve"
@@ -25,7 +26,7 @@ const (
 	schemaFormat   = "schema"
 )
 
-type options struct{ environment, recipe string }
+type options struct{ environment, namespace, recipe string }
 
 // NewCommand returns radial catalog.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
@@ -48,6 +49,7 @@ with it, and radial validate --schema checks a chart against it without a sign-i
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error { return o.run(ctx, cp, args) }),
 	}
 	f.EnvironmentFlag(c, &o.environment, "show only what this environment offers (default: all environments)")
+	f.NamespaceFlag(c, &o.namespace, "show only what the environment of this namespace offers")
 	c.Flags().StringVar(&o.recipe, "recipe", "", "with TYPE, the `name` of the recipe to request (default: \"default\", or the first)")
 	return c
 }
@@ -56,9 +58,13 @@ func (o options) run(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	if len(args) == 0 && (o.recipe != "" || cp.Term.Output == manifestFormat) {
 		return exit.Usagef("--recipe and -o manifest need a type: run radial catalog TYPE")
 	}
+	environment, err := o.selectedEnvironment(ctx, cp.Names)
+	if err != nil {
+		return err
+	}
 	id, where := "", "any environment that you may read"
-	if o.environment != "" {
-		env, err := cp.Names.FindKind(ctx, resolve.Environment, resolve.AnyGroup, o.environment)
+	if environment != "" {
+		env, err := cp.Names.FindKind(ctx, resolve.Environment, resolve.AnyGroup, environment)
 		if err != nil {
 			return err
 		}
@@ -94,6 +100,24 @@ func (o options) run(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 		return err
 	}
 	return cp.Term.Show(ui.View{Data: catalog, Text: exampleText(catalog.Types[0], catalog.Example), Names: []string{name}})
+}
+
+// selectedEnvironment returns the name or the id of the environment that the flags select, or "" for all.
+func (o options) selectedEnvironment(ctx context.Context, names *resolve.Resolver) (string, error) {
+	if o.namespace == "" || o.environment != "" {
+		return o.environment, nil
+	}
+	ids, err := access.EnvironmentsOf(ctx, names, o.namespace)
+	if err != nil {
+		return "", err
+	}
+	if len(ids) > 1 {
+		return "", exit.Usagef("namespace %s uses the environments %s: specify --environment",
+			o.namespace, resolve.Resource{Environments: ids}.EnvironmentName())
+	}
+
+	names.Announce(ids[0])
+	return ids[0], nil
 }
 
 func (o options) printSchema(ctx context.Context, cp *cmdutil.ControlPlane, c arm.Catalog, environment string, args []string) (err error) {
@@ -243,20 +267,6 @@ func listView(catalog arm.Catalog, where string) ui.View {
 		names = append(names, t.Name)
 	}
 	return ui.View{Data: catalog, Table: table, Names: names}
-}
-
-func parametersText(all []arm.CatalogParameter) string {
-	table := ui.NewTable("PARAMETER", "TYPE", "DEFAULT", "DESCRIPTION")
-	for _, p := range all {
-		switch {
-		case p.Required:
-			p.Default = "(required)"
-		case p.Registered:
-			p.Default = "(the environment's)"
-		}
-		table.Add(p.Name, p.Type, p.Default, ui.OneLine(p.Description))
-	}
-	return strings.TrimRight(table.String(), "\n") + "\n"
 }
 
 func exampleText(t arm.CatalogType, e *arm.CatalogExample) string {
