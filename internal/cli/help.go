@@ -23,6 +23,8 @@ var tasks = []struct {
 	{"Work with what runs", []dailyCommand{
 		{"app list", "List the applications with their environments and health"},
 		{"show", "Describe an application, a workload or a database"},
+		{"graph", "Print what uses what, as a tree"},
+		{"dashboard", "Open the graph, the history and the logs in a browser"},
 		{"logs", "Print or follow the logs of all its pods"},
 		{"run", "Open a database's prompt, or run a local program with its variables"},
 		{"why", "Explain why something is not ready, and what to do next"},

@@ -124,6 +124,7 @@ func deletedResources() (list arm.DeletedList) {
 		environment, _, _ := strings.Cut(entry, "-")
 		list.Value = append(list.Value, arm.DeletedResource{
 			Name: entry, ResourceID: idIn(environment, cacheType, name), Environment: idIn("default", envType, environment),
+			Owner: &arm.Owner{Kind: "Recipe", Namespace: environment, Name: name},
 		})
 	}
 	return list
@@ -218,6 +219,9 @@ func (w *walker) walkWithoutName() {
 	}
 	if w.selects("a") {
 		w.want("west", "west", "", "-a shop")
+	}
+	if w.use.Subject == cli.AList && w.selects("n") {
+		w.want("east", "west", "", "-n east")
 	}
 	if w.use.Subject == cli.NoName && w.selects("c") {
 		w.want("east", "east", "", "")

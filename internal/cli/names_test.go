@@ -14,7 +14,7 @@ import (
 // withoutNames are the commands that take nothing that belongs to an environment, and so have none of the flags that narrow a name.
 // A noun stands for all its commands.
 var withoutNames = []string{
-	"audit", "bicep", "cluster", "context", "credential list", "credential show", "credential unregister", "dashboard", "dev", "group",
+	"bicep", "cluster", "context", "credential list", "credential show", "credential unregister", "dashboard", "dev", "group",
 	"init", "installation", "keyset", "login", "logout", "operation cancel", "operation logs", "operation retry", "operation show",
 	"organizations", "plan approve", "plan delete", "plan reject", "plan show", "projects", "resource-provider",
 	"recovery acknowledge", "resource-type", "server", "services", "store", "upgrade", "version",
@@ -23,7 +23,8 @@ var withoutNames = []string{
 // withOwnFlags are the commands in which those flags do not select among namesakes, with what they do there.
 var withOwnFlags = map[string]string{
 	"adopt":          "they are the annotations to write, and the namespace to read",
-	"doctor":         "--namespace is the namespace to examine",
+	"audit":          "they select records by their targets, and developer mode has none",
+	"doctor":         "they are the namespace and the environment to examine",
 	"env create":     "they are settings of the new environment",
 	"env list":       "environments are in groups, but not in environments",
 	"plan apply":     "--environment limits the effects of the plan",
@@ -65,7 +66,7 @@ type Use struct {
 // Uses has the commands that take names, or that work in an environment.
 var Uses = []Use{
 	{Line: "app delete NAME --yes --cascade=false", Subject: AnApplication},
-	{Line: "app graph NAME", Subject: AnApplication, ReadOnly: true, Only: "ceg"},
+	{Line: "app graph NAME", Subject: AnApplication, ReadOnly: true, Only: "cegn"},
 	{Line: "app list -o name", Subject: AList},
 	{Line: "app show NAME -o name", Subject: AnApplication, ReadOnly: true},
 	{Line: "backup create NAME", Subject: AResource},
@@ -98,7 +99,7 @@ var Uses = []Use{
 	{Line: "env switch NAME", Subject: AnEnvironment},
 	{Line: "env update NAME --deletion-policy Retain", Subject: AnEnvironment},
 	{Line: "graph NAME", Subject: AnApplication, ReadOnly: true},
-	{Line: "graph", Subject: AList, Only: "ea"},
+	{Line: "graph", Subject: AList, Only: "ean"},
 	{Line: "logs NAME", Subject: AResource, ReadOnly: true},
 	{Line: "operation list -o json", Subject: AList},
 	{Line: "operation list NAME -o json", Subject: AResource, ReadOnly: true},

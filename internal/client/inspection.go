@@ -103,7 +103,10 @@ func (c *Client) PodLog(ctx context.Context, pod arm.ClusterObject, query url.Va
 	return log, err
 }
 
-// Permissions returns what the caller's roles allow for the whole plane.
-func (c *Client) Permissions(ctx context.Context) (arm.Permissions, error) {
-	return fetch[arm.Permissions](ctx, c, "your permissions", http.MethodGet, arm.PermissionsPath, apiVersionUCP, nil)
+// Permissions returns what the caller's roles allow for an id, such as the plane or a group.
+func (c *Client) Permissions(ctx context.Context, id core.ID) (p arm.Permissions, _ error) {
+	query := versionQuery(apiVersionUCP)
+	query.Set("id", id.String())
+	err := c.CallJSON(ctx, http.MethodGet, arm.PermissionsPath, query, nil, &p)
+	return p, err
 }

@@ -106,6 +106,7 @@ func TestAdoptRestartsNothingAndPrintsNoSecret(t *testing.T) {
 		r.adopt(0, []string{"--dry-run"}, "uses Recipe cache: variable CACHE_HOST points to Service cache", "Nothing was changed")
 		r.adopt(0, []string{"-o", "json"}, `"changed": 14`)
 		r.wantAdopted(before)
+		wantText(t, r.mustRun(t, "show", "cache", "-n", "live"), `Kind: +Recipe`, `\nlive-app-cache-0 +live +Ready`)
 		r.helm("upgrade")
 		r.adopt(0, nil, "Everything is up to date")
 		r.adopt(0, []string{"--chart", r.chart}, "Wrote 10 files")

@@ -72,7 +72,7 @@ func (i installation) testWait(t *testing.T) {
 	i.deploy(t, "waits", "web", "radapp.io/connection-cache: db")
 	wait.For(t, "a timeout that names the missing Recipe", func() error {
 		a := i.run(t, waitArgs("deployment/web", "--timeout", "1s")...)
-		named := strings.Contains(a.err, "Waiting: Deployment waits/web: RecipeNotFound") && strings.Contains(a.err, "db")
+		named := strings.Contains(a.err, "Deployment waits/web: ") && strings.Contains(a.err, "db")
 		return wait.Unless(a.code != 0 && named && strings.Contains(a.err, "timed out after 1s"), "exit code %d: %s", a.code, a.err)
 	})
 	i.deploy(t, "waits", "plain")

@@ -26,7 +26,7 @@ const shopManifests = `
 apiVersion: radapp.io/v1alpha3
 kind: Recipe
 metadata: {name: db, namespace: %[2]s}
-spec: {type: Applications.Datastores/redisCaches, application: shop, environment: %[1]s}
+spec: {type: Applications.Datastores/redisCaches, application: shop, environment: %[1]s, secretName: db}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -40,7 +40,11 @@ spec:
     metadata: {labels: {app: web}}
     spec:
       containers:
-      - {name: web, image: example.test/web, ports: [{containerPort: 8080}], env: [{name: CACHE, value: $(CONNECTION_DB_URL)}]}
+      - name: web
+        image: example.test/web
+        ports: [{containerPort: 8080}]
+        env: [{name: CACHE, value: $(CONNECTION_DB_URL)}, {name: CACHE_URL, valueFrom: {secretKeyRef: {name: db, key: url}}}]
+        envFrom: [{prefix: DB_, secretRef: {name: db}}]
 `
 
 // background is a running command, whose two streams go to one file.
@@ -143,6 +147,8 @@ func TestApplicationIsTheSubject(t *testing.T) {
 		i.kubectl(t, "", "-n", "live", "patch", "deployment", "web", "-p", crash)
 		i.mustFail(t, []string{"wait", "app/shop", "-e", "production", "--settle", "0s"}, "application shop has failed", "CrashLoopBackOff")
 		wantText(t, i.run(t, "why", "shop", "-e", "production").out, `is not ready`, `<- Pod live/web-.*CrashLoopBackOff`)
+		wantText(t, i.run(t, "why", "-n", "live").out, `^Application shop is not ready.*\n  <- Deployment live/web: .*\n  <- Pod `)
+		wantText(t, i.mustRun(t, "graph", "-n", "live"), `\nweb +Deployment +Failed\n└─ db +Recipe \(redisCaches\) +Ready\n`)
 		wantText(t, i.mustRun(t, "app", "list"), `shop +production +Succeeded +Failed`, `shop +default +Succeeded +Ready`)
 		wantText(t, i.mustRun(t, "logs", "shop", "-e", "production", "--previous", "--tail", "1"), `^\[web-\S+\] FATAL[^\n]*\n$`)
 	})
@@ -220,6 +226,8 @@ func testRun(t *testing.T, i installation) {
 		t.Fatalf("the program got the address %q, want a local one", address)
 	}
 	wantText(t, variables["CACHE"], regexp.QuoteMeta(password+"@"+address))
+	wantText(t, variables["CACHE_URL"], regexp.QuoteMeta(password+"@"+address))
+	wantText(t, variables["DB_host"]+":"+variables["DB_port"], regexp.QuoteMeta(address))
 	wantText(t, fetch(t, address), "port 6379 of the simulated pod live/redis-")
 	program.Stop(syscall.SIGTERM, wait.Timeout)
 	if output := program.ends(7); password == "" || strings.Contains(output, password) {

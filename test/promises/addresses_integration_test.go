@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
 	"strings"
 	"testing"
 
@@ -33,7 +34,14 @@ func TestFoundEdgeRevealsNothingToAnotherTenant(t *testing.T) {
 		r.adoptServer(blue, "vault", nil)
 		r.adoptServer(blue, "ledger", nil, "probe."+red.name)
 		r.eventually("the administrator's view of the addresses", func() string {
-			text := r.must(r.radial(Root, "graph")) + r.must(r.radial(Root, "show", probe))
+			var g arm.Graph
+			r.check(json.Unmarshal([]byte(r.must(r.radial(Root, "graph", "-o", "json"))), &g))
+			text := r.must(r.radial(Root, "show", probe))
+			for _, n := range g.Resources {
+				for _, c := range n.Connections {
+					text += when(c.Direction == "Outbound", n.Name+" -> "+path.Base(c.ID)+"\n")
+				}
+			}
 			for _, want := range []string{"probe -> ledger", "probe -> vault", "ledger -> probe", "hidden.example"} {
 				if !strings.Contains(text, want) {
 					return "it lacks " + want + " in " + text

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/container"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
@@ -222,11 +223,14 @@ func (p *Declared) graph(members map[string]*declared) ([]arm.GraphResource, err
 	return nodes, err
 }
 
-// Format returns the result of [Declared.Graph] in the format "mermaid" or "dot", or else as text.
-func (p *Declared) Format(format string, nodes []arm.GraphResource) string {
+// Format returns the result of [Declared.Graph] in the format "mermaid" or "dot", or else as text, which is that of Radius or a tree.
+func (p *Declared) Format(format string, radius bool, nodes []arm.GraphResource) string {
 	nodes = slices.Clone(nodes)
 	for i := range nodes {
 		nodes[i].Health = nodes[i].ProvisioningState
 	}
-	return graph.Format(format, p.Root(), nodes)
+	if radius || format == "mermaid" || format == "dot" {
+		return graph.Format(format, p.Root(), nodes)
+	}
+	return ui.TreeText(p.Root(), nodes)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
@@ -50,10 +51,15 @@ func judge(list arm.HealthList) (verdict, string) {
 		return undecided, r.Reason
 	case len(list.Pending) > 0:
 		return undecided, list.Pending[0]
-	case len(r.Members) == 0:
+	case len(r.Members) == 0 && !isWorkload(r.ID):
 		return undecided, "it has no workloads or resources yet"
 	}
 	return ready, "all its workloads and resources are ready"
+}
+
+func isWorkload(id string) bool {
+	parsed, _ := core.ParseID(id) // An invalid id has no type.
+	return connection.IsContainer(parsed.Type())
 }
 
 // firstOf returns the first of some objects' states, and counts the others, which often have the same cause.
@@ -82,12 +88,15 @@ func mayRecover(objects []arm.ClusterObject) (recovering bool) {
 	return recovering
 }
 
-// applicationWait is the wait for one application.
+// applicationWait is the wait for the health of one application, or of the workload of an adopted database.
 type applicationWait struct {
 	cp     *cmdutil.ControlPlane
 	target target
 	settle time.Duration
 	id     core.ID
+	// title names what has that id.
+	title string
+	log   waitReporter
 	// outages counts the requests in a row that have not reached the server. connected is true once one has.
 	outages   int
 	connected bool
@@ -99,7 +108,7 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 	if err != nil {
 		return waitResult{}, err
 	}
-	w := &applicationWait{cp: cp, target: t, settle: settle}
+	w := &applicationWait{cp: cp, target: t, settle: settle, log: waitReporter{factory: f}}
 	var found resolve.Resource
 	if t.mayBeApplication() {
 		found, err = w.awaitExistence(ctx)
@@ -116,9 +125,9 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 
 	w.warnOfGuess(ctx, found)
 	if !t.mayBeApplication() || !core.IsApplication(found.Type) {
-		return waitResource(ctx, f, found)
+		return w.waitWithServer(ctx, f, found)
 	}
-	w.id = found.ParsedID
+	w.id, w.title = found.ParsedID, "application "+found.Name
 	if err = w.awaitVerdict(ctx); err == nil {
 		// A namesake in another environment may have appeared, and may be the one that the user means.
 		if found, err = w.find(ctx); resolve.Namesakes(err) != nil || (err == nil && !found.ParsedID.Equal(w.id)) {
@@ -129,6 +138,21 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 		fmt.Fprint(f.Term.Err, w.explain(ctx))
 	}
 	return waitResult{Name: "Application " + w.id.Name(), ID: w.id.String(), State: arm.HealthReady}, cmp.Or(ctx.Err(), err)
+}
+
+// waitWithServer waits for a resource. An adopted database is provisioned from the start, so its wait includes the pods of its server.
+func (w *applicationWait) waitWithServer(ctx context.Context, f *cmdutil.Factory, r resolve.Resource) (waitResult, error) {
+	result, err := waitResource(ctx, f, r)
+	if err != nil {
+		return result, err
+	}
+
+	server, isDatabase := w.cp.Names.ServerOf(ctx, r.ParsedID)
+	if !isDatabase || w.target.Type != "" || !strings.EqualFold(server.Name, r.Name) { // Scripts of 0.6.0 wait for the Recipe alone.
+		return result, nil
+	}
+	w.id, w.title = server.ParsedID, ui.Title(server.Resource)
+	return result, w.awaitVerdict(ctx)
 }
 
 // warnOfGuess says in which of several environments a name was found, if nothing has chosen one. Before its first installation in
@@ -208,13 +232,15 @@ func (w *applicationWait) reportMissing(ctx context.Context, missing error, list
 
 // awaitVerdict returns nil once the application is ready.
 func (w *applicationWait) awaitVerdict(ctx context.Context) error {
+	defer w.log.stop()
 	var current verdict
 	var settled time.Time
 	for revision := ""; ; {
 		list, err := w.nextHealth(ctx, client.HealthQuery{ID: w.id}, revision, settled)
 		if core.IsCode(err, core.CodeNotFound) {
-			return core.Errorf(core.CodeNotFound, "application %s was deleted", w.id.Name())
+			return core.Errorf(core.CodeNotFound, "%s was deleted", w.title)
 		} else if err != nil {
+			w.log.stop()
 			if err := w.tolerate(ctx, err); err != nil {
 				return err
 			}
@@ -226,7 +252,7 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 			current, settled = v, w.settledAt(ctx, v)
 		}
 		if v == undecided { // The error has the reason of a failure.
-			w.cp.Term.ReportWaiting("application " + w.id.Name() + ": " + strings.TrimSuffix(reason, "."))
+			w.log.followHealth(ctx, w.cp.API, w.title, list, reason)
 		}
 		if v == undecided || time.Now().Before(settled) {
 			continue
@@ -235,19 +261,19 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 			return nil
 		}
 		if objects, err := w.cp.API.Objects(ctx, w.id); err != nil || !mayRecover(objects.Objects) {
-			return failure(w.id.Name(), reason, w.explain(ctx))
+			return failure(w.title, reason, w.explain(ctx))
 		}
-		w.cp.Term.ReportWaiting("application " + w.id.Name() + ": " + strings.TrimSuffix(reason, "."))
+		w.log.followHealth(ctx, w.cp.API, w.title, list, reason)
 		settled = time.Now().Add(max(w.settle, time.Second))
 	}
 }
 
 // failure returns the error for a failed application. It omits the first line of the explanation if that repeats the reason.
-func failure(name, reason, explanation string) error {
+func failure(title, reason, explanation string) error {
 	if first, rest, _ := strings.Cut(explanation, "\n"); strings.Contains(first, strings.TrimSuffix(reason, ".")) {
 		explanation = rest
 	}
-	return errors.New(strings.TrimSpace(fmt.Sprintf("application %s has failed: %s\n%s", name, reason, explanation)))
+	return errors.New(strings.TrimSpace(fmt.Sprintf("%s has failed: %s\n%s", title, reason, explanation)))
 }
 
 // settledAt returns the time from which a verdict counts.

@@ -61,7 +61,7 @@ func TestAFailureNamesItsCauseOnce(t *testing.T) {
 		"shop is not ready: web is Failed (MemberNotReady)\n" + chain: head + chain,
 		"shop is not ready: db is missing (NotFound)\n" + chain:       head + "shop is not ready: db is missing (NotFound)\n" + chain,
 	} {
-		if got := failure("shop", "web is Failed.", explanation).Error(); got != want {
+		if got := failure("application shop", "web is Failed.", explanation).Error(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

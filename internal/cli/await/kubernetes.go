@@ -21,7 +21,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -34,7 +33,7 @@ type objectWait[T any] struct {
 	check  func(*T) (done bool, reason string, err error)
 	settle time.Duration
 	// report shows each reason for waiting.
-	report func(object *T, reason string)
+	report func(object *T, title, reason string)
 	// warning, if set, returns the warning for an object that is ready.
 	warning func(*T) string
 }
@@ -87,14 +86,14 @@ func (o objectWait[T]) watch(ctx context.Context, term *ui.Terminal, objects dyn
 			return false, fmt.Errorf("%s: %w", title, err)
 		case reason == unseen:
 			if lasting.observe(reason, doubtAfter, func() { term.ReportWaiting(title + ": " + unseen + doubt) }) {
-				o.report(object, title+": "+reason)
+				o.report(object, title, reason)
 			}
 			return false, nil
 		default:
 			lasting.observe(reason, 0, nil)
 		}
 		if w.Message = reason; !done {
-			o.report(object, title+": "+reason)
+			o.report(object, title, reason)
 		} else if o.warning != nil {
 			w.Warning = o.warning(object)
 		}
@@ -121,13 +120,7 @@ func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFl
 	defer log.stop()
 	return objectWait[radapp.Recipe]{
 		gvr: cmdutil.RecipesGVR, kind: "Recipe", name: name, check: recipeProgress, settle: settle, warning: recipeWarning,
-		report: func(r *radapp.Recipe, reason string) {
-			operation := ""
-			if op := r.Status.Operation; op != nil {
-				operation = client.OperationName(op.ResumeToken)
-			}
-			log.follow(ctx, reason, operation)
-		},
+		report: func(r *radapp.Recipe, title, reason string) { log.followRecipe(ctx, title, r, reason) },
 	}.run(ctx, f.Term, k)
 }
 
@@ -158,7 +151,7 @@ func recipeProgress(r *radapp.Recipe) (done bool, reason string, err error) {
 	if isRefused(ready) {
 		return false, "", refusal{core.Errorf(core.CodeConflict, "%s: %s", ready.Reason, ready.Message)}
 	}
-	return false, ready.Reason + ": " + ready.Message, nil
+	return false, ready.Message, nil
 }
 
 // isRefused reports whether the Ready condition of a Recipe says that a retry of the same request cannot succeed. The message of a

@@ -38,7 +38,7 @@ func TestRecipeProgressDistinguishesWaitingFromFailure(t *testing.T) {
 		"stale status":      {r: old, reason: unseen},
 		"no conditions yet": {r: recipe(), reason: unseen},
 		"provisioning": {r: recipe(condition("Ready", metav1.ConditionFalse, "on its way"),
-			condition("Reconciling", metav1.ConditionTrue, "")), reason: "Because: on its way"},
+			condition("Reconciling", metav1.ConditionTrue, "")), reason: "on its way"},
 		"a refused namespace": {r: failedWith(radapp.ReasonEnvironmentRefused, "Forbidden: no"), wantErr: "EnvironmentRefused: Forbidden"},
 		"a misspelt property": {r: failedWith(radapp.ReasonProvisioningFailed, string(core.CodeRecipeInvalid)+": no"), wantErr: ": no"},
 		"a missing permission": {r: failedWith(radapp.ReasonProvisioningFailed, "RecipeDeploymentFailed: "+extension.AdviceForForbidden),

@@ -28,7 +28,7 @@ func Service(ctx context.Context, f *cmdutil.Factory, project, name string, wait
 		switch lifecycle := v.Lifecycle(); {
 		case !core.State(v.State).Terminal():
 		case lifecycle == "Ready" && !v.Paused, lifecycle == "Paused" && v.Paused:
-			f.Term.Progress = ""
+			f.Term.EndWaiting()
 			return true, nil
 		case lifecycle == "Failed", lifecycle == "Canceled", lifecycle == "NotDeployed":
 			return true, errors.New(v.Summary())

@@ -29,6 +29,8 @@ type waitResult struct {
 	Message string `json:"message,omitempty"`
 	// Warning is set for a Recipe or a resource whose database has no volume, or whose recipe has a warning.
 	Warning string `json:"warning,omitempty"`
+	// title replaces Name in the text, if it is set.
+	title string
 }
 
 // Options are the flags of radial wait.
@@ -54,22 +56,22 @@ func Run(ctx context.Context, f *cmdutil.Factory, o *Options, args []string) err
 	all := []waitResult{}
 	text := ""
 	for _, t := range targets {
-		stop := f.Term.StartSpinner("waiting for " + t.text)
+		stop := f.Term.ShowProgress("waiting for " + t.text)
 		w, err := t.wait(ctx, f, o)
 		stop()
 		if err != nil {
 			return err
 		}
-		f.Term.Progress = ""
+		f.Term.EndWaiting()
 		if w.Warning != "" {
-			f.Term.PrintLine(ui.Printable("Warning: " + w.Name + ": " + w.Warning))
+			f.Term.PrintLine(ui.Printable("Warning: " + cmp.Or(w.title, w.Name) + ": " + w.Warning))
 		}
 		all = append(all, w)
 		verb := "is "
 		if w.State == string(core.StateSucceeded) {
 			verb = "has "
 		}
-		text += fmt.Sprintf("%s %s%s.\n", w.Name, verb, strings.ToLower(w.State[:1])+w.State[1:])
+		text += fmt.Sprintf("%s %s%s.\n", cmp.Or(w.title, w.Name), verb, strings.ToLower(w.State[:1])+w.State[1:])
 	}
 	return f.Term.Show(ui.View{Data: all, Text: text})
 }
@@ -89,7 +91,7 @@ func waitOperation(ctx context.Context, f *cmdutil.Factory, t target) (waitResul
 	if op.EndTime == nil {
 		log := waitReporter{factory: f}
 		defer log.stop()
-		log.follow(ctx, fmt.Sprintf("operation %s is %s", op.Name, op.Status), op.Name)
+		log.follow(ctx, "operation "+op.Name, "waiting for its end", op.Name)
 	}
 	if op, err = cp.API.AwaitOperation(ctx, op.Name); err != nil {
 		return waitResult{}, err
@@ -103,6 +105,7 @@ var errSettled = errors.New("settled")
 // waitResource watches the change stream until the resource reaches a terminal state.
 func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resource) (waitResult, error) {
 	cp, id := f.Connection, found.ParsedID
+	title := ui.Title(found.Resource)
 	log := waitReporter{factory: f}
 	defer log.stop()
 	var last *arm.Resource
@@ -115,7 +118,11 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resourc
 		if stateOf(r).Terminal() {
 			return errSettled
 		}
-		log.follow(ctx, fmt.Sprintf("%s is %s", ui.NameAndType(id.String()), ui.State(*r)), liveOperation(ctx, cp.API, id))
+		state := beingProvisioned
+		if stateOf(r) == core.StateDeleting {
+			state = "waiting until it is deleted"
+		}
+		log.follow(ctx, title, state, liveOperation(ctx, cp.API, id))
 		return nil
 	}
 	// Check once before watching, so that a missing resource or an unreachable server is reported immediately.
@@ -125,13 +132,13 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resourc
 	}
 	switch {
 	case core.IsCode(err, core.CodeNotFound) && last != nil:
-		return waitResult{}, core.Errorf(core.CodeNotFound, "%s was deleted", ui.NameAndType(id.String()))
+		return waitResult{}, core.Errorf(core.CodeNotFound, "%s was deleted", title)
 	case !errors.Is(err, errSettled):
 		return waitResult{}, err
 	}
-	w := waitResult{Name: ui.Capitalize(ui.NameAndType(id.String())), ID: found.ID, State: string(stateOf(last))}
+	w := waitResult{Name: ui.Capitalize(ui.NameAndType(id.String())), ID: found.ID, State: string(stateOf(last)), title: ui.Capitalize(title)}
 	if st := stateOf(last); st == core.StateFailed || st == core.StateCanceled {
-		return w, lastFailure(ctx, cp, id, st)
+		return w, lastFailure(ctx, cp, id, title, st)
 	}
 	w.Warning = cmp.Or(core.StringAt(last.Properties, "status", "noVolume"), core.StringAt(last.Properties, "status", "recipeWarning"))
 	if w.State == "" {
@@ -173,7 +180,7 @@ func liveOperation(ctx context.Context, c *client.Client, id core.ID) string {
 }
 
 // lastFailure returns the error of the latest operation that left a resource failed or canceled.
-func lastFailure(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, st core.State) error {
+func lastFailure(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, title string, st core.State) error {
 	all, err := cp.API.Operations(ctx, client.OperationQuery{Resource: id, Limit: 10})
 	if err != nil {
 		return err
@@ -181,7 +188,7 @@ func lastFailure(ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, st c
 	ended := slices.IndexFunc(all, func(op arm.Operation) bool { return core.State(op.Status) == st })
 	if ended < 0 {
 		return core.Errorf(core.CodeInternal, "%s is %s, and the operation that recorded the cause has expired: send its request again",
-			ui.NameAndType(id.String()), st)
+			title, st)
 	}
-	return fmt.Errorf("%s is %s: %w", ui.NameAndType(id.String()), st, cmdutil.OperationError(all[ended]))
+	return fmt.Errorf("%s is %s: %w", title, st, cmdutil.OperationError(all[ended]))
 }

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -18,16 +19,20 @@ import (
 
 // waitWorkload waits until an adopted workload is ready.
 func waitWorkload(ctx context.Context, f *cmdutil.Factory, o *Options, kind *workload.Kind, name string) (waitResult, error) {
+	log := waitReporter{factory: f}
+	defer log.stop()
 	return objectWait[unstructured.Unstructured]{
 		gvr: kind.GroupVersionResource(), kind: kind.Name, name: name, settle: o.Settle,
 		check: func(u *unstructured.Unstructured) (bool, string, error) {
 			done, reason, err := workloadProgress(u)
 			if err == nil && !done && waitsInVain(ctx, &o.Cluster, workload.Of(u)) {
-				err = refusal{core.Errorf(core.CodeConflict, "%s", reason)}
+				err = refusal{core.Errorf(core.CodeConflict, "%s: %s", workload.Of(u).Assess().Reason, reason)}
 			}
 			return done, reason, err
 		},
-		report: func(_ *unstructured.Unstructured, reason string) { f.Term.ReportWaiting(reason) },
+		report: func(u *unstructured.Unstructured, title, reason string) {
+			log.followWorkload(ctx, &o.Cluster, title, workload.Of(u), reason)
+		},
 	}.run(ctx, f.Term, &o.Cluster)
 }
 
@@ -44,7 +49,7 @@ func waitsInVain(ctx context.Context, k *cmdutil.KubernetesFlags, w *workload.Wo
 	})
 }
 
-func readRecipe(ctx context.Context, k *cmdutil.KubernetesFlags, key types.NamespacedName) (*radapp.Recipe, error) {
+func recipesIn(k *cmdutil.KubernetesFlags, namespace string) (dynamic.ResourceInterface, error) {
 	clients, err := k.Clients("watch")
 	if err != nil {
 		return nil, err
@@ -53,7 +58,15 @@ func readRecipe(ctx context.Context, k *cmdutil.KubernetesFlags, key types.Names
 	if err != nil {
 		return nil, err
 	}
-	u, err := dyn.Resource(cmdutil.RecipesGVR).Namespace(key.Namespace).Get(ctx, key.Name, metav1.GetOptions{})
+	return dyn.Resource(cmdutil.RecipesGVR).Namespace(namespace), nil
+}
+
+func readRecipe(ctx context.Context, k *cmdutil.KubernetesFlags, key types.NamespacedName) (*radapp.Recipe, error) {
+	recipes, err := recipesIn(k, key.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	u, err := recipes.Get(ctx, key.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +95,7 @@ func workloadProgress(o *unstructured.Unstructured) (done bool, reason string, e
 		return waitFailure("it is not adopted: annotate it with %s: 'true' or with a connection, or use kubectl rollout status",
 			radapp.AnnotationEnabled)
 	case reported:
-		return false, fmt.Sprintf("%s: %s", a.Reason, a.Condition.Message), nil
+		return false, a.Condition.Message, nil
 	case a.Condition == nil:
 		return false, unseen, nil
 	case a.Stage == workload.InAdoption:
@@ -97,7 +110,7 @@ func workloadProgress(o *unstructured.Unstructured) (done bool, reason string, e
 		return waitFailure("its connection data is ready, but its rollout is not progressing: %s (see kubectl -n %s describe pods)",
 			r.Detail, w.GetNamespace())
 	case a.Reason == workload.ReasonJobRunning:
-		return false, fmt.Sprintf("running: %d pods active", r.Existing), nil
+		return false, fmt.Sprintf("waiting for it to complete: %d pods active", r.Existing), nil
 	}
-	return false, fmt.Sprintf("rolling out: %d of %d pods updated, %d available", r.Updated, r.Wanted, r.Available), nil
+	return false, fmt.Sprintf("waiting for its pods: %d of %d updated, %d available", r.Updated, r.Wanted, r.Available), nil
 }

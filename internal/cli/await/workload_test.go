@@ -20,12 +20,12 @@ func TestWaitPassesTheTableOfWorkloads(t *testing.T) {
 		"a workload that is about to be released":       "about to be released",
 		"a workload that has opted out":                 "it is not adopted: annotate it with radapp.io/enabled",
 		"an annotation with a misspelled name":          "UnknownAnnotation: unknown annotation",
-		"a Recipe that has failed":                      "RecipeNotReady: connection db: Recipe db is not Ready: " + workloadtest.RecipeMessage,
+		"a Recipe that has failed":                      "connection db: Recipe db is not Ready: " + workloadtest.RecipeMessage,
 		"a list of containers that matches none":        "NoSuchContainer: none exists",
 		"a Deployment whose deletion waits":             "being deleted",
 		"a Deployment past its deadline":                "it took too long",
 		"a paused Deployment with a change to roll out": "PausedByUser: a user paused it",
-		"a pod that is starting":                        "1 of 1 pods updated, 0 available",
+		"a pod that is starting":                        "1 of 1 updated, 0 available",
 		"a Job that has failed":                         "kubectl -n shop logs job/web",
 	}
 	workloadtest.Run(t, func(t *testing.T, c workloadtest.Case, w *workload.Workload, _ workloadtest.Cluster) {

@@ -65,10 +65,24 @@ func (f *Factory) FilterFlags(c *cobra.Command, filter *resolve.Filter) {
 	f.GroupFlag(c, &filter.Group, "resource group in which to look up a name")
 }
 
-// ListFlags adds --environment, --application and --group to a command that lists what passes them.
+// NamespaceFlag adds --namespace to a command that reads no kubeconfig.
+func (f *Factory) NamespaceFlag(c *cobra.Command, namespace *string, usage string) {
+	c.Flags().StringVarP(namespace, "namespace", "n", "", usage)
+	f.CompleteFlag(c, "namespace", (&KubernetesFlags{Development: true}).completeNamespaces)
+}
+
+// NarrowingFlags adds --namespace to the flags of [Factory.FilterFlags], for a command without the namespace of a kubeconfig.
+func (f *Factory) NarrowingFlags(c *cobra.Command, filter *resolve.Filter) {
+	filter.OnlyKnownNamespace = true
+	f.FilterFlags(c, filter)
+	f.NamespaceFlag(c, &filter.Namespace, "namespace in which to look up a name")
+}
+
+// ListFlags adds --environment, --namespace, --application and --group to a command that lists what passes them.
 func (f *Factory) ListFlags(c *cobra.Command, filter *resolve.Filter) {
 	filter.ReadOnly = true
 	f.EnvironmentFlag(c, &filter.Environment, "list only what is in this environment")
+	f.NamespaceFlag(c, &filter.Namespace, "list only what is in this namespace")
 	f.ApplicationFlag(c, &filter.Application, "list only what is in this application")
 	f.GroupFlag(c, &filter.Group, "list only what is in this resource group")
 }

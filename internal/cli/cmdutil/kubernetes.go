@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -52,9 +53,11 @@ func (f *Factory) CheckObjectFlags(filter resolve.Filter, kind string) error {
 // AddNamespace adds --namespace.
 func (k *KubernetesFlags) AddNamespace(f *Factory, c *cobra.Command, usage string) {
 	c.Flags().StringVarP(&k.Namespace, "namespace", "n", "", usage)
-	f.CompleteFlag(c, "namespace", func(ctx context.Context, r CompletionRequest) ([]string, error) {
-		return k.objectNames(ctx, r, schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}, "")
-	})
+	f.CompleteFlag(c, "namespace", k.completeNamespaces)
+}
+
+func (k *KubernetesFlags) completeNamespaces(ctx context.Context, r CompletionRequest) ([]string, error) {
+	return k.objectNames(ctx, r, schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}, "")
 }
 
 // ClientConfig returns the selected kubeconfig and context, which it reads on first use.
@@ -84,6 +87,15 @@ func (k *KubernetesFlags) SelectedNamespace() (string, error) {
 	}
 	namespace, _, err := k.ClientConfig().Namespace()
 	return namespace, err
+}
+
+// ContextNamespace returns the namespace that the kubeconfig's context names, or "" if it names none or cannot be read.
+func (k *KubernetesFlags) ContextNamespace() string {
+	config, _ := k.ClientConfig().RawConfig() // It has no contexts after an error.
+	if c := config.Contexts[cmp.Or(k.Context, config.CurrentContext)]; c != nil {
+		return c.Namespace
+	}
+	return ""
 }
 
 // RecipesGVR is the Kubernetes resource of Recipes.

@@ -19,7 +19,8 @@ const maxOutsiders = 10
 // warnOfOutsiders names the resources that a deletion leaves behind although they use one that it deletes.
 func (cp *ControlPlane) warnOfOutsiders(ctx context.Context, what string, members []arm.Resource) error {
 	return cp.warnOfConnections(ctx, what, members, func(user, used string) string {
-		return fmt.Sprintf("%s is not part of %s, and uses its %s", ui.Describe(user, ""), what, ui.NameAndType(used))
+		return fmt.Sprintf("%s is not part of %s, and uses its %s", cp.Names.Title(ctx, user, ""), what,
+			cp.Names.Title(ctx, used, ui.GroupFromID(used)))
 	})
 }
 
@@ -29,7 +30,9 @@ func (cp *ControlPlane) WarnOfUsers(ctx context.Context, r *arm.Resource, what s
 		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: %s %s/%s asks for %s, and will create it again, empty.",
 			o.Kind, o.Namespace, o.Name, what)))
 	}
-	return cp.warnOfConnections(ctx, what, []arm.Resource{*r}, func(user, _ string) string { return ui.Describe(user, "") + " uses " + what })
+	return cp.warnOfConnections(ctx, what, []arm.Resource{*r}, func(user, _ string) string {
+		return cp.Names.Title(ctx, user, "") + " uses " + what
+	})
 }
 
 // warnOfConnections describes the connections that lead from other resources to one of members.

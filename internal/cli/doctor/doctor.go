@@ -47,6 +47,8 @@ type Options struct {
 	Server func() (*client.Client, error)
 	// Namespace contains the workloads and Recipes to examine. Empty means all namespaces.
 	Namespace string
+	// Environment is nil for all environments.
+	Environment *Environment
 	// StuckAfter is how long work may be in progress before it is reported.
 	StuckAfter time.Duration
 	// Production adds the rows of the production checklist.
@@ -58,6 +60,8 @@ type Report struct {
 	Cluster   string `json:"cluster,omitempty"`
 	Server    string `json:"server,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
+	// Environment is the name of the only environment that the findings are about.
+	Environment string `json:"environment,omitempty"`
 	// Findings are the root causes, errors first.
 	Findings []*Finding `json:"findings"`
 	Skipped  []Skipped  `json:"skipped"`
@@ -94,11 +98,16 @@ type examination struct {
 	literals []literals
 	bypasses []bypass
 	adopted  []move.Object
+	// inEnvironment says of workloads and Recipes whether they are in the environment of the options. The mutex guards it too.
+	inEnvironment map[Object]bool
 }
 
 // Run examines a cluster and its control plane. It fails only if ctx is done.
 func Run(ctx context.Context, o Options) (Report, error) {
 	e := &examination{Options: o, clock: apitime.New(nil), report: Report{Namespace: o.Namespace, Skipped: []Skipped{}}}
+	if o.Environment != nil {
+		e.report.Environment, e.inEnvironment = o.Environment.Name, map[Object]bool{}
+	}
 	e.start(ctx, "control plane", e.checkServer)
 	clusterUsable := e.checkCluster(ctx)
 	if clusterUsable && e.checkRadius(ctx) {
@@ -138,7 +147,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	if e.Production && e.layout.namespace != "" {
 		e.checkProduction(ctx)
 	}
-	e.report.Findings = fold(e.report.Findings)
+	e.report.Findings = fold(e.withinEnvironment(e.report.Findings))
 	slices.SortFunc(e.report.Skipped, func(a, b Skipped) int { return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Check, b.Check)) })
 	e.report.Skipped = slices.Compact(e.report.Skipped)
 	return e.report, ctx.Err()

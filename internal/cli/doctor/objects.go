@@ -59,6 +59,7 @@ func (e *examination) checkRecipes(ctx context.Context) error {
 
 func (e *examination) checkRecipe(r *radapp.Recipe) {
 	object := Object{Kind: "Recipe", Namespace: r.Namespace, Name: r.Name}
+	e.noteEnvironment(object, cmp.Or(r.Spec.Environment, r.Status.Environment, r.Status.Defaults.Environment))
 	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionPaused); c != nil {
 		cause := pauseFinding(Object{Kind: "Server", Name: "radial-server"}, c.Message)
 		e.add(Finding{Reason: c.Reason, Object: object, Cause: "its changes wait until Radial resumes", NextStep: cause.NextStep,

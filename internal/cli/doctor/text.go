@@ -16,6 +16,9 @@ func (r Report) Text() string {
 	} else if r.Cluster != "" {
 		fmt.Fprintf(&b, "Cluster %s, namespace %s (use -A for all)\n", r.Cluster, r.Namespace)
 	}
+	if r.Environment != "" {
+		fmt.Fprintf(&b, "Environment %s\n", r.Environment)
+	}
 	if r.Server != "" {
 		fmt.Fprintf(&b, "Control plane %s\n", r.Server)
 	}

@@ -48,6 +48,7 @@ func (e *examination) checkUnsupported(ctx context.Context) error {
 // checkWorkload examines a workload that Radial has adopted or created, or that a user has tried to annotate.
 func (e *examination) checkWorkload(ctx context.Context, w *workload.Workload) {
 	a, object, owner := w.Assess(), diagnose.ObjectOf(w), w.Annotations[radapp.AnnotationOwner]
+	e.noteEnvironment(object, cmp.Or(w.Intent.Environment, a.Status.Environment, a.Status.Defaults.Environment))
 	managed := w.Intent.Adopted || owner != ""
 	if a.State == workload.Deleting && (managed || slices.Contains(w.GetFinalizers(), radapp.WorkloadFinalizer)) {
 		e.add(e.stuckDeletion(object, w))

@@ -24,16 +24,27 @@ import (
 	"github.com/radial-project/radial/internal/engine/template"
 )
 
-// AcceptFile lets a command take a template in place of a name, and adds the flags for that. The flags in onlyForFile, like those of
-// parameters and comparisons, are refused with a name.
-func AcceptFile(f *cmdutil.Factory, c *cobra.Command, group *string, onlyForFile ...string) {
-	var diff, exitCode bool
-	var o templatefile.ParameterOptions
+// fileOptions are the flags that apply to a template.
+type fileOptions struct {
+	templatefile.ParameterOptions
+	diff, exitCode bool
+	// radius is as in [ui.GraphOptions].
+	radius bool
+}
+
+// AcceptFile lets a command take a template in place of a name, and adds the flags for both. With radius, the command has Radius' text,
+// and takes --application only for a template, like the flags of parameters and comparisons.
+func AcceptFile(f *cmdutil.Factory, c *cobra.Command, group *string, radius bool) {
+	o, onlyForFile := fileOptions{radius: radius}, []string{"diff", "parameters", "parameters-file"}
+	if radius {
+		onlyForFile = append([]string{"application"}, onlyForFile...)
+	}
+	f.NamespaceFlag(c, new(string), "namespace of the application")
 	o.AddFlags(c)
 	f.LockedFlag(c)
 	o.AddMembershipFlags(f, c)
-	c.Flags().BoolVar(&diff, "diff", false, "show how the graph of FILE differs from the deployed one")
-	preview.ExitCodeFlag(c, &exitCode)
+	c.Flags().BoolVar(&o.diff, "diff", false, "show how the graph of FILE differs from the deployed one")
+	preview.ExitCodeFlag(c, &o.exitCode)
 	c.Long += `
 
 With a .bicep, .bicepparam or .json file, show the graph that deploying it to the group (by default,
@@ -43,10 +54,13 @@ With a .bicep, .bicepparam or .json file, show the graph that deploying it to th
 		if watching, _ := c.Flags().GetBool("watch"); watching && isFile(args) {
 			return exit.Usagef("--watch needs the name of an application instead of the file %q", args[0])
 		}
-		if exitCode && !diff {
+		if c.Flags().Changed("namespace") && isFile(args) {
+			return exit.Usagef("--namespace needs the name of an application instead of the file %q", args[0])
+		}
+		if o.exitCode && !o.diff {
 			return exit.Usagef("--exit-code requires --diff")
 		}
-		for _, flag := range append(onlyForFile, "diff", "parameters", "parameters-file") {
+		for _, flag := range onlyForFile {
 			if c.Flags().Changed(flag) && !isFile(args) && (flag != "parameters" || ProjectShorthand(c) == "") {
 				return exit.Usagef("--%s needs a .bicep, .bicepparam or .json file instead of the name %q", flag, strings.Join(args, " "))
 			}
@@ -55,7 +69,7 @@ With a .bicep, .bicepparam or .json file, show the graph that deploying it to th
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if isFile(args) {
-			return showFileGraph(c.Context(), f, args[0], *group, o, diff, exitCode)
+			return showFileGraph(c.Context(), f, args[0], *group, o)
 		}
 		return runNamed(c, args)
 	}
@@ -114,31 +128,30 @@ func graphOfFile(
 }
 
 // showFileGraph prints the graph of a template, or how it differs from the deployed one.
-func showFileGraph(
-	ctx context.Context, f *cmdutil.Factory, file, group string, o templatefile.ParameterOptions, diff, exitCode bool,
-) error {
-	if o.Local = !diff; diff {
+func showFileGraph(ctx context.Context, f *cmdutil.Factory, file, group string, o fileOptions) error {
+	o.Local = !o.diff
+	if o.diff {
 		if _, err := f.Connect(); err != nil {
 			return err
 		}
 	}
-	declared, err := graphOfFile(ctx, f, file, group, o)
+	declared, err := graphOfFile(ctx, f, file, group, o.ParameterOptions)
 	if err != nil {
 		return err
 	}
-	if !diff {
+	if !o.diff {
 		nodes, err := declared.Graph()
 		if err != nil {
 			return err
 		}
-		return f.Term.Show(ui.View{Data: arm.Graph{Resources: nodes}, Text: declared.Format(f.Term.Output, nodes)})
+		return f.Term.Show(ui.View{Data: arm.Graph{Resources: nodes}, Text: declared.Format(f.Term.Output, o.radius, nodes)})
 	}
 	changes, err := declared.Diff(ctx, f.Connection.API)
 	if err != nil {
 		return err
 	}
 	v := ui.View{Data: map[string]any{"resources": changes}, Text: declared.FormatDiff(f.Term.Output, changes), LineColor: ui.DifferenceColor}
-	return preview.Show(f.Term, v, changes, graphChanges, exitCode)
+	return preview.Show(f.Term, v, changes, graphChanges, o.exitCode)
 }
 
 func graphChanges(c appgraph.Change) (string, bool) {

@@ -9,13 +9,13 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
-	"github.com/radial-project/radial/internal/core"
 )
 
 // FilterOf returns the filter of a command whose flags [AcceptFile] has added.
 func FilterOf(c *cobra.Command, group string) resolve.Filter {
+	value := func(flag string) string { return c.Flag(flag).Value.String() }
 	return resolve.Filter{
-		Group: group, Environment: c.Flag("environment").Value.String(), Application: c.Flag("application").Value.String(), ReadOnly: true,
+		Group: group, Environment: value("environment"), Application: value("application"), Namespace: value("namespace"), ReadOnly: true,
 	}
 }
 
@@ -33,10 +33,9 @@ addresses of adopted workloads. They change no health.`
 	return c
 }
 
-// Show prints the graph of root. JSON and YAML have health only if healthInData is set.
-func Show(ctx context.Context, cp *cmdutil.ControlPlane, root core.ID, version string, healthInData bool) error {
-	o := ui.GraphOptions{Root: root, HealthInData: healthInData}
-	g, err := cp.API.Graph(ctx, root, version, o.ShowsHealth(cp.Term))
+// Show prints a graph. version is the API version of its root.
+func Show(ctx context.Context, cp *cmdutil.ControlPlane, o ui.GraphOptions, version string) error {
+	g, err := cp.API.Graph(ctx, o.Root, version, o.ShowsHealth(cp.Term))
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (s *Subject) awaitOtherOwners(ctx context.Context, known []*unstructured.Un
 		<-ctx.Done()
 	}
 	for revision, failures := "", 0; ctx.Err() == nil; {
-		list, err := s.api.Health(ctx, client.HealthQuery{ID: s.Resource}, revision)
+		list, err := s.api.Health(ctx, client.HealthQuery{ID: s.holder}, revision)
 		if err == nil && list.Revision != revision {
 			var owners []*unstructured.Unstructured
 			owners, err = s.findOwners(ctx, func(string) {})

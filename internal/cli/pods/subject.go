@@ -18,7 +18,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/subject"
-	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -37,6 +36,8 @@ type Subject struct {
 	Owners []*unstructured.Unstructured
 
 	api *client.Client
+	// holder is the resource that has the owners. For an adopted database, it is the workload that runs its server.
+	holder core.ID
 }
 
 // Open finds the subject that the arguments name. It fails if the subject runs in another cluster than the user's.
@@ -69,14 +70,22 @@ func open(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, i
 		if s.Resource = ResourceOf(live); s.Resource.IsZero() {
 			return nil, fmt.Errorf("%s has no resource yet (see radial why %s)", s.Name, strings.Join(args, "/"))
 		}
-	} else if s.Name = ui.NameAndType(id.String()); core.IsApplication(id.Type()) {
-		s.Name = "application " + id.Name()
 	}
 	cp, err := f.Connect()
 	if err != nil {
 		return nil, err
 	}
-	s.api = cp.API
+	switch {
+	case core.IsApplication(id.Type()):
+		s.Name = "application " + id.Name()
+	case s.Name == "":
+		s.Name = cp.Names.Title(ctx, id.String(), id.Group())
+	}
+
+	s.api, s.holder = cp.API, s.Resource
+	if server, isDatabase := cp.Names.ServerOf(ctx, s.Resource); isDatabase {
+		s.holder = server.ParsedID
+	}
 	s.Owners, err = s.findOwners(ctx, s.Notify)
 	return s, err
 }
@@ -125,7 +134,7 @@ func (c *Cluster) Read(ctx context.Context, id core.ID) (*unstructured.Unstructu
 // findOwners reads the objects that the server lists. Only one with the same uid counts, because the clusters of staging and
 // production usually have the same names in the same namespaces.
 func (s *Subject) findOwners(ctx context.Context, notify func(string)) (owners []*unstructured.Unstructured, _ error) {
-	list, err := s.api.Objects(ctx, s.Resource)
+	list, err := s.api.Objects(ctx, s.holder)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core/workload"
 )
 
 var changeSigns = map[string]string{
@@ -79,9 +80,14 @@ func planText(p arm.Plan) string {
 		verb := map[bool]string{true: "approved", false: "rejected"}[d.Approved]
 		decision = strings.TrimSuffix(fmt.Sprintf("%s by %s at %s: %s", verb, d.By, ui.FormatTime(d.At), d.Comment), ": ")
 	}
+	target := ui.Describe(p.Target, "")
+	if o := p.Owner; o != nil && workload.KindNamed(o.Kind) != nil {
+		target = o.Kind + " " + o.Namespace + "/" + o.Name
+	}
+
 	var b strings.Builder
 	b.WriteString(ui.Fields(
-		"Plan", p.Name, "For", p.Kind+" of "+ui.Describe(p.Target, ""), "State", p.State, "Reason", p.Reason, "Author", author,
+		"Plan", p.Name, "For", p.Kind+" of "+target, "State", p.State, "Reason", p.Reason, "Author", author,
 		"Expires", ui.FormatTime(p.ExpiresAt), "Decision", decision, "Operation", p.Operation, "Changes", p.Summary,
 	))
 	b.WriteByte('\n')

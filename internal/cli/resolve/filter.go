@@ -23,6 +23,12 @@ type Filter struct {
 	ReadOnly bool
 	// NoFallback makes such a name missing instead. It is for commands whose result another program relies on.
 	NoFallback bool
+	// LeavesData means that the command, although it is not read-only, neither changes nor deletes what it finds, as a backup does not.
+	LeavesData bool
+	// OnlyKnownNamespace keeps what is not known to be in any namespace from passing Namespace.
+	OnlyKnownNamespace bool
+	// PreferredNamespace decides among namesakes that nothing else tells apart.
+	PreferredNamespace string
 }
 
 // needsProperties reports whether the id of a resource does not tell whether it passes the filter.
@@ -161,29 +167,6 @@ func ManagedBy(s arm.Stack) (all []arm.Resource) {
 func isEnvironmentID(text string) bool {
 	id, err := core.ParseID(text)
 	return err == nil && id.IsResource() && core.IsEnvironment(id.Type())
-}
-
-// namespaces returns the namespaces of a resource's objects and of the objects that ask for it or for its members. A resource
-// without any is in the namespace of its environment. What the user may not read is left out.
-func (res *Resolver) namespaces(ctx context.Context, r Resource) (all []string) {
-	list, _ := res.API.Objects(ctx, r.ParsedID)
-	for _, o := range list.Objects {
-		all = append(all, nonEmpty(o.Namespace)...)
-	}
-	members := []arm.Resource{*r.Resource}
-	if KindOf(r.Type) == Application {
-		members, _ = res.API.Members(ctx, Plane, r.ParsedID, core.ID{})
-	}
-	for _, m := range members {
-		if m, _ = res.get(ctx, m.ID); m.Owner != nil {
-			all = append(all, m.Owner.Namespace)
-		}
-	}
-	if len(all) == 0 && len(r.Environments) > 0 {
-		environment, _ := res.get(ctx, r.Environments[0])
-		all = nonEmpty(NamespaceOf(environment))
-	}
-	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
 // ImpliedEnvironment returns the id of the current environment, or "" if there is none or the filter has a group, an environment or the id

@@ -10,7 +10,6 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/exit"
-	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
@@ -102,7 +101,6 @@ func (res *Resolver) Find(ctx context.Context, f Filter, ref Ref, kinds ...Kind)
 	if err != nil {
 		return Resource{}, err
 	}
-	var best *search
 	for _, s := range searches {
 		if err := res.run(ctx, f, s); core.IsCode(err, core.CodeNotFound) {
 			return Resource{}, Missing{error: cmp.Or(res.checkGroup(ctx, f), err)}
@@ -112,21 +110,15 @@ func (res *Resolver) Find(ctx context.Context, f Filter, ref Ref, kinds ...Kind)
 		if f.NoFallback {
 			s.excludeOthers(current)
 		}
-		if slices.ContainsFunc(s.found, Filter{Environment: current}.Allows) {
-			best = s
+		s.byRole = s.found
+		if len(searches) > 1 || len(s.found) > 1 {
+			s.byRole = keep(s.found, func(r Resource) bool { return res.isReadByRole(ctx, r) })
+		}
+		if slices.ContainsFunc(s.byRole, Filter{Environment: current}.Allows) {
 			break
 		}
-		if best == nil && len(s.found) > 0 {
-			best = s
-		}
 	}
-	if best == nil {
-		if f.NoFallback {
-			f.Environment = cmp.Or(f.Environment, current)
-		}
-		return Resource{}, res.missing(ctx, f, searches)
-	}
-	return res.choose(f, best, current)
+	return res.chooseAmong(ctx, f, searches, current)
 }
 
 // Check refuses a reference to another kind than a command acts on, and an id that is not in the group of a filter.
@@ -173,6 +165,8 @@ type search struct {
 	noun, name string
 	// found has the namesakes that pass the filter, and elsewhere the others.
 	found, elsewhere []Resource
+	// byRole has those of found that the user's roles show.
+	byRole []Resource
 	// namespaces are those of the namesakes that only --namespace has excluded.
 	namespaces []string
 	// otherEnvironment is that of a namesake that only the current environment has excluded.
@@ -254,7 +248,11 @@ func (res *Resolver) apply(ctx context.Context, f Filter, s *search, namesakes [
 		}
 		passes := f.Allows(whole)
 		if passes && f.Namespace != "" {
-			if all := res.namespaces(ctx, r); len(all) > 0 && !slices.Contains(all, f.Namespace) {
+			all := res.namespaces(ctx, r)
+			if len(all) == 0 && f.OnlyKnownNamespace {
+				all = []string{"(unknown)"}
+			}
+			if len(all) > 0 && !slices.Contains(all, f.Namespace) {
 				passes, s.namespaces = false, append(s.namespaces, all...)
 			}
 		}
@@ -264,55 +262,6 @@ func (res *Resolver) apply(ctx context.Context, f Filter, s *search, namesakes [
 			s.elsewhere = append(s.elsewhere, r)
 		}
 	}
-}
-
-// choose returns the one result of a search that the user means. current is the implied environment, if there is one.
-func (res *Resolver) choose(f Filter, s *search, current string) (Resource, error) {
-	found := s.found
-	if s.kind == Stack && cmp.Or(f.Group, f.Environment, f.Application) == "" &&
-		(current == "" || !slices.ContainsFunc(found, Filter{Environment: current}.Allows)) {
-		// A repeated apply or deletion must not move on to the stack of another group.
-		if inDefault := keep(found, Filter{Group: setup.DefaultName}.Allows); len(inDefault) > 0 {
-			found = inDefault
-		} else if !f.ReadOnly {
-			return Resource{}, Missing{Elsewhere: found, error: core.Errorf(core.CodeNotFound,
-				"stack %q does not exist in %s, but only in %s: specify --environment or --group",
-				s.name, cmp.Or(Filter{Environment: current}.String(), "group "+setup.DefaultName), locations(f, found))}
-		}
-	}
-	found, err := res.PreferCurrent(f, s.noun, found)
-	if err != nil {
-		return Resource{}, err
-	} else if len(found) == 1 {
-		return found[0], nil
-	}
-	choices := ""
-	for _, r := range found {
-		if choices += "\n  " + r.ID; len(r.Environments) > 0 {
-			choices += " (environment " + r.EnvironmentName() + ")"
-		}
-		if len(r.applications) == 1 {
-			choices += " of application " + ui.NameFromID(r.applications[0])
-		}
-	}
-	return Resource{}, ambiguous{
-		exit.Usagef("more than one %s is named %q: specify %s, or use one of these ids:%s", s.noun, s.name, distinction(found), choices), found,
-	}
-}
-
-// distinction returns what a user can specify to tell namesakes apart.
-func distinction(namesakes []Resource) string {
-	var flags []string
-	add := func(flag string, value func(Resource) string) {
-		if slices.ContainsFunc(namesakes, func(r Resource) bool { return !strings.EqualFold(value(r), value(namesakes[0])) }) {
-			flags = append(flags, flag)
-		}
-	}
-	add("--environment", Resource.EnvironmentName)
-	add("--application", func(r Resource) string { return ui.NameFromID(cmp.Or(r.applications...)) })
-	add("--group", func(r Resource) string { return r.ParsedID.Group() })
-	add("its type as TYPE/NAME", func(r Resource) string { return r.ParsedID.Type() })
-	return strings.Join(flags, " or ")
 }
 
 func locations(f Filter, all []Resource) string {

@@ -40,7 +40,7 @@ func (res *Resolver) Select(ctx context.Context, f Filter, all []arm.Resource) (
 	located, err := res.locate(ctx, all...)
 	var selected []arm.Resource
 	for _, r := range keep(located, f.Allows) {
-		if f.Namespace == "" || slices.Contains(res.namespaces(ctx, r), f.Namespace) {
+		if f.Namespace == "" || res.isIn(ctx, r, f.Namespace) {
 			selected = append(selected, *r.Resource)
 		}
 	}
@@ -77,6 +77,21 @@ func (res *Resolver) ListMembers(ctx context.Context, filter Filter, types ...st
 // resource, such as operations and plans. A deployment, and a resource that does not exist, belong to the environment whose default
 // group they are in.
 func (res *Resolver) Concerns(ctx context.Context, f Filter) (func(id string) bool, error) {
+	inNamespace := func(string) bool { return true }
+	if f.Namespace != "" {
+		var err error
+		if inNamespace, err = res.concernsNamespace(ctx, f); err != nil {
+			return nil, err
+		}
+	}
+
+	f.Namespace = ""
+	passes, err := res.concernsParents(ctx, f)
+	return func(id string) bool { return passes(id) && inNamespace(id) }, err
+}
+
+// concernsParents is [Resolver.Concerns] for a filter without a namespace.
+func (res *Resolver) concernsParents(ctx context.Context, f Filter) (func(id string) bool, error) {
 	f, err := res.ForList(ctx, f)
 	if err != nil {
 		return nil, err
@@ -97,7 +112,7 @@ func (res *Resolver) Concerns(ctx context.Context, f Filter) (func(id string) bo
 			if err != nil && !core.IsCode(err, core.CodeNotFound) && !core.IsCode(err, core.CodeForbidden) {
 				return nil, err
 			}
-			for _, r := range keep(others, func(r arm.Resource) bool { return !graph.IsAdministrative(r.Type) || KindOf(r.Type) == Stack }) {
+			for _, r := range keep(others, func(r arm.Resource) bool { return !isAdministrative(r) }) {
 				passes[strings.ToLower(r.ID)] = false
 			}
 		}
@@ -110,6 +125,11 @@ func (res *Resolver) Concerns(ctx context.Context, f Filter) (func(id string) bo
 		passed, exists := passes[strings.ToLower(id)]
 		return inGroup(id) && (passed || !exists && groups[strings.ToLower(ui.GroupFromID(id))])
 	}, err
+}
+
+// isAdministrative reports whether a resource is a record of the control plane that is in no environment.
+func isAdministrative(r arm.Resource) bool {
+	return graph.IsAdministrative(r.Type) && KindOf(r.Type) != Stack
 }
 
 // homeGroup returns the group whose resources are taken to belong to an environment if they do not say so: its default group, or

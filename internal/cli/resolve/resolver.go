@@ -12,6 +12,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/client/contexts"
 	"github.com/radial-project/radial/internal/core"
@@ -32,12 +33,14 @@ type Resolver struct {
 	environment Resource
 	// located caches the results of EnvironmentsByID for the resources that it has read.
 	located map[string]string
+	// readsGroup caches the results of isReadByRole by the keys of groups.
+	readsGroup map[string]bool
 }
 
 // New returns a resolver that finds the current environment through getenv, and calls notify when it has used that environment to resolve a
 // name.
 func New(api *client.Client, getenv func(string) string, notify func(message string)) *Resolver {
-	return &Resolver{API: api, getenv: getenv, notify: notify, located: map[string]string{}}
+	return &Resolver{API: api, getenv: getenv, notify: notify, located: map[string]string{}, readsGroup: map[string]bool{}}
 }
 
 // AnyGroup, as the name of a resource group, makes a search cover the whole plane.
@@ -130,6 +133,16 @@ func (res *Resolver) FindGroup(ctx context.Context, name string) (*arm.Resource,
 		return nil, err
 	}
 	return nil, NotFound("group", name, Names(all), "radial group list")
+}
+
+// Title is [ui.Title] for the id of an adopted workload's resource, and [ui.Describe] for any other.
+func (res *Resolver) Title(ctx context.Context, id, group string) string {
+	if parsed, _ := core.ParseID(id); strings.EqualFold(parsed.Type(), workloadType) { // An invalid id has no type.
+		if r, err := res.get(ctx, id); err == nil && r.Owner != nil {
+			return ui.Title(&r)
+		}
+	}
+	return ui.Describe(id, group)
 }
 
 // Names returns the names of resources.

@@ -30,14 +30,19 @@ const Help = `  NAME             the application or resource with that name, in 
                    an object in the cluster of --kubeconfig and --kube-context
   service/NAME     a service of the project in --project, or else a Service in that cluster`
 
+// GuessHelp explains [Selector].Guess, for the help of a command.
+const GuessHelp = `Without a name, the command takes your only application. If several applications or namesakes remain,
+the namespace of the kubeconfig's context decides.`
+
 // Selector holds the flags that select a subject.
 type Selector struct {
 	resolve.Filter
 	Cluster cmdutil.KubernetesFlags
 	// PreferMember gives a name to a workload or a resource even if an application has it too.
 	PreferMember bool
-	// PreferRecipe gives the name of an adopted database to its Recipe, and not to the workload that has its pods.
-	PreferRecipe bool
+	// Guess lets the only application stand for a missing name, and the namespace of the kubeconfig's context decide among namesakes. It
+	// is for commands that only show something.
+	Guess bool
 	// Project is the value of --project.
 	Project string
 }
@@ -61,6 +66,13 @@ func (o *Selector) Find(ctx context.Context, f *cmdutil.Factory, args ...string)
 	}
 	o.Cluster.PreferDevelopmentCluster(f)
 	o.Namespace = o.Cluster.Namespace
+	if o.Guess {
+		o.PreferredNamespace = o.Cluster.ContextNamespace()
+	}
+	if len(args) == 0 {
+		return o.onlyApplication(ctx, cp, connectErr)
+	}
+
 	ref, err := resolve.Parse(args...)
 	switch project := f.Project(o.Project); {
 	case err != nil:
@@ -92,16 +104,18 @@ func (o *Selector) identify(ctx context.Context, names *resolve.Resolver, ref re
 	if o.PreferMember || o.Application != "" {
 		kinds = []resolve.Kind{resolve.Member, resolve.Application}
 	}
+	return names.Identify(ctx, o.Filter, ref, kinds...)
+}
 
-	id, err := names.Identify(ctx, o.Filter, ref, kinds...)
-	recipe, server, isDatabase := adoptedDatabase(resolve.Namesakes(err))
-	switch {
-	case !isDatabase:
-		return id, err
-	case o.PreferRecipe:
-		return recipe, nil
+func (o *Selector) onlyApplication(ctx context.Context, cp *cmdutil.ControlPlane, connectErr error) (core.ID, error) {
+	if o.Project != "" {
+		return core.ID{}, exit.Usagef("--project needs service/NAME")
 	}
-	return server, nil
+	if connectErr != nil {
+		return core.ID{}, connectErr
+	}
+	application, err := cp.Names.OnlyApplication(ctx, o.Filter)
+	return application.ParsedID, err
 }
 
 // InKubeconfig reports whether an id that [Selector.Find] has returned is that of an object in the selected cluster.

@@ -1,6 +1,9 @@
 package ui
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
@@ -10,6 +13,10 @@ import (
 type GraphOptions struct {
 	Root         core.ID
 	HealthInData bool
+	// Radius selects the text and the fields of Radius' command rad app graph, instead of trees.
+	Radius bool
+	// Applications, if it is not nil, has the ids of the only applications to show.
+	Applications []string
 }
 
 // ShowsHealth reports whether the terminal's format includes the health that the server reports, and with it the found edges.
@@ -17,14 +24,30 @@ func (o GraphOptions) ShowsHealth(term *Terminal) bool { return !term.PrintsData
 
 // View returns the view of a graph's nodes in the terminal's format.
 func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
-	v := View{Data: arm.Graph{Resources: OrEmpty(nodes)}, Watch: WatchHints{Graph: &o}}
-	if !o.ShowsHealth(term) {
-		for i := range nodes {
-			nodes[i].Health, nodes[i].HealthReason = "", ""
+	nodes = slices.DeleteFunc(nodes, o.omits)
+	for i := range nodes {
+		n := &nodes[i]
+		if !o.ShowsHealth(term) {
+			n.Health, n.HealthReason = "", ""
+		}
+		if o.Radius {
+			n.Application, n.Namespace, n.Owner = "", "", ""
 		}
 	}
-	if !term.PrintsData() {
+
+	v := View{Data: arm.Graph{Resources: OrEmpty(nodes)}, Watch: WatchHints{Graph: &o}}
+	switch {
+	case term.PrintsData():
+	case o.Radius || term.Output == "mermaid" || term.Output == "dot":
 		v.Text = graph.Format(term.Output, o.Root, nodes)
+	default:
+		v.Text, v.LineColor = TreeText(o.Root, nodes), treeColor
 	}
 	return v
+}
+
+func (o GraphOptions) omits(n arm.GraphResource) bool {
+	return o.Applications != nil && !slices.ContainsFunc(o.Applications, func(id string) bool {
+		return strings.EqualFold(id, n.Application) || strings.EqualFold(id, n.ID)
+	})
 }

@@ -3,6 +3,7 @@ package ui
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,8 +47,10 @@ type Terminal struct {
 	// WaitingFor and progress describe the current wait. They are reported if the command is interrupted or times out.
 	WaitingFor PendingOperation
 	Progress   string
-	// mu keeps the spinner and PrintLine from writing at the same time.
+	// mu keeps the spinner and PrintLine from writing at the same time. It also guards Progress while the spinner shows that.
 	mu sync.Mutex
+	// showsProgress is set while [Terminal.ShowProgress] has the line of progress.
+	showsProgress bool
 }
 
 // Adapt applies the user's settings for colors and progress, makes standard error printable, and lets ctx end a prompt.
@@ -126,14 +129,42 @@ func (term *Terminal) StartSpinner(what string) (stop func()) {
 	return term.Spin(func() string { return what })
 }
 
-// ReportWaiting records the reason for waiting, and prints it to standard error whenever it changes.
+// ShowProgress keeps the reason for waiting in one line of a terminal until stop is called. The line begins as what.
+func (term *Terminal) ShowProgress(what string) (stop func()) {
+	term.showsProgress = term.Terminal
+	stopSpinner := term.Spin(func() string {
+		term.mu.Lock()
+		defer term.mu.Unlock()
+		return cmp.Or(term.Progress, what)
+	})
+	return func() {
+		stopSpinner()
+		term.showsProgress = false
+	}
+}
+
+// ReportWaiting records the reason for waiting. Unless a line of progress has it, it is printed to standard error whenever it changes.
 func (term *Terminal) ReportWaiting(reason string) {
 	const longest = 400 // An error or a timeout has the whole reason.
+	term.mu.Lock()
 	before, line := core.Truncate(OneLine(term.Progress), longest), core.Truncate(OneLine(reason), longest)
 	term.Progress = reason
-	if line != before {
+	term.mu.Unlock()
+
+	switch {
+	case line == before, term.showsProgress:
+	case strings.Contains(line, ": waiting "):
+		term.PrintLine(Capitalize(line))
+	default:
 		term.PrintLine("Waiting: " + line)
 	}
+}
+
+// EndWaiting forgets the reason for waiting.
+func (term *Terminal) EndWaiting() {
+	term.mu.Lock()
+	defer term.mu.Unlock()
+	term.Progress = ""
 }
 
 // PendingOperation is an operation that the command is waiting for.

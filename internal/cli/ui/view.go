@@ -13,6 +13,8 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/workload"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"
 	"github.com/radial-project/radial/internal/text/document"
 )
@@ -178,6 +180,28 @@ func OwnerText(o *arm.Owner) string {
 		return ""
 	}
 	return fmt.Sprintf("%s %s/%s in cluster %s", o.Kind, o.Namespace, o.Name, o.Cluster)
+}
+
+// Title names a resource in a message. That of a workload or a Recipe is the Kubernetes object, as in "Deployment shop/web".
+func Title(r *arm.Resource) string {
+	if o := diagnose.RepresentedBy(r); o.Kind != "" {
+		return o.Kind + " " + o.Namespace + "/" + o.Name
+	}
+	return NameAndType(r.ID)
+}
+
+// KindOf returns what a table calls a resource of a type. owner is as in [arm.TopologyNode], such as "Deployment/web", or empty.
+func KindOf(resourceType, owner string) string {
+	kind, _, _ := strings.Cut(owner, "/")
+	switch {
+	case core.IsApplication(resourceType):
+		return "Application"
+	case core.IsEnvironment(resourceType):
+		return "Environment"
+	case kind == "Recipe", workload.KindNamed(kind) != nil:
+		return kind
+	}
+	return resourceType
 }
 
 // Pluralize returns a count with its noun, such as "2 files".

@@ -60,11 +60,11 @@ func (w *watcher) readGraphStream(ctx context.Context) {
 }
 
 // printGraph prints the resources that have changed. The first output is the whole graph, and so is each output in a
-// format other than text, because a part of a document or a diagram would be of no use.
+// format other than Radius' text, because a part of a tree, a document or a diagram would be of no use.
 func (w *watcher) printGraph(ctx context.Context) error {
 	g, term := w.graph, w.cp.Term
 	shown := len(w.printer.shown) > 0
-	inParts := shown && (term.Output == "table" || term.Output == "text")
+	inParts := shown && g.Radius && (term.Output == "table" || term.Output == "text")
 	var all []arm.GraphResource
 	g.mu.Lock()
 	changed, removed := g.replica.Changes()

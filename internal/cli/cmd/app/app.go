@@ -30,10 +30,13 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	return c
 }
 
-const environmentUsage = "environment of the application (default: the current one, or else all)"
+func addFilterFlags(f *cmdutil.Factory, c *cobra.Command, filter *resolve.Filter) {
+	f.EnvironmentFlag(c, &filter.Environment, "environment of the application (default: the current one, or else all)")
+	f.NamespaceFlag(c, &filter.Namespace, "namespace of the application")
+}
 
 func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
-	var environment string
+	var environment, namespace string
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the applications with their environments and health", Args: cobra.NoArgs,
 		Example:     "  radial app list\n  radial app list -e production",
@@ -43,7 +46,7 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			filter := resolve.Filter{Environment: environment}
+			filter := resolve.Filter{Environment: environment, Namespace: namespace}
 			if all, err = cp.Names.Select(ctx, filter, all); err == nil && len(all) == 0 {
 				err = cp.Names.CheckEnvironment(ctx, filter)
 			}
@@ -52,47 +55,74 @@ func applicationList(f *cmdutil.Factory, group *string) *cobra.Command {
 			}
 			health, hints := readHealth(ctx, cp)
 			t := applicationTable(ctx, cp, all, health)
-			if t.Empty = "There are no applications yet."; environment != "" {
+			switch {
+			case namespace != "":
+				t.Empty = fmt.Sprintf("There are no such applications in namespace %q.", namespace)
+			case environment != "":
 				t.Empty = fmt.Sprintf("There are no applications in environment %q.", environment)
-			}
-			if len(all) == 0 && environment == "" && !readsAll(ctx, cp) {
+			case len(all) == 0 && !readsAll(ctx, cp):
 				t.Empty = "There are no applications that you may read. For all that you may see, run: radial graph"
+			default:
+				t.Empty = "There are no applications yet."
 			}
 			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Watch: hints}); err != nil {
 				return err
 			}
-			explainState(f.Term, all, health)
+			adviseOnFailure(ctx, cp, all, health)
 			return nil
 		}),
 	}
 	f.EnvironmentFlag(c, &environment, "list only the applications of this environment")
+	f.NamespaceFlag(c, &namespace, "list only the applications in this namespace")
 	watch.AddFlag(f, c, "/applications")
 	return c
 }
 
 // readsAll reports whether the user may read the whole installation, or the server does not say.
 func readsAll(ctx context.Context, cp *cmdutil.ControlPlane) bool {
-	p, _ := cp.API.Permissions(ctx) // It denies nothing after an error.
+	p, _ := cp.API.Permissions(ctx, resolve.Plane) // It denies nothing after an error.
 	_, denied := p.Denied["read"]
 	return !denied
 }
 
-// explainState says why a row can be both Succeeded and Failed. It is silent during a watch, which would repeat it.
-func explainState(term *ui.Terminal, all []arm.Resource, health map[string]arm.HealthReport) {
-	isUnhealthy := func(r arm.Resource) bool {
+// adviseOnFailure says how to find the cause of the first failure in a list. It is silent during a watch, which would repeat it.
+func adviseOnFailure(ctx context.Context, cp *cmdutil.ControlPlane, listed []arm.Resource, health map[string]arm.HealthReport) {
+	i := slices.IndexFunc(listed, func(r arm.Resource) bool {
 		h := health[strings.ToLower(r.ID)].Health
-		return ui.State(r) == string(core.StateSucceeded) && (h == arm.HealthFailed || h == arm.HealthDegraded)
+		return h == arm.HealthFailed || h == arm.HealthDegraded
+	})
+	if i < 0 || cp.Term.Capture != nil {
+		return
 	}
-	if i := slices.IndexFunc(all, isUnhealthy); i >= 0 && term.Capture == nil {
-		term.PrintLine(fmt.Sprintf("Note: HEALTH says whether an application works, and STATE only that it is registered. "+
-			"For the cause, run: radial why %s -g %s", all[i].Name, ui.GroupFromID(all[i].ID)))
+
+	failed := listed[i]
+	all, _ := cp.Names.ListKind(ctx, resolve.Application, resolve.AnyGroup) // The flags may have hidden namesakes.
+	cp.Term.PrintLine(fmt.Sprintf("%s is %s. For the cause, run: radial why %s",
+		failed.Name, health[strings.ToLower(failed.ID)].Health, argumentsFor(failed, all)))
+}
+
+// argumentsFor returns the shortest arguments that tell an application from all others.
+func argumentsFor(application arm.Resource, all []arm.Resource) string {
+	arguments := application.Name
+	for _, other := range all {
+		if !strings.EqualFold(other.Name, application.Name) || other.ID == application.ID {
+			continue
+		}
+		if strings.EqualFold(environmentOf(other), environmentOf(application)) {
+			return application.Name + " -g " + ui.GroupFromID(application.ID)
+		}
+		arguments = application.Name + " -e " + environmentOf(application)
 	}
+	return arguments
+}
+
+func environmentOf(r arm.Resource) string {
+	return ui.NameFromID(core.StringAt(r.Properties, "environment"))
 }
 
 // applicationTable adds the cluster and the group if an environment has several applications with one name. They come last, because
 // scripts read the other columns by their positions.
 func applicationTable(ctx context.Context, cp *cmdutil.ControlPlane, all []arm.Resource, health map[string]arm.HealthReport) ui.Table {
-	environmentOf := func(r arm.Resource) string { return ui.NameFromID(core.StringAt(r.Properties, "environment")) }
 	namesakes := map[[2]string]int{}
 	for _, r := range all {
 		namesakes[[2]string{r.Name, environmentOf(r)}]++
@@ -152,26 +182,27 @@ func readHealth(ctx context.Context, cp *cmdutil.ControlPlane) (map[string]arm.H
 }
 
 func applicationShow(f *cmdutil.Factory, group *string) *cobra.Command {
-	var environment string
+	filter := resolve.Filter{ReadOnly: true}
 	c := &cobra.Command{
 		Use: "show NAME", Short: "Like radial show app/NAME, but with the stored properties instead of the health", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			r, err := cp.Names.Lookup(ctx, resolve.Filter{Group: *group, Environment: environment, ReadOnly: true}, args, resolve.Application)
+			filter.Group = *group
+			r, err := cp.Names.Lookup(ctx, filter, args, resolve.Application)
 			if err != nil {
 				return err
 			}
 			return f.Term.ShowResource(r.Resource)
 		}),
 	}
-	f.EnvironmentFlag(c, &environment, environmentUsage)
+	addFilterFlags(f, c, &filter)
 	watch.AddFlag(f, c, "/applications")
 	return c
 }
 
 func applicationDelete(f *cmdutil.Factory, group *string) *cobra.Command {
 	var yes, cascade bool
-	var environment string
+	filter := resolve.Filter{OnlyKnownNamespace: true}
 	c := &cobra.Command{
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete an application and everything in it", Args: cobra.ExactArgs(1),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
@@ -180,7 +211,8 @@ func applicationDelete(f *cmdutil.Factory, group *string) *cobra.Command {
 The command refuses an application with resources that Kubernetes objects manage, such as Recipes.
 Remove those objects or their annotations first.`,
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
-			r, err := cp.Names.Lookup(ctx, resolve.Filter{Group: *group, Environment: environment}, args, resolve.Application)
+			filter.Group = *group
+			r, err := cp.Names.Lookup(ctx, filter, args, resolve.Application)
 			if err != nil {
 				return err
 			}
@@ -191,7 +223,7 @@ Remove those objects or their annotations first.`,
 			})
 		}),
 	}
-	f.EnvironmentFlag(c, &environment, environmentUsage)
+	addFilterFlags(f, c, &filter)
 	cmdutil.ConfirmFlag(c, &yes)
 	c.Flags().BoolVar(&cascade, "cascade", true, "delete the application's resources first; if false, only an empty application is deleted")
 	return c

@@ -6,6 +6,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/graphview"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
 )
 
@@ -13,7 +14,8 @@ import (
 func applicationGraph(f *cmdutil.Factory, group *string) *cobra.Command {
 	var health bool
 	c := graphview.WithFormats(&cobra.Command{
-		Use: "graph NAME|FILE", Short: "Like radial graph app/NAME and radial graph FILE", Args: cobra.ExactArgs(1),
+		Use: "graph NAME|FILE", Args: cobra.ExactArgs(1),
+		Short:             "Like radial graph app/NAME and radial graph FILE, in the format of Radius",
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
 		RunE: func(c *cobra.Command, args []string) error {
 			cp, err := f.Connect()
@@ -24,10 +26,10 @@ func applicationGraph(f *cmdutil.Factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return graphview.Show(c.Context(), cp, r.ParsedID, r.APIVersion, health)
+			return graphview.Show(c.Context(), cp, ui.GraphOptions{Root: r.ParsedID, HealthInData: health, Radius: true}, r.APIVersion)
 		},
 	})
-	graphview.AcceptFile(f, c, group, "application")
+	graphview.AcceptFile(f, c, group, true)
 	c.Flag("environment").Usage = `environment of the application NAME, or to pass as the "environment" parameter of FILE`
 	c.Flags().BoolVar(&health, "health", false, "include health in JSON and YAML output")
 	watch.AddFlag(f, c, watch.AnyType)

@@ -2,7 +2,9 @@
 package audit
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -26,6 +29,7 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 func auditList(f *cmdutil.Factory) *cobra.Command {
 	var q client.AuditQuery
 	var since, until string
+	var filter resolve.Filter
 	c := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List authorization decisions, newest first", Args: cobra.NoArgs,
 		Annotations: cmdutil.Formats("wide"),
@@ -59,7 +63,7 @@ A time is a timestamp (2026-01-31T12:00:00Z) or a duration before now (90m, 24h)
 			if err != nil {
 				return err
 			}
-			all, err := cp.API.AuditRecords(c.Context(), q)
+			all, err := listRecords(c.Context(), cp, q, filter)
 			if err != nil {
 				return err
 			}
@@ -70,6 +74,7 @@ A time is a timestamp (2026-01-31T12:00:00Z) or a duration before now (90m, 24h)
 			return ui.ShowList(f.Term, all, t, "No audit records found.")
 		},
 	}
+	f.ListFlags(c, &filter)
 	flags := c.Flags()
 	flags.StringVar(&q.Principal, "principal", "", "filter by `principal`, such as user:ann or serviceAccount:namespace/name")
 	flags.StringVar(&q.ID, "id", "", "show only requests at or below this resource `id`")
@@ -78,6 +83,26 @@ A time is a timestamp (2026-01-31T12:00:00Z) or a duration before now (90m, 24h)
 	flags.BoolVar(&q.Refused, "refused", false, "show only refused requests")
 	flags.IntVar(&q.Limit, "limit", 50, "maximum number of records to list (0 for all)")
 	return c
+}
+
+// listRecords returns the newest records whose targets pass a filter, which the server does not know.
+func listRecords(ctx context.Context, cp *cmdutil.ControlPlane, q client.AuditQuery, filter resolve.Filter) ([]arm.AuditRecord, error) {
+	concerns, err := cp.Names.Concerns(ctx, filter)
+	if err != nil {
+		return nil, err
+	}
+
+	for limit := q.Limit; ; q.Limit *= 4 {
+		all, err := cp.API.AuditRecords(ctx, q)
+		complete := q.Limit == 0 || len(all) < q.Limit
+		all = slices.DeleteFunc(all, func(r arm.AuditRecord) bool { return !concerns(r.Target) })
+		if limit > 0 && len(all) >= limit {
+			return all[:limit], err
+		}
+		if complete {
+			return all, err
+		}
+	}
 }
 
 func auditTable(all []arm.AuditRecord) ui.Table {

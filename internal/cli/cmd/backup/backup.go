@@ -30,7 +30,7 @@ up Radial's own database, use radial server backup.`,
 
 func backupCreate(f *cmdutil.Factory) *cobra.Command {
 	var loginSecret string
-	o := &options{factory: f}
+	o := &options{factory: f, filter: resolve.Filter{LeavesData: true}}
 	c := &cobra.Command{
 		Use: "create " + resolve.Usage, Short: "Back up a resource now", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
@@ -60,6 +60,7 @@ backupKeep. With --bucket or --claim it goes to another place, from which nothin
 		}),
 	}
 	o.addFlags(c)
+	o.kubernetes.AddNamespace(f, c, "namespace of the resource")
 	c.Flags().StringVar(&loginSecret, "login-secret", "", backups.LoginSecretUsage)
 	return c
 }

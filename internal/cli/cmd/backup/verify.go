@@ -19,7 +19,7 @@ type verifyOptions struct {
 }
 
 func backupVerify(f *cmdutil.Factory) *cobra.Command {
-	o := &verifyOptions{options: options{factory: f}}
+	o := &verifyOptions{options: options{factory: f, filter: resolve.Filter{LeavesData: true}}}
 	c := &cobra.Command{
 		Use: "verify " + resolve.Usage, Short: "Verify that a backup can be restored", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),

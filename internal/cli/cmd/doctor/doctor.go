@@ -4,15 +4,19 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 
+	"github.com/radial-project/radial/internal/cli/access"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/doctor"
 	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
@@ -23,6 +27,7 @@ type doctorOptions struct {
 	cluster               cmdutil.KubernetesFlags
 	allNamespaces, strict bool
 	production            bool
+	environment           string
 	stuckAfter            time.Duration
 }
 
@@ -43,12 +48,14 @@ for. In developer mode, it examines the development cluster unless you select an
 
 The exit code is 1 if an error is found, and 0 if there are at most warnings.`,
 		Example: `  radial doctor -n shop
+  radial doctor -e staging
   radial doctor --production
   radial doctor -A --strict -o json`,
 		RunE: func(c *cobra.Command, _ []string) error { return runDoctor(c.Context(), f, o) },
 	}
 	o.cluster.Add(f, c)
 	o.cluster.AddNamespace(f, c, "namespace to examine (default: the kubeconfig context's namespace)")
+	f.EnvironmentFlag(c, &o.environment, "report only on this environment, by default in all its namespaces, and on the installation")
 	c.Flags().BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "examine all namespaces")
 	c.Flags().BoolVar(&o.strict, "strict", false, "also exit with 1 for warnings and skipped checks")
 	c.Flags().BoolVar(&o.production, "production", false, "also check the production checklist, strictly and by default in all namespaces")
@@ -61,6 +68,11 @@ func runDoctor(ctx context.Context, f *cmdutil.Factory, o doctorOptions) error {
 	options, err := o.resolve(f)
 	if err != nil {
 		return err
+	}
+	if o.environment != "" {
+		if err := o.limitToEnvironment(ctx, f, &options); err != nil {
+			return err
+		}
 	}
 	stop := f.Term.StartSpinner("examining the cluster")
 	report, err := doctor.Run(ctx, options)
@@ -76,6 +88,36 @@ func runDoctor(ctx context.Context, f *cmdutil.Factory, o doctorOptions) error {
 	}
 	if len(report.Skipped) > 0 && o.strict {
 		return fmt.Errorf("%s could not run (--strict)", ui.Pluralize(len(report.Skipped), "check"))
+	}
+	return nil
+}
+
+// limitToEnvironment selects the environment, and the namespaces in which to look for its objects. A team may read only its own.
+func (o doctorOptions) limitToEnvironment(ctx context.Context, f *cmdutil.Factory, options *doctor.Options) error {
+	cp, err := f.Connect()
+	if err != nil {
+		return err
+	}
+	env, err := cp.Names.FindKind(ctx, resolve.Environment, resolve.AnyGroup, o.environment)
+	if err != nil {
+		return err
+	}
+	namespaces, err := access.NamespacesOf(ctx, cp.Names, env)
+	if err != nil {
+		return err
+	}
+	options.Environment = &doctor.Environment{Name: env.Name, Namespaces: namespaces}
+
+	permissions, _ := cp.API.Permissions(ctx, resolve.Plane) // It denies nothing after an error.
+	switch {
+	case o.cluster.Namespace != "":
+	case o.allNamespaces || permissions.Denied["read"] == "":
+		options.Namespace = ""
+	case len(namespaces) == 1:
+		options.Namespace = namespaces[0]
+	case len(namespaces) > 1 && !slices.Contains(namespaces, options.Namespace):
+		return exit.Usagef("environment %s has the namespaces %s: select one with --namespace, or all with --all-namespaces",
+			env.Name, strings.Join(namespaces, ", "))
 	}
 	return nil
 }

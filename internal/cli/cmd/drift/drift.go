@@ -32,7 +32,7 @@ type options struct {
 
 func (o *options) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	c.Annotations, c.ValidArgsFunction = cmdutil.Formats("name"), f.CompleteArgs(completeNames)
-	f.FilterFlags(c, &o.Filter)
+	f.NarrowingFlags(c, &o.Filter)
 }
 
 func (o *options) addExitCode(c *cobra.Command) {
@@ -41,8 +41,8 @@ func (o *options) addExitCode(c *cobra.Command) {
 
 // subjectArgs requires a name, or a flag that selects members.
 func (o *options) subjectArgs(c *cobra.Command, args []string) error {
-	if len(args) == 0 && cmp.Or(o.Application, o.Environment, o.Group) == "" {
-		return errors.New("needs a name, or one of --application, --environment and --group")
+	if len(args) == 0 && cmp.Or(o.Application, o.Environment, o.Namespace, o.Group) == "" {
+		return errors.New("needs a name, or one of --application, --environment, --namespace and --group")
 	}
 	return cobra.MaximumNArgs(2)(c, args)
 }
@@ -68,6 +68,9 @@ The server notices changes in clusters at once, and checks clouds, Terraform mod
 not watch on a schedule. radial drift check compares now.`,
 		Example: "  radial drift\n  radial drift -e production --exit-code\n  radial drift repair -a shop -e production",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			if o.isForNamespace(args) {
+				return o.listInNamespace(ctx, cp)
+			}
 			id, err := o.scope(ctx, cp, args)
 			if err != nil {
 				return err
@@ -92,9 +95,13 @@ func newCheck(f *cmdutil.Factory) *cobra.Command {
 		Use: "check [" + subjectUsage + "]", Args: o.subjectArgs,
 		Short: "Compare the objects of a resource, a stack, an application or an environment now",
 		Long: `Compare all objects with what Radial last applied. A stack includes its resources. Without a name,
--a, -e or -g selects all their members. In the mode repair, drift is then repaired.`,
+-a, -e, -n or -g selects all their members. In the mode repair, drift is then repaired.`,
 		Example: "  radial drift check db -a shop --exit-code\n  radial drift check -e production",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			if o.isForNamespace(args) {
+				_, err := o.eachInNamespace(ctx, cp, func(id core.ID) (arm.DriftReport, error) { return cp.API.CheckDrift(ctx, id) })
+				return err
+			}
 			id, err := o.scope(ctx, cp, args)
 			if err != nil {
 				return err
@@ -119,13 +126,20 @@ func newRepair(f *cmdutil.Factory) *cobra.Command {
 		Use: "repair [" + subjectUsage + "]", Args: o.subjectArgs,
 		Short: "Restore what Radial last applied",
 		Long: `Set the drifted fields back, and recreate deleted objects. Nothing is deleted, and no newer recipe or
-setting is applied. A stack includes its resources. Without a name, -a, -e or -g selects all their
+setting is applied. A stack includes its resources. Without a name, -a, -e, -n or -g selects all their
 members. The command fails if drift remains.
 
 A deleted object that may have held data, such as a PVC or a database, comes back empty. It is
 recreated only with --recreate.`,
 		Example: "  radial drift repair web\n  radial drift repair Radius.Data/postgreSqlDatabases/db --recreate",
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
+			if o.isForNamespace(args) {
+				reports, err := o.eachInNamespace(ctx, cp, func(id core.ID) (arm.DriftReport, error) { return repair(ctx, cp, id, recreate) })
+				for _, report := range reports {
+					err = cmp.Or(err, checkRepair(report))
+				}
+				return err
+			}
 			id, err := o.scope(ctx, cp, args)
 			if err != nil {
 				return err
@@ -168,7 +182,12 @@ func (o *options) showRepair(term *ui.Terminal, report arm.DriftReport) error {
 	if err := o.show(term, report, []arm.DriftReport{report}, done); err != nil {
 		return err
 	}
-	switch {
+	return checkRepair(report)
+}
+
+// checkRepair returns an error unless the report after a repair is free of drift, and complete.
+func checkRepair(report arm.DriftReport) error {
+	switch name := nameOf(report.ID); {
 	case report.Summary != "":
 		return fmt.Errorf("%s still has drift", name)
 	case report.Repair == nil && len(report.Unchecked) > 0, report.Repair != nil && report.Repair.State != arm.RepairRepaired:

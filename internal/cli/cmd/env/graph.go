@@ -9,6 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/graphview"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
 )
 
@@ -22,7 +23,7 @@ func environmentGraph(f *cmdutil.Factory, group *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return graphview.Show(ctx, cp, r.ParsedID, r.APIVersion, true)
+			return graphview.Show(ctx, cp, ui.GraphOptions{Root: r.ParsedID, HealthInData: true}, r.APIVersion)
 		}),
 	})
 	watch.AddFlag(f, c, watch.AnyType)

@@ -4,6 +4,7 @@ package graph
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -13,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/exit"
 	"github.com/radial-project/radial/internal/cli/graphview"
 	"github.com/radial-project/radial/internal/cli/resolve"
-	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/cli/watch"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -21,13 +22,15 @@ import (
 // NewCommand returns radial graph.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	var group, project string
+	cluster := cmdutil.KubernetesFlags{Development: true}
 	c := graphview.WithFormats(&cobra.Command{
 		Use: "graph [NAME | app/NAME | env/NAME | service/NAME | ID | FILE]", Args: cobra.MaximumNArgs(2),
 		Short:             "Show the resources and connections of an application, an environment, a project, a file, or all that you may read",
 		ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteKindInGroup(resolve.Application)),
-		Example: `  radial graph app/shop -e production
+		Example: `  radial graph
+  radial graph app/shop -e production
+  radial graph -n shop
   radial graph -e staging -o mermaid
-  radial graph -p shop
   radial graph shop.bicep`,
 		RunE: func(c *cobra.Command, args []string) error {
 			cp, err := f.Connect()
@@ -35,34 +38,39 @@ func NewCommand(f *cmdutil.Factory) *cobra.Command {
 				return err
 			}
 			ctx, filter := c.Context(), graphview.FilterOf(c, group)
-			root := resolve.Resource{ParsedID: resolve.Plane, APIVersion: setup.GroupVersion}
+			cluster.PreferDevelopmentCluster(f)
+			filter.PreferredNamespace = cluster.ContextNamespace()
+
+			var root resolve.Resource
+			o := ui.GraphOptions{HealthInData: true}
 			project := cmp.Or(project, graphview.ProjectShorthand(c))
 			service, isService := serviceIn(args)
 			switch {
-			case (isService || project != "") && cmp.Or(filter.Application, filter.Environment, filter.Group) != "":
-				err = exit.Usagef("the graph of a project cannot be limited to an application, an environment or a group")
+			case (isService || project != "") && cmp.Or(filter.Application, filter.Environment, filter.Group, filter.Namespace) != "":
+				err = exit.Usagef("the graph of a project cannot be limited to an application, an environment, a namespace or a group")
 			case isService, project != "" && len(args) == 0:
 				root, err = findProject(ctx, f, f.Project(project), service)
 			case project != "":
 				err = exit.Usagef("--project needs service/NAME or no argument")
-			case len(args) > 0:
-				root, err = cp.Names.Lookup(ctx, filter, args, resolve.Application, resolve.Environment)
-			case filter.Application != "":
-				root, err = cp.Names.Lookup(ctx, filter, []string{filter.Application}, resolve.Application)
-			case filter.Environment != "":
-				root, err = cp.Names.FindEnvironment(ctx, filter.Group, filter.Environment)
-			case filter.Group != "":
-				err = exit.Usagef("--group needs an application or --environment")
+			default:
+				root, o.Applications, err = findRoot(ctx, cp.Names, filter, args)
 			}
 			if err != nil {
 				return cp.Names.ExplainOutline(ctx, args, err)
 			}
-			return graphview.Show(ctx, cp, root.ParsedID, root.APIVersion, true)
+			o.Root = root.ParsedID
+			return graphview.Show(ctx, cp, o, root.APIVersion)
 		},
 	})
+	c.Long += `
+
+The text has a tree for each application: a row is used by the one that it hangs from, and ALSO USES
+has its other connections. Among applications of one name, the namespace of the kubeconfig's context
+decides. radial app graph also lists the Kubernetes objects and the cloud roles of each resource.`
+	cluster.Add(f, c)
 	f.GroupFlag(c, &group, "resource group of the application or the environment (default: search all groups)")
 	f.ServiceProjectFlag(c, &project, "")
-	graphview.AcceptFile(f, c, &group)
+	graphview.AcceptFile(f, c, &group, false)
 	c.Flag("environment").Usage = `environment to show, that of the application, or to pass as the "environment" parameter of FILE`
 	c.Flag("application").Usage = `application to show, or to pass as the "application" parameter of FILE`
 	watch.AddFlag(f, c, watch.AnyType)
@@ -87,6 +95,9 @@ func findProject(ctx context.Context, f *cmdutil.Factory, project, service strin
 	}
 	if err == nil {
 		err = f.CallProjectAPI(ctx, http.MethodGet, path, nil, nil, &struct{}{})
+	}
+	if core.IsCode(err, core.CodeNotFound) && service == "" {
+		err = fmt.Errorf("%w; for an application, run radial graph %s", err, project)
 	}
 	if err != nil {
 		return resolve.Resource{}, err

@@ -57,29 +57,29 @@ func cutProject(args []string, previous occurrences) (project string, rest []str
 
 // NewCommand returns radial logs.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	var selector subject.Selector
+	selector := subject.Selector{Guess: true}
 	var o pods.LogOptions
 	var lines format
 	var previous occurrences
 	c := &cobra.Command{
-		Use: "logs " + subject.Usage,
+		Use: "logs [" + subject.Usage + "]",
 		Args: func(c *cobra.Command, args []string) error {
 			_, rest := cutProject(args, previous)
-			return cobra.RangeArgs(1, 2)(c, rest)
+			return cobra.MaximumNArgs(2)(c, rest)
 		},
 		Short: "Print or follow the logs of an application, a workload or a resource",
 		Long: `Print the logs of all pods of an application, a workload or a provisioned resource, merged by time.
 With --follow, go on with new lines, new pods and restarted containers until interrupted.
 
-` + subject.Help + `
+` + subject.Help + "\n\n" + subject.GuessHelp + `
 
 The command uses your own permissions in the cluster of --kubeconfig and --kube-context, and refuses
 another cluster than the one that the subject runs in. It removes colors from the lines and escapes
 other control characters. -o json prints one object for each line, with its exact text.
 
 The members of a service's organization need no kubeconfig: the server then reads the last 5,000 lines
-of each container. With service/NAME, -p PROJECT selects the project, as in other commands.`,
-		Example: `  radial logs app/shop -e production
+of each container. -p is --previous, but in service/NAME -p PROJECT it selects the project.`,
+		Example: `  radial logs
   radial logs app/shop -e production --follow
   radial logs deployment/web -n shop --previous
   radial logs recipe/db -n shop --since 10m --tail 50`,

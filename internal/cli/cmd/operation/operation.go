@@ -133,7 +133,7 @@ func listOperations(
 		}
 		return cp.API.Operations(ctx, q)
 	}
-	if q.Group = filter.Group; filter.Environment == "" && filter.Application == "" {
+	if q.Group = filter.Group; cmp.Or(filter.Environment, filter.Application, filter.Namespace) == "" {
 		return cp.API.Operations(ctx, q)
 	}
 	concerns, err := cp.Names.Concerns(ctx, filter)
@@ -162,17 +162,17 @@ func operationShow(f *cmdutil.Factory) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return f.Term.Show(ui.View{Data: op, Text: operationText(op)})
+			return f.Term.Show(ui.View{Data: op, Text: operationText(op, cp.Names.Title(ctx, op.ResourceID, ""))})
 		}),
 	}
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
 }
 
-func operationText(op arm.Operation) string {
+func operationText(op arm.Operation, resource string) string {
 	out := ui.Fields(
 		"Operation", op.Name,
-		"Resource", ui.Describe(op.ResourceID, ""),
+		"Resource", resource,
 		"Action", actionOf(op),
 		"Verb", op.Verb,
 		"Status", operationStatus(op),
@@ -299,7 +299,8 @@ update of the resource, or deleted with the resource.`,
 			if op, err = cp.CancelOperation(ctx, op.Name); err != nil {
 				return err
 			}
-			return f.Term.ShowResult(op, "Operation %s on %s canceled.", op.Name, ui.NameAndType(op.ResourceID))
+			resource := cp.Names.Title(ctx, op.ResourceID, ui.GroupFromID(op.ResourceID))
+			return f.Term.ShowResult(op, "Operation %s on %s canceled.", op.Name, resource)
 		}),
 	}
 }

@@ -83,12 +83,23 @@ func list(f *cmdutil.Factory) *cobra.Command {
 
 // listPlans returns the plans whose target passes a filter, and those that wait for the approval of its environment.
 func listPlans(ctx context.Context, cp *cmdutil.ControlPlane, filter resolve.Filter) ([]arm.Plan, error) {
+	namespace := filter.Namespace
+	inNamespace, err := cp.Names.Concerns(ctx, resolve.Filter{Namespace: namespace})
+	if err != nil {
+		return nil, err
+	}
+	filter.Namespace = ""
 	concerns, err := cp.Names.Concerns(ctx, filter)
 	if err != nil {
 		return nil, err
 	}
+
 	plans, err := cp.API.Plans(ctx, "")
 	return slices.DeleteFunc(plans, func(p arm.Plan) bool {
+		isRequestedThere := p.Owner != nil && p.Owner.Namespace == namespace
+		if !isRequestedThere && !inNamespace(p.Target) {
+			return true
+		}
 		target, _ := core.ParseID(p.Target)
 		return !concerns(p.Target) && !filter.Allows(resolve.Resource{ParsedID: target, Environments: p.Environments})
 	}), err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -25,8 +26,12 @@ A move stays in the list until it is undone or acknowledged.`,
 			if err != nil {
 				return err
 			}
+			inNamespace, err := cp.Names.Concerns(ctx, resolve.Filter{Namespace: in.Namespace})
+			if err != nil {
+				return err
+			}
 			all = slices.DeleteFunc(all, func(a arm.Abandonment) bool {
-				return !in.Allows(locate(arm.DeletedResource{ResourceID: a.ResourceID, Environment: a.Environment}))
+				return !inNamespace(a.ResourceID) || !in.Allows(locate(arm.DeletedResource{ResourceID: a.ResourceID, Environment: a.Environment}))
 			})
 
 			t := ui.NewTable("MOVE", "RESOURCE", "ENVIRONMENT", "SINCE", "WHAT HAPPENED")

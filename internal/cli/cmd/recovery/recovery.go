@@ -44,6 +44,7 @@ type filter struct {
 
 func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.GroupFlag(c, &s.Group, "resource group (default: all groups)")
+	f.NamespaceFlag(c, &s.Namespace, "namespace of the Recipe or of its volumes (default: all namespaces)")
 	f.EnvironmentFlag(c, &s.Environment, "environment (default: all for a list or an entry, and otherwise the current one)")
 }
 
@@ -68,6 +69,11 @@ func (s filter) entries(ctx context.Context, cp *cmdutil.ControlPlane) ([]arm.De
 
 // mayAllow reports whether the flags select an entry. One without a record may be of any environment.
 func (s filter) mayAllow(e arm.DeletedResource) bool {
+	wasRequestedThere := e.Owner != nil && e.Owner.Namespace == s.Namespace
+	hasVolumeThere := slices.ContainsFunc(e.Volumes, func(v arm.DeletedVolume) bool { return v.Namespace == s.Namespace })
+	if s.Namespace != "" && !wasRequestedThere && !hasVolumeThere {
+		return false
+	}
 	if e.RecordLost {
 		s.Environment = ""
 	}

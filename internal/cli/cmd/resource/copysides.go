@@ -49,6 +49,7 @@ func (o *copyOptions) findSides(ctx context.Context, cp *cmdutil.ControlPlane, a
 	from, to, _ := parseSides(args) // PreRunE has checked them.
 	o.filter.Namespace = o.kubernetes.Namespace
 	fromFilter := o.filter
+	fromFilter.LeavesData = true
 	if o.fromEnvironment != "" || !from.ID.IsZero() {
 		fromFilter = resolve.Filter{Environment: o.fromEnvironment, ReadOnly: true}
 	}

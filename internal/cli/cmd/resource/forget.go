@@ -46,7 +46,7 @@ For a resource that a Recipe still requests, set spec.deletionPolicy to Forget a
 			return f.Term.ShowResult(forgetResult{ID: r.ID, Forgotten: true}, "Forgot %s. Its objects remain.", what)
 		}),
 	}
-	f.FilterFlags(c, &filter)
+	f.NarrowingFlags(c, &filter)
 	cmdutil.ConfirmFlag(c, &yes)
 	return c
 }

@@ -2,13 +2,13 @@ package resource
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -43,7 +43,7 @@ Something without a recipe, such as env/NAME, is stored again with you as its au
 			return showProvisioned(ctx, cp, found, operation)
 		}),
 	}
-	f.FilterFlags(c, &filter)
+	f.NarrowingFlags(c, &filter)
 	cmdutil.MoveFlag(c, &write.Move)
 	cmdutil.ForceConflictsFlag(c, &write.ForceConflicts)
 	c.Flags().StringVar(&consent, "allow-data-loss", "", "consent to the loss that a refusal has named with this `token`")
@@ -54,7 +54,7 @@ Something without a recipe, such as env/NAME, is stored again with you as its au
 
 // showProvisioned waits for the operation with a token, and then shows its resource.
 func showProvisioned(ctx context.Context, cp *cmdutil.ControlPlane, found resolve.Resource, token string) error {
-	if err := cp.Wait(ctx, fmt.Sprintf("provisioning %s (%s)", found.Name, found.Type), token); err != nil {
+	if err := cp.Wait(ctx, "provisioning "+ui.Title(found.Resource), token); err != nil {
 		return err
 	}
 	r, _, err := cp.API.Get(ctx, found.ParsedID, found.APIVersion)

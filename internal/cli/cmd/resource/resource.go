@@ -105,7 +105,7 @@ func resourceShow(f *cmdutil.Factory) *cobra.Command {
 			return f.Term.ShowResource(r.Resource)
 		}),
 	}
-	f.FilterFlags(c, &filter)
+	f.NarrowingFlags(c, &filter)
 	watch.AddFlag(f, c, watch.AnyType)
 	return c
 }
@@ -253,7 +253,7 @@ func resourceDelete(f *cmdutil.Factory) *cobra.Command {
 			return cp.Purge(ctx, entries)
 		}),
 	}
-	f.FilterFlags(c, &filter)
+	f.NarrowingFlags(c, &filter)
 	c.Flags().BoolVar(&force, "force", false, "delete the resource even if it is retained or its deletion policy is Retain")
 	cmdutil.PurgeFlag(c, &purge)
 	cmdutil.ConfirmFlag(c, &yes)
@@ -284,7 +284,7 @@ Kubernetes are no longer managed. A state that can be read is never reset.`,
 			return showProvisioned(ctx, cp, found, operation)
 		}),
 	}
-	f.FilterFlags(c, &filter)
+	f.NarrowingFlags(c, &filter)
 	c.Flags().StringVar(&token, "token", "", "token from the error that reported the lost state (required)")
 	_ = c.MarkFlagRequired("token")
 	return c

@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/diagnose"
 )
 
 // partialNote tells a user with a team's view why a list of clients may be short.
@@ -79,6 +80,10 @@ func ofOutline(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, a
 	if len(found) == 0 {
 		return summary{}, cause
 	}
+	isPreferred := func(r arm.ResourceClients) bool { return r.Namespace != "" && r.Namespace == filter.PreferredNamespace }
+	if slices.ContainsFunc(found, isPreferred) {
+		found = slices.DeleteFunc(found, func(r arm.ResourceClients) bool { return !isPreferred(r) })
+	}
 	if len(found) > 1 {
 		var ids []string
 		for _, r := range found {
@@ -94,6 +99,7 @@ func ofOutline(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, a
 		Application: r.Application, Environment: r.Environment, Owner: ui.OwnerText(ownerOf(r.ResourceOutline)),
 		Skipped: []string{"its details and the reason for its health, which need the role Reader or membership of its team"},
 	}
+	s.object = diagnose.RepresentedBy(&arm.Resource{Owner: ownerOf(r.ResourceOutline)})
 	s.setClients(r, list)
 	return s, nil
 }

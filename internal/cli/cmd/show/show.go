@@ -56,13 +56,15 @@ type summary struct {
 	isOverview, lacksDatabases bool
 	// knowsTeam is true if an empty Team means that there is none.
 	knowsTeam bool
+	// object is the workload or the Recipe that the resource represents, or zero.
+	object arm.Owner
 }
 
 // NewCommand returns radial show.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	o := subject.Selector{PreferRecipe: true}
+	o := subject.Selector{Guess: true}
 	c := &cobra.Command{
-		Use: "show " + subject.Usage, Args: cobra.RangeArgs(1, 2),
+		Use: "show [" + subject.Usage + "]", Args: cobra.MaximumNArgs(2),
 		Short: "Show the health, members and pods of an application, a workload or a resource",
 		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its team, its
 members and pods, and its direct and indirect clients with their teams. An application also has its
@@ -71,14 +73,14 @@ product and its version, the disks, the last backup, verification and rotation, 
 do. It measures the use of a disk by running df in the database's pod, with your own permissions in the
 cluster of --kubeconfig and --kube-context.
 
-` + subject.Help + `
+` + subject.Help + "\n\n" + subject.GuessHelp + `
 
 For adopted workloads, it lists the connections that Radial has found in their addresses, and the
 external hosts if you may read the workload's YAML.
 
 An object without a resource is Ready or NotReady, as radial why finds it. The exit code does not
 depend on the health. radial resource show prints the properties of a resource.`,
-		Example: "  radial show shop -e production\n  radial show db -e production\n  radial show deployment/web -n shop -o json",
+		Example: "  radial show\n  radial show shop -e production\n  radial show db -e production\n  radial show deployment/web -n shop -o json",
 		RunE: func(c *cobra.Command, args []string) error {
 			s, err := find(c.Context(), f, &o, args)
 			if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) {
@@ -165,12 +167,16 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	s = summary{
 		HealthReport: arm.HealthReport{ID: r.ID, Health: arm.HealthUnknown}, Name: r.Name, Type: r.Type, Group: id.Group(),
 		Application: core.StringAt(r.Properties, "application"), Environment: cmp.Or(r.Environments...),
-		Owner: ui.OwnerText(r.Owner), Pending: health.Pending,
+		Owner: ui.OwnerText(r.Owner), Pending: health.Pending, object: diagnose.RepresentedBy(r.Resource),
 	}
 	if len(health.Value) > 0 {
 		s.HealthReport = health.Value[0]
 	}
-	objects, err := cp.API.Objects(ctx, id)
+	holder := id
+	if server, isDatabase := cp.Names.ServerOf(ctx, id); isDatabase {
+		holder = server.ParsedID
+	}
+	objects, err := cp.API.Objects(ctx, holder)
 	if s.Objects, s.Skipped = objects.Objects, objects.Skipped; err != nil {
 		s.Skipped = []string{"its pods: " + err.Error()}
 	}
@@ -194,14 +200,14 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 }
 
 func (s summary) text() string {
-	fields := []string{
-		"Name", s.Name, "Type", s.Type, "Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
-		"Group", s.Group, "Team", s.teamText(), "Owner", s.Owner, "Health", healthText(s.Health, s.Stopped), "Reason", s.Reason,
-	}
+	fields := append(s.identityFields(),
+		"Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
+		"Group", s.Group, "Team", s.teamText(), "Health", healthText(s.Health, s.Stopped), "Reason", s.Reason,
+	)
 	text := ui.Fields(slices.Concat(fields, s.overviewFields(), s.databaseFields(), s.clientFields())...) + s.backupsText()
-	members, podTable := ui.NewTable("MEMBER", "TYPE", "HEALTH", "VERSION", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
+	members, podTable := ui.NewTable("MEMBER", "KIND", "HEALTH", "VERSION", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
 	for _, m := range s.Members {
-		members.Add(m.Name, m.Type, m.Health, versionOf(m.Image), ui.OneLine(cmp.Or(m.Reason, m.Detail)))
+		members.Add(m.Name, ui.KindOf(m.Type, m.Owner), m.Health, versionOf(m.Image), ui.OneLine(cmp.Or(m.Reason, m.Detail)))
 	}
 	for _, o := range s.Objects {
 		if o.Pod != nil {

@@ -32,8 +32,14 @@ func listStacks(ctx context.Context, f *cmdutil.Factory, o stackOptions) ([]arm.
 			return nil, err
 		}
 	}
+	inNamespace := func(string) bool { return true }
+	if o.Namespace != "" { // Local stacks have refused the flag.
+		if inNamespace, err = remote.cp.Names.Concerns(ctx, resolve.Filter{Namespace: o.Namespace}); err != nil {
+			return nil, err
+		}
+	}
 	all, err := backend.list(ctx)
-	all = slices.DeleteFunc(all, func(w arm.Stack) bool { return !o.Allows(resolve.LocateStack(w)) })
+	all = slices.DeleteFunc(all, func(w arm.Stack) bool { return !o.Allows(resolve.LocateStack(w)) || !inNamespace(w.ID) })
 	slices.SortFunc(all, func(a, b arm.Stack) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	if isRemote && err == nil && len(all) == 0 {
 		err = remote.cp.Names.CheckEnvironment(ctx, o.Filter)

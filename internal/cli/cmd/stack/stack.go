@@ -96,7 +96,7 @@ kubeconfig, and stores stack records in that cluster (namespace radial-stacks) o
 
 // addSelectionFlags adds the flags of a command that acts on an existing stack.
 func (o *stackOptions) addSelectionFlags(f *cmdutil.Factory, c *cobra.Command) {
-	f.FilterFlags(c, &o.Filter)
+	f.NarrowingFlags(c, &o.Filter)
 	o.local.add(f, c)
 	o.acceptSpellings(c)
 }
@@ -209,6 +209,9 @@ func readStack(ctx context.Context, f *cmdutil.Factory, o stackOptions) (in stac
 func openStacks(f *cmdutil.Factory, o stackOptions) (stackBackend, error) {
 	if o.local.local && (o.Environment != "" || o.Application != "") {
 		return nil, exit.Usagef("--environment and --application cannot be used with --local")
+	}
+	if o.local.local && o.Namespace != "" {
+		return nil, exit.Usagef("--namespace cannot be used with --local")
 	}
 	if o.local.local {
 		return o.local.open(f, o.Group)

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/ankka/v1alpha1"
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/access"
+	"github.com/radial-project/radial/internal/cli/resolve"
 )
 
 // project returns the project whose namespace the team asks for, or "".
@@ -54,7 +55,7 @@ func (p *planner) checkProjectOwner(ctx context.Context, name string) error {
 	}
 
 	// An Owner of the plane acts as an owner of every organization.
-	permissions, err := p.cp.API.Permissions(ctx)
+	permissions, err := p.cp.API.Permissions(ctx, resolve.Plane)
 	if err != nil {
 		return err
 	}

@@ -46,10 +46,11 @@ func summarize(all []teams.Team) (summaries []summary) {
 }
 
 // selection chooses among the resources that a team has for its namespaces.
-type selection struct{ environment, group string }
+type selection struct{ environment, namespace, group string }
 
 func (s *selection) addFlags(f *cmdutil.Factory, c *cobra.Command) {
 	f.EnvironmentFlag(c, &s.environment, "filter by the environment that the team uses")
+	f.NamespaceFlag(c, &s.namespace, "filter by the team's namespace")
 	f.GroupFlag(c, &s.group, "filter by resource group")
 }
 
@@ -60,6 +61,9 @@ func hasNameOrID(id core.ID, word string) bool {
 func (s selection) list(ctx context.Context, cp *cmdutil.ControlPlane) ([]teams.Team, error) {
 	all, err := access.ListTeams(ctx, cp.Names)
 	return slices.DeleteFunc(all, func(t teams.Team) bool {
+		if s.namespace != "" && !t.Has(core.Namespace{Cluster: t.Namespace.Cluster, Name: s.namespace}) && t.Namespace.Name != s.namespace {
+			return true
+		}
 		return (s.environment != "" && !hasNameOrID(t.Environment, s.environment)) || (s.group != "" && !hasNameOrID(t.ID.Scope(), s.group))
 	}), err
 }
@@ -78,6 +82,9 @@ func (s selection) find(ctx context.Context, cp *cmdutil.ControlPlane, name stri
 		return found, err
 	}
 
+	if s.namespace != "" {
+		return nil, core.Errorf(core.CodeNotFound, "team %q does not exist in namespace %q (see radial team list)", name, s.namespace)
+	}
 	if s.environment != "" {
 		return nil, core.Errorf(core.CodeNotFound, "team %q does not exist in environment %q (see radial team list)", name, s.environment)
 	}

@@ -40,8 +40,9 @@ reason. It watches the cluster and the control plane instead of polling them.
   TYPE/NAME, ID    the resource is provisioned
   operation/ID     the operation has finished
 
-Use --kubeconfig and --kube-context to select the cluster of Kubernetes objects. The reason for
-waiting is printed to standard error. The default --timeout is 15 minutes.`,
+Use --kubeconfig and --kube-context to select the cluster of Kubernetes objects. One line of
+standard error says what the command waits for, and radial operation logs has the steps of a
+template. The default --timeout is 15 minutes.`,
 		Example: `  radial wait app/shop -e production
   radial wait deployment/web recipe/db -n shop --timeout 5m
   radial wait redisCaches/db`,

@@ -3,7 +3,6 @@ package why
 
 import (
 	"context"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,40 +17,41 @@ import (
 
 // NewCommand returns radial why.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
-	o := subject.Selector{PreferRecipe: true}
+	o := subject.Selector{Guess: true}
 	c := &cobra.Command{
-		Use: "why " + subject.Usage, Args: cobra.RangeArgs(1, 2),
+		Use: "why [" + subject.Usage + "]", Args: cobra.MaximumNArgs(2),
 		Short: "Explain why an application, a workload or a resource is not ready",
 		Long: `Follow an application, a workload or a resource through its members, connections, Recipes, operations,
 objects, pods and events to the root cause of its problem, and show the next step.
 
-` + subject.Help + `
+` + subject.Help + "\n\n" + subject.GuessHelp + `
 
 The command changes nothing and reads no Secrets or logs. It lists what it could not check. In
 developer mode, it uses the development cluster unless you select another one.
 
 The exit code is 0 if the subject is ready, 1 if it is not, and 4 if it does not exist.`,
-		Example: `  radial why app/shop -e production
+		Example: `  radial why
+  radial why app/shop -e production
   radial why deployment/web -n shop
   radial why Radius.Data/redisCaches/db -o json
-  radial why service/reports -p shop`,
+  radial why service/reports --project shop`,
 		RunE: func(c *cobra.Command, args []string) error {
-			return runWhy(c.Context(), f, &o, strings.Join(args, "/"))
+			return runWhy(c.Context(), f, &o, args)
 		},
 	}
 	o.AddFlags(f, c, "p")
 	return c
 }
 
-func runWhy(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, arg string) error {
-	id, err := o.Find(ctx, f, arg)
+func runWhy(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, args []string) error {
+	id, err := o.Find(ctx, f, args...)
 	if core.IsCode(err, core.CodeNotFound) && f.Connection != nil {
-		return f.Connection.Names.ExplainOutline(ctx, []string{arg}, err)
+		return f.Connection.Names.ExplainOutline(ctx, args, err)
 	}
 	if err != nil {
 		return err
 	}
-	stop := f.Term.StartSpinner("examining " + arg)
+	stop := f.Term.StartSpinner("examining " + id.Name())
 	explanation, err := explain.Subject(ctx, f, &o.Cluster, id)
 	if err == nil {
 		explanation.Warnings = append(explanation.Warnings, explain.WebhookWarnings(ctx, &o.Cluster, id, explanation.Chain[0])...)

@@ -1,0 +1,121 @@
+package resolve
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// isReadByRole reports whether the user reads a resource through a role, and not only because a team's namespace has asked for it.
+func (res *Resolver) isReadByRole(ctx context.Context, r Resource) bool {
+	if r.Owner == nil && KindOf(r.Type) != Application {
+		return true
+	}
+	group := r.ParsedID.Scope()
+	if _, known := res.readsGroup[group.Key()]; !known {
+		p, _ := res.API.Permissions(ctx, group) // It denies nothing after an error.
+		res.readsGroup[group.Key()] = p.Denied["read"] == ""
+	}
+	return res.readsGroup[group.Key()]
+}
+
+// chooseAmong returns the one result of some searches that the user means. What roles show comes first, because up to 0.6.0 a team saw
+// nothing else, and a name must keep the meaning that it had then.
+func (res *Resolver) chooseAmong(ctx context.Context, f Filter, searches []*search, current string) (Resource, error) {
+	if s := best(searches, current, func(s *search) []Resource { return s.byRole }); s != nil {
+		if own := keep(s.byRole, Filter{Environment: current}.Allows); len(own) == 1 || len(s.byRole) == 1 {
+			if len(s.byRole) < len(s.found) {
+				res.notify(fmt.Sprintf("Using %s %s of your team's own application. For another of that name, add -a.", s.noun, s.name))
+			}
+			return res.choose(ctx, f, &search{kind: s.kind, noun: s.noun, name: s.name, found: s.byRole}, current)
+		}
+		return res.choose(ctx, f, s, current)
+	}
+	if s := best(searches, current, func(s *search) []Resource { return s.found }); s != nil {
+		return res.choose(ctx, f, s, current)
+	}
+
+	if f.NoFallback {
+		f.Environment = cmp.Or(f.Environment, current)
+	}
+	return Resource{}, res.missing(ctx, f, searches)
+}
+
+// best returns the first search with results in the current environment, or else the first with any, or else nil.
+func best(searches []*search, current string, resultsOf func(*search) []Resource) (first *search) {
+	for _, s := range searches {
+		if slices.ContainsFunc(resultsOf(s), Filter{Environment: current}.Allows) {
+			return s
+		}
+		if first == nil && len(resultsOf(s)) > 0 {
+			first = s
+		}
+	}
+	return first
+}
+
+// choose returns the one result of a search that the user means. current is the implied environment, if there is one.
+func (res *Resolver) choose(ctx context.Context, f Filter, s *search, current string) (Resource, error) {
+	found := s.found
+	if s.kind == Stack && cmp.Or(f.Group, f.Environment, f.Application) == "" &&
+		(current == "" || !slices.ContainsFunc(found, Filter{Environment: current}.Allows)) {
+		// A repeated apply or deletion must not move on to the stack of another group.
+		if inDefault := keep(found, Filter{Group: setup.DefaultName}.Allows); len(inDefault) > 0 {
+			found = inDefault
+		} else if !f.ReadOnly {
+			return Resource{}, Missing{Elsewhere: found, error: core.Errorf(core.CodeNotFound,
+				"stack %q does not exist in %s, but only in %s: specify --environment or --group",
+				s.name, cmp.Or(Filter{Environment: current}.String(), "group "+setup.DefaultName), locations(f, found))}
+		}
+	}
+	if f.ReadOnly || f.LeavesData {
+		found = withoutServers(found)
+	}
+	found, err := res.PreferCurrent(f, s.noun, found)
+	if err != nil {
+		return Resource{}, err
+	}
+	found = res.preferNamespace(ctx, f, found)
+	if len(found) == 1 {
+		return found[0], nil
+	}
+	choices := ""
+	for _, r := range found {
+		if choices += "\n  " + r.ID; len(r.Environments) > 0 {
+			choices += " (environment " + r.EnvironmentName() + ")"
+		}
+		if len(r.applications) == 1 {
+			choices += " of application " + ui.NameFromID(r.applications[0])
+		}
+		if r.Owner != nil {
+			choices += ": " + ui.Title(r.Resource)
+		}
+	}
+	return Resource{}, ambiguous{
+		exit.Usagef("more than one %s is named %q: specify %s, or use one of these ids:%s", s.noun, s.name, distinction(found), choices), found,
+	}
+}
+
+// distinction returns what a user can specify to tell namesakes apart.
+func distinction(namesakes []Resource) string {
+	var flags []string
+	add := func(flag string, value func(Resource) string) {
+		if slices.ContainsFunc(namesakes, func(r Resource) bool { return !strings.EqualFold(value(r), value(namesakes[0])) }) {
+			flags = append(flags, flag)
+		}
+	}
+	add("--environment", Resource.EnvironmentName)
+	add("--application", func(r Resource) string { return ui.NameFromID(cmp.Or(r.applications...)) })
+	add("--namespace", func(r Resource) string { return cmp.Or(r.Owner, &arm.Owner{}).Namespace })
+	add("--group", func(r Resource) string { return r.ParsedID.Group() })
+	add("its type as TYPE/NAME", func(r Resource) string { return r.ParsedID.Type() })
+	return strings.Join(flags, " or ")
+}

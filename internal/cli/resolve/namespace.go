@@ -1,0 +1,168 @@
+package resolve
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/exit"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// namespaces returns the namespaces of a resource's objects and of the objects that ask for it or for its members. A resource
+// without any is in the namespace of its environment. What the user may not read is left out.
+func (res *Resolver) namespaces(ctx context.Context, r Resource) (all []string) {
+	list, _ := res.API.Objects(ctx, r.ParsedID)
+	for _, o := range list.Objects {
+		all = append(all, nonEmpty(o.Namespace)...)
+	}
+	members := []arm.Resource{*r.Resource}
+	if KindOf(r.Type) == Application {
+		members, _ = res.API.Members(ctx, Plane, r.ParsedID, core.ID{})
+	}
+	for _, m := range members {
+		if m, _ = res.get(ctx, m.ID); m.Owner != nil {
+			all = append(all, m.Owner.Namespace)
+		}
+	}
+	if KindOf(r.Type) == Stack {
+		for _, text := range r.applications {
+			id, _ := core.ParseID(text) // The lookup fails for a parameter that is no id.
+			if application, err := res.findID(ctx, Filter{}, id); err == nil {
+				all = append(all, res.namespaces(ctx, application)...)
+			}
+		}
+	}
+	if len(all) == 0 && len(r.Environments) > 0 {
+		environment, _ := res.get(ctx, r.Environments[0])
+		all = nonEmpty(NamespaceOf(environment))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(all)))
+}
+
+// isIn reports whether a resource belongs to a namespace. What Kubernetes objects have asked for belongs to theirs, which a long list can
+// tell without reading any cluster.
+func (res *Resolver) isIn(ctx context.Context, r Resource, namespace string) bool {
+	var requesting []string
+	if r.Owner != nil {
+		requesting = append(requesting, r.Owner.Namespace)
+	}
+	if KindOf(r.Type) == Application {
+		list, _ := res.API.Health(ctx, client.HealthQuery{ID: r.ParsedID}, "") // Without it, the members are read.
+		for _, report := range list.Value {
+			for _, m := range report.Members {
+				requesting = append(requesting, nonEmpty(m.Namespace)...)
+			}
+		}
+	}
+
+	if len(requesting) > 0 {
+		return slices.Contains(requesting, namespace)
+	}
+	return slices.Contains(res.namespaces(ctx, r), namespace)
+}
+
+// preferNamespace returns the namesakes in the preferred namespace of a filter, if there are several and that has any.
+func (res *Resolver) preferNamespace(ctx context.Context, f Filter, namesakes []Resource) []Resource {
+	if len(namesakes) < 2 || f.PreferredNamespace == "" || f.Namespace != "" {
+		return namesakes
+	}
+	own := keep(namesakes, func(r Resource) bool { return res.isIn(ctx, r, f.PreferredNamespace) })
+	if len(own) == 0 {
+		return namesakes
+	}
+	if len(own) < len(namesakes) {
+		res.notify("Using namespace " + f.PreferredNamespace + ".")
+	}
+	return own
+}
+
+// concernsNamespace is [Resolver.Concerns] for a namespace alone. A resource that does not exist belongs to it if all others of its
+// group do.
+func (res *Resolver) concernsNamespace(ctx context.Context, f Filter) (func(id string) bool, error) {
+	all, err := res.ListMembers(ctx, Filter{Group: f.Group})
+	if err != nil {
+		return nil, err
+	}
+	located, err := res.locate(ctx, keep(all, func(r arm.Resource) bool { return !isAdministrative(r) })...)
+	if err != nil {
+		return nil, err
+	}
+
+	passes, groups := map[string]bool{}, map[string]bool{}
+	for _, r := range located {
+		group := strings.ToLower(r.ParsedID.Group())
+		passes[r.ParsedID.Key()] = res.isIn(ctx, r, f.Namespace)
+		others, seen := groups[group]
+		groups[group] = passes[r.ParsedID.Key()] && (others || !seen)
+	}
+	return func(text string) bool {
+		id, _ := core.ParseID(text) // An invalid id is in no group.
+		passed, exists := passes[id.Key()]
+		return passed || (!exists && groups[strings.ToLower(id.Group())])
+	}, nil
+}
+
+// Applications returns the applications that pass a filter.
+func (res *Resolver) Applications(ctx context.Context, f Filter) ([]Resource, error) {
+	all, err := res.ListKind(ctx, Application, f.Group)
+	if err != nil {
+		return nil, err
+	}
+	all, err = res.Select(ctx, Filter{Environment: f.Environment, Namespace: f.Namespace}, all)
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, res.CheckEnvironment(ctx, f)
+	}
+	return res.locate(ctx, all...)
+}
+
+// OnlyApplication returns what a command without a name is about: the application that the filter names, or else the only one that
+// passes it. Among several, the current environment and then the preferred namespace decide.
+func (res *Resolver) OnlyApplication(ctx context.Context, f Filter) (Resource, error) {
+	if f.Application != "" {
+		return res.Lookup(ctx, f, []string{f.Application}, Application)
+	}
+	all, err := res.Applications(ctx, f)
+	if err != nil {
+		return Resource{}, err
+	}
+	all, err = res.PreferCurrent(f, Application.Noun, all)
+	if err != nil {
+		return Resource{}, err
+	}
+
+	switch all = res.preferNamespace(ctx, f, all); len(all) {
+	case 0:
+		return Resource{}, NoApplication(f)
+	case 1:
+		res.notify("Using application " + all[0].Name + ".")
+		return all[0], nil
+	}
+	const maxListed = 20
+	list := ""
+	for _, r := range all[:min(len(all), maxListed)] {
+		list += "\n  " + r.Name + " (" + r.location(Filter{}) + ")"
+	}
+	return Resource{}, exit.Usagef("there are %d applications: name one, or select it with --namespace or --environment "+
+		"(see radial app list):%s", len(all), list)
+}
+
+// NoApplication returns the error for a filter that no application passes.
+func NoApplication(f Filter) error {
+	where := ""
+	if f.Namespace != "" {
+		where += " in namespace " + f.Namespace
+	}
+	if f.Environment != "" {
+		where += " in " + Filter{Environment: f.Environment}.String()
+	}
+	if f.Group != AnyGroup {
+		where += " in group " + f.Group
+	}
+	return core.Errorf(core.CodeNotFound, "there is no application%s that you may read (see radial app list)", where)
+}

@@ -1,0 +1,225 @@
+package ui
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// usesWidth is the number of characters after which a list of names continues on the next line.
+const usesWidth = 44
+
+// TreeText formats the graph of root as a table of trees for each application, followed by the reasons why something is not ready.
+func TreeText(root core.ID, nodes []arm.GraphResource) string {
+	sectionOf := func(n arm.GraphResource) string { return strings.ToLower(n.Application) }
+	if core.IsApplication(root.Type()) { // What it uses of other applications is a part of its trees.
+		sectionOf = func(arm.GraphResource) string { return root.Key() }
+	}
+	headings, nodes := takeHeadings(nodes, sectionOf)
+	rows := treeRows(nodes, sectionOf)
+	if len(rows) == 0 {
+		return headingOf(root, nil) + "\n\n(empty)\n"
+	}
+
+	sections := map[string][]*treeRow{}
+	for _, r := range rows {
+		sections[r.section] = append(sections[r.section], r)
+	}
+	var parts []string
+	for _, key := range slices.SortedFunc(maps.Keys(sections), compareSections) {
+		heading := "Outside applications"
+		if key == root.Key() || (len(sections) == 1 && key == "") {
+			heading = headingOf(root, sections[key])
+		} else if key != "" {
+			heading = applicationHeading(cmp.Or(headings[key], &arm.GraphResource{ID: sections[key][0].Application}), sections[key])
+		}
+		parts = append(parts, Field(heading)+"\n"+treeTable(sections[key]).String())
+	}
+	return strings.Join(append(parts, treeNotes(rows, len(sections) > 1)...), "\n")
+}
+
+// takeHeadings separates the applications that have members from the nodes that get a row. An environment needs one only for its edges,
+// or if there is nothing else.
+func takeHeadings(all []arm.GraphResource, sectionOf func(arm.GraphResource) string) (map[string]*arm.GraphResource, []arm.GraphResource) {
+	headings, hasOthers := map[string]*arm.GraphResource{}, false
+	for _, n := range all {
+		if !core.IsApplication(n.Type) {
+			headings[sectionOf(n)] = nil
+		}
+		hasOthers = hasOthers || !core.IsEnvironment(n.Type)
+	}
+
+	var nodes []arm.GraphResource
+	for i, n := range all {
+		_, hasMembers := headings[strings.ToLower(n.ID)]
+		switch {
+		case hasMembers:
+			headings[strings.ToLower(n.ID)] = &all[i]
+		case !core.IsEnvironment(n.Type) || !hasOthers || len(n.Connections) > 0:
+			nodes = append(nodes, n)
+		}
+	}
+	return headings, nodes
+}
+
+// compareSections orders applications by name, and puts what is in none last.
+func compareSections(a, b string) int {
+	return cmp.Or(cmp.Compare(min(len(b), 1), min(len(a), 1)), cmp.Compare(NameFromID(a), NameFromID(b)), cmp.Compare(a, b))
+}
+
+func headingOf(root core.ID, rows []*treeRow) string {
+	switch {
+	case core.IsApplication(root.Type()):
+		return applicationHeading(&arm.GraphResource{ID: root.String()}, rows)
+	case core.IsEnvironment(root.Type()):
+		return "Environment " + root.Name()
+	case root.Group() != "":
+		return "Group " + root.Group()
+	}
+	return "The installation"
+}
+
+// applicationHeading names an application with the namespaces of its own rows, or else with its group.
+func applicationHeading(application *arm.GraphResource, rows []*treeRow) string {
+	var namespaces []string
+	team := application.Team
+	for _, r := range rows {
+		if r.Namespace != "" && strings.EqualFold(r.Application, application.ID) {
+			namespaces, team = append(namespaces, r.Namespace), cmp.Or(team, r.Team)
+		}
+	}
+
+	where := "group " + GroupFromID(application.ID)
+	if len(namespaces) > 0 {
+		where += ", namespace " + strings.Join(slices.Compact(slices.Sorted(slices.Values(namespaces))), " and ")
+	}
+	if team != "" {
+		where += ", team " + team
+	}
+	text := "Application " + NameFromID(application.ID) + " (" + where + ")"
+	if application.Health != "" {
+		text += ": " + healthInTree(*application)
+	}
+	return text
+}
+
+func healthInTree(n arm.GraphResource) string {
+	health := cmp.Or(n.Health, arm.HealthUnknown)
+	if health == arm.HealthProvisioned {
+		health = arm.HealthReady
+	}
+	if n.Stopped {
+		health += ", stopped"
+	}
+	return health
+}
+
+// treeWriter adds the rows of one section to a table.
+type treeWriter struct {
+	table Table
+	// namesakes counts the rows with each name.
+	namesakes map[string]int
+}
+
+func treeTable(rows []*treeRow) Table {
+	w := treeWriter{table: NewTable("NAME", "KIND", "HEALTH", "ALSO USES"), namesakes: map[string]int{}}
+	for _, r := range rows {
+		w.namesakes[r.Namespace+"/"+r.Name]++
+	}
+	for _, root := range plantTrees(rows) {
+		w.add(root, root.Name, "")
+	}
+
+	if !slices.ContainsFunc(w.table.Rows, func(row []string) bool { return row[3] != "" }) {
+		w.table.Columns = w.table.Columns[:3]
+	}
+	return w.table
+}
+
+// add adds a row, whose first cell is label, and then the rows below it, whose lines begin with indent.
+func (w *treeWriter) add(r *treeRow, label, indent string) {
+	var branches []treeEdge
+	uses := []string{""}
+	for _, e := range r.edges {
+		if e.isBranch {
+			branches = append(branches, e)
+			continue
+		}
+
+		name, last := marked(r.target(e), e), &uses[len(uses)-1]
+		if e.to != nil && w.namesakes[e.to.Namespace+"/"+e.to.Name] > 1 {
+			name += " (" + KindOf(e.to.Type, e.to.Owner) + ")"
+		}
+		switch {
+		case *last == "":
+			*last = name
+		case len(*last)+len(name) < usesWidth:
+			*last += ", " + name
+		default:
+			*last += ","
+			uses = append(uses, name)
+		}
+	}
+
+	w.table.Add(label, r.kind, healthInTree(r.GraphResource), uses[0])
+	for _, more := range uses[1:] {
+		w.table.Add(indent+strings.Repeat("│", min(len(branches), 1)), "", "", more)
+	}
+	for i, e := range branches {
+		fork, below := "├─ ", "│  "
+		if i == len(branches)-1 {
+			fork, below = "└─ ", "   "
+		}
+		w.add(e.to, indent+fork+marked(r.target(e), e), indent+below)
+	}
+}
+
+// marked adds the sign of a found edge to the name of its target.
+func marked(name string, e treeEdge) string {
+	if e.found {
+		return name + "*"
+	}
+	return name
+}
+
+// treeNotes returns the paragraphs that follow the tables. With qualified, a name has its namespace or its group.
+func treeNotes(rows []*treeRow, qualified bool) (notes []string) {
+	var reasons, gaps strings.Builder
+	incomplete, hasFound := map[string][]string{}, false
+	for _, r := range rows {
+		name := r.Name
+		if qualified {
+			name = cmp.Or(r.Namespace, GroupFromID(r.ID)) + "/" + name
+		}
+		if r.HealthReason != "" && !r.isAffected() {
+			Layoutf(&reasons, "%s is %s: %s\n", name, r.Health, OneLine(r.HealthReason))
+		}
+		if r.Incomplete != "" {
+			incomplete[r.Incomplete] = append(incomplete[r.Incomplete], name)
+		}
+		hasFound = hasFound || slices.ContainsFunc(r.edges, func(e treeEdge) bool { return e.found })
+	}
+	for _, reason := range slices.Sorted(maps.Keys(incomplete)) {
+		Layoutf(&gaps, "The connections of %s may be incomplete: %s\n", strings.Join(incomplete[reason], ", "), reason)
+	}
+
+	if hasFound {
+		notes = append(notes, "* Radial has found this connection in an address. It changes no health.\n")
+	}
+	return slices.DeleteFunc(append(notes, gaps.String(), reasons.String()), func(text string) bool { return text == "" })
+}
+
+// treeColor returns the color of a line of [TreeText] that has a health other than Ready.
+func treeColor(line string) Color {
+	switch {
+	case strings.Contains(line, "  "+arm.HealthFailed):
+		return Red
+	case strings.Contains(line, "  "+arm.HealthDegraded), strings.Contains(line, "  "+arm.HealthProgressing):
+		return Yellow
+	}
+	return ""
+}

@@ -1,0 +1,186 @@
+package ui
+
+// This file arranges a graph as trees. Each resource has one row, below one of its clients. Any other edge is a name in its source's row.
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// maxTreeDepth is the depth at which a chain of edges continues as a tree of its own, so that names stay on the screen.
+const maxTreeDepth = 8
+
+// treeRow is a resource, or an adopted database with both its Recipe and its workload.
+type treeRow struct {
+	arm.GraphResource
+	kind string
+	// section is the key of the application in whose table the row is, or "".
+	section string
+	edges   []treeEdge
+	// clients counts the edges from the rows of its section.
+	clients int
+	placed  bool
+}
+
+// treeEdge leads to a row, or else to an id that the graph lacks.
+type treeEdge struct {
+	to    *treeRow
+	id    string
+	found bool
+	// isBranch is true if the target's row is below that of the source.
+	isBranch bool
+}
+
+// treeRows returns the rows of some nodes with their edges, ordered by name.
+func treeRows(nodes []arm.GraphResource, sectionOf func(arm.GraphResource) string) (rows []*treeRow) {
+	byID := map[string]*treeRow{}
+	for _, n := range nodes {
+		byID[strings.ToLower(n.ID)] = &treeRow{GraphResource: n, kind: kindInTree(n), section: sectionOf(n)}
+	}
+	for _, n := range nodes {
+		joinServer(byID, n)
+	}
+
+	for _, n := range nodes {
+		row := byID[strings.ToLower(n.ID)]
+		if row.ID == n.ID {
+			rows = append(rows, row)
+		}
+		for _, c := range n.Connections {
+			if c.Direction == graph.Outbound {
+				row.addEdge(treeEdge{to: byID[strings.ToLower(c.ID)], id: c.ID, found: c.Kind == arm.EdgeFound})
+			}
+		}
+	}
+
+	for _, row := range rows {
+		slices.SortStableFunc(row.edges, func(a, b treeEdge) int { return cmp.Compare(path.Base(a.id), path.Base(b.id)) })
+	}
+	slices.SortStableFunc(rows, func(a, b *treeRow) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	return rows
+}
+
+func kindInTree(n arm.GraphResource) string {
+	kind := KindOf(n.Type, n.Owner)
+	if kind == "Recipe" {
+		return "Recipe (" + path.Base(n.Type) + ")"
+	}
+	return kind
+}
+
+// joinServer gives the workload of an adopted database the row of its Recipe, if a node is such a Recipe.
+func joinServer(byID map[string]*treeRow, n arm.GraphResource) {
+	if !strings.HasPrefix(n.Owner, "Recipe/") || len(n.OutputResources) > 0 {
+		return
+	}
+	for _, c := range n.Connections {
+		recipe, server := byID[strings.ToLower(n.ID)], byID[strings.ToLower(c.ID)]
+		if c.Direction != graph.Outbound || server == nil || !graph.IsContainer(server.Type) {
+			continue
+		}
+		if server.Name != n.Name || server.Namespace != n.Namespace {
+			continue
+		}
+
+		recipe.kind = "Recipe + " + server.kind
+		recipe.Stopped, recipe.Incomplete = recipe.Stopped || server.Stopped, server.Incomplete
+		if server.Health != arm.HealthProvisioned && recipe.Health != arm.HealthFailed {
+			recipe.Health, recipe.HealthReason = server.Health, server.HealthReason
+		}
+		byID[strings.ToLower(server.ID)] = recipe
+	}
+}
+
+// addEdge adds an edge unless the row has one to that target. A declared edge replaces a found one.
+func (r *treeRow) addEdge(e treeEdge) {
+	i := slices.IndexFunc(r.edges, func(other treeEdge) bool { return other.to == e.to && (e.to != nil || other.id == e.id) })
+	switch {
+	case e.to == r:
+	case i >= 0:
+		r.edges[i].found = r.edges[i].found && e.found
+	default:
+		r.edges = append(r.edges, e)
+		if e.to != nil && e.to.section == r.section {
+			e.to.clients++
+		}
+	}
+}
+
+// plantTrees chooses the branches among the edges of a section's rows, and returns the roots. Those without clients come first, and
+// then one row of each cycle and each long chain.
+func plantTrees(rows []*treeRow) []*treeRow {
+	roots := slices.DeleteFunc(slices.Clone(rows), func(r *treeRow) bool { return r.clients > 0 })
+	slices.SortStableFunc(roots, func(a, b *treeRow) int { return cmp.Compare(min(len(b.edges), 1), min(len(a.edges), 1)) })
+	waiting := grow(roots)
+
+	byClients := slices.SortedStableFunc(slices.Values(rows), func(a, b *treeRow) int {
+		return cmp.Or(cmp.Compare(min(len(b.edges), 1), min(len(a.edges), 1)), cmp.Compare(a.clients, b.clients))
+	})
+	for len(waiting)+len(byClients) > 0 {
+		if len(waiting) == 0 {
+			waiting, byClients = byClients[:1:1], byClients[1:]
+		}
+		next := waiting[0]
+		waiting = waiting[1:]
+		if !next.placed {
+			roots = append(roots, next)
+			waiting = append(waiting, grow([]*treeRow{next})...)
+		}
+	}
+	return roots
+}
+
+// grow places each row that some roots lead to below its client that is nearest to them. It returns the rows at which it had to stop.
+func grow(roots []*treeRow) (beyond []*treeRow) {
+	for _, r := range roots {
+		r.placed = true
+	}
+
+	level := roots
+	for depth := 0; len(level) > 0; depth++ {
+		var next []*treeRow
+		for _, r := range level {
+			for i, e := range r.edges {
+				switch {
+				case e.to == nil || e.to.placed || e.to.section != r.section:
+				case depth == maxTreeDepth:
+					beyond = append(beyond, e.to)
+				default:
+					r.edges[i].isBranch, e.to.placed = true, true
+					next = append(next, e.to)
+				}
+			}
+		}
+		level = next
+	}
+	return beyond
+}
+
+// isAffected reports whether a row is Degraded because of another, which then has the reason.
+func (r *treeRow) isAffected() bool {
+	return r.Health == arm.HealthDegraded && slices.ContainsFunc(r.edges, func(e treeEdge) bool {
+		return e.to != nil && !e.found && (e.to.Health == arm.HealthFailed || e.to.Health == arm.HealthDegraded)
+	})
+}
+
+// target names the target of an edge, with its namespace or else its group if the source has another.
+func (r *treeRow) target(e treeEdge) string {
+	id, err := core.ParseID(e.id)
+	switch {
+	case err != nil:
+		return e.id
+	case e.to != nil && e.to.Namespace != "" && e.to.Namespace != r.Namespace:
+		return e.to.Namespace + "/" + e.to.Name
+	case e.to == nil && !strings.EqualFold(id.Plane.Type, "radius"):
+		return graph.Describe(e.id)
+	case !strings.EqualFold(id.Group(), GroupFromID(r.ID)):
+		return id.Group() + "/" + id.Name()
+	}
+	return id.Name()
+}
