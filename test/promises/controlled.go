@@ -215,7 +215,7 @@ func (r *run) awaitReplacements(o *owner) {
 }
 
 // takeBackDeletion prepares to declare an object again whose deletion waits for approval or was rejected. Kubernetes cannot undo a
-// deletion, so the person follows the advice to let the object go without its items.
+// deletion, so the person follows the advice to let the object go without its items. Under the rule for data, a Recipe needs no such step.
 func (r *run) takeBackDeletion(o *owner, collection, name string, items ...item) {
 	w := r.watch(o.site, collection, name)
 	if w == nil || w.Metadata.DeletionTimestamp == "" {
@@ -224,6 +224,9 @@ func (r *run) takeBackDeletion(o *owner, collection, name string, items ...item)
 	retains := w.Spec.DeletionPolicy == "Retain" || o.site.retain
 	if !retains && !strings.Contains(toJSON(w.Status.Conditions), "set spec.deletionPolicy to Retain") {
 		return
+	}
+	if collection == "recipes" && o.site.keepsData && !retains {
+		r.end(oracle.Violation{Promise: oracle.Recovery, Subject: "Recipe/" + name, Text: "needs a patch before the edit can be undone"})
 	}
 
 	for _, it := range items {

@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -175,7 +176,7 @@ func thingFacts(u use, name string) oracle.Facts {
 
 func (u use) connections() object {
 	if source, ok := u.design.source(u.item); ok {
-		return object{"db": object{"source": u.site.id(typeThing, source.name)}}
+		return object{"db": object{"source": u.site.id(cmp.Or(source.driver.bundled, typeThing), source.name)}}
 	}
 	return object{}
 }
@@ -215,8 +216,10 @@ const connectedVersion = "$CONNECTION_DB_APPLIED"
 func workloadFacts(u use) oracle.Facts {
 	fields := map[string]string{"image": u.image(), "paused": "false"}
 	if source, ok := u.design.source(u.item); ok {
-		fields[connectedVersion] = strconv.Itoa(source.version)
-		if login := "Secret/" + source.name + "-login"; u.site.facts(u.design, source.name)[login] != nil {
+		if source.driver.bundled == "" {
+			fields[connectedVersion] = strconv.Itoa(source.version)
+		}
+		if _, login := source.dataKeys(); source.driver.name != "nested" && !source.has("hook") { // The nested recipe returns no password.
 			fields["$CONNECTION_DB_PASSWORD"] = oracle.PasswordOf + login
 		}
 	}

@@ -73,7 +73,7 @@ func (d design) any(options ...string) bool {
 func (d design) source(workload item) (item, bool) {
 	if workload.driver.connects {
 		for _, it := range d.items[:max(d.index(workload.name), 0)] {
-			if it.driver.recipe != "" && it.described() && !it.has("broken") {
+			if it.driver.hasData() && it.described() && !it.has("broken") {
 				return it, true
 			}
 		}
@@ -143,6 +143,8 @@ type site struct {
 	// The remaining fields are those of a run.
 	user, environment string
 	exists, inAzure   bool
+	// keepsData is set while the environment has the rule for data.
+	keepsData bool
 	// parameters has the flags with which steps have set the parameters of each recipe.
 	parameters map[*driver][]string
 	// seen is the last snapshot.

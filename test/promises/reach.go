@@ -79,7 +79,11 @@ func (r *run) reportsAbandonment(o *owner, workload item) bool {
 	}
 
 	version := workload.driver.resource(use{workload, o.design, o.site}).apiVersion
-	paths := []string{o.resourceID(workload) + "?api-version=" + version, o.resourceID(source), o.resourceID(source) + "-inner"}
+	paths := []string{
+		o.resourceID(workload) + "?api-version=" + version,
+		o.resourceID(source) + when(source.driver.bundled != "", "?api-version="+coreAPIVersion),
+		o.resourceID(source) + "-inner",
+	}
 	return slices.ContainsFunc(paths, func(path string) bool {
 		var stored struct {
 			Properties struct{ Status struct{ Abandoned []any } }

@@ -1,55 +1,142 @@
 package promises
 
 import (
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/radial-project/radial/test/promises/oracle"
 )
 
-// undoneEdits are the arguments of the verb undo. Without one, an item is removed. With the name of a program, that is also killed during
-// the edit and during its undoing. With stateless, only the volume is removed.
-var undoneEdits = []string{"", "server", "controller", "stateless"}
+// undoneEdits are the arguments of the verb undo, whose words are joined by "+". Without a word, an item is removed, and nobody approves
+// that.
+//
+//	stateless           removes only the volume
+//	rename              renames a Recipe, and connects its workloads to the new one
+//	approved            has the edit approved before it is undone
+//	server, controller  kills that program during the edit and during its undoing
+var undoneEdits = []string{
+	"", "server", "controller", "stateless", "rename", "rename+server", "rename+controller", "approved", "approved+server",
+}
+
+func (p place) says(word string) bool { return slices.Contains(strings.Split(p.Arg, "+"), word) }
 
 func planUndo(p place) bool {
-	return planUndelete(p) && !p.site.retain && (p.Arg != "stateless" || slices.Contains(p.item.driver.options, p.Arg))
+	switch {
+	case !planUndelete(p), p.site.retain:
+		return false
+	case p.says("stateless"):
+		return slices.Contains(p.item.driver.options, "stateless")
+	case p.says("rename"):
+		return demandsApproval(p) && p.owner.way.manifests && len(p.site.used) < len(itemNames)
+	}
+	return demandsApproval(p) || !p.says("approved")
+}
+
+// mistakenDesign returns the owner's design with the edit of a step.
+func (p place) mistakenDesign() design {
+	edited, it := p.owner.design, p.item
+	switch {
+	case p.says("stateless"):
+		it = it.toggled("stateless")
+	case p.says("rename"):
+		for _, it.name = range slices.Backward(itemNames) { // The generator takes the first names.
+			if p.site.claim(it.name, it.driver) {
+				break
+			}
+		}
+	default:
+		return edited.without(p.Item)
+	}
+
+	edited.items = slices.Clone(edited.items)
+	edited.items[edited.index(p.Item)] = it
+	return edited
 }
 
 // undo checks the rule for data: after an edit and its undoing, an item has its volume and its password, and so have its workloads.
+// Where approval is required, no workload gets an empty volume without it, and a Recipe's unapproved edit is undone without it.
 func (r *run) undo(p place) {
 	s, o := p.site, p.owner
 	before, whole := s.seen, o.design
-	edited := whole.without(p.Item)
-	if p.Arg == "stateless" {
-		edited = whole
-		edited.items = slices.Clone(whole.items)
-		it := &edited.items[slices.IndexFunc(whole.items, func(it item) bool { return it.name == p.Item })]
-		it.options = append(slices.Clone(it.options), p.Arg)
-	}
-
 	r.keepData(s, true)
-	for _, o.design = range []design{edited, whole} {
-		if p.Arg == "server" || p.Arg == "controller" {
-			r.killDuring(p, func() { r.release(o) })
-		} else {
-			r.release(o)
+
+	unapproved := demandsApproval(p) && !p.says("approved")
+	r.approving, r.approvals = !unapproved, nil
+	r.releaseAs(p, p.mistakenDesign())
+	if unapproved {
+		for _, workload := range whole.items {
+			key := workload.workloadKey()
+			if volume := s.seen.ReachedBy(key); volume != "" && len(s.writes.Check(s.seen, key, false)) > 0 {
+				r.end(oracle.Violation{Promise: oracle.Data, Subject: key, Text: "has moved to an empty volume without approval"})
+			}
 		}
 	}
-	r.keepData(s, false) // The other verbs expect an item that returns to start empty.
 
-	switch claim, login := p.item.dataKeys(); {
-	case before.Objects[claim].Volume == "": // The claim was not bound yet.
-	case s.seen.Objects[claim].Volume != before.Objects[claim].Volume:
+	r.approving = !unapproved || !o.way.manifests
+	r.releaseAs(p, whole)
+	r.checkUndone(p, before)
+	if !r.approving && !p.says("rename") { // The renamed Recipe may have got a database, whose deletion waits.
+		r.eventually("the plan of an undone edit", func() string { return when(len(r.waitingPlans(s)) > 0, "it still waits") })
+	}
+
+	r.approveAll(s)
+	r.checkUndone(p, before)
+	r.keepData(s, false) // The other verbs expect an item that returns to start empty.
+	maps.DeleteFunc(s.recoverable, func(volume, key string) bool { return s.seen.Objects[key].Volume == volume })
+	r.count("undone edits with the driver %s%s", p.item.driver.name, when(unapproved, " that nobody had approved"))
+}
+
+// releaseAs asks for a design, and kills the program that the step names.
+func (r *run) releaseAs(p place, d design) {
+	p.owner.design = d
+	for _, program := range []string{"server", "controller"} {
+		if p.says(program) {
+			p.Arg = program
+			r.killDuring(p, func() { r.release(p.owner) })
+			return
+		}
+	}
+	r.release(p.owner)
+}
+
+// checkUndone checks that an item and the workloads of its owner have the data that they had in a snapshot.
+func (r *run) checkUndone(p place, before oracle.Snapshot) {
+	claim, login := p.item.dataKeys()
+	if before.Objects[claim].Volume == "" { // The claim was not bound yet.
+		return
+	}
+
+	now := p.site.seen
+	switch {
+	case now.Objects[claim].Volume != before.Objects[claim].Volume:
 		r.end(oracle.Violation{Promise: oracle.Recovery, Subject: claim, Text: "does not get its volume back when the edit is undone"})
-	case s.seen.Objects[login].Fields[oracle.PasswordField] != before.Objects[login].Fields[oracle.PasswordField]:
+	case now.Objects[login].Fields[oracle.PasswordField] != before.Objects[login].Fields[oracle.PasswordField]:
 		r.end(oracle.Violation{Promise: oracle.Recovery, Subject: login, Text: "does not get its password back when the edit is undone"})
 	}
-	maps.DeleteFunc(s.recoverable, func(volume, key string) bool { return s.seen.Objects[key].Volume == volume })
-	r.count("undone edits with the driver %s", p.item.driver.name)
+
+	for _, workload := range p.owner.clients() {
+		key := workload.workloadKey()
+		if before.ReachedBy(key) == "" {
+			r.check(fmt.Errorf("%s has reached no volume before the edit", key))
+		}
+		obstacle := r.poll(func() string { // A request that waits has not waited for its workloads.
+			if now.ReachedBy(key) == before.ReachedBy(key) {
+				return ""
+			}
+			now = r.look(p.site)
+			return "does not reach its data when the edit is undone"
+		})
+		if obstacle != "" {
+			r.end(oracle.Violation{Promise: oracle.Recovery, Subject: key, Text: obstacle})
+		}
+		r.count("workloads that have reached their data after an undone edit, with the driver %s", p.item.driver.name)
+	}
 }
 
 func (r *run) keepData(s *site, on bool) {
-	r.approving = true
+	r.approving, s.keepsData = true, on
 	r.mustWrite(http.MethodPatch, s.environment, object{"properties": object{"recovery": object{"keepData": on}}})
 }

@@ -22,20 +22,34 @@ type Writes struct {
 // NewWrites returns those of a new environment.
 func NewWrites() Writes { return Writes{map[string]string{}, map[string]string{}} }
 
-// reachedBy returns the volume behind a workload's address, or an empty string.
-func (s Snapshot) reachedBy(workload string) string {
+// ReachedBy returns the volume behind a workload's address, or an empty string. A bundled database is reached by the name of its Service.
+func (s Snapshot) ReachedBy(workload string) string {
+	host := s.Objects[workload].Fields[hostVariable]
 	for key, o := range s.Objects {
-		if name, ok := strings.CutPrefix(key, "Service/"); ok && o.Fields["address"] == s.Objects[workload].Fields[hostVariable] {
+		switch name, isService := strings.CutPrefix(key, "Service/"); {
+		case !isService:
+		case o.Fields["address"] == host:
 			return s.Objects["PersistentVolumeClaim/"+name+"-data"].Volume
+		case strings.HasPrefix(host, name+"."):
+			return s.Objects["PersistentVolumeClaim/data-"+name+"-0"].Volume
 		}
 	}
 	return ""
 }
 
+// loginOf returns the key of the Secret with the password of a claim's database.
+func loginOf(claim string) string {
+	name := strings.TrimPrefix(claim, "PersistentVolumeClaim/")
+	if server, isBundled := strings.CutPrefix(name, "data-"); isBundled {
+		return "Secret/" + strings.TrimRight(server, "-0123456789")
+	}
+	return "Secret/" + strings.TrimSuffix(name, "-data") + "-login"
+}
+
 // Check returns a violation if a workload no longer reaches its data. It may turn to other data that has existed before. Reported says
 // that Radial tells of its move to an empty volume, which excuses no wrong password.
 func (w Writes) Check(s Snapshot, workload string, reported bool) []Violation {
-	volume, hasWritten := s.reachedBy(workload), w.volumes[workload] != ""
+	volume, hasWritten := s.ReachedBy(workload), w.volumes[workload] != ""
 	password, used := w.passwords[volume]
 	// The nested recipe returns no password. For the others, the facts of a workload demand the variable.
 	given, isGiven := s.Objects[workload].Fields[passwordVariable]
@@ -55,12 +69,11 @@ func (w Writes) Check(s Snapshot, workload string, reported bool) []Violation {
 func (w Writes) Record(s Snapshot, workloads []string) {
 	for key, claim := range s.Objects {
 		if _, used := w.passwords[claim.Volume]; claim.Volume != "" && !used {
-			name := strings.TrimSuffix(strings.TrimPrefix(key, "PersistentVolumeClaim/"), "-data")
-			w.passwords[claim.Volume] = s.Objects["Secret/"+name+"-login"].Fields[PasswordField]
+			w.passwords[claim.Volume] = s.Objects[loginOf(key)].Fields[PasswordField]
 		}
 	}
 	for _, workload := range workloads {
-		w.volumes[workload] = s.reachedBy(workload)
+		w.volumes[workload] = s.ReachedBy(workload)
 	}
 }
 

@@ -38,3 +38,23 @@ func TestWorkloadMustReachWhatItWrote(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkloadReachesABundledDatabaseByItsName(t *testing.T) {
+	const web = "Deployment/web"
+	site := func(volume, password string) Snapshot {
+		return Snapshot{Objects: map[string]Object{
+			web:                               {Fields: map[string]string{hostVariable: "db.shop.svc", passwordVariable: password}},
+			"Service/db":                      {Fields: map[string]string{"address": "10.0.0.1"}},
+			"Secret/db":                       {Fields: map[string]string{PasswordField: password}},
+			"PersistentVolumeClaim/data-db-0": {Volume: volume},
+		}}
+	}
+
+	w := NewWrites()
+	w.Record(site("first", "a"), []string{web})
+	for want, after := range map[string]Snapshot{"[]": site("first", "a"), "another password": site("first", "b"), "empty": site("new", "a")} {
+		if got := fmt.Sprint(w.Check(after, web, false)); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

@@ -70,7 +70,8 @@ type Reader struct {
 	// Client is authorized to read everything from the API server at Cluster.
 	Client  *http.Client
 	Cluster string
-	Cloud   Cloud
+	// Cloud may be nil.
+	Cloud Cloud
 	// Others are the kinds that it reads besides the usual ones; see [Reader.Discover].
 	Others Kinds
 	// Aliases, if set, replaces generated names in all that it reads from the cluster.
@@ -113,6 +114,9 @@ func (r Reader) Read(ctx context.Context, name string) (Snapshot, error) {
 				continue
 			}
 			o := s.describe(c.kind, m)
+			if host := o.Fields[hostVariable]; host != "" && r.Aliases != nil { // It may have come from a Secret, in base64.
+				o.Fields[hostVariable] = r.Aliases.Replace(host)
+			}
 			s.Objects[c.kind+"/"+m.Metadata.Name] = o
 			if fmt.Fprintln(public, m.Metadata); c.kind != "Secret" {
 				fmt.Fprintln(public, o.Content)
@@ -131,7 +135,9 @@ func (r Reader) Read(ctx context.Context, name string) (Snapshot, error) {
 	if err := r.readOthers(ctx, s, name, public); err != nil {
 		return s, err
 	}
-	r.readCloud(s, name)
+	if r.Cloud != nil {
+		r.readCloud(s, name)
+	}
 	s.Public = public.String()
 	return s, nil
 }
