@@ -201,8 +201,8 @@ test-realnode: real-node-programs testrun ## Test real pods on this machine (nee
 test-flux: core-programs $(BIN)/helm postgresql
 test-flux: $(BIN)/devcluster $(BIN)/registry $(BIN)/versitygw flux testrun ## Test with the real controllers of Flux (needs root for a network namespace)
 	@tools/install.sh iproute2
-	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/controllers/adoption ./internal/controllers/deploymenttemplate ./test/promises/twin -- \
-	  $(GO_TEST_FLAGS) -run='^TestFlux$$' $(TESTFLAGS)
+	$(TESTRUN) -tags=$(SLOW_TAGS) ./internal/controllers/adoption ./internal/controllers/deploymenttemplate ./test/promises/twin \
+	  ./test/rollback -- $(GO_TEST_FLAGS) -run='^TestFlux$$' $(TESTFLAGS)
 
 .PHONY: test-dashboard
 test-dashboard: build $(BIN)/helm browser ## Run all tests of the dashboard, in Chromium
