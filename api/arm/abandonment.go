@@ -14,6 +14,22 @@ const CopiedPath = AbandonedPath + "/copied"
 // HeaderPredecessor names, in the PUT that creates a resource, the one that its owner has used until now.
 const HeaderPredecessor = "Radial-Predecessor"
 
+// InfoEmptyStart is the type of an [ErrorInfo] without a value. It accompanies [InfoPlan] if the change would put an empty database in the
+// place of used data, so that the change is probably a mistake.
+const InfoEmptyStart = "emptyStart"
+
+// Arrival is what the controller knows about the namespace of a new Recipe. The server learns from it whose place the Recipe may take.
+type Arrival struct {
+	// Created is when the Recipe was created.
+	Created time.Time `json:"created,omitzero"`
+	// Declared names the other Recipes that stay or are about to be created, and those that they continue.
+	Declared []string `json:"declared,omitempty"`
+	// Dropped names the Recipes that are being deleted, or that the newest revision of the Recipe's Helm release no longer has.
+	Dropped []string `json:"dropped,omitempty"`
+	// Restores means that the Recipe is the target of a restore.
+	Restores bool `json:"restores,omitempty"`
+}
+
 // AbandonmentList is the response of [AbandonedPath], with the newest entry first.
 type AbandonmentList struct {
 	Value []Abandonment `json:"value"`

@@ -51,6 +51,8 @@ type Usage struct {
 	ThroughSecret bool `json:"throughSecret,omitempty"`
 	// Provisioned means that the Recipe has been ready with a resource that the server lacks, or has in another version.
 	Provisioned bool `json:"provisioned,omitempty"`
+	// Arrival is sent until the Recipe has its resource.
+	Arrival *Arrival `json:"arrival,omitempty"`
 }
 
 // NoOwner is the value of [Put].Replaces with which an object takes over a detached resource.

@@ -79,6 +79,9 @@ func (e *examination) checkRecipe(r *radapp.Recipe) {
 		f = e.notReconciled(object, r)
 	case reason != "":
 		f = e.conditionProblem(object, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
+		if r.WaitsToStartEmpty() {
+			f.NextStep = diagnose.KeepDataOrApprove
+		}
 		switch f.Reason {
 		case radapp.ReasonRecipeNotFound:
 			f.needs = append(f.needs, needsRecipes)

@@ -367,6 +367,9 @@ func (r *Runner) fail(rec *Record, hash, retryOn string, err error) Outcome {
 	if e.Code == core.CodeApprovalRequired || e.Code == core.CodePlanRejected {
 		// The change stream announces the decision, so no delay may hold back the next attempt.
 		rec.Failure = nil
+		if e.HasInfo(arm.InfoEmptyStart) {
+			return Outcome{State: Failed, Err: e, RetryAfter: maxUndeletionRetry}
+		}
 		return Outcome{State: Failed, Err: e, RetryAfter: maxRetry}
 	}
 	count := 1

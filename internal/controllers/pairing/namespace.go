@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
@@ -21,6 +22,7 @@ type Namespace struct {
 	Name   string
 
 	annotations map[string]string
+	created     time.Time
 	isRead      bool
 }
 
@@ -33,6 +35,7 @@ func (n *Namespace) read(ctx context.Context) error {
 		return fmt.Errorf("cannot read namespace %s, which may fix its environment: %w", n.Name, err)
 	}
 	n.annotations, n.isRead = live.Annotations, true
+	n.created = live.CreationTimestamp.Time
 	return nil
 }
 
@@ -43,6 +46,12 @@ func NamespaceUID(ctx context.Context, live kube.Reader, name string) (string, e
 		return "", fmt.Errorf("cannot read namespace %s: %w", name, err)
 	}
 	return string(n.UID), nil
+}
+
+// IsYoungerThan reports whether the namespace was created after a time. It may then be another tenant's.
+func (n *Namespace) IsYoungerThan(ctx context.Context, t time.Time) (bool, error) {
+	err := n.read(ctx)
+	return n.created.After(t), err
 }
 
 func (n *Namespace) annotation(key string) string { return strings.TrimSpace(n.annotations[key]) }

@@ -87,7 +87,8 @@ func (p *pass) handOverSecret(ctx context.Context, s *corev1.Secret) error {
 	return p.r.cache.Patch(ctx, s, patch, kube.FieldOwner(fieldManager))
 }
 
-// handoverHandler requeues the other side of a handover when a Recipe's spec has been reconciled, and when it is gone.
+// handoverHandler requeues the other side of a handover when a Recipe's spec has been reconciled, and when it is gone. It also
+// requeues the Recipes that may have been taken for its successor.
 func (r *reconciler) handoverHandler() handler.EventHandler {
 	wake := func(ctx context.Context, changed *radapp.Recipe, q pairing.Queue) {
 		var list radapp.RecipeList
@@ -95,7 +96,7 @@ func (r *reconciler) handoverHandler() handler.EventHandler {
 			return // Both sides also have a timer.
 		}
 		for i := range list.Items {
-			if peer := &list.Items[i]; shareResource(peer, changed, r.Cluster) {
+			if peer := &list.Items[i]; shareResource(peer, changed, r.Cluster) || mayBeReleasedBy(peer, changed) {
 				q.Add(reconcile.Request{NamespacedName: kube.ObjectKeyFromObject(peer)})
 			}
 		}

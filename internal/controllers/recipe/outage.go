@@ -65,7 +65,7 @@ func (p *pass) reconcileWithoutServer(ctx context.Context, outage error) error {
 	last := meta.FindStatusCondition(p.before.Status.Conditions, radapp.ConditionReady)
 	if last != nil && last.ObservedGeneration == p.recipe.Generation &&
 		(last.Reason == radapp.ReasonWaitingForApproval || last.Reason == radapp.ReasonPlanRejected) {
-		return &waitingError{reason: last.Reason, message: last.Message}
+		return &waitingError{reason: last.Reason, message: last.Message, startsEmpty: p.before.WaitsToStartEmpty()}
 	}
 	return wait
 }

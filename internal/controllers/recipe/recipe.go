@@ -46,6 +46,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/controllers/helmstorage"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/workload"
@@ -155,8 +156,9 @@ type reconciler struct {
 	withoutCheckpoint sync.Map
 	// deletedHooks maps the name of a Recipe that was deleted without a finalizer to its last version.
 	deletedHooks sync.Map
-	// secretSources has, by the name of a Secret, the id of the resource whose values a Recipe last wrote there.
+	// secretSources has, by the name of a Secret, its [secretSource].
 	secretSources *lru.Cache
+	helmHistories helmstorage.Histories
 	// earlierCRD is set once the API server has refused status.readySpecHash.
 	earlierCRD atomic.Bool
 }

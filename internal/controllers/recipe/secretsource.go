@@ -3,6 +3,7 @@ package recipe
 import (
 	"context"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -15,20 +16,22 @@ const annotationEarlierSource = "radapp.io/earlier-source"
 // maxSecretSources limits the Secrets whose last resource the controller remembers.
 const maxSecretSources = 20_000
 
+// secretSource is the resource whose values a Secret had last.
+type secretSource struct {
+	resource      string
+	recipeCreated time.Time
+}
+
 // findEarlierSource tells the server whose data the readers of a new Recipe's Secret leave. They need have no connection, and the earlier
 // Recipe may be gone with its Secret. The annotation outlasts a restart, because an approval can take days.
 func (p *pass) findEarlierSource(ctx context.Context) error {
 	secret := types.NamespacedName{Namespace: p.recipe.Namespace, Name: p.recipe.Spec.SecretName}
-	isNew := p.record.Resource == ""
-	source, known := p.r.secretSources.Get(secret)
-	if isNew && !known && secret.Name != "" {
-		var err error
-		if source, known, err = p.r.removedSourceOf(ctx, secret); err != nil {
-			return err
+	if isNew := p.record.Resource == ""; isNew && secret.Name != "" {
+		source, err := p.lastSourceOf(ctx, secret)
+		if source != "" && !strings.EqualFold(source, p.desired.ID.String()) {
+			err = p.patchMetadata(ctx, "annotations", map[string]any{annotationEarlierSource: source})
 		}
-	}
-	if isNew && known && !strings.EqualFold(source.(string), p.desired.ID.String()) {
-		if err := p.patchMetadata(ctx, "annotations", map[string]any{annotationEarlierSource: source}); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -38,20 +41,36 @@ func (p *pass) findEarlierSource(ctx context.Context) error {
 }
 
 // removedSourceOf returns the id of the pending deletion whose values a Secret has.
-func (r *reconciler) removedSourceOf(ctx context.Context, secret types.NamespacedName) (id string, found bool, _ error) {
+func (r *reconciler) removedSourceOf(ctx context.Context, secret types.NamespacedName) (id string, _ error) {
 	all, err := r.Removed.All(ctx)
 	for _, removed := range all {
 		if removed.Recipe.Namespace == secret.Namespace && secretName(removed.Recipe) == secret.Name {
-			return removed.Recipe.Status.Resource, true, nil
+			return removed.Recipe.Status.Resource, nil
 		}
 	}
-	return "", false, err
+	return "", err
+}
+
+// lastSourceOf returns the id of the resource whose values a Secret had last, or "". An earlier namespace of its name does not count.
+func (p *pass) lastSourceOf(ctx context.Context, secret types.NamespacedName) (string, error) {
+	if noted, known := p.r.secretSources.Get(secret); known {
+		source := noted.(secretSource)
+		recreated, err := p.namespace.IsYoungerThan(ctx, source.recipeCreated)
+		if err != nil {
+			return "", err
+		}
+		if !recreated {
+			return source.resource, nil
+		}
+	}
+	return p.r.removedSourceOf(ctx, secret)
 }
 
 // noteSecretSource remembers whose values the Recipe's Secret has now.
 func (p *pass) noteSecretSource(context.Context) error {
 	if name := secretName(p.recipe); name != "" {
-		p.r.secretSources.Add(types.NamespacedName{Namespace: p.recipe.Namespace, Name: name}, p.desired.ID.String())
+		source := secretSource{p.desired.ID.String(), p.recipe.CreationTimestamp.Time}
+		p.r.secretSources.Add(types.NamespacedName{Namespace: p.recipe.Namespace, Name: name}, source)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	kube "sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
@@ -35,6 +36,8 @@ type waitingError struct {
 	after           time.Duration
 	// failed means that the Recipe waits for a retry rather than for an operation.
 	failed bool
+	// startsEmpty means that the change which waits for approval would put an empty database in the place of used data.
+	startsEmpty bool
 }
 
 func (e *waitingError) Error() string { return e.reason + ": " + e.message }
@@ -69,7 +72,12 @@ func (p *pass) setConditions(err error) {
 		set(radapp.ConditionReady, false, stalled.reason, stalled.message)
 		set(radapp.ConditionStalled, true, stalled.reason, stalled.message)
 		unset(radapp.ConditionReconciling)
-	case errors.As(err, &wait):
+	case errors.As(err, &wait) && (wait.startsEmpty || slices.Contains(refusals, wait.reason)):
+		// A stall fails the sync of a GitOps tool, which then takes the commit that corrects the mistake.
+		set(radapp.ConditionReady, false, wait.reason, wait.message)
+		set(radapp.ConditionStalled, true, wait.reason, wait.message)
+		unset(radapp.ConditionReconciling)
+	case wait != nil:
 		reason, progress := wait.reason, "Progressing"
 		if wait.failed {
 			progress = "ProgressingWithRetry"
@@ -80,15 +88,11 @@ func (p *pass) setConditions(err error) {
 	}
 	p.trackReadySpec()
 
-	switch {
-	case wait != nil && wait.reason == radapp.ReasonWaitingForApproval:
+	if wait != nil && wait.reason == radapp.ReasonWaitingForApproval {
 		set(radapp.ConditionWaitingForApproval, true, wait.reason, wait.message)
-		return
-	case wait != nil && slices.Contains(refusals, wait.reason):
-		set(radapp.ConditionStalled, true, wait.reason, wait.message)
-		unset(radapp.ConditionReconciling)
+	} else {
+		unset(radapp.ConditionWaitingForApproval)
 	}
-	unset(radapp.ConditionWaitingForApproval)
 }
 
 // waitForPlan returns the error for an outcome whose plan waits for approval or was rejected, and nil for other outcomes.
@@ -96,7 +100,10 @@ func waitForPlan(out pairing.Outcome) *waitingError {
 	switch {
 	case out.Err == nil:
 	case out.Err.Code == core.CodeApprovalRequired:
-		return &waitingError{reason: radapp.ReasonWaitingForApproval, message: out.Err.Message, after: out.RetryAfter}
+		return &waitingError{
+			reason: radapp.ReasonWaitingForApproval, message: out.Err.Message, after: out.RetryAfter,
+			startsEmpty: out.Err.HasInfo(arm.InfoEmptyStart),
+		}
 	case out.Err.Code == core.CodePlanRejected:
 		return &waitingError{reason: radapp.ReasonPlanRejected, message: out.Err.Message, after: out.RetryAfter}
 	}

@@ -81,6 +81,7 @@ var (
 		{"parents", (*pass).resolveParents},
 		{"desired state", (*pass).computeDesiredState},
 		{"earlier source", (*pass).findEarlierSource},
+		{"arrival", (*pass).describeArrival},
 		{"changed checkpoint", (*pass).expireChangedCheckpoint},
 		{"intent", (*pass).recordIntent},
 		{"resource", (*pass).applyResource},

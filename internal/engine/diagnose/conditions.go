@@ -23,6 +23,9 @@ const (
 	allowGrant        = "ask the environment's Owner to make the change that the message names, or remove the role from the connection"
 )
 
+// KeepDataOrApprove is the next step for a Recipe that waits for the approval of an empty database in the place of used data.
+const KeepDataOrApprove = "keep the data as the message says; have the plan approved only if you want an empty database"
+
 // Reasons of an object that waits for a controller.
 const (
 	ReasonNotReconciled  = string(workload.ReasonNotReconciled)

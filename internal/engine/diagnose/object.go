@@ -109,6 +109,8 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 		return deleting(l, r)
 	case reason == ReasonNotReconciled:
 		return notReconciled(l, r)
+	case failing && r.WaitsToStartEmpty():
+		return l.fails(reason, ready.Message, KeepDataOrApprove)
 	case failing && !provisioningReasons[reason]:
 		return conditionProblem(l, *ready, cmp.Or(r.Spec.Environment, r.Status.Defaults.Environment))
 	}

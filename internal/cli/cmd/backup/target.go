@@ -245,7 +245,8 @@ func (o *restoreOptions) newRecipe(old *unstructured.Unstructured, name string) 
 		spec["environment"] = o.filter.Environment
 	}
 	parameters := setup.Object(spec, "parameters")
+	metadata := map[string]any{"name": name, "annotations": map[string]any{radapp.AnnotationRestoredFrom: old.GetName()}}
 	return &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": old.GetAPIVersion(), "kind": old.GetKind(), "metadata": map[string]any{"name": name}, "spec": spec,
+		"apiVersion": old.GetAPIVersion(), "kind": old.GetKind(), "metadata": metadata, "spec": spec,
 	}}, o.assign(parameters, parameters)
 }
