@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/access/confine"
 	"github.com/radial-project/radial/internal/controlplane/access/credential"
@@ -230,6 +231,9 @@ func New(ctx context.Context, o Options) (*Server, error) {
 // leavingFunc is [resource.Options].Leaving.
 type leavingFunc = func(context.Context, core.Resource, bool) error
 
+// findLeftFunc is [resource.Options].FindLeft.
+type findLeftFunc = func(ctx context.Context, stored, next core.Resource, arrival arm.Arrival) (admission.Left, error)
+
 // newProvider returns the provider of the resources in a store, which is the server's own or a draft of it.
 func (s *Server) newProvider(resources resource.Store, gate admission.Gate, leaving leavingFunc) *resource.Provider {
 	o := s.o
@@ -248,6 +252,12 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate, leav
 	if o.Deployments.Confine != nil {
 		authorship = o.Deployments.Confine.Record
 	}
+	var findLeft findLeftFunc
+	if isDraft := leaving == nil; !isDraft {
+		findLeft = func(ctx context.Context, stored, next core.Resource, arrival arm.Arrival) (admission.Left, error) {
+			return s.recovery.FindLeft(ctx, stored, next, arrival)
+		}
+	}
 	access := &confine.RecipeAccess{Store: resources, Types: o.Types, HasOwnAPI: hasOwnAPI}
 	return resource.New(resource.Options{
 		Store: resources, Types: o.Types, Sealer: o.Sealer, Members: rules, Kinds: kinds, Now: o.Now, Deadline: o.Deadline,
@@ -262,6 +272,8 @@ func (s *Server) newProvider(resources resource.Store, gate admission.Gate, leav
 		EnvironmentWarning: s.credentials().Warning,
 		CheckUnneeded:      func(ctx context.Context, id core.ID) error { return s.recovery.Outside.CheckUnneeded(ctx, id) },
 		Leaving:            leaving,
+		FindLeft:           findLeft,
+		DefaultWindow:      func(ctx context.Context) (time.Duration, error) { return s.recovery.Records.DefaultWindow(ctx) },
 		ForDraft:           func(draft resource.Store) *resource.Provider { return s.newProvider(draft, admission.Open, nil) },
 	})
 }

@@ -21,7 +21,8 @@ type entry struct {
 	Resource core.ID `json:"resource,omitzero"`
 	// Partial means that some of its values are known only during the run.
 	Partial bool `json:"partial,omitempty"`
-	// Spent means that deleting the object loses nothing, as for a Job that has finished.
+	// Spent means that deleting the object loses nothing, as for a Job that has finished, or a PVC that makes way in
+	// the reversal of a loss.
 	Spent bool `json:"spent,omitempty"`
 }
 

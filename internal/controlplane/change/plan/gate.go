@@ -140,6 +140,9 @@ func (s *Service) admitOne(ctx context.Context, c admission.Pending, concerned [
 	if c.Releases {
 		return s.admitRelease(ctx, p, c)
 	}
+	if p.Kind == arm.PlanOfWrite {
+		return s.admitWrite(ctx, p, c)
+	}
 	return s.Admit(ctx, p)
 }
 
@@ -197,7 +200,11 @@ func (s *Service) PreviewPending(ctx context.Context, p *preview.Prediction, cha
 		if err != nil {
 			return v, err
 		}
-		v.Changes = append(append(v.Changes, found), c.Undeletion.Changes...)
+		v.Changes = append(v.Changes, found)
+		for _, step := range c.Undeletion.Changes {
+			step.Spent = c.Undeletion.Reverses
+			v.Changes = append(v.Changes, step)
+		}
 	}
 	return v, nil
 }

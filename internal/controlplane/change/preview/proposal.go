@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
@@ -89,7 +90,9 @@ func previewProposal(
 	if err != nil {
 		return out, err
 	}
-	out = summarize(c.Provider(), r, preview)
+	if out, err = summarize(ctx, c.Provider(), r, preview); err != nil {
+		return out, err
+	}
 	if out.Withdrawn, err = NewDraft(c, nil).withdrawnByRun(ctx, r.Resource, preview); err != nil {
 		return out, err
 	}
@@ -123,16 +126,36 @@ func (v *previewRun) rowsAfter(ctx context.Context, r *resource.Opened, result *
 }
 
 // summarize compares the preview of a run with what the resource has.
-func summarize(p *resource.Provider, r *resource.Opened, preview recipe.Preview) RefreshPreview {
+func summarize(ctx context.Context, p *resource.Provider, r *resource.Opened, preview recipe.Preview) (RefreshPreview, error) {
 	// Earlier runs have already given up the stale outputs.
 	preview.Changes = slices.DeleteFunc(preview.Changes, func(c change.Change) bool {
 		return c.Action == change.Retain && slices.Contains(r.Decoded.RetainedOutputs, c.ID.String()) ||
 			c.Action == change.Delete && slices.Contains(r.Decoded.ReplacedOutputs, c.ID.String())
 	})
+	abandons, err := predictMoves(ctx, p, r, preview)
 	return RefreshPreview{
-		Digest: preview.Digest, Changes: preview.Changes, Outputs: changedOutputs(p, r, preview.Result),
-		Abandons: r.Decoded.Data.Predict(preview.Changes),
+		Digest: preview.Digest, Changes: preview.Changes, Outputs: changedOutputs(p, r, preview.Result), Abandons: abandons,
+	}, err
+}
+
+// predictMoves describes the moves to empty storage that a run would make. Another database on the same server counts only where it needs
+// approval, because elsewhere it would make a rollout unsafe that released versions accept.
+func predictMoves(ctx context.Context, p *resource.Provider, r *resource.Opened, preview recipe.Preview) ([]string, error) {
+	data := r.Decoded.Data
+	if moves := data.Predict(preview.Changes); len(moves) > 0 || preview.Result == nil || abandonment.IsCache(r.ID) {
+		return moves, nil
 	}
+
+	earlier, next := core.StringAt(r.Decoded.ComputedValues, "database"), core.StringAt(preview.Result.Values, "database")
+	moves := data.PredictDatabase(earlier, redact.Text(ctx, next), p.Now())
+	if earlier == next || len(moves) == 0 {
+		return nil, nil
+	}
+	guarded, err := p.GuardsData(ctx, r.Environment)
+	if !guarded {
+		return nil, err
+	}
+	return moves, nil
 }
 
 // loadRefresh returns the request with which the proposal would refresh a resource, and whether its inputs would

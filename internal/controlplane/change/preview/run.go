@@ -246,7 +246,9 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resou
 	if v.out.Digest = preview.Digest; err != nil {
 		return err
 	}
-	v.out.RefreshPreview = summarize(c.Provider(), r, preview)
+	if v.out.RefreshPreview, err = summarize(ctx, c.Provider(), r, preview); err != nil {
+		return err
+	}
 	if v.out.Withdrawn, err = v.withdrawnByRun(ctx, r.Resource, preview); err != nil {
 		return err
 	}

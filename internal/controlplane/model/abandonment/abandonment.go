@@ -72,6 +72,8 @@ type Move struct {
 	// Lost means that the earlier data no longer exists. Displaced means that it has made way for data that has returned.
 	Lost      bool `json:"lost,omitempty"`
 	Displaced bool `json:"displaced,omitempty"`
+	// Approved means that the run which has made the move had an approved plan.
+	Approved bool `json:"approved,omitempty"`
 }
 
 // maxMoves limits the size of a status. The first moves are kept, because they lead back to the original data.

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/store"
@@ -21,24 +23,16 @@ func (w *write) recordAbandonment(ctx context.Context) error {
 	if w.tv.Synchronous() {
 		return nil
 	}
-	before, err := w.previous(ctx)
-	if err != nil || before.ID.IsZero() {
-		return err
-	}
-
 	next := &w.Write.Resource
 	status, err := ReadStatus(*next)
 	if err != nil {
 		return err
 	}
-	if w.Missing() {
-		status.Data.Moves = slices.DeleteFunc(abandonment.Of(before).Moves, func(m abandonment.Move) bool { return m.Connection == "" })
-	}
 
-	if err := w.noteOrigin(ctx, before, &status.Data); err != nil {
+	if err := w.notePrevious(ctx, &status.Data); err != nil {
 		return err
 	}
-	if err := w.noteConnections(ctx, before, &status.Data); err != nil {
+	if err := w.noteLeft(ctx, &status.Data); err != nil {
 		return err
 	}
 
@@ -46,6 +40,75 @@ func (w *write) recordAbandonment(ctx context.Context) error {
 		next.Status, err = status.Encode()
 	}
 	return err
+}
+
+// notePrevious compares the write with the stored resource, or with the predecessor that its request names.
+func (w *write) notePrevious(ctx context.Context, data *abandonment.State) error {
+	before, err := w.previous(ctx)
+	if err != nil {
+		return err
+	}
+	if before.ID.IsZero() {
+		return nil
+	}
+
+	if w.Missing() {
+		data.Moves = slices.DeleteFunc(abandonment.Of(before).Moves, func(m abandonment.Move) bool { return m.Connection == "" })
+	}
+	if err := w.noteOrigin(ctx, before, data); err != nil {
+		return err
+	}
+	return w.noteConnections(ctx, before, data)
+}
+
+// noteLeft looks for used data that the write leaves without naming it.
+func (w *write) noteLeft(ctx context.Context, data *abandonment.State) (err error) {
+	var arrival arm.Arrival
+	if usage := w.body.Usage; usage != nil && usage.Arrival != nil {
+		arrival = *usage.Arrival
+	}
+	mayStartEmpty := w.runsRecipe() && !w.p.DriverOf(w.ID).Stateless && w.Undeletion.Record.IsZero() && !arrival.Restores
+	if w.p.FindLeft == nil || w.Parent != "" || !mayStartEmpty || abandonment.IsCache(w.ID) || data.Origin != nil {
+		return nil
+	}
+
+	if w.Left, err = w.p.FindLeft(ctx, w.Stored, w.Write.Resource, arrival); err != nil {
+		return err
+	}
+	if from := w.Left.Resource; !from.IsZero() && !from.Equal(w.ID) {
+		data.Predecessor, data.SucceedsUnused = from, false
+		data.Origin = &abandonment.Origin{Resource: from, Environment: w.Left.Environment}
+	}
+	return nil
+}
+
+// GuardsData reports whether an empty database needs approval in an environment before it takes the place of used data. It does if the
+// environment requires approval and keeps removed data. The environment need not exist.
+func (p *Provider) GuardsData(ctx context.Context, environment core.ID) (bool, error) {
+	if environment.IsZero() || p.DefaultWindow == nil {
+		return false, nil
+	}
+	stored, err := p.find(ctx, environment)
+	if err != nil {
+		return false, err
+	}
+	properties, _ := jsonvalue.Decode(stored.Properties) // A missing environment has none.
+	if approval := properties["approval"]; approval != arm.ApprovalDestructive && approval != arm.ApprovalAll {
+		return false, nil
+	}
+
+	fallback, err := p.DefaultWindow(ctx)
+	if err != nil {
+		return false, err
+	}
+	settings, err := recoverywindow.Read(stored.Properties, fallback)
+	return settings.KeepsRemovedData(), err
+}
+
+// HoldsData reports whether leaving a resource leaves data: its own, or that of the server which it represents.
+func (p *Provider) HoldsData(ctx context.Context, r core.Resource) (bool, error) {
+	t, err := p.targetOf(ctx, r)
+	return t.HoldsData(), err
 }
 
 // previous returns the stored resource, or else the one of the same namespace whose place it takes. It is zero if there is neither.

@@ -172,6 +172,10 @@ type Options struct {
 	CheckUnneeded func(ctx context.Context, environment core.ID) error
 	// Leaving, if set, is called just before a resource is deleted, retained or forgotten. That may still fail.
 	Leaving func(ctx context.Context, r core.Resource, forgets bool) error
+	// FindLeft, if set, returns the used data in whose place a write may start empty. stored is zero for a new resource.
+	FindLeft func(ctx context.Context, stored, next core.Resource, arrival arm.Arrival) (admission.Left, error)
+	// DefaultWindow, if set, returns the recovery window of an environment that sets none.
+	DefaultWindow func(context.Context) (time.Duration, error)
 	// ForDraft returns a provider like this one that uses no other store than its argument. Package preview requires it.
 	ForDraft func(Store) *Provider
 	Now      func() time.Time

@@ -48,6 +48,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/access/confine"
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
@@ -151,12 +152,13 @@ func New(drivers recipe.Recoverer, o Options) *Service {
 	}
 	s.Undeletions = &undelete.Service{
 		Records: s.Records, Protection: s.Protection,
-		Store: o.Store, Resolver: o.Resolver, Drivers: drivers, Confine: o.Confine,
+		Store: o.Store, Resolver: o.Resolver, Drivers: drivers, Confine: o.Confine, Now: o.Now,
 	}
 	s.Undo = &undo.Service{Records: s.Records, Protection: s.Protection, Store: o.Store, Resources: o.Resources, Resolver: o.Resolver}
 	s.Runs = &run.Service{
 		Records: s.Records, Protection: s.Protection, Reports: s.Reports, Outside: s.Outside, Undeletions: s.Undeletions,
 		Store: o.Store, Provider: o.Provider, Resources: o.Resources, Resolver: o.Resolver, Now: o.Now, Stacks: o.Stacks,
+		Plans: o.Plans,
 	}
 
 	o.Metrics.CountData(telemetry.LastKnown(s.countData))
@@ -181,6 +183,15 @@ func (s *Service) Run(ctx context.Context) {
 	running.Supervise(ctx, s.Reports.FollowRemovals)
 	running.Supervise(ctx, s.Reports.FollowKeptMoves)
 	s.Window.FollowVolumes(ctx)
+}
+
+// FindLeft implements [resource.Options].FindLeft. It reads nothing unless an environment requires approval.
+func (s *Service) FindLeft(ctx context.Context, stored, next core.Resource, arrival arm.Arrival) (admission.Left, error) {
+	policies, err := s.o.Plans.Policies(ctx)
+	if !policies.Any() {
+		return admission.Left{}, err
+	}
+	return s.Reports.FindLeft(ctx, stored, next, arrival)
 }
 
 // Leaving implements [resource.Options].Leaving.

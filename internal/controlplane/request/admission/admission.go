@@ -102,6 +102,7 @@ type Attempt struct {
 	Releases   bool
 	TakesBack  bool
 	Supersedes bool
+	Left       Left
 	Accept     func(context.Context) error
 
 	// Stored is zero for a new row, and Live is nil for an idle one.
@@ -136,6 +137,7 @@ func (a *Attempt) Pending() Pending {
 		c.Forgets = a.Forgets
 	} else {
 		c.Kind, c.Write = core.KindWrite, &a.Write
+		c.Left = a.Left
 	}
 	return c
 }

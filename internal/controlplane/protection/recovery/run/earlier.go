@@ -161,6 +161,16 @@ func (r *run) laterTeam(ctx context.Context, owner core.Owner, from *record.Reco
 	return teams[0].ID.Name(), nil
 }
 
+// isOfEarlierTeam reports whether a record, which may be nil, is known to have the data of a team that had the namespace before.
+func (r *run) isOfEarlierTeam(ctx context.Context, from *record.Record) bool {
+	if from == nil || r.data.Resource.Owner.IsZero() {
+		return false
+	}
+	volumes, _ := r.data.Clusters.VolumesOf(ctx, from.Name, from.ClusterNames()) // In doubt, a loss is reported.
+	later, _ := r.laterTeam(ctx, r.data.Resource.Owner, from, volumes)
+	return later != ""
+}
+
 // deletedNamespace returns a namespace of some data that is no longer the recorded one, or "".
 func (r *run) deletedNamespace(ctx context.Context, from *record.Record) (string, error) {
 	for _, at := range from.Namespaces {

@@ -55,6 +55,10 @@ func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*re
 			return out, err
 		}
 	}
+	startsAnew := len(status.Data.Stores) > 0 && !abandonment.Overlap(status.Data.Stores, current)
+	if startsAnew && r.isOfEarlierTeam(ctx, record.LastUsed(known, r.data.Resource.Owner)) {
+		status.Data.Stores, status.Data.Moves = nil, nil
+	}
 	status.Data.Stores = append(status.Data.Stores, outsideStores(r.unobserved, before.Stale)...)
 
 	observed := abandonment.Run{Stores: current, Returned: len(r.undeletion.Returned) > 0 || outside.returned != ""}
@@ -99,7 +103,8 @@ func (r *run) observeRun(
 
 	observed.Time = r.service.Now().UTC()
 	observed.First, observed.KeepsData = !before.IsProvisioned(), r.data.Settings.KeepsRemovedData()
-	observed.Unused = !observed.First && status.Data.IsUnused(observed.Time)
+	undoesMove := observed.KeepsData && undelete.NamedEntry(r.job) != "" && len(status.Data.Moves) > 0 // What it displaces is reported.
+	observed.Unused = !observed.First && !undoesMove && status.Data.IsUnused(observed.Time)
 	if !before.Existing && status.Data.Origin == nil {
 		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
 	}
@@ -107,6 +112,9 @@ func (r *run) observeRun(
 	leftUnused = status.Data.ObserveRun(observed)
 	if r.undeletion.LostInRebuild != "" {
 		status.Data.NoteLost(nil)
+	}
+	if len(status.Data.Moves) > 0 && r.service.Plans.MayBeApproved(ctx, r.job.Operation) {
+		status.Data.NoteApproved(observed.Time)
 	}
 	return leftUnused, nil
 }

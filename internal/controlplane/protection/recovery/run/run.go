@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
+	"github.com/radial-project/radial/internal/controlplane/change/plan"
 	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
@@ -56,6 +57,7 @@ type Service struct {
 	Resolver  extension.Resolver
 	Now       func() time.Time
 	Stacks    Stacks
+	Plans     *plan.Service
 }
 
 // run is the part of an operation that concerns its volumes.
@@ -269,7 +271,7 @@ func (r *run) reportLosses(ctx context.Context, current *record.Record) (replace
 		}
 		lost := record.Recoverable(r.awaitRelease(ctx, volumes, settings, cluster.ReleaseWait))
 		lost = slices.DeleteFunc(lost, func(v record.Volume) bool { return earlier.IsSpare(v) || earlier.IsUntried(v) }) // No promise holds.
-		if len(lost) == 0 {
+		if len(lost) == 0 || r.isOfEarlierTeam(ctx, earlier) {
 			continue
 		}
 		entry := window.LifetimeOf(lost, window.PurgeTime(lost, settings))

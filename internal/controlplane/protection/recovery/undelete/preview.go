@@ -8,6 +8,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/request/admission"
@@ -79,6 +80,7 @@ func (s *Service) Preview(
 	}
 	awaited, err := p.Clusters.AwaitedVolumes(ctx, from)
 	u = admission.Undeletion{Record: s.Records.Table.ID(from.Name), Changes: e.changes(), Awaited: len(awaited) > 0, Home: from.Home}
+	u.Reverses = p.Settings.KeepsRemovedData() && abandonment.Of(stored).IsReversedBy(from.MembersOf(returning), s.Now())
 	for _, v := range returning {
 		if slices.Contains(named, v.Name) {
 			u.Volumes = append(u.Volumes, core.KubernetesID(v.Cluster, "", "", "PersistentVolume", v.Name))

@@ -34,6 +34,7 @@ type Service struct {
 	Resolver extension.Resolver
 	Drivers  recipe.Recoverer
 	Confine  *confine.Policy
+	Now      func() time.Time
 }
 
 // NewOperation returns the part of a job that brings volumes back to its resource.

@@ -1,0 +1,83 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/request/admission"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/change"
+)
+
+// admitWrite is [Service.Admit] for the write of one resource. If that would put an empty database in the place of used data, its error
+// has [arm.InfoEmptyStart], and says how to keep the data.
+func (s *Service) admitWrite(ctx context.Context, p Proposal, c admission.Pending) (Admission, error) {
+	next := c.Resource()
+	origin := abandonment.Of(next).Origin
+	from := cmp.Or(origin, &abandonment.Origin{Resource: c.Left.Resource, Environment: c.Left.Environment})
+	environment := from.Environment
+	if environment.IsZero() {
+		environment = next.Environment
+	}
+	guarded, err := s.o.Provider.GuardsData(ctx, environment)
+	if err != nil {
+		return Admission{}, err
+	}
+	if !guarded || abandonment.IsCache(next.ID) || !c.Undeletion.Record.IsZero() {
+		return s.Admit(ctx, p)
+	}
+
+	if !c.Left.Resource.IsZero() { // The plan ends when that data has returned to its Recipe, or is gone.
+		p.Parts["that it leaves used data"] = true
+	}
+	predict, startsEmpty := p.Preview, false
+	p.Preview = func(ctx context.Context, start Start) (Preview, error) {
+		v, err := predict(ctx, start)
+		for i, f := range v.Forecasts {
+			if keyOf(f.ID) != next.ID.Key() {
+				continue
+			}
+			leavesData := origin != nil || !c.Left.Resource.IsZero()
+			if leavesData && len(f.Abandons) == 0 && mayCreateStorage(f) {
+				v.Forecasts[i].Abandons = []string{abandonment.SummarizeEmptyStart(next.ID, from.Resource)}
+			}
+			startsEmpty = len(v.Forecasts[i].Abandons) > 0
+		}
+		return v, err
+	}
+
+	a, err := s.Admit(ctx, p)
+	if unapproved := core.IsCode(err, core.CodeApprovalRequired) || core.IsCode(err, core.CodePlanRejected); unapproved && startsEmpty {
+		explained := *core.AsError(err)
+		explained.Message += ". " + abandonment.HowToKeep(next, from.Resource, c.Left.Entry)
+		explained.Info = append(explained.Info, core.ErrorInfo{Type: arm.InfoEmptyStart})
+		return a, &explained
+	}
+	return a, err
+}
+
+// mayCreateStorage reports whether a run creates something that holds data, or its forecast cannot tell.
+func mayCreateStorage(f arm.ResourceForecast) bool {
+	return isIncomplete(f) || slices.ContainsFunc(f.Objects, func(o arm.ObjectForecast) bool {
+		id, _ := core.ParseID(o.ID) // An object of a module has only an address.
+		c := change.Change{ID: id, Address: o.Address, Action: change.Action(o.Action)}
+		createsResource := c.Action == change.Create && strings.EqualFold(id.Plane.Type, "radius")
+		return isUnknown(o) || createsResource || len(abandonment.Created([]change.Change{c})) > 0
+	})
+}
+
+// MayBeApproved reports whether somebody has approved the plan of an operation, or that plan cannot be read.
+func (s *Service) MayBeApproved(ctx context.Context, op core.Operation) bool {
+	if op.Plan == "" || op.Plan == noPlan {
+		return false
+	}
+	r, err := s.applied(ctx, op.Plan)
+	if err != nil {
+		return true
+	}
+	return len(r.Environments) > 0
+}

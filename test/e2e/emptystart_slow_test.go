@@ -1,0 +1,284 @@
+//go:build integration && slow
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/testenv/wait"
+)
+
+const postgreSQL = "Radius.Data/postgreSqlDatabases"
+
+func TestNoEmptyDatabaseGoesLiveUnapproved(t *testing.T) {
+	i := newInstallation(t)
+	for name, test := range map[string]func(site){
+		"chart": site.testRenamedChart, "hook": site.testRenamedHook, "pruned": site.testPrunedFirst, "created": site.testCreatedFirst,
+		"namespace": site.testRecreatedNamespace, "accepted": site.testApprovedEmptyNamespace, "tenant": site.testLaterTeam,
+		"database": site.testOtherDatabase, "claim": site.testUnapprovedLoss, "exempt": site.testExemptRecipes,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(i.newSite(t, name, "--keep-data", "--approval", "Destructive"))
+		})
+	}
+}
+
+// chartWithName has a Recipe and a Deployment, which a value names.
+const chartWithName = `apiVersion: radapp.io/v1
+kind: Recipe
+metadata: {name: {{ .Values.name }}-db, annotations: { {{ if .Values.hook }}helm.sh/hook: "pre-install,pre-upgrade"{{ end }} }}
+spec: {type: ` + postgreSQL + `, environment: {{ .Release.Namespace }}{{ with .Values.continues }}, continues: {{ . }}{{ end }} }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ .Values.name }}-web
+  annotations: {radapp.io/environment: {{ .Release.Namespace }}, radapp.io/connection-db: {{ .Values.name }}-db}
+spec:
+  selector: {matchLabels: {app: {{ .Values.name }} }}
+  template:
+    metadata: {labels: {app: {{ .Values.name }} }}
+    spec: {containers: [{name: web, image: example.test/web}]}
+`
+
+func (s site) helm(args ...string) commandResult {
+	s.Helper()
+	return execute(s.T, filepath.Join(s.i.bin, "helm"), []string{"KUBECONFIG=" + filepath.Join(s.i.dir, "kubeconfig")},
+		append(args, "-n", s.name)...)
+}
+
+// release installs or upgrades [chartWithName], and does not wait.
+func (s site) release(values string) {
+	s.Helper()
+	chart := s.TempDir()
+	s.check(os.Mkdir(filepath.Join(chart, "templates"), 0o700))
+	s.check(os.WriteFile(filepath.Join(chart, "Chart.yaml"), []byte("{apiVersion: v2, name: app, version: 1.0.0}"), 0o600))
+	s.check(os.WriteFile(filepath.Join(chart, "templates", "all.yaml"), []byte(chartWithName), 0o600))
+	if a := s.helm("upgrade", "--install", "app", chart, "--reset-values", "--set", values); a.code != 0 {
+		s.Fatalf("helm upgrade: %s", a.err)
+	}
+}
+
+func (s site) awaitServing(name string) {
+	s.Helper()
+	s.kubectl("wait", "--for=jsonpath={.status.readyReplicas}=1", "deployment/"+name+"-web", "--timeout=2m")
+}
+
+var planInMessage = regexp.MustCompile("radial plan approve ([0-9a-f]+)")
+
+// awaitStall waits until a Recipe is stalled for an approval whose message has some texts. It returns the plan.
+func (s site) awaitStall(recipe string, want ...string) string {
+	s.Helper()
+	var r radapp.Recipe
+	var text string
+	wait.For(s.T, "the stall of "+recipe, func() error {
+		text = s.kubectl("get", "recipe", recipe, "-o", "json")
+		r = decode[radapp.Recipe](s.T, text)
+		return wait.Unless(r.WaitsToStartEmpty() && r.Status.ObservedGeneration == r.Generation, "got %+v", r.Status.Conditions)
+	})
+	s.Log(r.Status.Conditions[0].Message)
+	s.wantText(text, want...)
+	return planInMessage.FindStringSubmatch(text)[1]
+}
+
+func (s site) awaitPlanState(name, want string) {
+	s.Helper()
+	wait.For(s.T, "the plan is "+want, func() error {
+		got := decode[arm.Plan](s.T, s.i.mustRun(s.T, "plan", "show", name, "-o", "json")).State
+		return wait.Unless(got == want, "it is %s", got)
+	})
+}
+
+func (s site) testRenamedChart() {
+	s.release("name=shop")
+	s.awaitServing("shop")
+	data := s.write(1, "first")
+
+	s.release("name=store")
+	plan := s.awaitStall("store-db", "revert the change", "continues: shop-db", "radial recovery undelete shop-db")
+	s.wantData(1, data)
+	why := s.i.run(s.T, "why", "deployment/store-web", "-n", s.name, "--kubeconfig", filepath.Join(s.i.dir, "kubeconfig"))
+	s.wantText(why.out, "keep the data as the message says")
+
+	if a := s.helm("rollback", "app", "1", "--wait"); a.code != 0 {
+		s.Fatalf("helm rollback: %s", a.err)
+	}
+	s.awaitServing("shop")
+	s.awaitPlanState(plan, arm.PlanSuperseded)
+
+	s.release("name=store")
+	plan = s.awaitStall("store-db")
+	s.release("name=store,continues=shop-db")
+	s.awaitServing("store")
+	s.awaitPlanState(plan, arm.PlanSuperseded)
+	s.wantData(1, data)
+	s.moves(0)
+
+	s.release("name=market")
+	s.i.mustRun(s.T, "plan", "approve", s.awaitStall("market-db"))
+	s.awaitServing("market")
+	s.wantText(s.moves(1)[0].Message, "market-db has moved from the data of shop-db")
+	s.request("added", postgreSQL, "", "Ready")
+}
+
+// testRenamedHook renames a Recipe that Helm never deletes, and that does not name its release.
+func (s site) testRenamedHook() {
+	s.release("name=shop,hook=true")
+	s.awaitServing("shop")
+	s.write(1, "first")
+
+	upgraded := make(chan struct{})
+	go func() {
+		defer close(upgraded)
+		s.release("name=store,hook=true") // Helm 4 may wait for the hook.
+	}()
+	s.kubectl("wait", "--for=create", "recipe/store-db", "--timeout=2m")
+	plan := s.awaitStall("store-db", "continues: shop-db")
+	s.volumes(1)
+	s.i.mustRun(s.T, "plan", "approve", plan)
+	wait.Receive(s.T, "the upgrade", upgraded)
+	s.awaitServing("store")
+}
+
+func (s site) testPrunedFirst() {
+	s.request("db", postgreSQL, "", "Ready")
+	s.kubectl("delete", "recipe", "db")
+	s.request("orders", postgreSQL, "", "WaitingForApproval")
+	s.request("users", postgreSQL, "", "WaitingForApproval")
+	s.awaitStall("orders", "continues: db")
+	s.volumes(1)
+
+	s.i.mustRun(s.T, "plan", "approve", s.awaitStall("users"))
+	s.request("users", postgreSQL, "", "Ready")
+	s.request("orders", postgreSQL, "parameters: {size: M}", "WaitingForApproval") // The approval of another Recipe does not count.
+
+	s.request("db", postgreSQL, "", "Ready")
+	s.request("orders", postgreSQL, "parameters: {size: M}", "Ready") // It is an added Recipe now.
+}
+
+func (s site) testCreatedFirst() {
+	s.request("db", postgreSQL, "", "Ready")
+	s.request("orders", postgreSQL, "", "Ready")
+	s.moves(0)
+	s.kubectl("delete", "recipe", "db")
+	s.wantText(s.moves(1)[0].Message, "orders has moved from the data of db")
+}
+
+// recreateNamespace deletes the namespace with a used database, and returns that data and its entry.
+func (s site) recreateNamespace() (data map[string]string, entry string) {
+	s.request("db", postgreSQL, "", "Ready")
+	data = s.write(1, "first")
+	s.kubectl("delete", "namespace", s.name)
+	entry = s.entries(1)[0].Name
+	s.kubectl("create", "namespace", s.name)
+	return data, entry
+}
+
+func (s site) testRecreatedNamespace() {
+	data, entry := s.recreateNamespace()
+	s.request("db", postgreSQL, "", "WaitingForApproval")
+	plan := s.awaitStall("db", "radial recovery undelete "+entry)
+	s.volumes(0)
+
+	s.undelete()
+	s.awaitReason("Ready", "Ready")
+	s.wantData(1, data)
+	s.moves(0)
+	if state := decode[arm.Plan](s.T, s.i.mustRun(s.T, "plan", "show", plan, "-o", "json")).State; state == arm.PlanWaiting {
+		s.Error("the plan for an empty database still waits")
+	}
+}
+
+func (s site) testApprovedEmptyNamespace() {
+	data, entry := s.recreateNamespace()
+	s.request("db", postgreSQL, "", "WaitingForApproval")
+	s.i.mustRun(s.T, "plan", "approve", s.awaitStall("db"))
+	s.awaitReason("Ready", "Ready")
+	s.wantEmpty()
+	s.moves(1)
+
+	undeleted := make(chan commandResult, 1)
+	go func() { undeleted <- s.i.run(s.T, "recovery", "undelete", entry) }()
+	s.i.mustRun(s.T, "plan", "approve", dataSite{s.T, s.i, s.name}.awaitPlan("PersistentVolumeClaim")) // That loss was approved.
+	if result := wait.Receive(s.T, "the undeletion", undeleted); result.code != 0 {
+		s.Fatal(result.err)
+	}
+	s.wantData(1, data)
+}
+
+func (s site) testLaterTeam() {
+	earlier, entry := s.recreateNamespace()
+	s.i.mustRun(s.T, "team", "create", s.name, "-e", s.name, "--member", "group:later")
+	s.i.kubectl(s.T, fmt.Sprintf("{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: orders}, "+
+		"spec: {type: %s, environment: %s, secretName: db-client}}", postgreSQL, s.name), "-n", s.name, "apply", "-f", "-")
+	s.kubectl("wait", "--for=condition=Ready", "recipe/orders", "--timeout=2m")
+	if text := s.kubectl("get", "recipe", "orders", "-o", "yaml"); strings.Contains(text, "data of db") {
+		s.Errorf("the Recipe names the data of an earlier team: %s", text)
+	}
+
+	s.request("db", postgreSQL, "", "Ready")
+	s.moves(0)
+	if text := s.kubectl("get", "recipes,events", "-o", "yaml"); strings.Contains(text, entry) {
+		s.Errorf("the team is told of the entry of an earlier one: %s", text)
+	}
+	for name, value := range s.read(2) {
+		if value == earlier[name] && value != "" {
+			s.Errorf("%s is that of the earlier team", name)
+		}
+	}
+}
+
+func (s site) testOtherDatabase() {
+	s.request("db", postgreSQL, "parameters: {database: orders}", "Ready")
+	s.request("db", postgreSQL, "parameters: {database: shop}", "WaitingForApproval")
+	s.awaitStall("db", "which starts empty", "revert the change")
+	s.request("db", postgreSQL, "parameters: {database: orders}", "Ready")
+
+	s.request("db", postgreSQL, "parameters: {database: shop}", "WaitingForApproval")
+	s.i.mustRun(s.T, "plan", "approve", s.awaitStall("db"))
+	s.awaitReason("Ready", "Ready")
+	s.moves(1)
+	s.request("db", postgreSQL, "parameters: {database: orders}", "Ready") // The way back needs no approval.
+	s.moves(0)
+}
+
+func (s site) testUnapprovedLoss() {
+	s.request("db", postgreSQL, "", "Ready")
+	data, claim := s.write(1, "first"), s.only().Spec.ClaimRef.Name
+	s.kubectl("delete", "pvc", claim, "--wait=false")
+	s.kubectl("delete", "pod", strings.TrimPrefix(claim, "data-"))
+	s.moves(1)
+
+	s.undelete()
+	s.wantData(1, data)
+	s.wantText(s.moves(1)[0].Message, "back to its earlier data")
+	s.i.mustFail(s.T, []string{"recovery", "undelete", "db", "-e", s.name}, "has been undeleted already")
+}
+
+func (s site) testExemptRecipes() {
+	s.request("cache", caches, "", "Ready")
+	s.kubectl("delete", "recipe", "cache")
+	s.request("sessions", caches, "", "Ready")
+
+	s.request("db", postgreSQL, "", "Ready")
+	s.request("old", postgreSQL, "", "Ready")
+	s.kubectl("delete", "recipe", "old")
+	s.i.kubectl(s.T, fmt.Sprintf("{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: db-restored, annotations: {%s: db}}, "+
+		"spec: {type: %s, environment: %s}}", radapp.AnnotationRestoredFrom, postgreSQL, s.name), "-n", s.name, "apply", "-f", "-")
+	s.kubectl("wait", "--for=condition=Ready", "recipe/db-restored", "--timeout=2m")
+
+	for name, flags := range map[string][]string{"windowless": {"--keep-data", "--recovery-window", "off"}, "careless": nil} {
+		other := s.i.newSite(s.T, name, append(flags, "--approval", "Destructive")...)
+		other.request("db", postgreSQL, "deletionPolicy: Retain", "Ready")
+		other.kubectl("delete", "recipe", "db")
+		other.request("orders", postgreSQL, "", "Ready")
+	}
+}
