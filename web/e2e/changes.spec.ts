@@ -124,6 +124,13 @@ test('adopted workloads show a rollout under way, who started it, and their logs
   await openTab(page, 'History');
   await expect(entry(page, 'Update web')).toContainText(`release-bot, through Deployment ${namespace}/web`);
   await expect(entry(page, 'Update web')).toContainText('web:1 → web@sha256:abab');
+  await expect(entry(page, 'Update web')).toContainText('revision 2');
+  await expect(entry(page, 'Succeeded')).toHaveCount(0);
+
+  await kubectl('set', 'env', 'deployment/api', 'TOKEN=hunter2');
+  await expect(entry(page, 'Update api')).toContainText('Variables added: TOKEN');
+  await expect(entry(page, 'hunter2')).toHaveCount(0);
+  await expectAccessible(page);
 
   // An explanation looks at more than health does, so it may find a fault in something that is ready.
   const chain = [{ kind: 'Deployment', name: 'api', reason: 'AnnotationIgnored', message: 'a label has no effect' }];
@@ -135,6 +142,6 @@ test('adopted workloads show a rollout under way, who started it, and their logs
   await openTab(page, 'History');
 
   await kubectl('delete', 'deployment', 'web');
-  await expect(entry(page, 'Delete web')).toContainText('Succeeded');
+  await expect(entry(page, 'Delete web')).toBeVisible();
   await kubectl('delete', 'deployment', 'api');
 });

@@ -58,7 +58,7 @@ test.describe('with an operator and a provider', () => {
     await page.getByRole('link', { name: 'reports' }).click();
     await expect(page.getByText('PAYMENT_KEY')).toBeVisible();
     await expect(page.getByRole('region', { name: 'Bucket' })).toContainText(`acme-${project}-reports`);
-    await expect(page.getByRole('table', { name: 'History' })).toContainText('Succeeded');
+    await expect(page.getByRole('table', { name: 'History' })).toContainText('Applied');
     expect(await page.content()).not.toContain('value-of-the-variable');
     await expectAccessible(page);
 

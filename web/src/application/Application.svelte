@@ -60,7 +60,9 @@
     const none = (test: (object: ClusterObject) => unknown) =>
       objects.value !== undefined && !objects.value.skipped?.length && !objects.value.objects.some(test);
     return {
-      endpoints: members.every(({ layer }) => layer !== 'resource') && none((o) => o.endpoints ?? o.ports),
+      endpoints:
+        members.every(({ layer, entryPoints }) => layer !== 'resource' && !entryPoints) &&
+        none((o) => o.endpoints ?? o.ports),
       variables: none(({ variables }) => variables),
       history: false,
       logs: none(({ pod, denied }) => pod && !denied),
@@ -128,6 +130,7 @@
         {#snippet children(list)}
           {#each list?.skipped ?? [] as skipped, i (i)}<p class="notice">Not read: {skipped}</p>{/each}
           {#if tab === 'endpoints'}
+            {#each list?.unreadEndpoints ?? [] as text, i (i)}<p class="notice">{text}</p>{/each}
             <Endpoints {members} objects={list?.objects ?? []} />
           {:else if tab === 'variables'}
             <Variables {members} objects={list?.objects ?? []} />

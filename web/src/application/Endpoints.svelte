@@ -41,7 +41,9 @@
       const found = own
         .flatMap((o) => o.endpoints ?? [])
         .filter((address) => !given.length || !/\.svc:\d+$/.test(address));
-      return { node, addresses: [...new Set([...given, ...found])], target: own.find(({ ports }) => ports?.length) };
+      const external = node.entryPoints?.flatMap(({ addresses = [] }) => addresses) ?? [];
+      const all = new Set([...external, ...given, ...found]);
+      return { node, addresses: [...all], target: own.find(({ ports }) => ports?.length) };
     });
     return rows.filter(({ addresses, target }) => addresses.length || target);
   }
@@ -67,7 +69,7 @@
             {node.owner?.split('/')[0] === target?.kind ? target?.kind : nameOf(node.type)}
           </small>
         </td>
-        <td><Health value={node.health} /></td>
+        <td><Health value={node.health} label={node.stopped ? 'Stopped' : node.health} plain={node.stopped} /></td>
         <td>
           {#each addresses as address (address)}
             <div class="address">

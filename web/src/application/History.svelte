@@ -1,10 +1,11 @@
-<!-- @component Lists the latest operations on an application's members: what each changed, and who started it. -->
+<!-- @component Lists the latest operations on an application's members, and the revisions of its Deployments. -->
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { keyOf } from '../api/client.ts';
+  import { keyOf, SYSTEM } from '../api/client.ts';
   import { OPERATIONS } from '../api/operations.ts';
   import { query } from '../api/query.svelte.ts';
-  import type { Operation, TopologyNode } from '../api/types.gen.ts';
+  import type { Operation, RevisionList, TopologyNode } from '../api/types.gen.ts';
+  import Failure from '../components/Failure.svelte';
   import Loaded from '../components/Loaded.svelte';
   import { graph } from '../overview/graph.svelte.ts';
   import { withoutNoise } from '../panel/history.ts';
@@ -37,6 +38,17 @@
     },
     () => graph.revisionOf(resources.map(keyOf)),
   );
+
+  // These come from the cluster, which may be slow or down, so the operations do not wait for them.
+  const id = $derived(application.id);
+  const deployments = $derived(members.filter(({ owner }) => owner?.startsWith('Deployment/')));
+  const hasDeployments = $derived(deployments.length > 0);
+  const releases = query(
+    async (signal) =>
+      hasDeployments ? api.json<RevisionList>(`${SYSTEM}/revisions`, { query: { id }, signal }) : undefined,
+    () => graph.revisionOf(deployments.map(({ id }) => keyOf(id))),
+  );
+  const revisions = $derived(releases.value?.revisions ?? []);
 </script>
 
 <div class="row">
@@ -49,11 +61,13 @@
     Also show what changed nothing
   </label>
 </div>
+{#if releases.error}<Failure error={releases.error} retry={releases.reload} />{/if}
+{#each releases.value?.skipped ?? [] as skipped, i (i)}<p class="notice">Not read: {skipped}</p>{/each}
 <Loaded query={history}>
   {#snippet children({ operations, parents })}
     <section class="card" aria-label="History" tabindex="-1">
-      {#if operations.length}
-        <Operations {operations} {parents} onchange={history.reload} />
+      {#if operations.length || revisions.length}
+        <Operations {operations} {parents} {revisions} onchange={history.reload} />
       {:else}
         <span class="muted">The server has no record of a change to this application.</span>
       {/if}

@@ -1,14 +1,15 @@
-<!-- @component Lists the fields that an operation changes, with their values before and after. -->
+<!-- @component Lists the fields that an entry of the history changes, with their values before and after. -->
 <script lang="ts">
-  import type { Operation } from '../api/types.gen.ts';
-  import { textsOf } from './history.ts';
+  import { changesOf, textsOf, type Entry } from './history.ts';
+  import RevisionChanges from './RevisionChanges.svelte';
 
-  let { operation, limit }: { operation: Operation; limit?: number } = $props();
-  const changes = $derived(operation.changes?.slice(0, limit) ?? []);
-  const more = $derived((operation.changes?.length ?? 0) + (operation.omitted ?? 0) - changes.length);
+  let { entry, limit }: { entry: Entry; limit?: number } = $props();
+  const all = $derived(changesOf(entry));
+  const changes = $derived(all.slice(0, limit));
+  const more = $derived(all.length + (entry.operation?.omitted ?? 0) - changes.length);
 </script>
 
-{#if changes.length}
+{#if changes.length || entry.revision}
   <div class="changes" role="group" aria-label="Changes">
     {#each changes as change, i (i)}
       {const { field, before, after } = $derived(textsOf(change))}
@@ -26,6 +27,7 @@
       </div>
     {/each}
     {#if more}<div class="muted">and {more} more {more > 1 ? 'fields' : 'field'}</div>{/if}
+    {#if entry.revision}<RevisionChanges revision={entry.revision} />{/if}
   </div>
 {/if}
 

@@ -22,6 +22,7 @@
   import Deletion from './Deletion.svelte';
   import Abandoned from '../pages/recovery/Abandoned.svelte';
   import Drift from './Drift.svelte';
+  import EntryPoints from './EntryPoints.svelte';
   import Facts from './Facts.svelte';
   import Images from './Images.svelte';
   import Inspection from './Inspection.svelte';
@@ -117,6 +118,7 @@
   <p class="notice">{node.reason}</p>
 {/if}
 <Abandoned id={drifting || id} />
+{#if node.entryPoints}<EntryPoints entryPoints={node.entryPoints} />{/if}
 {#if node.backups || (isResource && node.layer === 'resource')}<Database {node} />{/if}
 {#if hasClients}<Clients {node} />{/if}
 {#if drifting}<Drift id={drifting} />{/if}

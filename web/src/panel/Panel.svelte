@@ -45,7 +45,7 @@
           {:else if hasFailedPart(node, graph.nodes)}
             <Health value="Failed" />
           {:else}
-            <Health value={node.health} />
+            <Health value={node.health} plain={node.stopped} />
           {/if}
           <small class="muted">{node.detail}</small>
           <Marks {node} />

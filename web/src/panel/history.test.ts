@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Operation } from '../api/types.gen.ts';
-import { originOf, textsOf, titleOf, withoutNoise } from './history.ts';
+import type { Operation, Revision } from '../api/types.gen.ts';
+import { entriesOf, originOf, textsOf, titleOf, withoutNoise } from './history.ts';
 
 const stack = { verb: 'PUT', resourceId: '/providers/Microsoft.Resources/deploymentStacks/shop' };
 const cascade = { verb: 'DELETE', resourceId: '/providers/System.Resources/cascades/1a2b' };
@@ -57,4 +57,40 @@ test('the history keeps every failure, and a canceled refresh that nothing has r
 test('a rotation is named with its author', () => {
   const step = { kind: 'Refresh', changeType: 'Rotate', author: 'ana', resourceId: '/caches/db' } as Operation;
   expect(`${titleOf(step)} ${originOf(step)}`).toBe('Rotate the password of db by ana');
+});
+
+test('a release is one entry, and one that changes only variables or rolls back has its place', () => {
+  const at = (hour: number) => `2027-01-02T1${hour}:00:00Z`;
+  const operation = (name: string, hour: number, before?: string, after?: string) =>
+    ({
+      name,
+      resourceId: '/web',
+      startTime: at(hour),
+      changes: before ? [{ path: 'properties.container.image', before: `"${before}"`, after: `"${after}"` }] : [],
+    }) as Operation;
+  const revision = (number: number, hour?: number, before?: string, after?: string) =>
+    ({
+      number,
+      resource: '/web',
+      created: hour && at(hour),
+      images: before ? [{ container: 'web', before, after }] : [],
+    }) as Revision;
+
+  const entries = entriesOf(
+    [
+      operation('held', 7, 'a', 'b'),
+      operation('other', 5),
+      operation('back', 3, 'b', 'a'),
+      operation('b', 2, 'a', 'b'),
+    ],
+    [revision(5), revision(4, 4), revision(3, undefined, 'b', 'a'), revision(2, 2, 'a', 'b')],
+  );
+  expect(entries.map((e) => [e.operation?.name, e.revision?.number].join())).toEqual([
+    'held,',
+    'other,',
+    ',5',
+    ',4',
+    'back,3',
+    'b,2',
+  ]);
 });

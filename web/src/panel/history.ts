@@ -1,5 +1,5 @@
 import { keyOf, nameOf } from '../api/client.ts';
-import type { FieldChange, Operation } from '../api/types.gen.ts';
+import type { FieldChange, Operation, Revision } from '../api/types.gen.ts';
 
 const rotationSteps = new Map([
   ['PrepareRotation', 'Prepare to rotate the password of'],
@@ -68,6 +68,72 @@ export function withoutNoise(operations: Operation[]): Operation[] {
     const replaced = kind === 'Refresh' && status === 'Canceled' && latest.get(keyOf(resourceId)) !== operation;
     return !replaced && !(changeType === 'NoChange' && status === 'Succeeded');
   });
+}
+
+/** Reports whether the success of an operation means only that Radial has recorded the change of a workload. */
+export function isOnlyRecorded({ adopted, status }: Operation): boolean {
+  return Boolean(adopted) && status === 'Succeeded';
+}
+
+/** A line of the history: an operation, a revision of a Deployment, or both if they are the same release. */
+export interface Entry {
+  key: string;
+  operation?: Operation;
+  revision?: Revision;
+}
+
+const IMAGE = 'properties.container.image';
+/** An operation that began this long after a revision belongs to a later release, whose rollout may still be held. */
+const MAX_DELAY = 10 * 60_000;
+
+function isSameRelease({ resourceId, changes, startTime }: Operation, { resource, images, created }: Revision) {
+  const image = changes?.find(({ path }) => path === IMAGE);
+  return (
+    keyOf(resourceId) === keyOf(resource) &&
+    (!created || Date.parse(startTime) - Date.parse(created) < MAX_DELAY) &&
+    images?.some(
+      ({ before = '', after = '' }) =>
+        image?.before === JSON.stringify(before) && image.after === JSON.stringify(after),
+    )
+  );
+}
+
+/** Merges operations and the revisions of Deployments, which are both ordered newest first. So is the result. */
+export function entriesOf(operations: Operation[], revisions: Revision[] = []): Entry[] {
+  const entries: Entry[] = operations.map((operation) => ({ key: operation.name, operation }));
+  if (!revisions.length) return entries;
+
+  const times = new Map(entries.map((entry) => [entry, Date.parse(entry.operation!.startTime)]));
+  const releases = revisions.map((revision) => {
+    const same = entries.find((e) => !e.revision && e.operation && isSameRelease(e.operation, revision));
+    if (!same) entries.push({ key: `${revision.resource}#${revision.number}` });
+    return Object.assign(same ?? entries.at(-1)!, { revision });
+  });
+
+  // A rollback has no time, so it follows directly on the revision before it.
+  const latest = new Map<string, number>();
+  for (const entry of releases.toReversed()) {
+    const { resource, created } = entry.revision;
+    const known = times.get(entry) ?? (created ? Date.parse(created) : 0);
+    const time = Math.max(known, (latest.get(resource) ?? 0) + 1);
+    times.set(entry, time);
+    latest.set(resource, time);
+  }
+  return entries.sort((a, b) => times.get(b)! - times.get(a)!);
+}
+
+/** Returns the changed fields of an entry. The images of its revision take the place of the operation's first one. */
+export function changesOf({ operation, revision }: Entry): FieldChange[] {
+  const images = revision?.images ?? [];
+  const text = (image?: string) => image && JSON.stringify(image);
+  return [
+    ...images.map(({ container, before, after }) => ({
+      path: images.length > 1 || !operation ? `image of ${container}` : 'image',
+      before: text(before),
+      after: text(after),
+    })),
+    ...(operation?.changes ?? []).filter(({ path }) => !revision || path !== IMAGE),
+  ];
 }
 
 /** Returns the texts of a change. Both values lose the folders that they share, such as the registry of an image. */

@@ -29,8 +29,9 @@ import (
 // inspector is the default ServiceAccount of a namespace, as the caller of a server that confines and audits it.
 type inspector struct {
 	*client.Client
-	f *fixture
-	c cluster
+	f   *fixture
+	c   cluster
+	url string
 	// audited holds "VERB ID ALLOWED" for each record.
 	audited sync.Map
 }
@@ -55,7 +56,8 @@ func newInspector(f *fixture, c cluster) *inspector {
 	o.Deployments.Confine = &confine.Policy{Store: o.Store, May: o.Auth.May, Cluster: core.LocalCluster}
 	s, err := newServer(f.t, o)
 	f.must(err)
-	i.Client = client.New(f.serve(s), client.Options{Transport: bearer(c.token())})
+	i.url = f.serve(s)
+	i.Client = client.New(i.url, client.Options{Transport: bearer(c.token())})
 	return i
 }
 

@@ -102,7 +102,8 @@
         {#snippet children(row)}
           <td><Time value={row.began} /></td>
           <td>{row.verb}</td>
-          <td><Status value={row.state} detail={row.error} /></td>
+          <!-- An operation hands the change to the cluster, and does not wait for the instances. -->
+          <td><Status value={row.state === 'Succeeded' ? 'Applied' : row.state} detail={row.error} /></td>
         {/snippet}
       </Table>
     {/snippet}
