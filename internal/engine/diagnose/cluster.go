@@ -168,6 +168,7 @@ func (q *inquiry) delegate(ctx context.Context, l link, id core.ID, err error) *
 	q.noteBackups(e.Backups...)
 	first := &link{Cause: e.Chain[0], ready: e.Ready, operation: e.Operation, events: e.Events, drift: e.Drift}
 	first.possibleCauses = e.PossibleCauses
+	first.stopped = e.Ready && first.Message == messageStopped
 	for _, c := range e.Chain[1:] {
 		first.root().cause = &link{Cause: c}
 	}

@@ -126,10 +126,13 @@ func (l link) isReady(message string) *link {
 	return &l
 }
 
+// messageStopped also identifies a stopped subject in the explanation of a delegate, whose reason stays Ready for scripts.
+const messageStopped = "it is stopped, because it is scaled to zero"
+
 // isStopped returns a copy of l that is ready, and scaled to zero.
 func (l link) isStopped() *link {
 	l.stopped = true
-	return l.isReady("it is stopped, because it is scaled to zero")
+	return l.isReady(messageStopped)
 }
 
 // fails returns a copy of l that is a root cause.

@@ -219,6 +219,7 @@ func (s *Service) addServer(ctx context.Context, d *arm.Database, o arm.ClusterO
 	for _, disk := range disks {
 		claim, err := cluster.Inspect(ctx, claimKind, disk.Namespace, disk.Claim)
 		if w != nil && core.IsCode(err, core.CodeNotFound) { // A StatefulSet may delete its claims with its pods.
+			d.Skipped = append(d.Skipped, "its disk, because PVC "+disk.Claim+" does not exist: see radial recovery list before you start it")
 			continue
 		}
 		if err != nil {

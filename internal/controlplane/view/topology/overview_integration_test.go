@@ -116,21 +116,26 @@ func TestDatabaseThatIsScaledToZeroIsStoppedAndReady(t *testing.T) {
 	f, c := startWithCluster(t)
 	const db = shop + "/providers/Applications.Datastores/redisCaches/db"
 	c.kubectl(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: redis}, spec: {selector: {matchLabels: {app: redis}},
-  template: {metadata: {labels: {app: redis}}, spec: {containers: [{name: redis, image: "redis:7.4"}]}}}}`, "apply", "-f", "-")
+  template: {metadata: {labels: {app: redis}}, spec: {containers: [{name: redis, image: "redis:7.4",
+    volumeMounts: [{name: data, mountPath: /data}]}]}},
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}`, "apply", "-f", "-")
 	c.deploy("exporter", "", nil)
 	result := created(c.id("local", "apps", "StatefulSet", "redis"), c.id("local", "apps", "Deployment", "exporter"))
 	result.Values = object{"host": "redis", "port": 6379}
 	f.provision(db, result)
 	v := f.watch("")
-	f.prints("show "+shopApp, `Databases: +db: Redis 7.4, Ready\n`)
+	f.prints("show "+shopApp, `Databases: +db: Redis 7.4, 1Gi, Ready\n`)
 
 	c.kubectl("", "scale", "statefulset/redis", "--replicas=0")
 	v.await("the database to stop", func() bool { return v.node(db).Stopped && v.node(db).Detail == "stopped" })
 	v.awaitHealth(db, arm.HealthReady, "")
-	f.prints("show "+shopApp, `Health: +Ready\n`, `Databases: +db: Redis 7.4, Ready \(stopped`)
+	f.prints("show "+shopApp, `Health: +Ready\n`, `Databases: +db: Redis 7.4, 1Gi, Ready \(stopped`)
 	f.prints("show "+db, `Health: +Ready \(stopped`, `Product: +Redis 7.4`)
 	f.prints("why "+db, `is ready: it is stopped`)
 	f.prints("graph -o json "+shopApp, `"stopped": true`)
+
+	c.kubectl("", "delete", "pvc", "data-redis-0")
+	f.prints("show "+db, `Disk: +unknown`, `PVC data-redis-0 does not exist`)
 
 	c.kubectl("", "scale", "statefulset/redis", "--replicas=1")
 	v.await("the database to run", func() bool { return !v.node(db).Stopped })
