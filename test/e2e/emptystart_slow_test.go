@@ -23,6 +23,7 @@ func TestNoEmptyDatabaseGoesLiveUnapproved(t *testing.T) {
 		"chart": site.testRenamedChart, "hook": site.testRenamedHook, "pruned": site.testPrunedFirst, "created": site.testCreatedFirst,
 		"namespace": site.testRecreatedNamespace, "accepted": site.testApprovedEmptyNamespace, "tenant": site.testLaterTeam,
 		"database": site.testOtherDatabase, "claim": site.testUnapprovedLoss, "exempt": site.testExemptRecipes,
+		"workload": site.testReconnectedWorkload,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -170,6 +171,20 @@ func (s site) testCreatedFirst() {
 	s.moves(0)
 	s.kubectl("delete", "recipe", "db")
 	s.wantText(s.moves(1)[0].Message, "orders has moved from the data of db")
+}
+
+func (s site) testReconnectedWorkload() {
+	d := dataSite{s.T, s.i, s.name}
+	d.database("db", "")
+	d.connect("db")
+	d.awaitReady("deployment/web")
+
+	d.database("orders", "")
+	d.connect("orders")
+	wait.For(s.T, "the stall of the workload", func() error {
+		text := s.kubectl("get", "deployment/web", "-o", "jsonpath={.metadata.annotations}")
+		return wait.Unless(strings.Contains(text, radapp.ConditionStalled) && strings.Contains(text, "continues: db"), "got %s", text)
+	})
 }
 
 // recreateNamespace deletes the namespace with a used database, and returns that data and its entry.

@@ -53,11 +53,21 @@ func (s *Service) admitWrite(ctx context.Context, p Proposal, c admission.Pendin
 	a, err := s.Admit(ctx, p)
 	if unapproved := core.IsCode(err, core.CodeApprovalRequired) || core.IsCode(err, core.CodePlanRejected); unapproved && startsEmpty {
 		explained := *core.AsError(err)
-		explained.Message += ". " + abandonment.HowToKeep(next, from.Resource, c.Left.Entry)
+		explained.Message += ". " + abandonment.HowToKeep(next, holderOf(next, from.Resource), c.Left.Entry)
 		explained.Info = append(explained.Info, core.ErrorInfo{Type: arm.InfoEmptyStart})
 		return a, &explained
 	}
 	return a, err
+}
+
+// holderOf returns the resource whose data a write leaves: that which a connection has had, or else origin.
+func holderOf(next core.Resource, origin core.ID) core.ID {
+	for _, m := range abandonment.Of(next).Moves {
+		if m.Connection != "" && m.Time.Equal(next.SystemData.LastModifiedAt) {
+			return m.From
+		}
+	}
+	return origin
 }
 
 // mayCreateStorage reports whether a run creates something that holds data, or its forecast cannot tell.

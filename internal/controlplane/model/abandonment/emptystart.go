@@ -105,12 +105,15 @@ func SummarizeEmptyStart(next, from core.ID) string {
 // entry names that data if its namespace has been deleted.
 func HowToKeep(next core.Resource, from core.ID, entry string) string {
 	revert := "revert the change"
-	if isRenamed := !from.IsZero() && from.Name() != next.ID.Name(); isRenamed && next.Owner.Kind == "Recipe" {
-		continues := from.Name()
+	if isRenamed := !from.IsZero() && from.Name() != next.ID.Name(); isRenamed && !next.Owner.IsZero() {
+		continues, successor := from.Name(), "the new Recipe"
+		if next.Owner.Kind == "Recipe" {
+			successor = "Recipe " + next.Owner.Name
+		}
 		if !from.Scope().Equal(next.ID.Scope()) {
 			continues = from.String() + ", with its application and environment,"
 		}
-		revert += fmt.Sprintf(", or add continues: %s to the spec of Recipe %s", continues, next.Owner.Name)
+		revert += fmt.Sprintf(", or add continues: %s to the spec of %s", continues, successor)
 	}
 
 	undelete := "have an Owner of the environment run `radial recovery undelete " + entry + "`"
