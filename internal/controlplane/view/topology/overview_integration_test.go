@@ -87,7 +87,8 @@ func TestHistoryOfADeploymentHasItsVariablesAndNoVerdict(t *testing.T) {
 	await()
 	c.kubectl("", "rollout", "undo", "deployment/web")
 
-	f.prints("show "+web, `3 +rollback to 1 +variables changed: MODE; variables removed: TOKEN\n2 .* variables added: TOKEN; variables changed`)
+	f.prints("show "+web, `3 +rollback to 1 +variables changed: MODE; variables removed: TOKEN\n`,
+		`\n2 .* variables added: TOKEN; variables changed`)
 	if out := f.radial("operation", "list", web); !strings.Contains(out, " Recorded ") || strings.Contains(out, "Succeeded") {
 		t.Errorf("radial operation list printed:\n%s\nwant no verdict", out)
 	}
@@ -118,7 +119,8 @@ func TestDatabaseThatIsScaledToZeroIsStoppedAndReady(t *testing.T) {
 	c.kubectl(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: redis}, spec: {selector: {matchLabels: {app: redis}},
   template: {metadata: {labels: {app: redis}}, spec: {containers: [{name: redis, image: "redis:7.4",
     volumeMounts: [{name: data, mountPath: /data}]}]}},
-  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}`, "apply", "-f", "-")
+  volumeClaimTemplates: [{metadata: {name: data},
+    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}`, "apply", "-f", "-")
 	c.deploy("exporter", "", nil)
 	result := created(c.id("local", "apps", "StatefulSet", "redis"), c.id("local", "apps", "Deployment", "exporter"))
 	result.Values = object{"host": "redis", "port": 6379}
