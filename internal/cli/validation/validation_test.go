@@ -41,7 +41,8 @@ func recipeWith(annotations, spec string) string {
 // workloadWith returns a Deployment or a Job. pod has more fields of its pods, and container more of its one container.
 func workloadWith(kind, annotations, pod, container string) string {
 	version := map[string]string{"Deployment": "apps/v1", "Job": "batch/v1"}[kind]
-	return "apiVersion: " + version + "\nkind: " + kind + "\nmetadata: {name: app, annotations: {" + abbreviations.Replace(annotations) + "}}\n" +
+	return "apiVersion: " + version + "\nkind: " + kind + "\n" +
+		"metadata: {name: app, annotations: {" + abbreviations.Replace(annotations) + "}}\n" +
 		"spec: {template: {spec: {containers: [{name: app, " + container + "}], " + pod + "}}}"
 }
 
@@ -100,6 +101,7 @@ func TestKeyThatSecretKeysLacksGetsAWarning(t *testing.T) {
 	}
 	mounts := func(volume string) string { return workloadWith("Job", "", "volumes: [{name: v, "+volume+"}]", "") }
 	password := reads("name: login, key: password")
+	const secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: login}\n"
 	const missing = `Recipe "db" writes no key "password" into Secret "login"`
 
 	checkWarnings(t, map[string]warningCase{
@@ -111,8 +113,8 @@ func TestKeyThatSecretKeysLacksGetsAWarning(t *testing.T) {
 		"a volume":           {[]string{recipe, mounts("secret: {secretName: login, items: [{key: password, path: p}]}")}, missing},
 		"a projected volume": {[]string{recipe, mounts("projected: {sources: [{secret: {name: login, items: [{key: password}]}}]}")}, missing},
 		"another kind":       {[]string{recipe, strings.Replace(password, "apps/v1", "example.com/v1", 1)}, missing},
-		"a key of the chart": {[]string{recipe, password, "apiVersion: v1\nkind: Secret\nmetadata: {name: login}\nstringData: {password: a}"}, ""},
-		"an empty Secret":    {[]string{recipe, password, "apiVersion: v1\nkind: Secret\nmetadata: {name: login}"}, missing},
+		"a key of the chart": {[]string{recipe, password, secret + "stringData: {password: a}"}, ""},
+		"an empty Secret":    {[]string{recipe, password, secret}, missing},
 		"another writer":     {[]string{recipe, password, "apiVersion: example.com/v1\nkind: SealedSecret\nmetadata: {name: login}"}, ""},
 		"another namespace": {[]string{
 			strings.Replace(recipe, "name: db", "name: db, namespace: a", 1), strings.Replace(password, "name: app", "name: app, namespace: b", 1),

@@ -73,7 +73,8 @@ func (s *system) checkHookOfARename(t *testing.T, helm helmRelease) {
 	started := s.watchPods(t)
 	release := func(name, spec string) []string {
 		return []string{
-			"apiVersion: radapp.io/v1\nkind: Recipe\nmetadata: {name: " + name + "}\nspec: {type: Applications.Datastores/redisCaches" + spec + "}\n",
+			"apiVersion: radapp.io/v1\nkind: Recipe\nmetadata: {name: " + name + "}\n" +
+				"spec: {type: Applications.Datastores/redisCaches" + spec + "}\n",
 			strings.Replace(helmHookWithReleaseLabel("pre-upgrade,pre-rollback"), "redis: db", "redis: "+name, 1),
 		}
 	}

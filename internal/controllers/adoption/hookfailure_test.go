@@ -98,7 +98,8 @@ func TestFailedHookAdvisesNoHooksOnlyWhereNoDatabaseStartsEmpty(t *testing.T) {
 	} {
 		h, v := hookBefore(t, c.operation, c.fields, c.live)
 		got := h.obstacle(v)
-		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") || strings.Contains(got, noHooks) != strings.Contains(c.want, noHooks) {
+		sameAdvice := strings.Contains(got, noHooks) == strings.Contains(c.want, noHooks)
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") || !sameAdvice {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
