@@ -25,6 +25,7 @@ func TestNoEditDestroysData(t *testing.T) {
 			"refused": site.testRefusedReturn, "twice": site.testRepeatedUndeletion, "unused": site.testUnusedData,
 			"relabeled": site.testLabelOfSavedVolume, "forced": site.testReplacedClaim, "crossplane": site.testCloudOperator,
 			"orphaned": site.testReportOutlastsItsResource, "unstarted": site.testWorkloadNeverStarts, "terminating": site.testTerminatingClaim,
+			"reregistered": site.testRevertedRegistration,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -158,6 +159,28 @@ func (s site) testRevertedRecipe() {
 		s.request("db", extenders, "", "Ready")
 		s.wantData(1, data)
 	}
+}
+
+func (s site) testRevertedRegistration() {
+	whatIf := func(parameter string) string {
+		return s.i.mustRun(s.T, "recipe", "what-if", "default", "-e", s.name, "--resource-type", extenders, "-p", parameter)
+	}
+	s.register("chart")
+	s.request("db", extenders, "", "Ready")
+	data := s.write(1, "first")
+	s.wantText(whatIf("replicas=1"), "to new, empty volumes")
+	s.register("chart", "-p", "replicas=1")
+	s.moves(1)
+	s.entries(1)
+
+	s.wantText(whatIf("replicas=0"), "moves back to its earlier data")
+	s.register("chart")
+	wait.Until(s.T, "the return", func() bool { return strings.Contains(s.moves(1)[0].Message, "back to its earlier data") })
+	s.wantData(1, data)
+
+	s.entries(1)
+	s.purgeAll()
+	s.wantText(whatIf("replicas=1"), "to new, empty volumes")
 }
 
 func (s site) testReplacedClaim() {

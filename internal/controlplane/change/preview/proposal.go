@@ -96,6 +96,7 @@ func previewProposal(
 	if out.Withdrawn, err = NewDraft(c, nil).withdrawnByRun(ctx, r.Resource, preview); err != nil {
 		return out, err
 	}
+	out.noteReturn(ctx, c, r)
 
 	changes := func(c change.Change) bool { return c.Action != change.None }
 	if len(out.Outputs) > 0 || preview.Result == nil && slices.ContainsFunc(out.Changes, changes) {

@@ -252,6 +252,7 @@ func (v *draftRun) predictRecipe(ctx context.Context, engine previewer, r *resou
 	if v.out.Withdrawn, err = v.withdrawnByRun(ctx, r.Resource, preview); err != nil {
 		return err
 	}
+	v.out.noteReturn(ctx, c, r)
 
 	if created := abandonment.Created(preview.Changes); len(created) > 0 { // A later write to the draft may connect to them.
 		status.Data.Stores = created

@@ -147,6 +147,24 @@ func (s State) Predict(changes []change.Change) []string {
 	return nil
 }
 
+// PredictReturn is [State.Predict] for a run in which some of the objects that it creates get their earlier data back.
+func (s State) PredictReturn(changes []change.Change, returns func(change.Change) bool) []string {
+	moves := s.Predict(changes)
+	others := slices.DeleteFunc(slices.Clone(changes), returns)
+	if len(moves) == 0 || len(others) == len(changes) {
+		return moves
+	}
+
+	from := "its present data"
+	if s.Origin != nil {
+		from = s.Origin.describe()
+	}
+	if empty := Created(others); len(empty) > 0 {
+		return []string{summarizeReturn(from) + ", but " + list(namesOf(empty)) + " starts empty"}
+	}
+	return []string{summarizeReturn(from)}
+}
+
 // leavesVolume reports whether a change gives up volumes, or lets a workload mount another claim in the place of one.
 func leavesVolume(c change.Change) bool {
 	if c.Action == change.Update {

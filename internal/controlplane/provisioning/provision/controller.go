@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/core/reference"
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension/azureid"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/runtime/budget"
@@ -41,6 +42,8 @@ type Controller struct {
 	Deferrer Deferrer
 	// RecordedSets is as in [recipe.DataRule], for any resource. It may be nil.
 	RecordedSets func(context.Context, core.ID) ([]recipe.RecordedSet, error)
+	// Returning returns those changes of a previewed run whose objects would get their earlier data back. It may be nil.
+	Returning func(context.Context, core.Resource, []change.Change) ([]change.Change, error)
 
 	provider *resource.Provider
 	recipes  Recipes

@@ -88,7 +88,9 @@ func (r *run) unusedVolumes(ctx context.Context, from *record.Record, reverts bo
 		return nil, "", err
 	}
 
-	volumes = r.awaitRelease(ctx, volumes, r.data.Settings, returnWait)
+	if !r.onlyPreviews {
+		volumes = r.awaitRelease(ctx, volumes, r.data.Settings, returnWait)
+	}
 	for _, v := range volumes {
 		if !v.Bound {
 			continue

@@ -73,6 +73,8 @@ type run struct {
 	previewed              func() ([]change.Change, error)
 	// unobserved is the data outside the cluster that the resource had before the run, if its status does not say so.
 	unobserved []recipe.OutsideData
+	// onlyPreviews means that the job is no operation, so nothing may be written.
+	onlyPreviews bool
 }
 
 // Around is the [worker.Middleware] of recovery. Before an operation, it brings back the data that the operation undeletes, and
