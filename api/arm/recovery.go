@@ -47,6 +47,8 @@ type DeletedResource struct {
 	Outside *OutsideData `json:"outside,omitempty"`
 	// KeptBecause says why the entry does not expire at present, if it otherwise would.
 	KeptBecause string `json:"keptBecause,omitempty"`
+	// Expiring announces that data which was in use is destroyed within a day, in an environment that keeps data.
+	Expiring bool `json:"expiring,omitempty"`
 	// Displaced reports that the data has made way for an undeletion.
 	Displaced bool `json:"displaced,omitempty"`
 	// Exists reports that a resource has the id now. Its volumes enter the recovery window if the entry's replace them.
@@ -77,6 +79,27 @@ type DeletedVolume struct {
 	Retained bool `json:"retained,omitempty"`
 	// Spare reports that the volume is that of a replica. An undeletion leaves it in the list, unless it names it.
 	Spare bool `json:"spare,omitempty"`
+}
+
+// TerminatingPath is the path of a [TerminatingList], as far as the caller may read its resources and stacks.
+const TerminatingPath = RecoveryPath + "/terminating"
+
+// TerminatingList is the response of [TerminatingPath].
+type TerminatingList struct {
+	Value []TerminatingData `json:"value"`
+}
+
+// TerminatingData says that pods still run on deleted PVCs of a resource or a stack. Its message is also in
+// properties.status.pvcTerminating of a resource.
+type TerminatingData struct {
+	ResourceID  string `json:"resourceId"`
+	Application string `json:"application,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	// Entry is the name with which an undeletion restarts the pods on new PVCs for the same volumes; see [DeletedPath]. It is empty
+	// if that is not the remedy, as for the PVC of a replica.
+	Entry string `json:"entry,omitempty"`
+	// Message names the PVCs, and says what to do.
+	Message string `json:"message"`
 }
 
 // Undo says whether the deletion of an object with data can be undone.

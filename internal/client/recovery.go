@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
@@ -19,6 +20,16 @@ func (c *Client) Deleted(ctx context.Context, id core.ID) (list arm.DeletedList,
 	}
 	_, err = c.callJSON(ctx, http.MethodGet, arm.DeletedPath, query, nil, nil, &list)
 	return list, err
+}
+
+// Terminating returns the resources and stacks whose pods still run on deleted PVCs. A server before 0.7.0 knows of none.
+func (c *Client) Terminating(ctx context.Context) ([]arm.TerminatingData, error) {
+	var list arm.TerminatingList
+	_, err := c.callJSON(ctx, http.MethodGet, arm.TerminatingPath, nil, nil, nil, &list)
+	if err != nil && slices.Contains([]int{400, 403, 404, 405}, core.CodeOf(err).Status()) { // Such a server takes the path for an id.
+		return nil, nil
+	}
+	return list.Value, err
 }
 
 // Undelete starts the operation that brings an entry of [Client.Deleted] back, and returns its name. volumes chooses among

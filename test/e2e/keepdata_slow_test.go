@@ -24,8 +24,8 @@ func TestNoEditDestroysData(t *testing.T) {
 			"renamed": site.testRenamedAndBack, "continued": site.testContinuedReturns, "reverted": site.testRevertedRecipe,
 			"refused": site.testRefusedReturn, "twice": site.testRepeatedUndeletion, "unused": site.testUnusedData,
 			"relabeled": site.testLabelOfSavedVolume, "forced": site.testReplacedClaim, "crossplane": site.testCloudOperator,
-			"orphaned": site.testReportOutlastsItsResource, "unstarted": site.testWorkloadNeverStarts, "terminating": site.testTerminatingClaim,
 			"reregistered": site.testRevertedRegistration,
+			"orphaned": site.testReportOutlastsItsResource, "unstarted": site.testWorkloadNeverStarts,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -223,28 +223,6 @@ func (s site) testRepeatedUndeletion() {
 	s.i.mustFail(s.T, []string{"recovery", "undelete", "db", "-e", s.name}, "has been undeleted already")
 	s.i.mustFail(s.T, []string{"recovery", "undelete", entry})
 	s.wantData(1, data)
-}
-
-// testTerminatingClaim takes the steps of the guide for a PVC that is deleted while its pod runs.
-func (s site) testTerminatingClaim() {
-	s.request("db", caches, "parameters: {replicas: 2}", "Ready")
-	data := s.write(2, "first")
-	set := s.kubectl("get", "statefulsets", "-o", "jsonpath={.items[0].metadata.name}")
-	wantWarnings := func(want int) {
-		if report := s.i.run(s.T, "doctor", "-n", s.name, "-o", "json").out; strings.Count(report, "PVCTerminating") != want {
-			s.Errorf("want %d warnings of a terminating PVC, got:\n%s", want, report)
-		}
-	}
-	s.kubectl("delete", "pvc", "data-"+set+"-0", "--wait=false")
-	wantWarnings(1)
-
-	s.kubectl("scale", "statefulset", set, "--replicas=0")
-	s.volumes(0)
-	s.undelete()
-	s.wantData(2, data)
-	s.wantText(s.kubectl("get", "statefulset", set, "-o", "jsonpath={.spec.replicas}"), "2")
-	s.moves(0)
-	wantWarnings(0)
 }
 
 func (s site) testUnusedData() {

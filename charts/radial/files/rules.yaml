@@ -128,8 +128,15 @@ groups:
         expr: max(radial_recovery_expiring_entries) > 0
         labels: {severity: warning}
         annotations:
-          summary: The data of a deleted resource outside the cluster is destroyed within a day
-          description: Run radial recovery list. Undelete or forget each entry that is still needed.
+          summary: The deleted data of a database is destroyed within a day
+          description: Run radial recovery list. Undelete each entry that is still needed, as after a move to another namespace.
+      - alert: RadialPVCTerminating
+        expr: max(radial_terminating_pvc_databases) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A database still runs on a deleted PVC, and its next pod would start empty
+          description: Do not delete its pod or drain its node. Run radial recovery list for its name, and then radial recovery undelete NAME.
       - alert: RadialDataNotDestroyed
         expr: max(radial_recovery_stuck_entries) > 0
         for: 15m

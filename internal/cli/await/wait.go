@@ -140,7 +140,8 @@ func waitResource(ctx context.Context, f *cmdutil.Factory, found resolve.Resourc
 	if st := stateOf(last); st == core.StateFailed || st == core.StateCanceled {
 		return w, lastFailure(ctx, cp, id, title, st)
 	}
-	w.Warning = cmp.Or(core.StringAt(last.Properties, "status", "noVolume"), core.StringAt(last.Properties, "status", "recipeWarning"))
+	w.Warning = cmp.Or(core.StringAt(last.Properties, "status", "pvcTerminating"), core.StringAt(last.Properties, "status", "noVolume"),
+		core.StringAt(last.Properties, "status", "recipeWarning"))
 	if w.State == "" {
 		w.State = string(core.StateSucceeded)
 	}

@@ -2,70 +2,104 @@ package doctor
 
 import (
 	"context"
-	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/deletedclaim"
 )
 
-// checkClaims warns of a deleted PVC that a recipe's StatefulSet still uses. Such a database looks healthy until its pod is replaced.
+const terminatingGuide = "docs/guides/recovery.md#if-the-pvc-is-still-terminating"
+
+// checkClaims warns of a deleted PVC that a recipe's pod still uses. It reads the cluster, so that it needs no server.
 func (e *examination) checkClaims(ctx context.Context) error {
 	err := e.findTerminatingClaims(ctx)
 	if apierrors.IsForbidden(err) {
 		// A skipped check fails --strict, which must keep passing with the permissions that earlier releases needed.
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.report.Notes = append(e.report.Notes, "deleted PVCs may go unnoticed, because you may not read PVCs, pods or StatefulSets")
+		e.report.Notes = append(e.report.Notes, "deleted PVCs may go unnoticed, because you may not read PVCs, pods or their owners")
 		return nil
 	}
 	return err
 }
 
 func (e *examination) findTerminatingClaims(ctx context.Context) error {
-	terminating := map[string][]string{} // the names by namespace
-	err := eachItem(ctx, e.kube.CoreV1().PersistentVolumeClaims(e.Namespace).List, func(o runtime.Object) error {
-		if claim := o.(*corev1.PersistentVolumeClaim); claim.DeletionTimestamp != nil {
-			terminating[claim.Namespace] = append(terminating[claim.Namespace], claim.Name)
-		}
-		return nil
-	})
+	claims, err := e.listCore(ctx, "persistentvolumeclaims", e.Namespace)
 	if err != nil {
 		return err
 	}
 
-	for namespace, names := range terminating {
-		err := eachItem(ctx, e.kube.CoreV1().Pods(namespace).List, func(o runtime.Object) error {
-			return e.checkClaimsOfPod(ctx, o.(*corev1.Pod), names)
-		})
-		if err != nil {
+	byNamespace, affected := map[string][]unstructured.Unstructured{}, map[string]bool{}
+	for _, u := range claims {
+		byNamespace[u.GetNamespace()] = append(byNamespace[u.GetNamespace()], u)
+		if u.GetDeletionTimestamp() != nil {
+			affected[u.GetNamespace()] = true
+		}
+	}
+	for namespace := range affected {
+		if err := e.checkClaimsIn(ctx, namespace, byNamespace[namespace]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *examination) checkClaimsOfPod(ctx context.Context, pod *corev1.Pod, terminating []string) error {
-	owner := metav1.GetControllerOf(pod)
-	if pod.DeletionTimestamp != nil || owner == nil || owner.Kind != "StatefulSet" {
+// listCore returns the objects of a resource in the core API group.
+func (e *examination) listCore(ctx context.Context, resource, namespace string) (all []unstructured.Unstructured, _ error) {
+	client := e.dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace(namespace)
+	err := eachItem(ctx, client.List, func(o runtime.Object) error {
+		all = append(all, *o.(*unstructured.Unstructured))
 		return nil
+	})
+	return all, err
+}
+
+func (e *examination) checkClaimsIn(ctx context.Context, namespace string, claims []unstructured.Unstructured) error {
+	pods, err := e.listCore(ctx, "pods", namespace)
+	if err != nil {
+		return err
 	}
-	for _, volume := range pod.Spec.Volumes {
-		claim := volume.PersistentVolumeClaim
-		if claim == nil || !slices.Contains(terminating, claim.ClaimName) {
-			continue
+	objects := deletedclaim.Objects{Claims: claims, Pods: pods}
+	if live, err := e.kube.CoreV1().Namespaces().Get(ctx, namespace, metav1.GetOptions{}); err == nil { // Not every user may read it.
+		objects.Terminating = live.DeletionTimestamp != nil
+	}
+
+	for _, c := range deletedclaim.Find(objects) {
+		text, err := e.ownerOf(ctx, c, claims)
+		if err != nil {
+			return err
 		}
-		set, err := e.kube.AppsV1().StatefulSets(pod.Namespace).Get(ctx, owner.Name, metav1.GetOptions{})
-		if err != nil || set.Annotations[radapp.AnnotationOwner] == "" {
-			return ignoreNotFound(err)
+		if owner, err := core.ParseID(text); err == nil && owner.IsResource() {
+			e.add(Finding{Severity: Warning, Reason: radapp.ConditionPVCTerminating,
+				Object: Object{Kind: "PersistentVolumeClaim", Namespace: namespace, Name: c.Name},
+				Cause:  "it " + c.Cause(), NextStep: c.NextStep(owner) + " (" + terminatingGuide + ")"})
 		}
-		e.add(Finding{Severity: Warning, Reason: "PVCTerminating",
-			Object:   Object{Kind: "PersistentVolumeClaim", Namespace: pod.Namespace, Name: claim.ClaimName},
-			Cause:    "it has been deleted, so StatefulSet " + set.Name + " loses its volume when pod " + pod.Name + " is replaced",
-			NextStep: "do not delete the pod; to keep the data, follow docs/guides/recovery.md#if-the-pvc-is-still-terminating"})
 	}
 	return nil
+}
+
+// ownerOf returns the id of the resource or the stack that has declared a PVC, or the controller of its pod. It is empty if none has.
+func (e *examination) ownerOf(ctx context.Context, c deletedclaim.Claim, claims []unstructured.Unstructured) (string, error) {
+	for _, u := range claims {
+		if owner := u.GetAnnotations()[radapp.AnnotationOwner]; u.GetName() == c.Name && owner != "" {
+			return owner, nil
+		}
+	}
+	if c.Controller.Kind == "ReplicaSet" { // It declares no PVCs.
+		return "", nil
+	}
+
+	resource, _ := meta.UnsafeGuessKindToResource(schema.FromAPIVersionAndKind(c.Controller.APIVersion, c.Controller.Kind))
+	controller, err := e.metadata.Resource(resource).Namespace(c.Namespace).Get(ctx, c.Controller.Name, metav1.GetOptions{})
+	if err != nil {
+		return "", ignoreNotFound(err)
+	}
+	return controller.Annotations[radapp.AnnotationOwner], nil
 }

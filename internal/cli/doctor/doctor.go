@@ -139,6 +139,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 		e.checkSources(ctx)
 		e.recordError("recovery window", e.checkRecovery(ctx))
 		e.recordError("pending deletions", e.checkPendingDeletions(ctx))
+		e.recordError("expiring data", e.checkExpiring(ctx))
 		e.noteKeepData()
 	}
 	if e.serverUsable && clusterUsable {

@@ -19,8 +19,8 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
 	defer cancel()
 	settings, err := e.api.RecoverySettings(ctx)
-	if status := core.CodeOf(err).Status(); err != nil && (status == 400 || status == 404 || status == 405) {
-		return nil // An older server has no recovery window.
+	if lacksRecovery(err) {
+		return nil
 	}
 	for _, env := range settings.Environments {
 		name := ui.NameFromID(env.ID)
@@ -48,6 +48,43 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// checkExpiring announces the used data that is destroyed within a day. Radial cannot tell its deletion from a move that it has not
+// seen, such as one into another namespace.
+func (e *examination) checkExpiring(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
+	defer cancel()
+	deleted, err := e.api.Deleted(ctx, core.ID{})
+	if lacksRecovery(err) {
+		return nil
+	}
+
+	for _, entry := range deleted.Value {
+		if entry.Expiring {
+			e.add(expiryFinding(entry))
+		}
+	}
+	return err
+}
+
+func expiryFinding(entry arm.DeletedResource) Finding {
+	whose := ui.Describe(entry.ResourceID, "")
+	if entry.Owner != nil {
+		whose = Object{Kind: entry.Owner.Kind, Namespace: entry.Owner.Namespace, Name: entry.Owner.Name}.String()
+	}
+	if entry.Environment != "" {
+		whose += " in environment " + ui.NameFromID(entry.Environment)
+	}
+	return Finding{Severity: Warning, Reason: "DataExpiring", Object: Object{Kind: "RecoveryEntry", Name: entry.Name},
+		Cause: "it has the deleted data of " + whose + ", which is destroyed permanently at " + ui.FormatTime(entry.PurgeTime),
+		NextStep: "if an application has moved without this data, run radial recovery undelete " + entry.Name +
+			"; if nobody needs it, let it expire or run radial recovery purge " + entry.Name}
+}
+
+// lacksRecovery reports whether an error is that of an older server, which has no recovery window.
+func lacksRecovery(err error) bool {
+	return err != nil && slices.Contains([]int{400, 404, 405}, core.CodeOf(err).Status())
 }
 
 // noteKeepData names the switch for the environments without the rule that no edit destroys data.

@@ -350,6 +350,7 @@ func (p *pass) applyResource(ctx context.Context) error {
 	p.reportDrift(ctx, out.Resource)
 	p.reportAbandonment(ctx, out.Resource)
 	p.reportNoVolume(ctx, out.Resource)
+	p.reportTerminatingClaim(ctx, out.Resource)
 	p.reportRecipeWarning(ctx, out.Resource)
 	p.reportRefusal(ctx, out.Resource)
 	p.reportBackups(ctx, out.Resource)

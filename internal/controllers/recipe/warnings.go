@@ -48,6 +48,14 @@ func (p *pass) reportNoVolume(ctx context.Context, live *arm.Resource) {
 	}
 }
 
+// reportTerminatingClaim does the same for the condition PVCTerminating.
+func (p *pass) reportTerminatingClaim(ctx context.Context, live *arm.Resource) {
+	if live != nil {
+		message := core.StringAt(live.Properties, "status", "pvcTerminating")
+		p.setWarning(ctx, radapp.ConditionPVCTerminating, radapp.ConditionPVCTerminating, message)
+	}
+}
+
 // reportRecipeWarning does the same for the condition RecipeWarning.
 func (p *pass) reportRecipeWarning(ctx context.Context, live *arm.Resource) {
 	if live != nil {

@@ -7,7 +7,7 @@ import (
 )
 
 // DataCounts are the numbers of resources and recovery entries whose data needs attention.
-type DataCounts struct{ Abandoned, Refused, Expiring, NotDestroyed int }
+type DataCounts struct{ Abandoned, Refused, Expiring, NotDestroyed, Terminating int }
 
 // CountData sets the function that each scrape asks for them.
 func (m *Metrics) CountData(count func() DataCounts) {
@@ -37,7 +37,9 @@ func (c *dataCollector) Collect(out chan<- prometheus.Metric) {
 	gauge("abandoned_data", counts.Abandoned,
 		"Resources and workloads that have moved from their data to an empty database, until that is undone or accepted.")
 	gauge("refused_changes", counts.Refused, "Resources that stay as they are, because their next run would lose data.")
-	gauge("recovery_expiring_entries", counts.Expiring, "Recovery entries whose data outside the cluster is destroyed within a day.")
+	gauge("recovery_expiring_entries", counts.Expiring,
+		"Recovery entries with used data that is destroyed within a day, in environments that keep data.")
 	gauge("recovery_stuck_entries", counts.NotDestroyed,
 		"Recovery entries whose data outside the cluster could not be destroyed, or waits after a restore.")
+	gauge("terminating_pvc_databases", counts.Terminating, "Resources and stacks whose database still runs on a deleted PVC.")
 }

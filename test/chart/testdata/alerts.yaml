@@ -30,6 +30,28 @@ tests:
         exp_samples:
           - {labels: '{alertname="RadialRoleNotWithdrawn", alertstate="firing", severity="critical"}', value: 1}
 
+  - name: data that expires, of which only the servers with workers know
+    interval: 5m
+    input_series:
+      - {series: 'radial_recovery_expiring_entries{instance="api"}', values: 0+0x4}
+      - {series: 'radial_recovery_expiring_entries{instance="worker"}', values: 0 1 1 0 0}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing", alertname="RadialDataExpiring"}[1h])
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="RadialDataExpiring", alertstate="firing", severity="warning"}', value: 2}
+
+  - name: a database on a deleted PVC, first for the moment of a rebuild and then for longer
+    interval: 5m
+    input_series:
+      - {series: 'radial_terminating_pvc_databases{instance="api"}', values: 0+0x5}
+      - {series: 'radial_terminating_pvc_databases{instance="worker"}', values: 1 0 1 1 1 0}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing", alertname="RadialPVCTerminating"}[1h])
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="RadialPVCTerminating", alertstate="firing", severity="critical"}', value: 2}
+
   - name: the backups of the store
     interval: 5m
     input_series:

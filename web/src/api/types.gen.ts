@@ -172,6 +172,7 @@ export interface Database {
   clients?: DatabaseClient[];
   hiddenClients?: number;
   keptBecause?: string;
+  expiring?: boolean;
   skipped?: string[];
 }
 

@@ -40,6 +40,8 @@ type filter struct {
 	skipsSpares bool
 	// skipsDisplaced keeps it from meaning the data that has made way for an undeletion.
 	skipsDisplaced bool
+	// terminating lets a name also mean a database that still runs on a deleted PVC.
+	terminating terminating
 }
 
 func (s *filter) addFlags(f *cmdutil.Factory, c *cobra.Command) {
@@ -115,9 +117,9 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	}
 	byName := map[string]arm.DeletedResource{}
 	var found []resolve.Resource
-	for _, e := range all {
+	for _, e := range s.terminating.addTo(all) {
 		byName[e.Name] = e
-		if ref.Matches(e.ResourceID) && s.Allows(locate(e)) {
+		if ref.Matches(e.ResourceID) && s.Allows(locate(e)) && !s.terminating.outranks(e) {
 			found = append(found, locate(e))
 		}
 	}
@@ -130,7 +132,9 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 	if s.skipsSpares {
 		found = withoutSpares(found, byName)
 	}
-	displaced := slices.IndexFunc(found, func(r resolve.Resource) bool { return s.skipsDisplaced && byName[r.Name].Displaced })
+	displaced := slices.IndexFunc(found, func(r resolve.Resource) bool {
+		return s.skipsDisplaced && byName[r.Name].Displaced && !s.terminating.restarts(byName[r.Name])
+	})
 	if displaced >= 0 && len(found) > 1 && !byName[found[0].Name].Displaced { // The resource has lost data again since.
 		found, displaced = slices.DeleteFunc(found, func(r resolve.Resource) bool { return byName[r.Name].Displaced }), -1
 	}
@@ -142,8 +146,7 @@ func (s filter) find(ctx context.Context, cp *cmdutil.ControlPlane, args []strin
 		return none, core.Errorf(core.CodeConflict, "%q has been undeleted already. To get the data that has made way for that, "+
 			"run `radial recovery undelete %s`", ref.Name, found[0].Name)
 	case len(found) == 0:
-		return none, core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it: see `radial recovery list`",
-			ref.Name)
+		return none, s.notFound(ref)
 	case len(found) == 1:
 		return byName[found[0].Name], nil
 	}
@@ -236,12 +239,15 @@ func list(f *cmdutil.Factory) *cobra.Command {
 			if err := f.Term.Show(ui.View{Data: ui.OrEmpty(all), Table: t, Names: names}); err != nil {
 				return err
 			}
-			if len(all) > 0 && !f.Term.PrintsData() {
+			if f.Term.PrintsData() {
+				return nil
+			}
+			if len(all) > 0 {
 				for _, line := range summarize(all) {
 					f.Term.PrintLine(ui.Printable(line))
 				}
 			}
-			return nil
+			return in.warnOfTerminating(ctx, cp)
 		}),
 	}
 	in.addFlags(f, c)
@@ -273,10 +279,13 @@ func summarize(entries []arm.DeletedResource) []string {
 	return append([]string{strings.TrimSpace(size + offer + unlimited)}, obstacles...)
 }
 
-// remarksOn says why an entry does not expire, and what becomes of its data outside the cluster.
+// remarksOn says whether an entry expires soon or not at all, and what becomes of its data outside the cluster.
 func remarksOn(e arm.DeletedResource) (lines []string) {
 	if e.KeptBecause != "" {
 		lines = append(lines, fmt.Sprintf("Entry %s does not expire, because %s.", e.Name, e.KeptBecause))
+	}
+	if e.Expiring {
+		lines = append(lines, fmt.Sprintf("Entry %s has data that was in use, and is destroyed within a day.", e.Name))
 	}
 
 	switch {
@@ -302,18 +311,31 @@ func undelete(f *cmdutil.Factory) *cobra.Command {
 If a resource of that name exists, its pods are stopped and its volumes enter the recovery window
 in turn. A resource that a Recipe or a stack declares keeps its present properties.
 
+A database that still runs on a deleted PVC has no entry yet: name its resource. Radial checks
+that all its volumes will be kept, stops it, and starts it on a new PVC for the same volume.
+
 Of a CloudNativePG cluster, only the primary's volumes return. If Radial cannot tell which
 volumes an operator needs, it lists them for you to choose with --volume.`,
 		Example: "  radial recovery undelete db", Args: cobra.RangeArgs(1, 2),
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(completeEntries),
 		RunE: f.Connected(func(ctx context.Context, cp *cmdutil.ControlPlane, args []string) error {
 			in.skipsSpares, in.skipsDisplaced = len(volumes) == 0, true
-			e, err := in.find(ctx, cp, args)
-			if err == nil && e.Exists && f.Term.Interactive { // It loses nothing, so a script needs no flag.
-				err = f.Term.Confirm(yes, resourceOf(e)+" exists. Restart it with the recovered data?")
+			var err error
+			if in.terminating, err = cp.API.Terminating(ctx); err != nil {
+				return err
 			}
+			e, err := in.find(ctx, cp, args)
 			if err != nil {
 				return err
+			}
+			if in.terminating.restarts(e) && len(volumes) == 0 {
+				return restart(ctx, cp, e, yes)
+			}
+
+			if e.Exists && f.Term.Interactive { // It loses nothing, so a script needs no flag.
+				if err := f.Term.Confirm(yes, resourceOf(e)+" exists. Restart it with the recovered data?"); err != nil {
+					return err
+				}
 			}
 			if err := bringBack(ctx, cp, e, volumes); err != nil {
 				return err

@@ -68,13 +68,16 @@ func (s *State) mayFollow(d Departure, id core.ID, created time.Time) bool {
 }
 
 // arrivedFor reports whether a resource was created at a time, and in a release, that suggest a rename of a departed one. A release
-// with another name counts only if it follows, and starts empty.
+// with another name counts only if it starts empty. One that was installed before the departure may as well be a neighbor, so it counts
+// only where a report keeps the data from expiring.
 func (s *State) arrivedFor(d Departure, created time.Time) bool {
 	switch otherRelease := s.Release != "" && d.Data.Release != "" && s.Release != d.Data.Release; {
 	case !created.After(d.Created), !created.After(d.Data.Since), created.After(d.End()):
 		return false
-	case otherRelease:
-		return created.After(d.Time) && !s.Reused
+	case otherRelease && s.Reused:
+		return false
+	case otherRelease && !d.KeepsData:
+		return created.After(d.Time)
 	}
 	return d.Time.Sub(created) < overlapLimit
 }

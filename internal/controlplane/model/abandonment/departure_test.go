@@ -21,7 +21,9 @@ func TestWhichArrivalSucceedsADeparture(t *testing.T) {
 	}{
 		"a renamed chart":          {-time.Second, unchanged, "from the data of db"},
 		"a renamed release":        {3 * time.Hour, func(_ *Departure, s *State) { s.Release = "store" }, "from the data of db"},
-		"a neighbor":               {-time.Second, func(_ *Departure, s *State) { s.Release = "blog" }, ""},
+		"installed, then removed":  {-time.Second, func(_ *Departure, s *State) { s.Release = "store" }, "from the data of db"},
+		"the same without keeping": {-time.Second, func(d *Departure, s *State) { s.Release, d.KeepsData = "store", false }, ""},
+		"an older neighbor":        {-2 * time.Hour, func(_ *Departure, s *State) { s.Release = "blog" }, ""},
 		"an older Recipe":          {-2 * time.Hour, unchanged, ""},
 		"after the window":         {25 * time.Hour, unchanged, ""},
 		"installed together":       {-time.Minute, func(d *Departure, _ *State) { d.Data.Since = left.Add(-time.Second) }, ""},

@@ -62,6 +62,8 @@ type Status struct {
 	Drift *baseline.State `json:"drift,omitempty"`
 	// Data says which volumes the resource uses, and which data it or its connections have left.
 	Data abandonment.State `json:"data,omitzero"`
+	// PVCTerminating names the deleted PVCs on which pods still run, and says what to do.
+	PVCTerminating string `json:"pvcTerminating,omitempty"`
 	// Backups is what package backupmonitor has last seen.
 	Backups arm.BackupStatus `json:"backups,omitzero"`
 	// LastRotation is when a rotation last ended an old password.

@@ -47,7 +47,7 @@ func storedWarning(_ core.Resource, _ *manifest.TypeVersion, _ map[string]any, s
 func (p *Provider) warningsIn(ctx context.Context) warningFunc {
 	return func(r core.Resource, tv *manifest.TypeVersion, props map[string]any, status Status) string {
 		all := []string{p.warningOf(r, tv, props, status), p.rules.Warning(ctx, r, tv), p.Contradictions(ctx, r), p.misplacement(r, status)}
-		all = append(all, status.noVolumeWarning(), status.recipeWarning())
+		all = append(all, status.noVolumeWarning(), status.PVCTerminating, status.recipeWarning())
 		return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "; ")
 	}
 }

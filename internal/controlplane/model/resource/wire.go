@@ -148,6 +148,9 @@ func statusToWire(status Status, computed map[string]any, outputs []core.Output)
 	if warning := status.noVolumeWarning(); warning != "" {
 		wire["noVolume"] = warning
 	}
+	if status.PVCTerminating != "" {
+		wire["pvcTerminating"] = status.PVCTerminating
+	}
 	if warning := status.recipeWarning(); warning != "" {
 		wire["recipeWarning"] = warning
 	}

@@ -34,6 +34,16 @@ func (s *Service) serveList(w http.ResponseWriter, r *armhttp.Request) error {
 	return armhttp.WriteJSON(w, http.StatusOK, list)
 }
 
+// serveTerminating serves [arm.TerminatingPath].
+func (s *Service) serveTerminating(w http.ResponseWriter, r *armhttp.Request) error {
+	all, err := s.Terminating.List(r.Context())
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	return armhttp.WriteJSON(w, http.StatusOK, arm.TerminatingList{Value: all})
+}
+
 // list returns the entries that concern a subject, or all if that is zero. It reads the volumes from their clusters.
 func (s *Service) list(ctx context.Context, subject core.ID) (arm.DeletedList, error) {
 	list, cs := arm.DeletedList{Value: []arm.DeletedResource{}}, cluster.NewConnections(s.o.Resolver)
@@ -166,6 +176,9 @@ func (s *Service) describe(ctx context.Context, r *record.Record, volumes []reco
 		})
 	}
 
+	if e.Expiring, err = s.Window.IsExpiring(ctx, r, volumes); err != nil {
+		return e, err
+	}
 	kept, err := s.Reports.IsKeptForReport(ctx, r, settings, volumes...)
 	if kept {
 		e.PurgeTime, e.KeptBecause = time.Time{}, abandoned.KeptForReport
@@ -181,6 +194,7 @@ func (s *Service) describeDeferred(ctx context.Context, entry *record.Record) (e
 	}
 	if e.KeptBecause, err = s.Outside.KeptBecause(ctx, entry); e.KeptBecause == "" {
 		e.PurgeTime = d.Deadline
+		e.Expiring = !d.Forgotten && d.Failure == "" && d.Deadline.Sub(s.o.Now()) <= abandoned.Announcement
 	}
 	return e, err
 }

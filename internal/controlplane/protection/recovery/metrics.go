@@ -26,6 +26,11 @@ func (s *Service) countData(ctx context.Context) (counts telemetry.DataCounts, _
 	}
 	counts.Abandoned += len(kept)
 
+	counts.Terminating = s.Terminating.Endangered()
+	if counts.Expiring, err = s.Window.CountExpiring(ctx); err != nil {
+		return counts, err
+	}
+
 	entries, err := s.Records.AllOutside.Get(ctx)
 	for _, entry := range entries {
 		d := entry.Deferred

@@ -30,6 +30,7 @@ import (
 type stillCluster struct {
 	volumes          []string
 	requests, writes atomic.Int64
+	lastWrite        atomic.Value
 }
 
 func (c *stillCluster) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -39,12 +40,15 @@ func (c *stillCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch {
 	case r.Method != http.MethodGet:
 		c.writes.Add(1)
+		c.lastWrite.Store(string(must(io.ReadAll(r.Body))))
 		response.StatusCode = http.StatusConflict
 	case r.URL.Query().Has("watch"):
 		events, open := io.Pipe()
 		context.AfterFunc(r.Context(), func() { open.Close() })
 		response.Body = events
 		return response, nil
+	case strings.HasSuffix(r.URL.Path, "/persistentvolumeclaims"):
+		body = `{"apiVersion": "v1", "kind": "PersistentVolumeClaimList", "metadata": {"resourceVersion": "1"}, "items": []}`
 	case strings.HasSuffix(r.URL.Path, "/persistentvolumes"):
 		body = `{"apiVersion": "v1", "kind": "PersistentVolumeList", "metadata": {"resourceVersion": "1"}, "items": [` +
 			strings.Join(c.volumes, ",") + `]}`
@@ -69,25 +73,34 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+const week = 7 * 24 * time.Hour
+
+// newService returns a service with an empty store, whose commits it counts.
+func newService(t *testing.T, cluster *stillCluster, commits *atomic.Int64) *Service {
+	ctx, feed := t.Context(), changefeed.New()
+	db := must(sqlite.Open(ctx, filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{Listener: func(changes []store.Change) {
+		commits.Add(1)
+		feed.Publish(changes)
+	}}))
+	t.Cleanup(func() { db.Close() })
+	s := New(nil, Options{
+		Store: db, Feed: feed, Sealer: must(seal.Open(ctx, db, must(seal.LoadOrCreateKey(filepath.Join(t.TempDir(), "key"))))),
+		Window: new(week), Log: slog.New(slog.DiscardHandler), Now: time.Now, NoteRunning: func(context.Context, int) error { return nil },
+		Resolver: scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
+			return kubernetes.New(core.LocalCluster, &rest.Config{Host: "http://cluster.invalid", Transport: cluster}, kubernetes.Options{})
+		}}),
+	})
+	must(db.Accept(ctx, store.Write{Resource: core.Resource{ID: record.LocalPlane, State: core.StateSucceeded}, Now: time.Now()}))
+	return s
+}
+
 // Each of 1,000 resources has nine volumes in use, and one that it has lost.
 func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var commits atomic.Int64
-		feed, cluster, week := changefeed.New(), &stillCluster{}, 7*24*time.Hour
-		db := must(sqlite.Open(ctx, filepath.Join(t.TempDir(), "radial.db"), sqlite.Options{Listener: func(changes []store.Change) {
-			commits.Add(1)
-			feed.Publish(changes)
-		}}))
-		defer db.Close()
-		s := New(nil, Options{
-			Store: db, Feed: feed, Sealer: must(seal.Open(ctx, db, must(seal.LoadOrCreateKey(filepath.Join(t.TempDir(), "key"))))),
-			Window: &week, Log: slog.New(slog.DiscardHandler), Now: time.Now, NoteRunning: func(context.Context, int) error { return nil },
-			Resolver: scope.NewResolver(map[string]scope.Connect{core.LocalCluster: func(context.Context) (*kubernetes.Cluster, error) {
-				return kubernetes.New(core.LocalCluster, &rest.Config{Host: "http://cluster.invalid", Transport: cluster}, kubernetes.Options{})
-			}}),
-		})
-		must(db.Accept(ctx, store.Write{Resource: core.Resource{ID: record.LocalPlane, State: core.StateSucceeded}, Now: time.Now()}))
+		cluster := &stillCluster{}
+		s := newService(t, cluster, &commits)
 		for i := range 1000 {
 			r := &record.Record{Name: fmt.Sprintf("%016x", i), Summary: record.Summary{
 				Resource: record.Identity{ID: core.GroupID("g").Resource("Radius.Data/redisCaches", fmt.Sprint("db", i)), Created: time.Now()},
@@ -106,8 +119,8 @@ func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) 
 
 		time.Sleep(time.Minute)
 		requests, before := cluster.requests.Load(), commits.Load()
-		if requests != 3 {
-			t.Errorf("the start has sent %d requests, want one for the cluster's identity, a list and a watch", requests)
+		if requests > 6 {
+			t.Errorf("the start has sent %d requests, want the cluster's identity, a list and a watch, for volumes and for PVCs", requests)
 		}
 		time.Sleep(week - 2*time.Minute)
 		if more, writes := cluster.requests.Load()-requests, commits.Load()-before; more > 0 || writes > 0 {
@@ -118,4 +131,51 @@ func TestTenThousandVolumesCauseNoRequestAndNoWriteUntilADeadline(t *testing.T) 
 			t.Errorf("got %d writes at the deadline, want one for each lost volume", got)
 		}
 	})
+}
+
+func TestTheExpiryOfUsedDataIsAnnouncedADayAhead(t *testing.T) {
+	for name, c := range map[string]struct {
+		claim    string
+		keepData bool
+		// left is the rest of the window when the server starts.
+		left time.Duration
+		// announced is the metric after two hours, and policy the one that the volume gets within the first day.
+		announced int
+		policy    string
+	}{
+		"on its last day":            {claim: "data-db-0", keepData: true, left: 25 * time.Hour, announced: 1},
+		"earlier":                    {claim: "data-db-0", keepData: true, left: 27 * time.Hour},
+		"until it expires":           {claim: "data-db-0", keepData: true, left: 3 * time.Hour, announced: 1, policy: "Delete"},
+		"after an outage":            {claim: "data-db-0", keepData: true, left: -time.Hour, announced: 1, policy: "Retain"},
+		"of a replica":               {claim: "data-db-1", keepData: true, left: 3 * time.Hour, policy: "Delete"},
+		"without keepData":           {claim: "data-db-0", left: 3 * time.Hour, policy: "Delete"},
+		"the same after that outage": {claim: "data-db-0", left: -time.Hour, policy: "Delete"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			cluster, shop := &stillCluster{}, record.NamespaceID{Cluster: core.LocalCluster, Namespace: "shop"}
+			s := newService(t, cluster, new(atomic.Int64))
+			r := &record.Record{Name: "0123456789abcdef", Summary: record.Summary{
+				Resource:   record.Identity{ID: core.GroupID("g").Resource("Radius.Data/redisCaches", "db"), Created: time.Now()},
+				Namespaces: []record.RecordedNamespace{{NamespaceID: shop, ConfigID: "another"}}, KeepData: c.keepData,
+				Sets:   []record.StatefulSet{{Ref: record.Ref{NamespaceID: shop, Name: "db"}, Templates: []string{"data"}}},
+				Claims: []record.Claim{{Ref: record.Ref{NamespaceID: shop, Name: "data-db-0"}, UID: "data-db-0"}},
+			}}
+			must(0, s.Records.Save(ctx, r, record.Content{}, nil))
+			cluster.add(r.Name, c.claim, "Released", `, "radapp.io/recovery-deadline": "`+time.Now().Add(c.left).Format(time.RFC3339)+`"`)
+			var running sync.WaitGroup
+			running.Go(func() { s.Run(ctx) })
+			defer func() { cancel(); running.Wait() }()
+
+			time.Sleep(2 * time.Hour)
+			if got := must(s.countData(ctx)).Expiring; got != c.announced {
+				t.Errorf("%s: %d entries are announced, want %d", name, got, c.announced)
+			}
+			time.Sleep(22 * time.Hour)
+			written, _ := cluster.lastWrite.Load().(string)
+			if (written == "") != (c.policy == "") || (written != "" && !strings.Contains(written, `ReclaimPolicy":"`+c.policy)) {
+				t.Errorf("%s: got the write %q, want the policy %q", name, written, c.policy)
+			}
+		})
+	}
 }

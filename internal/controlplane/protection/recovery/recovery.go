@@ -21,6 +21,7 @@
 //	outside     data outside the cluster
 //	window      the expiry and the purge of volumes
 //	undelete    bringing volumes back
+//	terminating the reports of deleted PVCs on which pods still run
 //	undo        whether a deletion could be undone
 //	run         the steps before and after a run
 //
@@ -33,6 +34,7 @@
 //   - No volume is purged while another volume of its cluster needs the same storage.
 //   - A volume never loses the UID in its claimRef, so no claim can take it unless an undeletion has created that claim.
 //   - An undeletion is an operation of its resource. It deletes a claim only if that has no volume, or a protected one.
+//   - It stops the pods on a deleted claim only if all their volumes are kept, and no run starts them before that claim is back.
 //   - Without a request, data returns only to the namespace that it was in, by its UID, and no data that it displaces is lost.
 //   - Of the resource of a known operator, only one instance returns: the primary at its deletion, or the one that a user names.
 //   - Data outside the cluster is in an entry before it leaves its inventory, and back in it before the entry goes. While both have
@@ -60,6 +62,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/protect"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/run"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/terminating"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undo"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/window"
@@ -118,6 +121,7 @@ type Service struct {
 	Outside     *outside.Service
 	Window      *window.Service
 	Undeletions *undelete.Service
+	Terminating *terminating.Service
 	Undo        *undo.Service
 	Runs        *run.Service
 
@@ -154,6 +158,10 @@ func New(drivers recipe.Recoverer, o Options) *Service {
 		Records: s.Records, Protection: s.Protection,
 		Store: o.Store, Resolver: o.Resolver, Drivers: drivers, Confine: o.Confine, Now: o.Now,
 	}
+	s.Terminating = &terminating.Service{
+		Records: s.Records, Permissions: s.Permissions, Protection: s.Protection, Reports: s.Reports,
+		Store: o.Store, Feed: o.Feed, Provider: o.Provider, Resolver: o.Resolver, Log: o.Log,
+	}
 	s.Undo = &undo.Service{Records: s.Records, Protection: s.Protection, Store: o.Store, Resources: o.Resources, Resolver: o.Resolver}
 	s.Runs = &run.Service{
 		Records: s.Records, Protection: s.Protection, Reports: s.Reports, Outside: s.Outside, Undeletions: s.Undeletions,
@@ -182,6 +190,7 @@ func (s *Service) Run(ctx context.Context) {
 	running.Supervise(ctx, s.Outside.ExpireDeferred)
 	running.Supervise(ctx, s.Reports.FollowRemovals)
 	running.Supervise(ctx, s.Reports.FollowKeptMoves)
+	running.Supervise(ctx, s.Terminating.Monitor)
 	s.Window.FollowVolumes(ctx)
 }
 

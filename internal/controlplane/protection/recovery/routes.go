@@ -46,6 +46,7 @@ func (s *Service) Routes(add func(pattern string, methods auth.Methods)) {
 	})
 	add(system+"recovery", auth.Methods{"GET": auth.AnyRole.To(s.serveSettings).As(quota.Lists)})
 	add(system+"recovery/placements", auth.Methods{"GET": auth.AnyRole.To(s.servePlacements).As(quota.Lists)})
+	add(system+"recovery/terminating", auth.Methods{"GET": auth.AnyRole.To(s.serveTerminating).As(quota.Lists)})
 	add(system+"recovery/outlook", auth.Methods{"GET": auth.AtQuery("id", auth.Read).To(s.serveDeletionPreview).As(quota.Lists)})
 }
 
@@ -142,10 +143,15 @@ func (s *Service) serveUndelete(w http.ResponseWriter, r *armhttp.Request) error
 	if err != nil {
 		return err
 	}
-	stored, u, err := s.Undeletions.Preview(ctx, from, r.URL.Query()["volume"])
+	named := r.URL.Query()["volume"]
+	stored, u, err := s.Undeletions.Preview(ctx, from, named)
 	if err != nil {
 		return err
 	}
+	if restarts := len(named) == 0 && len(u.Volumes) > 0; restarts { // The resource keeps its present request.
+		c.Request = nil
+	}
+
 	var operation string
 	switch id := from.Resource.ID; {
 	case !deployment.IsStack(id):

@@ -35,6 +35,8 @@ type API struct {
 	Pause func(context.Context) (wire.Pause, error)
 	// Abandoned lists the moves to empty volumes that the caller may see.
 	Abandoned func(context.Context) ([]wire.Abandonment, error)
+	// Terminating lists the readable resources whose pods run on deleted PVCs.
+	Terminating func(context.Context) ([]wire.TerminatingData, error)
 	// Backups lists the state of the backups that the caller may see.
 	Backups func(context.Context) ([]wire.ResourceBackups, error)
 	// ShowOperation returns an operation as the caller may see it.
@@ -99,6 +101,12 @@ func (s API) explainMembers(ctx context.Context, subject core.ID, e *wire.Explan
 		return err
 	}
 	diagnose.AddAbandoned(e, subject, moves)
+
+	terminating, err := s.Terminating(ctx)
+	if err != nil {
+		return err
+	}
+	diagnose.AddTerminating(e, subject, terminating)
 
 	backups, err := s.Backups(ctx)
 	diagnose.AddBackups(e, subject, backups)

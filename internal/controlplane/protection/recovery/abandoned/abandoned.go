@@ -62,11 +62,13 @@ func summaryOf[T any](r records.Record[T]) T { return r.Summary }
 
 // report is what the status of one resource says about its data.
 type report struct {
-	id, environment core.ID
+	ID, environment core.ID
 	Moves           []abandonment.Move
 	shown           []arm.Abandonment
 	// Refused means that its next run would lose data.
 	Refused bool
+	// Terminating has a message if its pods run on deleted claims.
+	Terminating arm.TerminatingData
 }
 
 // Reports holds the reports that are not empty, by the keys of their ids.
@@ -74,10 +76,16 @@ type Reports map[string]report
 
 func (all Reports) add(r core.Resource) {
 	var status struct {
-		Data    abandonment.State
-		Refused string
+		Data                    abandonment.State
+		Refused, PVCTerminating string
 	}
-	if json.Unmarshal(r.Status, &status) != nil || resource.IsRetained(r) || (len(status.Data.Moves) == 0 && status.Refused == "") {
+	if json.Unmarshal(r.Status, &status) != nil {
+		return
+	}
+	if resource.IsRetained(r) { // Nobody requests it, but its database still runs.
+		status.Data.Moves, status.Refused = nil, ""
+	}
+	if len(status.Data.Moves) == 0 && status.Refused == "" && status.PVCTerminating == "" {
 		return
 	}
 
@@ -85,7 +93,10 @@ func (all Reports) add(r core.Resource) {
 	for i := range shown {
 		shown[i].Application, shown[i].Environment = r.Application.String(), r.Environment.String()
 	}
-	all[r.ID.Key()] = report{r.ID, r.Environment, status.Data.Moves, shown, status.Refused != ""}
+	terminating := arm.TerminatingData{
+		ResourceID: r.ID.String(), Application: r.Application.String(), Environment: r.Environment.String(), Message: status.PVCTerminating,
+	}
+	all[r.ID.Key()] = report{r.ID, r.Environment, status.Data.Moves, shown, status.Refused != "", terminating}
 }
 
 // newReports returns a cache that reads nothing until somebody asks.
@@ -119,7 +130,7 @@ func (s *Service) List(ctx context.Context) ([]arm.Abandonment, error) {
 	all, err := s.Statuses.Get(ctx)
 	found, reads := []arm.Abandonment{}, auth.Viewer(ctx)
 	for _, r := range all {
-		if reads(r.id) {
+		if reads(r.ID) {
 			found = append(found, r.shown...)
 		}
 	}
@@ -193,7 +204,7 @@ func (s *Service) CloseReports(ctx context.Context, purged *record.Record, membe
 	all, err := s.Statuses.Get(ctx)
 	for _, r := range all {
 		if slices.ContainsFunc(r.Moves, ends) {
-			err = cmp.Or(err, s.endMoves(ctx, r.id, ends))
+			err = cmp.Or(err, s.endMoves(ctx, r.ID, ends))
 		}
 	}
 	return err
@@ -227,8 +238,8 @@ func (s *Service) endMoves(ctx context.Context, id core.ID, ends func(abandonmen
 func (s *Service) RefusedIn(ctx context.Context, environment core.ID) (ids []string, _ error) {
 	all, err := s.Statuses.Get(ctx)
 	for _, r := range all {
-		if r.Refused && r.environment.Equal(environment) && (auth.Viewer(ctx)(r.id) || permission.May(ctx, auth.Govern, environment)) {
-			ids = append(ids, r.id.String())
+		if r.Refused && r.environment.Equal(environment) && (auth.Viewer(ctx)(r.ID) || permission.May(ctx, auth.Govern, environment)) {
+			ids = append(ids, r.ID.String())
 		}
 	}
 	slices.Sort(ids)

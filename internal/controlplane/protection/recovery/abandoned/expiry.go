@@ -15,7 +15,12 @@ func (s *Service) IsKeptForReport(
 	if r == nil || !(in.KeepData || r.KeepData) {
 		return false, nil
 	}
-	return s.IsReported(ctx, r, r.MembersOf(volumes))
+
+	members := r.MembersOf(volumes)
+	for _, c := range r.Claims { // The entry stays whole, also with volumes that no move names, such as that of the backups.
+		members = append(members, c.Members()...)
+	}
+	return s.IsReported(ctx, r, members)
 }
 
 // Announcement is how long before an expiry an alert announces it.
@@ -26,5 +31,8 @@ const KeptForReport = "a move away from it is still reported: see `radial recove
 
 // ReviewTime returns when an open report extends a deadline. That is early enough that no acknowledgement destroys data unannounced.
 func ReviewTime(deadline time.Time, window time.Duration) time.Time {
-	return deadline.Add(-min(Announcement, window/2))
+	return deadline.Add(-LeadTime(window))
 }
+
+// LeadTime returns how long an expiry is announced at least.
+func LeadTime(window time.Duration) time.Duration { return min(Announcement, window/2) }

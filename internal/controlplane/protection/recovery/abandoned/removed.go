@@ -85,9 +85,14 @@ func (s *Service) FollowRemovals(ctx context.Context) {
 		before, search := settled, successorSearch{s, map[string][]core.Resource{}}
 		settled = map[string]time.Time{}
 		for name, d := range all {
+			end := d.End()
+			if d.Data.IsUnused(d.Time) { // It must outlast the volumes, whose expiry would otherwise be announced at the last moment.
+				end = end.Add(time.Hour)
+			}
+
 			var err error
 			switch {
-			case !s.Now().Before(d.End()):
+			case !s.Now().Before(end):
 				failure = cmp.Or(failure, s.deleteRemoval(ctx, record.Identity{ID: d.Resource, Created: d.Created}))
 				continue
 			case d.Data.IsUnused(d.Time):
@@ -99,7 +104,7 @@ func (s *Service) FollowRemovals(ctx context.Context) {
 				settled[name] = d.Time
 			}
 			watched[d.Namespace] = watched[d.Namespace] || !d.Data.IsUnused(d.Time)
-			next, failure = loop.Earliest(next, d.End()), cmp.Or(failure, record.IgnoreRace(err))
+			next, failure = loop.Earliest(next, end), cmp.Or(failure, record.IgnoreRace(err))
 		}
 		return next, failure
 	})
@@ -130,8 +135,7 @@ func (s successorSearch) follow(ctx context.Context, d abandonment.Departure) er
 		return s.service.findSuccessor(ctx, d, []core.Resource{now})
 	}
 
-	// A workload that still connects to it reports its own move.
-	if users, err := s.service.Store.Dependents(ctx, store.DependentsQuery{Of: d.Resource, Limit: 1}); err != nil || users.Count > 0 {
+	if connected, err := s.service.hasLastingUser(ctx, d.Resource); connected || err != nil { // That workload reports its own move.
 		return err
 	}
 	peers, err := s.peersOf(ctx, d)
@@ -147,6 +151,27 @@ func (s successorSearch) follow(ctx context.Context, d abandonment.Departure) er
 		peers = append([]core.Resource{predecessor}, peers...)
 	}
 	return s.service.findSuccessor(ctx, d, peers)
+}
+
+// hasLastingUser reports whether a workload other than a Job connects to a resource. A Job never moves, and Helm and Argo CD leave
+// finished hooks behind.
+func (s *Service) hasLastingUser(ctx context.Context, id core.ID) (bool, error) {
+	const maxUsers = 100
+
+	users, err := s.Store.Dependents(ctx, store.DependentsQuery{Of: id, Limit: maxUsers})
+	if err != nil {
+		return false, err
+	}
+	for _, id := range users.IDs {
+		user, err := s.Records.Resource(ctx, id)
+		if err != nil {
+			return false, err
+		}
+		if !user.ID.IsZero() && user.Owner.Kind != "Job" {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 func (s *Service) endSuccession(ctx context.Context, d abandonment.Departure) error {

@@ -54,28 +54,29 @@ func StoresOf(
 		stores = append(stores, store)
 	}
 
+	// Beside the claims that the resource's servers mount, another one holds backups. Without those, it is for the pods of others.
+	mountsAny := len(sets) > 0 || slices.ContainsFunc(claims, isMounted)
 	for _, c := range claims {
-		if c.Set == "" && c.CustomResource == "" && !IsStale(stale, record.ClaimID(c.Ref)) {
+		if c.Set == "" && c.CustomResource == "" && !IsStale(stale, record.ClaimID(c.Ref)) && (isMounted(c) || !mountsAny) {
 			stores = append(stores, abandonment.Store{Name: c.String(), Members: c.Members()})
 		}
 	}
 	return stores
 }
 
+// isMounted reports whether a workload of the inventory mounts a claim. In a record of an earlier release, only the Secrets of that
+// workload show it.
+func isMounted(c record.Claim) bool {
+	return c.CustomResource == "" && (c.Mounted || len(c.Secrets) > 0)
+}
+
 // LiveStores returns the stores that a resource uses. Its outputs are stale as now says, and were so as before says.
 func LiveStores(v *cluster.Survey, before, now resource.Stale) []abandonment.Store {
-	isMounted := func(c cluster.Claim) bool {
-		return slices.ContainsFunc(v.Workloads, func(w cluster.Object) bool { return w.Mounts(c) })
-	}
-	mountsAny := slices.ContainsFunc(v.Claims, isMounted) // Otherwise the claims are for the pods of others.
-
 	var claims []record.Claim
 	filled := map[string]bool{}
 	for _, c := range v.Current() {
-		if isMounted(c) || !mountsAny || c.CustomResource != "" {
-			claims = append(claims, c.Claim)
-			filled[c.UID] = cameWithData(v, c, before)
-		}
+		claims = append(claims, c.Claim)
+		filled[c.UID] = cameWithData(v, c, before)
 	}
 
 	var operated []record.CustomResource

@@ -56,3 +56,26 @@ func TestAMoveToAnEmptyCloudNativePGClusterIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestThePVCOfBackupsIsNoStoreBesideADatabase(t *testing.T) {
+	shop := record.NamespaceID{Cluster: "local", Namespace: "shop"}
+	backups := record.Claim{Ref: record.Ref{NamespaceID: shop, Name: "backups"}, UID: "b"}
+	data := record.Ref{NamespaceID: shop, Name: "data"}
+	sets := []record.StatefulSet{{Ref: record.Ref{NamespaceID: shop, Name: "db"}, UID: "set", Templates: []string{"data"}}}
+
+	for name, c := range map[string]struct {
+		sets   []record.StatefulSet
+		claims []record.Claim
+		want   string
+	}{
+		"a StatefulSet":           {sets: sets, want: "shop/data-db"},
+		"a Deployment":            {claims: []record.Claim{{Ref: data, Mounted: true}}, want: "shop/data"},
+		"the same in an old form": {claims: []record.Claim{{Ref: data, Secrets: []string{"login"}}}, want: "shop/data"},
+		"no workload":             {want: "shop/backups"},
+	} {
+		got := StoresOf(c.sets, nil, append(c.claims, backups), resource.Stale{})
+		if len(got) != 1 || got[0].Name != c.want {
+			t.Errorf("%s: got the stores %+v, want only %s", name, got, c.want)
+		}
+	}
+}

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/applier"
+	"github.com/radial-project/radial/internal/engine/deletedclaim"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
@@ -276,7 +277,7 @@ func (v *Survey) SecretNamesOf(ctx context.Context, o CustomResource, u *unstruc
 	names := append(secretsNamedIn(u.Object, ""), o.Name, o.Name+"-app")
 	pods, err := v.List(ctx, o.NamespaceID, PodResource)
 	for _, pod := range pods {
-		if slices.ContainsFunc(o.Claims, func(c Claim) bool { return PodMounts(pod, c.Name) }) {
+		if slices.ContainsFunc(o.Claims, func(c Claim) bool { return deletedclaim.Mounts(pod, c.Name) }) {
 			names = append(names, secretsNamedIn(pod.Object["spec"], "")...)
 		}
 	}
@@ -311,8 +312,3 @@ func secretsNamedIn(value any, field string) (names []string) {
 // MayHaveOperator reports whether an object is a custom resource that may stand for data. Owner references cannot tell, because
 // some operators delete their claims in a finalizer.
 func MayHaveOperator(id core.ID) bool { return dataloss.KindOf(id, "").IsCustom() }
-
-func PodMounts(pod unstructured.Unstructured, claim string) bool {
-	volumes, _, _ := unstructured.NestedSlice(pod.Object, "spec", "volumes")
-	return slices.ContainsFunc(volumes, func(v any) bool { return core.StringAt(v, "persistentVolumeClaim", "claimName") == claim })
-}

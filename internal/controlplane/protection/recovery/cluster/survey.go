@@ -86,6 +86,8 @@ type Survey struct {
 	Missing []record.Ref
 	// Unpermitted holds the clusters whose volumes the server may not read.
 	Unpermitted map[string]bool
+	// lacksClaim means that a claim of the inventory is gone or being deleted. Its workloads still matter to an undeletion.
+	lacksClaim bool
 	// lists and owners hold what was read to find the objects of custom resources.
 	lists  map[listing][]unstructured.Unstructured
 	owners map[types.UID][]metav1.OwnerReference
@@ -114,7 +116,7 @@ func (cs *Connections) Survey(ctx context.Context, owner core.ID, outputs []core
 				return nil, err
 			}
 		}
-		if v.IsEmpty() {
+		if v.IsEmpty() && !v.lacksClaim {
 			return v, nil
 		}
 	}
@@ -125,6 +127,7 @@ func (cs *Connections) Survey(ctx context.Context, owner core.ID, outputs []core
 			continue
 		}
 		c.Secrets = v.secretsOf(func(w Object) bool { return w.Mounts(*c) })
+		c.Mounted = c.Set == "" && slices.ContainsFunc(v.Workloads, func(w Object) bool { return w.Mounts(*c) })
 		if err := v.ReadVolume(ctx, c); err != nil {
 			return nil, err
 		}
@@ -169,6 +172,8 @@ func (v *Survey) read(ctx context.Context, o core.Output) error {
 		return err
 	case u == nil && kind == SecretResource:
 		v.Missing = append(v.Missing, at)
+	case u == nil && kind == ClaimResource:
+		v.lacksClaim = true
 	case u == nil, string(u.GetUID()) != h.Ref.UID && !IsOwnedBy(u, v.owner):
 	case kind == SecretResource:
 		if core.StringAt(u.Object, "type") != "helm.sh/release.v1" { // A release that seems to exist would not be installed again.

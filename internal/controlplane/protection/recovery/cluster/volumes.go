@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
+	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 )
 
@@ -51,6 +52,28 @@ func (cs *Connections) LostVolumes(ctx context.Context, name string) (all []reco
 // ReleaseWait is how long an operation waits for Kubernetes to release the volumes whose claims it has deleted. After that, they
 // appear in the list a moment after the operation has ended.
 const ReleaseWait = 10 * time.Second
+
+// AwaitRelease waits for a volume whose claim is being deleted, and returns its last state. That is still bound if ctx ends first.
+func (cs *Connections) AwaitRelease(ctx context.Context, v record.Volume) record.Volume {
+	stays, err := cs.Survives(ctx, record.Claim{Ref: v.ClaimRef(), UID: v.ClaimUID})
+	if err != nil {
+		return v
+	}
+	if stays || !v.Bound {
+		return v
+	}
+
+	client := cs.Open[v.Cluster].Volumes
+	if live, err := client.Get(ctx, v.Name, metav1.GetOptions{}); err == nil {
+		_ = listwatch.Until(ctx, client, v.Name, live, func(u *unstructured.Unstructured) bool { // The caller sees that v is still bound.
+			if u != nil {
+				v.Volume = reclaim.Of(u)
+			}
+			return u == nil || !v.Bound
+		})
+	}
+	return v
+}
 
 // VolumesOf returns the protected volumes that name a record.
 func (cs *Connections) VolumesOf(ctx context.Context, name string, in []string) (all []record.Volume, _ error) {

@@ -81,7 +81,7 @@ func (s *Service) checkMayExpire(ctx context.Context, entry *record.Record) erro
 // ExpireDeferred follows the entries until ctx is done.
 func (s *Service) ExpireDeferred(ctx context.Context) {
 	concerns := func(c store.Change) bool { return record.IsOutside(c.ID) || core.IsEnvironment(c.ID.Type()) }
-	noted := -1
+	noted, started := -1, s.Now()
 	s.Loops.Repeat(ctx, "end the windows of data outside the cluster", concerns, func(changefeed.Batch) (next time.Time, _ error) {
 		entries, failure := s.Records.AllOutside.Get(ctx)
 		if failure != nil {
@@ -93,7 +93,7 @@ func (s *Service) ExpireDeferred(ctx context.Context) {
 			if !entry.Deferred.Forgotten {
 				running++
 			}
-			again, err := s.expire(ctx, entry)
+			again, err := s.expire(ctx, entry, started)
 			next, failure = loop.Earliest(next, again), cmp.Or(failure, err)
 		}
 
@@ -108,7 +108,8 @@ func (s *Service) ExpireDeferred(ctx context.Context) {
 }
 
 // expire takes the next step for a cached entry, and returns when to look at it again. A write causes another look by itself.
-func (s *Service) expire(ctx context.Context, cached *record.Record) (next time.Time, _ error) {
+// started is when this process began to follow the entries.
+func (s *Service) expire(ctx context.Context, cached *record.Record, started time.Time) (next time.Time, _ error) {
 	d, now := cached.Deferred, s.Now().UTC()
 	if review := abandoned.ReviewTime(d.Deadline, cached.Window); now.Before(review) {
 		return review, nil
@@ -133,6 +134,8 @@ func (s *Service) expire(ctx context.Context, cached *record.Record) (next time.
 		err = s.Records.OutsideTable.Remove(ctx, entry.Row)
 	case reason == abandoned.KeptForReport:
 		err = s.Records.AmendOutside(ctx, entry, func(d *record.Outside) { d.Deadline = now.Add(entry.Window) })
+	case d.Attempts == 0 && d.Deadline.Before(started): // Its window has ended during an outage, so nothing has announced that.
+		err = s.Records.AmendOutside(ctx, entry, func(d *record.Outside) { d.Deadline = now.Add(abandoned.LeadTime(entry.Window)) })
 	default:
 		if err = s.Records.AmendOutside(ctx, entry, func(d *record.Outside) { d.Attempts, d.Attempted = d.Attempts+1, now }); err == nil {
 			_, err = s.startDestruction(ctx, entry, core.KindExpire, "")

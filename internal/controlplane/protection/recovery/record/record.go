@@ -87,6 +87,8 @@ type Claim struct {
 	Set    string `json:"set,omitempty"`
 	// Secrets names those that the workloads which mount the claim refer to.
 	Secrets []string `json:"secrets,omitempty"`
+	// Mounted is set for a claim without a StatefulSet that a workload of the inventory mounts. Releases before 0.7.0 did not record it.
+	Mounted bool `json:"mounted,omitempty"`
 	// CustomResource is the UID of its [CustomResource], if it has one. Instance is the UID of the main claim among those of one server,
 	// because a replacement may get the same names.
 	CustomResource string `json:"operand,omitempty"`
@@ -150,6 +152,8 @@ type Summary struct {
 	Superseded bool `json:"superseded,omitempty"`
 	// Displaced reports that the data has made way for an undeletion.
 	Displaced bool `json:"displaced,omitempty"`
+	// Restarting has the ids of the volumes for which an undeletion has stopped their own pods, until it starts them again.
+	Restarting []core.ID `json:"restarting,omitempty"`
 	// KeepData is the environment's switch when the record was written, and Parent the resource whose recipe has requested this one.
 	KeepData bool    `json:"keepData,omitempty"`
 	Parent   core.ID `json:"parent,omitzero"`

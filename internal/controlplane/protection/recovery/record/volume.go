@@ -104,3 +104,17 @@ func Choose(volumes []Volume, operation string) (chosen []Volume) {
 	}
 	return chosen
 }
+
+// IsReplica reports whether a volume had a copy of another one: that of the primary, or of an earlier pod of its StatefulSet.
+func (r *Record) IsReplica(v Volume) bool {
+	s := r.SetOf(v.ClaimRef())
+	if s == nil {
+		return r.IsSpare(v)
+	}
+
+	own, _ := s.Ordinal(v.ClaimRef())
+	return slices.ContainsFunc(r.Claims, func(c Claim) bool {
+		other, uses := s.Ordinal(c.Ref)
+		return uses && other < own
+	})
+}

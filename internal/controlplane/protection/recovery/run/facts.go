@@ -8,6 +8,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/start"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/undelete"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -62,6 +63,7 @@ func (r *run) gatherFacts(ctx context.Context, requested *record.Record) (*gathe
 	if r.predecessor != nil {
 		g.facts.Last = g.lastEntry(r.predecessor)
 	}
+	g.facts.Stopped = g.stoppedEntry()
 	g.facts.Restored = g.restoredEntries()
 	g.describeInventory(ctx)
 	return g, nil
@@ -166,6 +168,23 @@ func (g *gatherer) leftEntry(from *record.Record) *start.Entry {
 		volumes, terminating, err := r.unusedVolumes(ctx, from, true)
 		volumes = slices.DeleteFunc(volumes, func(v record.Volume) bool { return !slices.ContainsFunc(wanted, from.ObjectOf(v).Equal) })
 		return c.offer(volumes, terminating), err
+	})
+	return e
+}
+
+// stoppedEntry describes the data of a failed restart. It is nil if there has been none.
+func (g *gatherer) stoppedEntry() *start.Entry {
+	r := g.run
+	i := slices.IndexFunc(r.data.Known, func(k *record.Record) bool { return len(k.Restarting) > 0 && k.Resource.Is(r.data.Resource) })
+	if i < 0 {
+		return nil
+	}
+
+	e := new(start.Entry)
+	c := g.describe(e, r.data.Known[i])
+	e.Volumes = start.Lazy(func(ctx context.Context) (start.Volumes, error) {
+		left, err := undelete.LeftByRestart(ctx, r.data, c.from)
+		return c.offer(left, ""), err
 	})
 	return e
 }

@@ -38,6 +38,9 @@ func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*re
 	if status.Existing || status.Refused != "" || (mayHaveVolumes && r.data.Survey == nil) {
 		return out, nil
 	}
+	if r.undeletion.Restarts { // The monitor would remove the report only after the command has returned.
+		status.PVCTerminating = ""
+	}
 	outside, err := r.observeOutside(ctx, *out.Resource, before, &status)
 	if err != nil {
 		r.warn("look at the data outside the cluster", err)

@@ -25,7 +25,7 @@ func (r *run) provideData(ctx context.Context, requested *record.Record) error {
 		case start.Return:
 			again, err = r.returnData(ctx, g, d)
 		case start.Present, start.Empty:
-			return r.undeletion.RestoreLeftPasswords(ctx)
+			return r.keepData(ctx, g)
 		default:
 			return d.Err(r.data.Resource.ID.Name())
 		}
@@ -37,6 +37,16 @@ func (r *run) provideData(ctx context.Context, requested *record.Record) error {
 			return nil
 		}
 	}
+}
+
+// keepData prepares a run to which no data returns.
+func (r *run) keepData(ctx context.Context, g *gatherer) error {
+	if e := g.facts.Stopped; e != nil {
+		if err := r.undeletion.EndRestart(ctx, g.candidates[e].from); err != nil {
+			return err
+		}
+	}
+	return r.undeletion.RestoreLeftPasswords(ctx)
 }
 
 // returnData brings back the entry of a decision. It returns true if it has changed the facts, so that another decision must follow.

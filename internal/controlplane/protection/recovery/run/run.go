@@ -11,9 +11,6 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/controlplane/change/plan"
 	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
@@ -32,7 +29,6 @@ import (
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
-	"github.com/radial-project/radial/internal/platform/listwatch"
 	"github.com/radial-project/radial/internal/platform/reclaim"
 	"github.com/radial-project/radial/internal/store"
 )
@@ -295,16 +291,7 @@ func (r *run) awaitRelease(
 	defer cancel()
 	for i, v := range volumes {
 		client := r.data.Clusters.Open[v.Cluster].Volumes
-		if stays, err := r.data.Clusters.Survives(ctx, record.Claim{Ref: v.ClaimRef(), UID: v.ClaimUID}); v.Bound && !stays && err == nil {
-			if live, err := client.Get(waiting, v.Name, metav1.GetOptions{}); err == nil {
-				_ = listwatch.Until(waiting, client, v.Name, live, func(u *unstructured.Unstructured) bool { // A timeout leaves v bound.
-					if u != nil {
-						v.Volume = reclaim.Of(u)
-					}
-					return u == nil || !v.Bound
-				})
-			}
-		}
+		v = r.data.Clusters.AwaitRelease(waiting, v)
 		// The reconciler repeats this if it fails.
 		volumes[i].Volume, _ = client.Update(ctx, v.Volume, func(v reclaim.Volume) reclaim.Volume {
 			return window.WithDeadline(v, settings, r.service.Now())

@@ -16,6 +16,9 @@ func Decide(f *Facts) Decision {
 	if f.Named != nil {
 		return Decision{Action: Return, Reason: Requested, Entry: f.Named}
 	}
+	if d := failedRestart(f.Stopped); d.decided() {
+		return d
+	}
 
 	fallback := sameID(f)
 	if fallback.Action != Empty && fallback.Action != Present {
@@ -83,6 +86,19 @@ func outside(o *Outside) Decision {
 		return Decision{Action: Wait, Reason: EntryBusy, Entry: e}
 	}
 	return Decision{Action: Return, Reason: StillRunning, Entry: e}
+}
+
+// failedRestart keeps a run from starting the pods that still wait for their volumes. e may be nil.
+func failedRestart(e *Entry) Decision {
+	switch {
+	case e == nil:
+		return undecided
+	case !e.Volumes.known:
+		return gather(&e.Volumes)
+	case e.Volumes.value.Available:
+		return refuse(RestartFailed, e, "its restart on a new PVC has not finished")
+	}
+	return undecided
 }
 
 // sameID decides whether a new resource gets the volumes that its id last had. It always gives a decision.

@@ -312,6 +312,14 @@ func TestANamedEntryReturnsWithoutAnyOtherFact(t *testing.T) {
 	})
 }
 
+func TestWhatADatabaseStartsOnAfterAFailedRestart(t *testing.T) {
+	check(t, func(e *Entry) Facts { return Facts{Stopped: e} }, map[string]decisionCase{
+		"while its volumes are kept": {action: Refuse, reason: RestartFailed, message: "radial recovery undelete a"},
+		"when it is undeleted":       {edit: func(f *Facts, e *Entry) { f.Named = e }, action: Return, reason: Requested},
+		"after a purge":              {edit: func(_ *Facts, e *Entry) { e.Volumes = gone }, action: Present, reason: Provisioned},
+	})
+}
+
 func TestFactsAreAskedForOneAtATimeAndTheClusterLast(t *testing.T) {
 	var read []string
 	e := &Entry{

@@ -69,6 +69,7 @@ const (
 	UnknownOperator  Reason = "UnknownOperator"
 	CannotUndelete   Reason = "CannotUndelete"
 	NotDeclared      Reason = "NotDeclared"
+	RestartFailed    Reason = "RestartFailed"
 )
 
 // NoRecord says why a volume whose record is lost cannot be undeleted. It is worded to follow "because".

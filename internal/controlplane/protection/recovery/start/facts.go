@@ -42,6 +42,8 @@ type Facts struct {
 	Outside []*Outside
 	// Named is the entry with volumes that a user has asked to undelete, or nil.
 	Named *Entry
+	// Stopped is the entry for whose volumes a failed restart has stopped the pods, or nil.
+	Stopped *Entry
 
 	// HasRecords means that a record has its id. Last is the one that was in use last in its owner's namespace, or nil.
 	HasRecords bool

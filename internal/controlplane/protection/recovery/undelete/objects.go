@@ -25,8 +25,8 @@ import (
 	"github.com/radial-project/radial/internal/text/jsonvalue"
 )
 
-// displace stops the workloads that use claims, and deletes those claims.
-func (r *Operation) displace(ctx context.Context, claims []cluster.Claim) error {
+// stopWorkloads stops the workloads that use some claims.
+func (r *Operation) stopWorkloads(ctx context.Context, claims []cluster.Claim) error {
 	for i, w := range r.data.Survey.Workloads {
 		if !slices.ContainsFunc(claims, w.Mounts) {
 			continue
@@ -41,8 +41,7 @@ func (r *Operation) displace(ctx context.Context, claims []cluster.Claim) error 
 			return err
 		}
 	}
-
-	return r.removeDisplaced(ctx, claims)
+	return nil
 }
 
 // resumeWorkloads starts the pods that this or an earlier attempt has stopped.

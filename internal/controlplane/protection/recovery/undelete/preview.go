@@ -70,19 +70,15 @@ func (s *Service) Preview(
 	if err := p.Inspect(ctx); err != nil {
 		return stored, u, err
 	}
-	returning, err := chooseVolumes(ctx, p.Clusters, from, named, "")
-	if err != nil {
-		return stored, u, err
-	}
-	e, err := prepare(ctx, p, from, returning, "")
+	e, err := planRequested(ctx, p, from, named)
 	if err != nil {
 		return stored, u, err
 	}
 	awaited, err := p.Clusters.AwaitedVolumes(ctx, from)
 	u = admission.Undeletion{Record: s.Records.Table.ID(from.Name), Changes: e.changes(), Awaited: len(awaited) > 0, Home: from.Home}
-	u.Reverses = p.Settings.KeepsRemovedData() && abandonment.Of(stored).IsReversedBy(from.MembersOf(returning), s.Now())
-	for _, v := range returning {
-		if slices.Contains(named, v.Name) {
+	u.Reverses = p.Settings.KeepsRemovedData() && abandonment.Of(stored).IsReversedBy(from.MembersOf(e.returning), s.Now())
+	for _, v := range e.returning {
+		if slices.Contains(named, v.Name) || len(e.restarted) > 0 {
 			u.Volumes = append(u.Volumes, core.KubernetesID(v.Cluster, "", "", "PersistentVolume", v.Name))
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/request/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/engine/deletedclaim"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/platform/reclaim"
@@ -52,6 +53,8 @@ type Operation struct {
 	job     *worker.Job
 	// Reverts means that the run undoes the edit for which a provisioned resource has left the returning data.
 	Reverts bool
+	// Restarts means that the undeletion gives running pods their own volumes back.
+	Restarts bool
 
 	// Returned lists the claims that the operation has brought back.
 	Returned []record.Ref
@@ -79,6 +82,8 @@ type steps struct {
 	staying []cluster.Claim
 	// successors are the custom resources that make way.
 	successors []cluster.CustomResource
+	// restarted is set for a restart. It has the claims that come back, of which only the name and the StatefulSet are known.
+	restarted []cluster.Claim
 }
 
 // planSteps decides what becomes of the live claims of a resource when volumes of a record return. The other claims of a
@@ -131,7 +136,11 @@ func (e steps) changes() (all []change.Change) {
 		add(c.Ref, change.Delete, "its volume makes way for recovered data, and enters the recovery window")
 	}
 	for _, v := range e.returning {
-		if !slices.ContainsFunc(e.displaced, func(c cluster.Claim) bool { return c.Ref == v.ClaimRef() }) {
+		switch {
+		case slices.ContainsFunc(e.displaced, func(c cluster.Claim) bool { return c.Ref == v.ClaimRef() }):
+		case v.Bound:
+			add(v.ClaimRef(), change.Create, "it is being deleted, so the database restarts on a new PVC for its volume "+v.Name)
+		default:
 			add(v.ClaimRef(), change.Create, "it gets the recovered volume "+v.Name)
 		}
 	}
@@ -201,9 +210,18 @@ func prepare(
 // withUnlisted returns the claims of the inventory, and those outside it that have the name of a returning one. It refuses such a
 // claim unless an earlier resource of the same id has left it behind.
 func withUnlisted(ctx context.Context, p *protect.Data, returning []record.Volume) ([]cluster.Claim, error) {
+	terminating, err := p.Survey.Terminating(ctx, p.Outputs)
+	if cluster.IgnoreForbidden(err) != nil {
+		return nil, err
+	}
+
 	live := slices.Clone(p.Survey.Claims)
 	for _, v := range returning {
 		at := v.ClaimRef()
+		i := slices.IndexFunc(terminating, func(c cluster.TerminatingClaim) bool { return c.Ref == at && c.CustomResource == "" })
+		if i >= 0 { // It goes only when its pod is stopped.
+			live = append(live, terminating[i].Claim)
+		}
 		if slices.ContainsFunc(live, func(c cluster.Claim) bool { return c.Ref == at }) {
 			continue
 		}
@@ -238,7 +256,7 @@ func checkStoppable(ctx context.Context, p *protect.Data, c cluster.Claim) error
 		stops := pod.GetDeletionTimestamp() != nil || ofOperator || slices.ContainsFunc(p.Survey.Workloads, func(w cluster.Object) bool {
 			return w.Mounts(c) && strings.HasPrefix(pod.GetName(), w.Name+"-")
 		})
-		if cluster.PodMounts(pod, c.Name) && !stops {
+		if deletedclaim.Mounts(pod, c.Name) && !stops {
 			return Refused("pod %s uses PVC %s, which must be replaced: stop or delete that pod first", pod.GetName(), c.Ref)
 		}
 	}
@@ -253,11 +271,18 @@ func (r *Operation) UndeleteNamed(ctx context.Context, name string) error {
 	} else if from == nil || !from.Resource.ID.Equal(r.data.Resource.ID) {
 		return core.Errorf(core.CodeNotFound, "entry %s has been purged: see `radial recovery list`", name)
 	}
+
+	restarted, err := r.restartedVolumes(ctx, from)
+	if err != nil {
+		return err
+	}
+	if r.Restarts = len(restarted) > 0; r.Restarts {
+		return r.BringBack(ctx, from, restarted)
+	}
+
 	var named []string
-	for _, cause := range r.job.Operation.Causes {
-		if !record.IsRecord(cause) {
-			named = append(named, cause.Name())
-		}
+	for _, id := range r.namedVolumes() {
+		named = append(named, id.Name())
 	}
 	returning, err := chooseVolumes(ctx, r.data.Clusters, from, named, r.job.Operation.ID)
 	if err != nil {
@@ -282,10 +307,15 @@ func (r *Operation) BringBack(ctx context.Context, from *record.Record, returnin
 		if ctx.Err() == nil || worker.Canceled(ctx) { // Otherwise the next attempt continues.
 			resuming, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 			defer cancel()
-			err = cmp.Or(err, r.resumeWorkloads(resuming))
+			err = cmp.Or(err, r.resume(resuming, from.Name))
 		}
 	}()
-	e, err := prepare(ctx, r.data, from, returning, r.job.Operation.ID)
+
+	plan := prepare
+	if r.Restarts {
+		plan = prepareRestart
+	}
+	e, err := plan(ctx, r.data, from, returning, r.job.Operation.ID)
 	if err != nil {
 		return err
 	}
@@ -310,21 +340,11 @@ func (r *Operation) carryOut(ctx context.Context, from *record.Record, c record.
 		return err
 	}
 
-	r.versioned = e.versionedSets(from)
+	if !r.Restarts {
+		r.versioned = e.versionedSets(from)
+	}
 	if len(pending) > 0 { // Otherwise an earlier attempt has done this, and the run may have begun.
-		if err := r.setAside(ctx, from, e.displaced); err != nil {
-			return err
-		}
-		if err := r.removeSuccessors(ctx, from, e); err != nil {
-			return err
-		}
-		if err := r.displace(ctx, e.displaced); err != nil {
-			return err
-		}
-		if err := r.restorePasswords(ctx, from, c, e); err != nil {
-			return err
-		}
-		if err := r.restoreVersions(ctx, from); err != nil {
+		if err := r.makeWay(ctx, from, c, e); err != nil {
 			return err
 		}
 	}
@@ -343,12 +363,37 @@ func (r *Operation) carryOut(ctx context.Context, from *record.Record, c record.
 	return r.createVersions(ctx, from)
 }
 
+// makeWay stops the pods, removes what is in the way of the returning volumes, and restores what their data needs.
+func (r *Operation) makeWay(ctx context.Context, from *record.Record, c record.Content, e steps) error {
+	if err := r.setAside(ctx, from, e.displaced); err != nil {
+		return err
+	}
+	if err := r.removeSuccessors(ctx, from, e); err != nil {
+		return err
+	}
+	if err := r.stopWorkloads(ctx, e.displaced); err != nil {
+		return err
+	}
+	if err := r.removeDisplaced(ctx, e.displaced); err != nil {
+		return err
+	}
+
+	if r.Restarts {
+		return r.stopForRestart(ctx, from, e)
+	}
+	if err := r.restorePasswords(ctx, from, c, e); err != nil {
+		return err
+	}
+	return r.restoreVersions(ctx, from)
+}
+
 // hold keeps volumes from being purged while the operation runs, and records which ones it has chosen.
 func (r *Operation) hold(ctx context.Context, volumes []record.Volume) (err error) {
 	for i, v := range volumes {
 		in := r.data.Clusters.Open[v.Cluster]
 		volumes[i].Volume, err = in.Volumes.Update(ctx, v.Volume, func(now reclaim.Volume) reclaim.Volume {
-			if now.Recoverable() && now.Marks.Record == v.Marks.Record {
+			stillInUse := r.Restarts && now.Protected() && now.ClaimUID == v.ClaimUID
+			if (now.Recoverable() || stillInUse) && now.Marks.Record == v.Marks.Record {
 				now.Marks.Hold = r.job.Operation.ID
 			}
 			return now

@@ -80,54 +80,20 @@ func PurgeTime(volumes []record.Volume, s recoverywindow.Settings) (first time.T
 	return first
 }
 
-// matcher finds the newest record that lists a claim, and the records whose StatefulSets are in a namespace.
-type matcher struct {
-	byClaim     map[string]*record.Record
-	byNamespace map[record.NamespaceID][]*record.Record
-}
-
-func newMatcher(records map[string]*record.Record) matcher {
-	m := matcher{make(map[string]*record.Record, len(records)), map[record.NamespaceID][]*record.Record{}}
-	for _, r := range records {
-		for _, c := range r.Claims {
-			if other := m.byClaim[c.UID]; other == nil || r.Written.After(other.Written) {
-				m.byClaim[c.UID] = r
-			}
-		}
-		for _, s := range r.Sets {
-			m.byNamespace[s.NamespaceID] = append(m.byNamespace[s.NamespaceID], r)
-		}
-	}
-	return m
-}
-
-// candidate returns the record that may cover a volume without marks, or nil.
-func (m matcher) candidate(v record.Volume) (newest *record.Record) {
-	if r := m.byClaim[v.ClaimUID]; r != nil {
-		return r
-	}
-	for _, r := range m.byNamespace[v.ClaimRef().NamespaceID] {
-		if (newest == nil || r.Written.After(newest.Written)) && r.SetOf(v.ClaimRef()) != nil {
-			newest = r
-		}
-	}
-	return newest
-}
-
 func (k *reconciler) decide(
 	ctx context.Context, records map[string]*record.Record, volumes []record.Volume, cs *cluster.Connections,
 ) (*decision, error) {
 	d := &decision{now: k.service.Now()}
-	m, rejected := newMatcher(records), map[string]string{}
+	m, rejected := record.NewMatcher(records), map[string]string{}
 	d.usage, d.bytesByRecord = Usage{}, map[*record.Record]int64{}
 	for _, v := range volumes {
 		r := records[v.Marks.Record]
 		if v.Bound && v.Dynamic && !v.Marked() {
-			r = m.candidate(v)
+			r = m.Candidate(v.ClaimUID, v.ClaimRef())
 		} else if !v.Protected() {
 			continue
 		}
-		listed := m.byClaim[v.ClaimUID]
+		listed := m.ByClaim[v.ClaimUID]
 		if r == nil && ((v.Released && v.Marks.Lost.IsZero()) || listed != nil) { // The feed may not have reported the record yet.
 			var err error
 			if r, err = k.service.Records.Get(ctx, v.Marks.Record); err != nil {
@@ -222,7 +188,7 @@ func (k *reconciler) decideExpiring(ctx context.Context, d *decision, v record.V
 		next.Marks.Deadline = time.Time{}
 		d.add(v, WithDeadline(next, s, d.now), "")
 	case !d.now.Before(v.Marks.Deadline):
-		d.due = append(d.due, v)
+		d.failure = cmp.Or(d.failure, k.decideOverdue(ctx, d, v, r, s))
 	default:
 		d.next = loop.Earliest(d.next, v.Marks.Deadline)
 	}
@@ -254,7 +220,7 @@ func (d *decision) purgeDue(all []record.Volume) {
 func (k *reconciler) decideUnprotected(
 	ctx context.Context, d *decision, v record.Volume, r *record.Record, cs *cluster.Connections, rejected map[string]string,
 ) {
-	key, facts := v.Cluster+"/"+v.Name, v.ClaimUID+" "+r.Name+" "+r.Row.ETag
+	key, facts := keyOf(v), v.ClaimUID+" "+r.Name+" "+r.Row.ETag
 	if k.rejected[key] == facts {
 		rejected[key] = facts
 		return

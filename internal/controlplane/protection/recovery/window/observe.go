@@ -20,11 +20,11 @@ import (
 func (k *reconciler) observeClaims(
 	ctx context.Context, records map[string]*record.Record, volumes []record.Volume,
 ) (next time.Time, failure error) {
-	m, observed := newMatcher(records), map[string]bool{}
+	m, observed := record.NewMatcher(records), map[string]bool{}
 	for _, v := range volumes {
-		r := m.candidate(v)
+		r := m.Candidate(v.ClaimUID, v.ClaimRef())
 		done, seen := k.observed[v.ClaimUID]
-		if r == nil || !v.Bound || (!seen && m.byClaim[v.ClaimUID] != nil) {
+		if r == nil || !v.Bound || (!seen && m.ByClaim[v.ClaimUID] != nil) {
 			continue
 		}
 

@@ -29,9 +29,9 @@ func (k *reconciler) followOperators(
 		return nil
 	}
 
-	m, unrecorded := newMatcher(records), map[record.NamespaceID]map[string]string{}
+	m, unrecorded := record.NewMatcher(records), map[record.NamespaceID]map[string]string{}
 	for _, v := range volumes {
-		r, at := m.byClaim[v.ClaimUID], v.ClaimRef().NamespaceID
+		r, at := m.ByClaim[v.ClaimUID], v.ClaimRef().NamespaceID
 		if !v.Bound || !v.Dynamic || (r != nil && r.ClaimWith(v.ClaimUID).Volume != "") {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -50,6 +51,9 @@ type Service struct {
 	Metrics  *telemetry.Metrics
 	Now      func() time.Time
 	Cluster  string
+
+	// released holds the released volumes of the last pass, by the names of their records.
+	released atomic.Pointer[map[string][]record.Volume]
 }
 
 // holdInterval is how often the operation that holds a volume is looked up.
@@ -70,6 +74,8 @@ type reconciler struct {
 
 	// rejected holds the reasons for which volumes were found not to be covered, by their names, so that each is checked once.
 	rejected map[string]string
+	// seenInTime says of the released volumes, by their keys, whether this process has seen them before their deadline.
+	seenInTime map[string]bool
 	// named holds the records that a volume named in the last pass, with the id of their resource.
 	named map[string]core.ID
 	// observed says of the bound claims that no record listed, by their UIDs, whether their resource has been looked at.
@@ -279,6 +285,7 @@ func (k *reconciler) pass(ctx context.Context) (next time.Time, failure error) {
 	if err != nil {
 		return next, err
 	}
+	k.noteReleased(volumes, d.now)
 	k.service.Metrics.SetRecoverable(d.count, d.bytes, len(d.usage.OverLimit()), d.usage.largestUsers(d.bytesByRecord))
 	unreachable := map[string]bool{}
 	for _, u := range d.updates {

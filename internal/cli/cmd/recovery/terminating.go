@@ -1,0 +1,80 @@
+package recovery
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/resolve"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/core"
+)
+
+// terminating holds the databases that still run on deleted PVCs. Their volumes are in use, so the list of entries lacks them.
+type terminating []arm.TerminatingData
+
+func entryOf(t arm.TerminatingData) arm.DeletedResource {
+	return arm.DeletedResource{Name: t.Entry, ResourceID: t.ResourceID, Environment: t.Environment, Exists: true}
+}
+
+// addTo adds an entry for each database that an undeletion would restart.
+func (all terminating) addTo(entries []arm.DeletedResource) []arm.DeletedResource {
+	for _, t := range all {
+		if t.Entry != "" && !slices.ContainsFunc(entries, func(e arm.DeletedResource) bool { return e.Name == t.Entry }) {
+			entries = append(entries, entryOf(t))
+		}
+	}
+	return entries
+}
+
+// restarts reports whether the undeletion of an entry restarts a database on the volumes that it has.
+func (all terminating) restarts(e arm.DeletedResource) bool {
+	return slices.ContainsFunc(all, func(t arm.TerminatingData) bool { return t.Entry == e.Name })
+}
+
+// outranks reports whether the name of an entry's resource means its running database instead of that entry.
+func (all terminating) outranks(e arm.DeletedResource) bool {
+	return !all.restarts(e) &&
+		slices.ContainsFunc(all, func(t arm.TerminatingData) bool {
+			return t.Entry != "" && strings.EqualFold(t.ResourceID, e.ResourceID)
+		})
+}
+
+// notFound returns the error for a name without an entry. It has the advice for a deleted PVC that no undeletion mends.
+func (s filter) notFound(ref resolve.Ref) error {
+	for _, t := range s.terminating {
+		if t.Entry == "" && ref.Matches(t.ResourceID) && s.Allows(locate(entryOf(t))) {
+			return core.Errorf(core.CodeNotFound, "%s has nothing to undelete, and was not restarted: %s", resourceOf(entryOf(t)), t.Message)
+		}
+	}
+	return core.Errorf(core.CodeNotFound, "nothing named %q can be recovered, or you may not see it: see `radial recovery list`", ref.Name)
+}
+
+// warnOfTerminating names the selected databases that run on deleted PVCs.
+func (s filter) warnOfTerminating(ctx context.Context, cp *cmdutil.ControlPlane) error {
+	all, err := cp.API.Terminating(ctx)
+	for _, t := range all {
+		if s.Allows(locate(entryOf(t))) {
+			cp.Term.PrintLine(ui.Printable("Warning: " + resourceOf(entryOf(t)) + ": " + t.Message + "."))
+		}
+	}
+	return err
+}
+
+// restart undeletes the PVCs of a running database.
+func restart(ctx context.Context, cp *cmdutil.ControlPlane, e arm.DeletedResource, yes bool) error {
+	cp.Term.PrintLine(ui.Printable(resourceOf(e) + " still runs on a deleted PVC. To get a new PVC for the same volume, the database " +
+		"restarts, and is unavailable until its pods are ready again."))
+	if cp.Term.Interactive { // It loses nothing, so a script needs no flag.
+		if err := cp.Term.Confirm(yes, "Restart it?"); err != nil {
+			return err
+		}
+	}
+
+	if err := bringBack(ctx, cp, e, nil); err != nil {
+		return err
+	}
+	return cp.Term.ShowNamed(e.ResourceID, e, "Restarted %s with its data and its passwords.", resourceOf(e))
+}

@@ -1,0 +1,107 @@
+package window
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/radial-project/radial/internal/controlplane/model/recoverywindow"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+)
+
+// Radial does not see every move, such as one into another namespace. So where an environment keeps data, the expiry of used data is
+// announced a day ahead. This file decides that for volumes.
+
+// IsExpiring reports whether the expiry of some volumes of a record, which may be nil, is announced now.
+func (s *Service) IsExpiring(ctx context.Context, r *record.Record, volumes []record.Volume) (bool, error) {
+	soon := slices.DeleteFunc(slices.Clone(volumes), func(v record.Volume) bool {
+		return v.Marks.Due || v.Marks.Deadline.IsZero() || v.Marks.Deadline.Sub(s.Now()) > abandoned.Announcement
+	})
+	if len(soon) == 0 {
+		return false, nil
+	}
+	settings, err := s.Records.SettingsFor(ctx, r)
+	if err != nil {
+		return false, err
+	}
+	if kept, err := s.Reports.IsKeptForReport(ctx, r, settings, volumes...); kept || err != nil {
+		return false, err
+	}
+
+	for _, v := range soon {
+		if needed, err := s.needsAnnouncement(ctx, r, settings, v); needed || err != nil {
+			return needed, err
+		}
+	}
+	return false, nil
+}
+
+// needsAnnouncement reports whether a volume expires, and may have the only copy of used data. Without a record, it may.
+func (s *Service) needsAnnouncement(ctx context.Context, r *record.Record, in recoverywindow.Settings, v record.Volume) (bool, error) {
+	switch {
+	case !mayExpire(v.Volume, in):
+		return false, nil
+	case r == nil:
+		return true, nil
+	case !(in.KeepData || r.KeepData), r.IsReplica(v):
+		return false, nil
+	}
+	unused, err := s.Reports.WasUnused(ctx, r.Resource)
+	return !unused, err
+}
+
+// CountExpiring counts the entries whose expiry is announced, among the volumes that [Service.FollowVolumes] has in this process.
+func (s *Service) CountExpiring(ctx context.Context) (count int, _ error) {
+	released := s.released.Load()
+	if released == nil {
+		return 0, nil
+	}
+	records, err := s.Records.All.Get(ctx)
+	if err != nil {
+		return 0, err
+	}
+
+	for name, volumes := range *released {
+		expiring, err := s.IsExpiring(ctx, records[name], volumes)
+		if err != nil {
+			return 0, err
+		}
+		if expiring {
+			count++
+		}
+	}
+	return count, nil
+}
+
+// noteReleased publishes the released volumes of a pass, and notes which of them were seen before their deadline.
+func (k *reconciler) noteReleased(volumes []record.Volume, now time.Time) {
+	byRecord, inTime := map[string][]record.Volume{}, map[string]bool{}
+	for _, v := range record.Recoverable(volumes) {
+		byRecord[v.Marks.Record] = append(byRecord[v.Marks.Record], v)
+		inTime[keyOf(v)] = k.seenInTime[keyOf(v)] || v.Marks.Deadline.IsZero() || now.Before(v.Marks.Deadline)
+	}
+	k.service.released.Store(&byRecord)
+	k.seenInTime = inTime
+}
+
+func keyOf(v record.Volume) string { return v.Cluster + "/" + v.Name }
+
+// decideOverdue lets a volume expire. If its window has ended during an outage, its expiry is announced first.
+func (k *reconciler) decideOverdue(ctx context.Context, d *decision, v record.Volume, r *record.Record, s recoverywindow.Settings) error {
+	if !k.seenInTime[keyOf(v)] {
+		needed, err := k.service.needsAnnouncement(ctx, r, s, v)
+		if err != nil {
+			return err
+		}
+		if needed {
+			next := v.Volume
+			next.Marks.Deadline = d.now.UTC().Add(abandoned.LeadTime(s.Window) + time.Second).Truncate(time.Second)
+			d.add(v, next, "")
+			return nil
+		}
+	}
+
+	d.due = append(d.due, v)
+	return nil
+}
