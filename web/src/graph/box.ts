@@ -21,7 +21,7 @@ export interface Box {
   place?: string;
   /** `application` is the key of the application that the fold stands for. */
   fold?: { members: string[]; application?: string };
-  /** The recipe, the Kubernetes objects and the servers of a resource. `pinned` ones are open whatever the user chose. */
+  /** The recipe, the Kubernetes objects and the servers of a resource. `pinned` ones cannot be closed. */
   parts?: { keys: string[]; state: 'closed' | 'open' | 'pinned' };
   /** It is set for an entry point and for an absent Recipe, which are not nodes. `by` is the node that refers to it. */
   reference?: { kind: string; detail: string; by: string };

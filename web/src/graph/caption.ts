@@ -50,8 +50,8 @@ export function captionOf(box: Box, nodes: Nodes): Caption {
 }
 
 function captionOfNode(node: MarkedNode, parts: MarkedNode[]): Caption {
-  // A resource is only degraded when one of its parts fails, but their card is where the failure begins. The state of an
-  // object may never be known, which says nothing against its resource.
+  // A resource is only degraded when one of its parts fails, but their card is where the failure begins. The state
+  // of an object may never be known, which says nothing against its resource.
   const worst = worstOf([node, ...parts.filter(({ health }) => health !== 'Unknown')]);
   const server = parts.find((part) => !isPart(part));
   const stopped = node.stopped && worst.health === 'Ready';

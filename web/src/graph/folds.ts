@@ -11,7 +11,7 @@ const MANY = 60;
 const MIN_APPLICATIONS = 4;
 /** The most cards of applications or of teams that a picture begins with. */
 const MAX_CARDS = 120;
-/** A fold of a layer opens into its nodes if it has at most MAX_NODES, and otherwise into at most MAX_FOLDS smaller folds. */
+/** A layer's fold opens into its nodes if it has at most MAX_NODES, and otherwise into at most MAX_FOLDS folds. */
 const MAX_NODES = 24;
 const MAX_FOLDS = 12;
 

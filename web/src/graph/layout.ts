@@ -76,7 +76,7 @@ export function layOut(picture: Picture, known: ReadonlyMap<string, Arrangement>
     key: picture.frames[i]!.key,
     width: Math.max(width + 2 * PADDING, FRAME_WIDTH, titleWidthOf(picture.frames[i]!)),
     height: HEADER + (height && height + PADDING),
-    rank: rankOf(members.get(picture.frames[i]!.key)?.[0]?.layer ?? 'environment'),
+    rank: rankOfBox(members.get(picture.frames[i]!.key)?.find(({ reference }) => !reference) ?? picture.frames[i]!),
   }));
   // A link that leaves a frame counts as a link of that frame. The route of such a copy is not used.
   const outerLinks = (linksIn.get(undefined) ?? []).map((link) => {

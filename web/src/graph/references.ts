@@ -2,7 +2,7 @@
 import { keyOf, nameOf } from '../api/client.ts';
 import { nodesIn, type Box, type Link, type Nodes } from './box.ts';
 
-/** Matches the id of a Recipe that has no resource. Its node is absent if it does not exist, and for a team's members. */
+/** Matches the id of a Recipe that has no resource. Its node is absent if it is missing, and for a team's members. */
 const RECIPE = /^\/planes\/kubernetes\/.*\/radapp\.io\/recipe\/[^/]+$/;
 
 /** Returns the cards that the given cards refer to, and their links. Each is in the frame of the first that does. */

@@ -1,7 +1,7 @@
 import { keyOf } from '../api/client.ts';
 import type { Cause } from '../api/types.gen.ts';
 
-/** Leaves out the link of a resource if it only leads to the next, which is for the resource's own workload or Recipe. */
+/** Leaves out the link of a resource if it only leads to that of its own workload or Recipe. */
 export function withoutRepeats(chain: Cause[]): Cause[] {
   const isResource = ({ kind }: Cause) => kind.includes('/');
   return chain.filter((cause, i) => {
