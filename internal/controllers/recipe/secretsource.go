@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/radial-project/radial/internal/controllers/pairing"
 )
 
 // annotationEarlierSource is the id of the resource whose values were in the Recipe's Secret before, as after a rename.
@@ -44,7 +46,14 @@ func (p *pass) findEarlierSource(ctx context.Context) error {
 func (r *reconciler) removedSourceOf(ctx context.Context, secret types.NamespacedName) (id string, _ error) {
 	all, err := r.Removed.All(ctx)
 	for _, removed := range all {
-		if removed.Recipe.Namespace == secret.Namespace && secretName(removed.Recipe) == secret.Name {
+		if removed.Recipe.Namespace != secret.Namespace || secretName(removed.Recipe) != secret.Name {
+			continue
+		}
+		uid, err := pairing.NamespaceUID(ctx, r.live, secret.Namespace)
+		if err != nil {
+			return "", err
+		}
+		if uid == removed.NamespaceUID {
 			return removed.Recipe.Status.Resource, nil
 		}
 	}
