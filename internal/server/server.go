@@ -365,8 +365,8 @@ func (s *Server) Work(ctx context.Context) {
 	background.Supervise(ctx, func(ctx context.Context) { s.whatIfQueue().Serve(ctx, s.o.Log, s.whatIf().Answer) })
 	background.Supervise(ctx, s.driftAPI().ServeChecks)
 	background.Supervise(ctx, func(ctx context.Context) { // These loops change clusters, or start operations.
-		s.pause.RunUnlessPaused(ctx, s.projects.SyncStatus, recipes.Rollouts.Run, s.drift.Run, s.recovery.Run, s.backups.Run, s.plans.RunDeletions,
-			func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) },
+		s.pause.RunUnlessPaused(ctx, s.projects.SyncStatus, recipes.Rollouts.Run, s.drift.Run, s.recovery.Run, s.backups.Run,
+			s.plans.RunDeletions, func(ctx context.Context) { s.credentials().Sweep(ctx, s.o.Feed) },
 			func(ctx context.Context) { refresh.Run(ctx, refreshes) })
 	})
 	s.workers.Run(ctx)

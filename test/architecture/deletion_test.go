@@ -15,6 +15,7 @@ var deleters = map[string][]string{
 	"creates the object again, and leaves its dependents": {"internal/engine/extension/kubernetes/resize.go"},
 	"passes the deletion on to code that asks": {
 		"internal/controlplane/provisioning/container/driver.go",
+		"internal/controlplane/change/plan/deletions.go",
 		"internal/controlplane/change/preview/children.go",
 		"internal/controlplane/model/grant/driver.go",
 		"internal/services/project/routes.go",
@@ -45,6 +46,7 @@ var deleters = map[string][]string{
 		"internal/engine/recipe/terraform/tfstate/secret.go",
 		"internal/engine/stack/clusterrecords/clusterrecords.go",
 		"internal/controllers/deploymenttemplate/resources.go",
+		"internal/controllers/pairing/removedrecipes.go",
 		"internal/controllers/recipe/checkpoint.go",
 	},
 }

@@ -102,7 +102,8 @@ func (r *Runner) Delete(ctx context.Context, id core.ID, apiVersion, ownerUID st
 		candidate.Keep = deletion.Retained
 	}
 	verdict := deletion.Decide(candidate)
-	options := client.RemoveOptions{OwnerUID: ownerUID, Retain: verdict.Action != deletion.Delete, Forget: r.Forget, NamespaceUID: r.NamespaceUID}
+	options := client.RemoveOptions{OwnerUID: ownerUID, Retain: verdict.Action != deletion.Delete, Forget: r.Forget}
+	options.NamespaceUID = r.NamespaceUID
 	a, err := r.request(ctx, id, apiVersion, options)
 	switch {
 	case r.Log == nil:

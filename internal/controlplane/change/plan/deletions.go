@@ -95,7 +95,8 @@ func (s *Service) RunDeletions(ctx context.Context) {
 			if !next.at.IsZero() && !s.o.Now().Before(next.at) {
 				next = s.lookAt(ctx, plans, next.count)
 			}
-			if rechecks[key] = next; !next.at.IsZero() {
+			rechecks[key] = next
+			if !next.at.IsZero() {
 				delay = min(delay, next.at.Sub(s.o.Now()))
 			}
 		}

@@ -221,7 +221,8 @@ func TestWhatEndsAPendingDeletionNeedsNoApprovalAndWithdrawsItsPlan(t *testing.T
 			p.awaitState(plan, arm.PlanSuperseded)
 
 			tags := p.stored().Tags
-			if tags[radapp.TagPendingDeletion] != "" || (tags[radapp.TagRetained] != "") != c.retained || tags[core.TagAllowedNamespaces] != c.allowed {
+			retained := tags[radapp.TagRetained] != ""
+			if tags[radapp.TagPendingDeletion] != "" || retained != c.retained || tags[core.TagAllowedNamespaces] != c.allowed {
 				t.Errorf("got the tags %v, want the namespaces %q and retained: %t", tags, c.allowed, c.retained)
 			}
 		})

@@ -64,13 +64,14 @@ func describePending(r core.Resource, p summary) arm.PendingResourceDeletion {
 		verb, command = "forget", "radial resource forget "+r.ID.String()
 	}
 	state, step := "no plan to "+verb+" it is open", "run `"+command+"`, which asks for approval again"
+	askAgain := "have an approver run `radial plan delete " + p.Name + "`, which makes a new plan"
 	switch d.PlanState {
 	case arm.PlanWaiting:
 		state, step = "its deletion waits for the approval of plan "+p.Name, "have an approver run `radial plan approve "+p.Name+"`"
 	case arm.PlanRejected:
-		state, step = "plan "+p.Name+" was rejected", "ask again with `radial plan delete "+p.Name+"`"
+		state, step = "plan "+p.Name+" was rejected", askAgain
 	case arm.PlanExpired:
-		state, step = "plan "+p.Name+" has expired", "ask again with `radial plan delete "+p.Name+"`"
+		state, step = "plan "+p.Name+" has expired", askAgain
 	case arm.PlanApproved:
 		state = "the server applies the approved plan " + p.Name + " only when it sees that no Recipe requests it"
 		step = "remove that Recipe, or check that the server reaches the cluster"
