@@ -13,12 +13,17 @@ import (
 
 func TestAppendJSONMatchesMarshal(t *testing.T) {
 	t.Parallel()
+	if n := reflect.TypeFor[wire.GraphResource]().NumField(); n != 15 {
+		t.Fatalf("a graph's node has %d fields: add the new ones to appendNode and to this test", n)
+	}
 	fuzztest.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringMatching(`[a-z/"\\<>&\x00-\x7f]*`), rapid.Just(""), rapid.Just("\xff\u2028\u2029"))
 		node := wire.GraphResource{
 			ID: text.Draw(t, "id"), Name: text.Draw(t, "name"), Type: text.Draw(t, "type"), ProvisioningState: text.Draw(t, "state"),
 			Health: text.Draw(t, "health"), HealthReason: text.Draw(t, "reason"),
 			Incomplete: text.Draw(t, "incomplete"), Team: text.Draw(t, "team"), Outline: rapid.Bool().Draw(t, "outline"),
+			Stopped: rapid.Bool().Draw(t, "stopped"), Application: text.Draw(t, "application"), Namespace: text.Draw(t, "namespace"),
+			Owner: text.Draw(t, "owner"),
 		}
 		if rapid.Bool().Draw(t, "connections") {
 			node.Connections = []wire.GraphConnection{}
