@@ -12,7 +12,8 @@ import (
 // usual has the parameters that most people set, in the order in which they choose them. Recipes of any origin share these names.
 var usual = []string{"size", "version", "database", "username", "storage", "storageClass", "replicas", "backupSchedule"}
 
-// rank orders parameters: the required ones, the usual ones, the others, and last the many that refine backups and restores.
+// rank orders parameters: the required ones, the usual ones, the others, the many that refine backups and restores, and last those that
+// only Radial sets.
 func rank(p arm.CatalogParameter) int {
 	switch i := slices.Index(usual, p.Name); {
 	case p.Required:
@@ -21,6 +22,8 @@ func rank(p arm.CatalogParameter) int {
 		return 1 + i
 	case strings.HasPrefix(p.Name, "backup"), strings.HasPrefix(p.Name, "restore"):
 		return len(usual) + 2
+	case strings.HasPrefix(p.Name, "generated"):
+		return len(usual) + 3
 	}
 	return len(usual) + 1
 }
