@@ -27,7 +27,7 @@ func (f *waitReporter) follow(ctx context.Context, subject, state, operation str
 		return
 	}
 	f.stop()
-	f.subject, f.state, f.operation = subject, state, operation
+	*f = waitReporter{factory: f.factory, subject: subject, state: state, operation: operation}
 	f.factory.Term.ReportWaiting(subject + ": " + state)
 	if operation == "" {
 		return
