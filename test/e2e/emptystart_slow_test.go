@@ -23,7 +23,7 @@ func TestNoEmptyDatabaseGoesLiveUnapproved(t *testing.T) {
 		"chart": site.testRenamedChart, "hook": site.testRenamedHook, "pruned": site.testPrunedFirst, "created": site.testCreatedFirst,
 		"namespace": site.testRecreatedNamespace, "accepted": site.testApprovedEmptyNamespace, "tenant": site.testLaterTeam,
 		"database": site.testOtherDatabase, "claim": site.testUnapprovedLoss, "exempt": site.testExemptRecipes,
-		"workload": site.testReconnectedWorkload,
+		"workload": site.testReconnectedWorkload, "recipe": site.testRenamedRecipe,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -41,12 +41,12 @@ spec: {type: ` + postgreSQL + `, environment: {{ .Release.Namespace }}{{ with .V
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ .Values.name }}-web
+  name: {{ .Values.web | default .Values.name }}-web
   annotations: {radapp.io/environment: {{ .Release.Namespace }}, radapp.io/connection-db: {{ .Values.name }}-db}
 spec:
-  selector: {matchLabels: {app: {{ .Values.name }} }}
+  selector: {matchLabels: {app: {{ .Values.web | default .Values.name }} }}
   template:
-    metadata: {labels: {app: {{ .Values.name }} }}
+    metadata: {labels: {app: {{ .Values.web | default .Values.name }} }}
     spec: {containers: [{name: web, image: example.test/web}]}
 `
 
@@ -128,6 +128,23 @@ func (s site) testRenamedChart() {
 	s.awaitServing("market")
 	s.wantText(s.moves(1)[0].Message, "market-db has moved from the data of shop-db")
 	s.request("added", postgreSQL, "", "Ready")
+}
+
+// testRenamedRecipe has a workload that connects to the waiting Recipe in between. Its way back is no move.
+func (s site) testRenamedRecipe() {
+	s.release("name=shop")
+	s.awaitServing("shop")
+
+	s.release("name=store,web=shop")
+	s.awaitStall("store-db")
+	wait.For(s.T, "the new connection", func() error {
+		text := s.i.mustRun(s.T, "resource", "show", "Applications.Core/containers", "shop-web", "-e", s.name, "-o", "json")
+		return wait.Unless(strings.Contains(text, "/store-db"), "got %s", text)
+	})
+
+	s.release("name=shop")
+	dataSite{s.T, s.i, s.name}.awaitReady("deployment/shop-web")
+	s.moves(0)
 }
 
 // testRenamedHook renames a Recipe that Helm never deletes, and that does not name its release.
@@ -230,6 +247,7 @@ func (s site) testApprovedEmptyNamespace() {
 }
 
 func (s site) testLaterTeam() {
+	s.configure("--namespace", s.name+"-own") // A team cannot have the namespace of its environment.
 	earlier, entry := s.recreateNamespace()
 	s.i.mustRun(s.T, "team", "create", s.name, "-e", s.name, "--member", "group:later")
 	s.i.kubectl(s.T, fmt.Sprintf("{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: orders}, "+

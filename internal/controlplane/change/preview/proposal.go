@@ -148,8 +148,8 @@ func predictMoves(ctx context.Context, p *resource.Provider, r *resource.Opened,
 	}
 
 	earlier, next := core.StringAt(r.Decoded.ComputedValues, "database"), core.StringAt(preview.Result.Values, "database")
-	moves := data.PredictDatabase(earlier, redact.Text(ctx, next), p.Now())
-	if earlier == next || len(moves) == 0 {
+	moves := data.PredictDatabase(earlier, next, p.Now())
+	if len(moves) == 0 {
 		return nil, nil
 	}
 	guarded, err := p.GuardsData(ctx, r.Environment)

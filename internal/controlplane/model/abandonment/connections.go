@@ -51,7 +51,7 @@ type Target struct {
 	Created time.Time
 	// HasOwnData is false for an External resource, which represents a server that Radial has not provisioned.
 	HasOwnData, External bool
-	// InUse means that it was there before the previous write of the switching resource, and that another one relies on it.
+	// InUse means that it was there before the previous write of the switching resource, and that its data is in use.
 	InUse bool
 }
 

@@ -80,6 +80,7 @@ func similarity(a, b string) (shared int) {
 }
 
 // PredictDatabase returns the summary of the move that a run would make by giving clients another database, if it would make one.
+// It does not name that database, because only the run tells whether a value is secret.
 func (s State) PredictDatabase(earlier, next string, now time.Time) []string {
 	if len(s.Stores) == 0 || s.Origin != nil {
 		return nil
@@ -87,8 +88,8 @@ func (s State) PredictDatabase(earlier, next string, now time.Time) []string {
 
 	after := State{Moves: slices.Clone(s.Moves)}
 	after.observeDatabase(Run{Time: now, Database: next, EarlierDatabase: earlier, Unused: s.IsUnused(now)}, true)
-	if i := slices.IndexFunc(after.Moves, func(m Move) bool { return m.Time.Equal(now) }); i >= 0 {
-		return []string{after.Moves[i].Summary}
+	if slices.ContainsFunc(after.Moves, func(m Move) bool { return m.Time.Equal(now) }) {
+		return []string{fmt.Sprintf("moves from its database %.63q to another, which starts empty", earlier)}
 	}
 	return nil
 }

@@ -172,7 +172,7 @@ func (w *write) noteConnections(ctx context.Context, before core.Resource, data 
 		}
 		to, err := w.p.targetAt(ctx, c.After.To)
 		if err == nil && to.HasOwnData && to.Created.Before(before.SystemData.LastModifiedAt) {
-			to.InUse, err = w.p.isReliedOn(ctx, c.After.To, before.ID)
+			to.InUse, err = w.isInUse(ctx, c.After.To, from, to, before.ID)
 		}
 		if err != nil {
 			return err
@@ -181,6 +181,21 @@ func (w *write) noteConnections(ctx context.Context, before core.Resource, data 
 	}
 	data.Disconnect(w.Write.Edges)
 	return nil
+}
+
+// isInUse returns [abandonment.Target].InUse for a target that is older than the previous write of a switching resource.
+func (w *write) isInUse(ctx context.Context, id core.ID, from, to abandonment.Target, switching core.ID) (bool, error) {
+	// Where data is guarded, none vanishes unapproved. The missing resource has then waited for its approval, and this is the way back.
+	if returnsToUsedData := from.Created.IsZero() && !to.IsUnused(w.p.Now()); returnsToUsedData {
+		guarded, err := w.p.GuardsData(ctx, w.Write.Resource.Environment)
+		if err != nil {
+			return false, err
+		}
+		if guarded {
+			return true, nil
+		}
+	}
+	return w.p.isReliedOn(ctx, id, switching)
 }
 
 // IsExternal reports whether a resource represents a server that Radial has not provisioned.
