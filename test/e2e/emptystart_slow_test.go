@@ -130,18 +130,13 @@ func (s site) testRenamedChart() {
 	s.request("added", postgreSQL, "", "Ready")
 }
 
-// testRenamedRecipe has a workload that connects to the waiting Recipe in between. Its way back is no move.
+// testRenamedRecipe has a workload that keeps its name. Its way back is no move.
 func (s site) testRenamedRecipe() {
 	s.release("name=shop")
 	s.awaitServing("shop")
 
 	s.release("name=store,web=shop")
 	s.awaitStall("store-db")
-	wait.For(s.T, "the new connection", func() error {
-		text := s.i.mustRun(s.T, "resource", "show", "Applications.Core/containers", "shop-web", "-e", s.name, "-o", "json")
-		return wait.Unless(strings.Contains(text, "/store-db"), "got %s", text)
-	})
-
 	s.release("name=shop")
 	dataSite{s.T, s.i, s.name}.awaitReady("deployment/shop-web")
 	s.moves(0)

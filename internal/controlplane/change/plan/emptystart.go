@@ -45,7 +45,7 @@ func (s *Service) admitWrite(ctx context.Context, p Proposal, c admission.Pendin
 			if leavesData && len(f.Abandons) == 0 && mayCreateStorage(f) {
 				v.Forecasts[i].Abandons = []string{abandonment.SummarizeEmptyStart(next.ID, from.Resource)}
 			}
-			startsEmpty = len(v.Forecasts[i].Abandons) > 0
+			startsEmpty = slices.ContainsFunc(v.Forecasts[i].Abandons, abandonment.StartsEmpty)
 		}
 		return v, err
 	}

@@ -17,6 +17,9 @@ import (
 // reversibleFor is how long after an unapproved loss its undeletion needs no approval. Later, it would displace too much.
 const reversibleFor = 24 * time.Hour
 
+// startsEmpty ends the summary of a return that is not complete.
+const startsEmpty = " starts empty"
+
 // IsCache reports whether a resource is expected to start empty at times.
 func IsCache(id core.ID) bool { return strings.HasSuffix(strings.ToLower(id.Type()), "/rediscaches") }
 
@@ -100,6 +103,11 @@ func SummarizeEmptyStart(next, from core.ID) string {
 		return "starts empty, although its namespace had used data before it was deleted"
 	}
 	return "may start empty in the place of " + Origin{Resource: from}.describe()
+}
+
+// StartsEmpty reports whether a predicted move leads to empty storage, and not only back to earlier data.
+func StartsEmpty(summary string) bool {
+	return !strings.HasPrefix(summary, summarizeReturn("")) || strings.HasSuffix(summary, startsEmpty)
 }
 
 // HowToKeep says how the author of a write keeps the data that it would leave. from is the resource that has the data, if it is known, and

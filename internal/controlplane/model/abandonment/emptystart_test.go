@@ -122,6 +122,18 @@ func TestPredictDatabase(t *testing.T) {
 	}
 }
 
+func TestAReturnToEarlierDataIsNoEmptyStart(t *testing.T) {
+	for summary, want := range map[string]bool{
+		summarize("its present data", []Store{{Name: "db"}}):           true,
+		summarizeReturn("its present data"):                            false,
+		summarizeReturn("its present data") + ", but db" + startsEmpty: true,
+	} {
+		if got := StartsEmpty(summary); got != want {
+			t.Errorf("%s: got %t, want %t", summary, got, want)
+		}
+	}
+}
+
 func TestOnlyARecentUnapprovedLossIsReversed(t *testing.T) {
 	left, recently := []Store{{Name: "db", Members: []string{"volume"}}}, releaseDay.Add(-23*time.Hour)
 	for name, c := range map[string]struct {

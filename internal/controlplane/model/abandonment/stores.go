@@ -160,7 +160,7 @@ func (s State) PredictReturn(changes []change.Change, returns func(change.Change
 		from = s.Origin.describe()
 	}
 	if empty := Created(others); len(empty) > 0 {
-		return []string{summarizeReturn(from) + ", but " + list(namesOf(empty)) + " starts empty"}
+		return []string{summarizeReturn(from) + ", but " + list(namesOf(empty)) + startsEmpty}
 	}
 	return []string{summarizeReturn(from)}
 }
