@@ -104,12 +104,16 @@ func (d *deletedPVC) rebuildReplica() {
 	pods := d.pods()
 	d.asAnn("delete pvc data-" + d.set + "-1 --wait=false")
 	d.awaitReport("`kubectl -n shop delete pod "+d.set+"-1`", "0")
-	d.refuses(1, undeleteAsAnn, "was not restarted: .* It is a replica")
+	d.refuses(4, undeleteAsAnn, "was not restarted: .* It is a replica")
 	d.checkStillRuns(pods, "the deletion of a replica's PVC")
 
 	d.asAnn("delete pod " + d.set + "-1")
 	d.awaitReport("", "0")
-	d.asAnn("rollout status statefulset " + d.set)
+	wait.For(d.t, "the replica's new volume is protected", func() error {
+		got := d.mustKubectl("root", "", `get pv -o jsonpath={.items[?(@.status.phase=="Bound")].spec.persistentVolumeReclaimPolicy}`)
+		return wait.Unless(got == "Retain Retain", "the bound volumes have the policies %q", got)
+	})
+	d.asAnn("wait pod/" + d.set + "-1 --for condition=Ready")
 }
 
 // checkReports checks that every command tells the member of the deleted PVC, and that none tells the other team.
@@ -136,8 +140,8 @@ func TestMemberMendsADeletedPVCWithOneCommandThatOutlastsAKill(t *testing.T) {
 
 	volume := d.asAnn("get pvc " + claim + " -o jsonpath={.spec.volumeName}")
 	entry := d.mustKubectl("root", "", "get pv "+volume+` -o jsonpath={.metadata.labels.radapp\.io/recovery-record}`)
-	d.refuses(1, "recovery undelete db -g production-shop --context bob", "may not see it")
-	d.refuses(1, "recovery undelete "+entry+" --context bob", "may not see it")
+	d.refuses(4, "recovery undelete db -g production-shop --context bob", "may not see it")
+	d.refuses(4, "recovery undelete "+entry+" --context bob", "may not see it")
 	d.checkStillRuns(pods, "the request of another team")
 
 	replica := d.asAnn("get pvc data-" + d.set + "-1 -o jsonpath={.spec.volumeName}")
