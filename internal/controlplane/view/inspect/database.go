@@ -183,10 +183,13 @@ func (s *Service) addServers(ctx context.Context, d *arm.Database, id core.ID) e
 		owner, _ := core.ParseID(o.Pod.Workload) // List has formatted it.
 		return owner.APIGroup() == "batch"
 	})
-	if len(pods) == 0 { // A server that is scaled to zero still has its version and its disks.
-		pods = slices.DeleteFunc(list.Objects, func(o arm.ClusterObject) bool { return o.Kind != "StatefulSet" && o.Kind != "Deployment" })
-	}
-	for i, o := range pods {
+
+	// A server that is scaled to zero still has its version and its disks, also while a proxy or an exporter runs beside it.
+	idle := slices.DeleteFunc(list.Objects, func(o arm.ClusterObject) bool {
+		mayServe := o.Kind == workload.StatefulSet.Name || (o.Kind == workload.Deployment.Name && len(pods) == 0)
+		return !mayServe || slices.ContainsFunc(pods, func(pod arm.ClusterObject) bool { return pod.Pod.Workload == o.ID })
+	})
+	for i, o := range slices.Concat(idle, pods) {
 		if i == maxServerPods {
 			return core.Errorf(core.CodeTooLarge, "the disks of the pods after the first %d", maxServerPods)
 		}
