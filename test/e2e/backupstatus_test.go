@@ -105,4 +105,7 @@ func TestTheStateOfBackupsIsToldAndHoldsNothing(t *testing.T) {
 	s.database("db", "")
 	s.awaitBackups(radapp.ReasonBackupScheduleRemoved)
 	s.mustSay("doctor", "the schedule of backups was removed")
+	if a := s.i.run(t, "doctor", "-n", "default", s.kubeconfigFlag()); !strings.Contains(a.out, "removed in other namespaces (shop)") {
+		t.Errorf("radial doctor does not name the namespace elsewhere:\n%s%s", a.out, a.err)
+	}
 }

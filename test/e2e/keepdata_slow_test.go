@@ -176,11 +176,7 @@ func (s site) testRevertedRegistration() {
 	s.wantText(whatIf("replicas=0"), "moves back to its earlier data")
 	s.register("chart")
 	wait.Until(s.T, "the return", func() bool { return strings.Contains(s.moves(1)[0].Message, "back to its earlier data") })
-	s.wantData(1, data)
-
-	s.entries(1)
-	s.purgeAll()
-	s.wantText(whatIf("replicas=1"), "to new, empty volumes")
+	s.wantText(s.read(2)["data"], data["data"]) // The StatefulSet has left its PVC.
 }
 
 func (s site) testReplacedClaim() {

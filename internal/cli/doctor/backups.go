@@ -65,7 +65,28 @@ func (e *examination) checkBackups(ctx context.Context) (err error) {
 		notes = append(notes[:maxBackupNotes], fmt.Sprintf("the backups of %d more databases have no problem", more))
 	}
 	e.report.Notes = append(e.report.Notes, notes...)
+	e.noteRemovedSchedules(listed)
 	return err
+}
+
+// noteRemovedSchedules names the other namespaces in which a database has lost its schedule. A registration can cause that, and its author
+// does not work in those namespaces.
+func (e *examination) noteRemovedSchedules(listed []arm.ResourceBackups) {
+	var namespaces []string
+	for _, b := range listed {
+		isElsewhere := b.Owner != nil && e.Namespace != "" && e.Namespace != b.Owner.Namespace
+		if isElsewhere && !b.Status.ScheduleRemoved.IsZero() {
+			namespaces = append(namespaces, b.Owner.Namespace)
+		}
+	}
+	if len(namespaces) == 0 {
+		return
+	}
+
+	slices.Sort(namespaces)
+	names := core.Truncate(strings.Join(slices.Compact(namespaces), ", "), 500)
+	e.report.Notes = append(e.report.Notes,
+		diagnose.Clean("a schedule of backups has been removed in other namespaces ("+names+"): run radial doctor -A"))
 }
 
 // checkStoreBackups reports the state of the backups that the chart has scheduled for Radial's own store.

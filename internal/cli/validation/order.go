@@ -127,7 +127,8 @@ func (c *checker) checkOrder(o Object, w *workload.Workload) {
 }
 
 func (c *checker) checkSyncOrder(o, recipe Object) {
-	own, theirs, name := positionInSync(o), positionInSync(recipe), recipe.GetName()
+	own, theirs := positionInSync(o), positionInSync(recipe)
+	name := recipe.GetName()
 	switch {
 	case !own.precedes(theirs):
 	case own.phase == theirs.phase:
@@ -148,7 +149,8 @@ func (c *checker) checkSyncOrder(o, recipe Object) {
 }
 
 func (c *checker) checkHelmOrder(o, recipe Object) {
-	own, theirs, name := positionInInstall(o), positionInInstall(recipe), recipe.GetName()
+	own, theirs := positionInInstall(o), positionInInstall(recipe)
+	name := recipe.GetName()
 	isHook := own.phase == phaseBefore || own.phase == phaseAfter
 	firstByName := isHook && own == theirs && o.GetName() < name
 	switch {
