@@ -73,7 +73,8 @@ func TestVacated(t *testing.T) {
 			peers: []core.Resource{recipeResource("db", retained), recipeResource("new", successor(time.Second))}, want: []string{"db"},
 		},
 		"a successor that has gone unused": {
-			peers: []core.Resource{recipeResource("db", retained), recipeResource("new", successor(-3*time.Hour), retained, unused)}, want: []string{"db"},
+			peers: []core.Resource{recipeResource("db", retained), recipeResource("new", successor(-3*time.Hour), retained, unused)},
+			want:  []string{"db"},
 		},
 		"data that was taken back from its successor": {
 			[]core.Resource{recipeResource("db", takenBack), recipeResource("new", successor(-time.Hour))},
