@@ -156,7 +156,7 @@ func (s site) testPendingInDeletedNamespace() {
 	s.request("db", caches, "", "Ready")
 	data := s.write(1, "first")
 	s.remakeNamespace()
-	s.awaitOutput("doctor -n "+s.name, "DeletionPending")
+	s.awaitOutput("doctor -n "+s.name, "Recipe "+s.name+"/db was deleted")
 
 	s.undelete()
 	s.request("db", caches, "", "Ready")

@@ -287,7 +287,7 @@ func TestAnApprovedDeletionResumesAfterAKill(t *testing.T) {
 	plan := p.leave()
 	p.losesDeletion.Store(true)
 	p.succeed("POST", at(plan, "/approve"), "{}")
-	p.awaitPending(arm.PlanApplied)
+	wait.Until(t, "the deletion is lost", func() bool { return !p.losesDeletion.Load() })
 
 	p.Stop()
 	p.ahead.Store(int64(time.Minute))
