@@ -135,9 +135,14 @@ func (s successorSearch) follow(ctx context.Context, d abandonment.Departure) er
 		return s.service.findSuccessor(ctx, d, []core.Resource{now})
 	}
 
-	if connected, err := s.service.hasLastingUser(ctx, d.Resource); connected || err != nil { // That workload reports its own move.
+	connected, err := s.service.hasLastingUser(ctx, d.Resource)
+	if err != nil {
 		return err
 	}
+	if connected { // That workload reports its own move.
+		return nil
+	}
+
 	peers, err := s.peersOf(ctx, d)
 	if err != nil {
 		return err

@@ -59,9 +59,14 @@ func planRequested(ctx context.Context, p *protect.Data, from *record.Record, na
 
 // volumesForRestart returns the volumes that a restart brings back, if the undeletion of a record is one.
 func volumesForRestart(ctx context.Context, p *protect.Data, from *record.Record) (all []record.Volume, _ error) {
-	if left, err := LeftByRestart(ctx, p, from); len(left) > 0 || err != nil {
-		return left, err
+	left, err := LeftByRestart(ctx, p, from)
+	if err != nil {
+		return nil, err
 	}
+	if len(left) > 0 {
+		return left, nil
+	}
+
 	claims, err := p.Survey.Terminating(ctx, p.Outputs)
 	if RestartEntry(p, claims) != from.Name {
 		return nil, err
@@ -223,10 +228,15 @@ func (r *Operation) resume(ctx context.Context, name string) error {
 		return err
 	}
 
-	if left, err := LeftByRestart(ctx, r.data, from); len(left) > 0 || err != nil {
-		r.job.Log("warning: the database stays stopped until it is undeleted, so that it does not start empty")
+	left, err := LeftByRestart(ctx, r.data, from)
+	if err != nil {
 		return err
 	}
+	if len(left) > 0 {
+		r.job.Log("warning: the database stays stopped until it is undeleted, so that it does not start empty")
+		return nil
+	}
+
 	if err := r.resumeWorkloads(ctx); err != nil {
 		return err
 	}

@@ -25,13 +25,21 @@ func (s *Service) IsExpiring(ctx context.Context, r *record.Record, volumes []re
 	if err != nil {
 		return false, err
 	}
-	if kept, err := s.Reports.IsKeptForReport(ctx, r, settings, volumes...); kept || err != nil {
+	kept, err := s.Reports.IsKeptForReport(ctx, r, settings, volumes...)
+	if err != nil {
 		return false, err
+	}
+	if kept {
+		return false, nil
 	}
 
 	for _, v := range soon {
-		if needed, err := s.needsAnnouncement(ctx, r, settings, v); needed || err != nil {
-			return needed, err
+		needed, err := s.needsAnnouncement(ctx, r, settings, v)
+		if err != nil {
+			return false, err
+		}
+		if needed {
+			return true, nil
 		}
 	}
 	return false, nil
