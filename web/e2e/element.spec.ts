@@ -82,6 +82,9 @@ test('the element and its layout engine load from another origin', async ({ page
   try {
     await page.goto(site.url);
     await expect(workload(page)).toContainText('Ready');
+    // Two cards need no engine.
+    await page.getByRole('button', { name: 'Show the objects of db' }).click();
+    await expect(page.locator('[data-layer=object]').first()).toBeAttached();
     await expectFinalLayout(page);
   } finally {
     site.stop();
