@@ -73,7 +73,7 @@
       {#each marks as mark (mark)}
         <span class={mark}><Icon name={mark} /><span class="visually-hidden">{MARKS[mark]}</span></span>
       {/each}
-      {#each facts.filter(Boolean) as fact, i (i)}<span>{fact}</span>{' '}{/each}
+      {#each facts.filter(Boolean) as fact, i (i)}<span>{`${fact} `}</span>{/each}
     </span>
     {#if box.place}<span class="graph-place">{clipMiddle(box.place)}</span>{/if}
     {#if users}<span class="graph-users">{users}</span>{/if}

@@ -39,7 +39,9 @@ const products = new Map(
 
 export function captionOf(box: Box, nodes: Nodes): Caption {
   if (box.reference) return { kind: box.reference.kind, health: '', detail: clipMiddle(box.reference.detail) };
-  const members = nodesIn(box).flatMap((key) => nodes.get(key) ?? []);
+  const members = nodesIn(box)
+    .map((key) => nodes.get(key))
+    .filter((node) => node !== undefined);
   const [node] = members;
   if (!node) return { kind: layerOf(box.layer).singular, health: '', detail: '' };
   if (box.fold?.application) return captionOfApplication(node, members.slice(1));

@@ -75,11 +75,12 @@ export function pictureOf(nodes: Nodes, { unfolded = [], revealed = [], subject 
 function linksOf(boxes: Box[], entries: Entry[], nodes: Nodes, folding: Folding): Link[] {
   const holders = new Map<string, Box>();
   for (const box of boxes) for (const key of nodesIn(box)) holders.set(key, box);
-  const links = new Map<string, Link>();
+  const links = new Map<Box, Map<Box, Link>>();
   const linkBetween = (from: Box, to: Box) => {
-    const key = `${from.key}\n${to.key}`;
-    if (!links.has(key)) links.set(key, { from: from.key, to: to.key, label: '' });
-    return links.get(key)!;
+    if (!links.has(from)) links.set(from, new Map());
+    const targets = links.get(from)!;
+    if (!targets.has(to)) targets.set(to, { from: from.key, to: to.key, label: '' });
+    return targets.get(to)!;
   };
   // Among the folds of layers, applications do not contain their members, so they get the edges of those as well.
   const linksApplications = folding === 'layers' && boxes.filter(({ layer }) => layer === 'application').length > 1;
@@ -87,7 +88,8 @@ function linksOf(boxes: Box[], entries: Entry[], nodes: Nodes, folding: Folding)
   for (const { key, node } of entries) {
     for (const edge of node.edges ?? []) {
       const target = keyOf(edge.to);
-      const [from, to] = [holders.get(key), holders.get(target)];
+      const from = holders.get(key);
+      const to = holders.get(target);
       if (linksApplications) {
         const [user, used] = [node, nodes.get(target)].map((end) => holders.get(keyOf(end?.application)));
         if (user && used && user !== used) linkBetween(user, used);
@@ -99,7 +101,7 @@ function linksOf(boxes: Box[], entries: Entry[], nodes: Nodes, folding: Folding)
       link.label += (link.label && ', ') + edge.name;
     }
   }
-  return [...links.values()];
+  return [...links.values()].flatMap((targets) => [...targets.values()]);
 }
 
 /** These words of a connection's name say nothing about its target. */

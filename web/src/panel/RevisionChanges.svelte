@@ -9,6 +9,7 @@
 {#each Map.groupBy(variables, ({ change }) => change) as [change, group] (change)}
   <div>
     <span class="muted">Variables {change}:</span>
+    <!-- eslint-disable-next-line svelte/no-useless-mustaches -- Svelte would drop a plain space between the names. -->
     {#each group as { name }, i (i)}{' '}<code><bdi>{name}</bdi></code>{/each}
   </div>
 {/each}
