@@ -32,7 +32,8 @@ const kindRemoved = "RemovedRecipe"
 func (p *pass) requestRemoval(ctx context.Context, id core.ID, version string) (out pairing.Outcome, err error) {
 	remover, before := p.remover(), p.record
 	if p.r.Removed != nil {
-		if remover.NamespaceUID, err = pairing.NamespaceUID(ctx, p.r.live, p.recipe.Namespace); err != nil {
+		remover.NamespaceUID, err = pairing.NamespaceUID(ctx, p.r.live, p.recipe.Namespace)
+		if err != nil && !apierrors.IsForbidden(err) { // Under the role of the first release, the Recipe itself waits.
 			return out, err
 		}
 	}
