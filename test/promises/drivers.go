@@ -219,7 +219,8 @@ func workloadFacts(u use) oracle.Facts {
 		if source.driver.bundled == "" {
 			fields[connectedVersion] = strconv.Itoa(source.version)
 		}
-		if _, login := source.dataKeys(); source.driver.name != "nested" && !source.has("hook") { // The nested recipe returns no password.
+		if source.driver.name != "nested" && !source.has("hook") { // The nested recipe returns no password.
+			_, login := source.dataKeys()
 			fields["$CONNECTION_DB_PASSWORD"] = oracle.PasswordOf + login
 		}
 	}
