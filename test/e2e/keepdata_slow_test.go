@@ -25,7 +25,7 @@ func TestNoEditDestroysData(t *testing.T) {
 			"refused": site.testRefusedReturn, "twice": site.testRepeatedUndeletion, "unused": site.testUnusedData,
 			"relabeled": site.testLabelOfSavedVolume, "forced": site.testReplacedClaim, "crossplane": site.testCloudOperator,
 			"reregistered": site.testRevertedRegistration,
-			"orphaned": site.testReportOutlastsItsResource, "unstarted": site.testWorkloadNeverStarts,
+			"orphaned":     site.testReportOutlastsItsResource, "unstarted": site.testWorkloadNeverStarts,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
