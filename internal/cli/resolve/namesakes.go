@@ -89,7 +89,8 @@ func (res *Resolver) choose(ctx context.Context, f Filter, s *search, current st
 	}
 	choices := ""
 	for _, r := range found {
-		if choices += "\n  " + r.ID; len(r.Environments) > 0 {
+		choices += "\n  " + r.ID
+		if len(r.Environments) > 0 {
 			choices += " (environment " + r.EnvironmentName() + ")"
 		}
 		if len(r.applications) == 1 {

@@ -31,7 +31,8 @@ func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
 			n.Health, n.HealthReason = "", ""
 		}
 		if o.Radius {
-			n.Application, n.Namespace, n.Owner = "", "", ""
+			n.Application = ""
+			n.Namespace, n.Owner = "", ""
 		}
 	}
 

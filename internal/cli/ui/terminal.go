@@ -49,7 +49,7 @@ type Terminal struct {
 	Progress   string
 	// mu keeps the spinner and PrintLine from writing at the same time. It also guards Progress while the spinner shows that.
 	mu sync.Mutex
-	// showsProgress is set while [Terminal.ShowProgress] has the line of progress.
+	// showsProgress is set between [Terminal.ShowProgress] and its end.
 	showsProgress bool
 }
 
@@ -131,7 +131,7 @@ func (term *Terminal) StartSpinner(what string) (stop func()) {
 
 // ShowProgress keeps the reason for waiting in one line of a terminal until stop is called. The line begins as what.
 func (term *Terminal) ShowProgress(what string) (stop func()) {
-	term.showsProgress = term.Terminal
+	term.showsProgress = true
 	stopSpinner := term.Spin(func() string {
 		term.mu.Lock()
 		defer term.mu.Unlock()
@@ -152,8 +152,8 @@ func (term *Terminal) ReportWaiting(reason string) {
 	term.mu.Unlock()
 
 	switch {
-	case line == before, term.showsProgress:
-	case strings.Contains(line, ": waiting "):
+	case line == before, term.showsProgress && term.Terminal:
+	case term.showsProgress && strings.Contains(line, ": waiting "):
 		term.PrintLine(Capitalize(line))
 	default:
 		term.PrintLine("Waiting: " + line)

@@ -79,8 +79,8 @@ other control characters. -o json prints one object for each line, with its exac
 
 The members of a service's organization need no kubeconfig: the server then reads the last 5,000 lines
 of each container. -p is --previous, but in service/NAME -p PROJECT it selects the project.`,
-		Example: `  radial logs
-  radial logs app/shop -e production --follow
+		Example: `  radial logs app/shop -e production
+  radial logs --follow
   radial logs deployment/web -n shop --previous
   radial logs recipe/db -n shop --since 10m --tail 50`,
 		RunE: func(c *cobra.Command, args []string) error {

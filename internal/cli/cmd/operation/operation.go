@@ -133,7 +133,8 @@ func listOperations(
 		}
 		return cp.API.Operations(ctx, q)
 	}
-	if q.Group = filter.Group; cmp.Or(filter.Environment, filter.Application, filter.Namespace) == "" {
+	q.Group = filter.Group
+	if cmp.Or(filter.Environment, filter.Application, filter.Namespace) == "" {
 		return cp.API.Operations(ctx, q)
 	}
 	concerns, err := cp.Names.Concerns(ctx, filter)

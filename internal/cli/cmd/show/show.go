@@ -80,7 +80,7 @@ external hosts if you may read the workload's YAML.
 
 An object without a resource is Ready or NotReady, as radial why finds it. The exit code does not
 depend on the health. radial resource show prints the properties of a resource.`,
-		Example: "  radial show\n  radial show shop -e production\n  radial show db -e production\n  radial show deployment/web -n shop -o json",
+		Example: "  radial show shop -e production\n  radial show\n  radial show db -e production\n  radial show deployment/web -n shop -o json",
 		RunE: func(c *cobra.Command, args []string) error {
 			s, err := find(c.Context(), f, &o, args)
 			if core.IsCode(err, core.CodeNotFound) || core.IsCode(err, core.CodeForbidden) {

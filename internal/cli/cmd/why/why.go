@@ -30,8 +30,8 @@ The command changes nothing and reads no Secrets or logs. It lists what it could
 developer mode, it uses the development cluster unless you select another one.
 
 The exit code is 0 if the subject is ready, 1 if it is not, and 4 if it does not exist.`,
-		Example: `  radial why
-  radial why app/shop -e production
+		Example: `  radial why app/shop -e production
+  radial why
   radial why deployment/web -n shop
   radial why Radius.Data/redisCaches/db -o json
   radial why service/reports --project shop`,
