@@ -324,6 +324,11 @@ volumes an operator needs, it lists them for you to choose with --volume.`,
 			if in.terminating, err = cp.API.Terminating(ctx); err != nil {
 				return err
 			}
+			inNamespace, err := cp.Names.Concerns(ctx, resolve.Filter{Namespace: in.Namespace})
+			if err != nil {
+				return err
+			}
+			in.terminating = slices.DeleteFunc(in.terminating, func(t arm.TerminatingData) bool { return !inNamespace(t.ResourceID) })
 			e, err := in.find(ctx, cp, args)
 			if err != nil {
 				return err
