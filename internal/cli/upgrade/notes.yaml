@@ -40,6 +40,35 @@
       text: >-
         The Recipe that `radial catalog` prints reads each required secret from a Secret, where it had an example value. A script that
         applies it must create that Secret.
+    - topic: all
+      text: >-
+        The server now lists and watches Ingresses and routes, and the role Reader sees the hosts that lead to the workloads that it may
+        read. Upgrade the chart in member clusters too. Until then, `radial show` says that addresses may be missing.
+    - topic: data
+      text: >-
+        With `--keep-data`, `RadialDataExpiring` also fires on the last day of used volumes that were deleted on purpose, and `doctor
+        --strict` then fails. Purge them to end it. Removing a release can raise `RadialDataAbandoned` if another with the same type of
+        database was installed in its namespace in the hour before. `RadialPVCTerminating` is a new critical alert.
+    - topic: approval
+      text: >-
+        With `--keep-data`, a deleted Recipe goes at once, also one that is waiting at the upgrade. Its database and its plan stay, and
+        the server deletes the database once the plan is approved. The Recipe's Secret loses its owner reference and goes with the
+        database. Patching `deletionPolicy` before a rollback still works, but is needed only for DeploymentTemplates, without
+        `--keep-data`, and in member clusters whose controller is not upgraded. After a downgrade, a waiting database is an ordinary
+        retained resource.
+    - topic: approval
+      text: >-
+        With `--keep-data`, a new Recipe needs approval while a used database of its type in its namespace waits for deletion or is
+        retained. So does a change of `database`. Such a Recipe is `Stalled`, and fails `radial wait` and a GitOps sync at once.
+    - topic: scripts
+      text: >-
+        `radial graph` and `radial env graph` print a tree. Use `radial app graph` or `-o json` for a fixed format. The table of `radial
+        operation list` has `Recorded` in place of `Succeeded` for adopted workloads, and JSON is unchanged. The `detail` of a workload
+        that is scaled to zero is `stopped`.
+    - topic: scripts
+      text: >-
+        `radial run` no longer passes `PATH`, `NODE_OPTIONS`, `JAVA_TOOL_OPTIONS` and the like, even where they are built from
+        `CONNECTION_` variables. A warning names them.
 
 - commit: "0cceae87"
   name: "0.5.0"
