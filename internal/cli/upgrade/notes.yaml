@@ -44,6 +44,13 @@
       text: >-
         The server now lists and watches Ingresses and routes, and the role Reader sees the hosts that lead to the workloads that it may
         read. Upgrade the chart in member clusters too. Until then, `radial show` says that addresses may be missing.
+    - topic: workloads
+      text: >-
+        A workload whose rollout is held for a Recipe that the server has refused is now `Degraded` instead of `Progressing`.
+    - topic: data
+      text: >-
+        A database whose schedule of backups is removed after the upgrade has the reason `BackupScheduleRemoved`, which `radial doctor`
+        warns of until there is a schedule or a backup by hand. The new flags of `radial recipe rollout` need all replicas upgraded.
     - topic: data
       text: >-
         With `--keep-data`, `RadialDataExpiring` also fires on the last day of used volumes that were deleted on purpose, and `doctor
