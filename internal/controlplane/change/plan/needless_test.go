@@ -97,11 +97,18 @@ func TestRefreshThatWaitsForApprovalHoldsUpNoOtherChangeOfItsEnvironment(t *test
 		return strings.Contains(p.succeed("POST", pack+"/getRollout", `{"resourceType":"Applications.Core/extenders"}`).raw, arm.RolloutSucceeded)
 	})
 
+	// The server makes that plan in the background, and makes it anew when the environment has changed.
+	awaitRefresh := func() {
+		wait.For(t, "only the plan of the refresh", func() error {
+			plans := p.waitingPlans()
+			return wait.Unless(len(plans) == 1 && plans[0].Kind == arm.PlanOfRefresh, "got the plans %+v", plans)
+		})
+	}
+	awaitRefresh()
+
 	p.succeed("PATCH", prod, `{"properties":{"allowedNamespaces":["search"]}}`)
 	p.succeed("PATCH", prod, `{"properties":{"recovery":{"window":"30d"}}}`)
-	if plans := p.waitingPlans(); len(plans) != 1 || plans[0].Kind != arm.PlanOfRefresh {
-		t.Errorf("got the plans %+v, want only that of the refresh", plans)
-	}
+	awaitRefresh()
 }
 
 func TestRepeatedRequestLeavesOnePlanAlthoughItsPreviewsOverlap(t *testing.T) {
