@@ -39,13 +39,7 @@ func (c config) run(ctx context.Context, cfg *rest.Config, log *slog.Logger) err
 	if err != nil {
 		return err
 	}
-	defer func() {
-		flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-		defer cancel()
-		if err := flushTraces(flushCtx); err != nil {
-			log.Warn("cannot flush traces", "error", err.Error())
-		}
-	}()
+	defer flushOnExit(ctx, flushTraces, log)
 	if c.uninstall || c.removeDeny || c.restore {
 		return cleanUp(ctx, cfg, c, log)
 	}
@@ -152,4 +146,13 @@ func addUnsupportedReporter(mgr manager.Manager, log *slog.Logger) error {
 		return err
 	}
 	return mgr.Add(&unsupported.Reporter{Client: client, Events: mgr.GetEventRecorder(adoption.FieldManager), Log: log})
+}
+
+// flushOnExit sends the remaining traces, also after ctx is done.
+func flushOnExit(ctx context.Context, flush func(context.Context) error, log *slog.Logger) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+	defer cancel()
+	if err := flush(ctx); err != nil {
+		log.Warn("cannot flush traces", "error", err.Error())
+	}
 }

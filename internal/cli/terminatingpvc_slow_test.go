@@ -133,7 +133,8 @@ func (d *deletedPVC) checkReports() {
 func TestMemberMendsADeletedPVCWithOneCommandThatOutlastsAKill(t *testing.T) {
 	d := newDeletedPVC(t)
 	d.rebuildReplica()
-	claim, pods, data := "data-"+d.set+"-0", d.pods(), d.data()
+	claim := "data-" + d.set + "-0"
+	pods, data := d.pods(), d.data()
 	d.asAnn(`patch pvc ` + claim + ` --type json -p [{"op":"add","path":"/metadata/finalizers/-","value":"example.test/slow"}]`)
 	d.asAnn("delete pvc " + claim + " --wait=false")
 	d.checkReports()

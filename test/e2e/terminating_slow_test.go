@@ -143,7 +143,8 @@ func (s site) testCanceledRestart() {
 func (s site) testRestartWithoutWindow() {
 	s.configure("--recovery-window", "off")
 	s.request("db", caches, "", "Ready")
-	data, volume, pod := s.write(1, "first"), s.only().Name, s.kubectl("get", "pods", "-o", "jsonpath={.items[0].metadata.uid}")
+	data, volume := s.write(1, "first"), s.only().Name
+	pod := s.kubectl("get", "pods", "-o", "jsonpath={.items[0].metadata.uid}")
 	s.kubectl("delete", "pvc", "--all", "--wait=false")
 	s.awaitTerminating("radial recovery undelete db -g ")
 

@@ -27,7 +27,8 @@ func secretUses(field string, value any) (uses []secretUse) {
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			inner := field + "." + name
-			if ref, _ := value[name].(map[string]any); name == "secretKeyRef" || name == "secretRef" || name == "secret" {
+			if name == "secretKeyRef" || name == "secretRef" || name == "secret" {
+				ref, _ := value[name].(map[string]any)
 				uses = append(uses, usesOfReference(inner, ref)...)
 			} else {
 				uses = append(uses, secretUses(inner, value[name])...)

@@ -97,7 +97,8 @@ func remainsOf(recipe *radapp.Recipe, live *arm.Resource, version string) *radap
 	}
 
 	status := recipe.Status.DeepCopy()
-	status.Resource, status.Pairing, status.Operation = live.ID, &radapp.Pairing{APIVersion: version}, nil
+	status.Resource, status.Pairing = live.ID, &radapp.Pairing{APIVersion: version}
+	status.Operation = nil
 	status.ObservedGeneration, status.Conditions = 0, []metav1.Condition{ready}
 	return &radapp.Recipe{
 		ObjectMeta: metav1.ObjectMeta{Namespace: recipe.Namespace, Name: recipe.Name, UID: recipe.UID},

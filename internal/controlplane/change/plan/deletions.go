@@ -235,7 +235,8 @@ func (s *Service) resumeInterrupted(ctx context.Context, p summary) (bool, error
 		if r.State != arm.PlanApplied || r.Operation != p.Operation {
 			return core.Errorf(core.CodePlanRefused, "another process has resumed plan %s", r.Name)
 		}
-		r.State, r.AppliedAt, r.Operation = arm.PlanApproved, nil, ""
+		r.State = arm.PlanApproved
+		r.AppliedAt, r.Operation = nil, ""
 		return nil
 	})
 }

@@ -25,7 +25,9 @@ import (
 
 const (
 	// maxDeployments limits the Deployments of one request. maxReplicaSets and maxRevisions apply to each of them.
-	maxDeployments, maxReplicaSets, maxRevisions = 100, 200, 20
+	maxDeployments = 100
+	maxReplicaSets = 200
+	maxRevisions   = 20
 
 	// Kubernetes gives a ReplicaSet its latest revision and, after a rollback to it, its earlier ones in ascending order.
 	annotationRevision = "deployment.kubernetes.io/revision"
@@ -130,7 +132,8 @@ func revisionsOf(deployment string, sets []*appsv1.ReplicaSet) (revisions []arm.
 	for i := 0; i < min(len(uses)-1, maxRevisions); i++ {
 		after, before := uses[i], uses[i+1]
 		r := compareTemplates(deployment, &before.set.Spec.Template, &after.set.Spec.Template)
-		r.Number, r.Previous, r.Restores = after.number, before.number, after.restores
+		r.Number, r.Previous = after.number, before.number
+		r.Restores = after.restores
 		if after.restores == 0 {
 			r.Created = after.set.CreationTimestamp.UTC()
 		}

@@ -138,7 +138,8 @@ func (c cluster) reconcile(name, reason string) {
 
 func TestHeldWorkloadHasAnEdgeToTheRecipeThatItWaitsFor(t *testing.T) {
 	f, c := startWithCluster(t)
-	const web, queue, earlier = shop + containers + "web", shop + extenders + "queue", shop + extenders + "earlier"
+	const web = shop + containers + "web"
+	const queue, earlier = shop + extenders + "queue", shop + extenders + "earlier"
 	recipe := c.id("local", "radapp.io", "Recipe", "queue")
 	uid := c.kubectl(`{"apiVersion":"radapp.io/v1alpha3","kind":"Recipe","metadata":{"name":"queue"},
 		"spec":{"type":"Applications.Core/extenders"}}`, "apply", "-f", "-", "-o", "jsonpath={.metadata.uid}")
