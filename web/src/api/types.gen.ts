@@ -172,7 +172,6 @@ export interface Database {
   clients?: DatabaseClient[];
   hiddenClients?: number;
   keptBecause?: string;
-  expiring?: boolean;
   skipped?: string[];
 }
 
@@ -200,6 +199,7 @@ export interface DeletedResource {
   volumes: DeletedVolume[];
   outside?: OutsideData;
   keptBecause?: string;
+  expiring?: boolean;
   displaced?: boolean;
   exists?: boolean;
   recordLost?: boolean;
