@@ -250,7 +250,12 @@ func (w *walker) walkName() {
 		w.want("east", "west", id, flag)
 	}
 	if w.selects("n") {
-		w.want("east", "", names[0], "-n east")
+		// Stacks of several groups may deploy to one namespace, so it only narrows a command that changes a stack.
+		current := ""
+		if w.use.Subject == cli.AStack && !w.use.ReadOnly {
+			current = "east"
+		}
+		w.want("east", current, names[0], "-n east")
 		w.want("", "", id, "-n west")
 	}
 	if w.selects("a") {

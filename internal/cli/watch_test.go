@@ -40,7 +40,7 @@ func TestWatchPrintsChangedRowsAndDeletions(t *testing.T) {
 	s.createExtender("steady", "")
 	watch := s.start("resource list " + extenders + " -w")
 	watch.out.await(`^RESOURCE +TYPE +ENVIRONMENT +STATE +APPLICATION\nsteady .* Succeeded\n`)
-	s.createExtender("brief", "")
+	s.createExtender("brief", "-a shop")
 	watch.out.await(`^brief     Applications.Core/extenders  default      Succeeded\n`)
 	s.run("resource delete " + extenders + " brief --yes")
 	watch.out.await(`^brief .* Deleted\n`)
@@ -115,7 +115,8 @@ func TestWatchOfAGraphPrintsOnlyTheResourcesThatChange(t *testing.T) {
 	for _, olderServer := range []bool{false, true} {
 		t.Run(fmt.Sprint("older server ", olderServer), func(t *testing.T) {
 			s := newSession(t)
-			s.createExtender("steady", "")
+			s.run("resource create Applications.Core/applications shop -e default")
+			s.createExtender("steady", "-a shop")
 			var drawn atomic.Int64
 			target, _ := url.Parse(s.url)
 			proxy := httputil.NewSingleHostReverseProxy(target)
@@ -130,23 +131,26 @@ func TestWatchOfAGraphPrintsOnlyTheResourcesThatChange(t *testing.T) {
 				proxy.ServeHTTP(w, r)
 			}))
 			t.Cleanup(server.Close)
-			text, diagram := s.start("graph -w --server "+server.URL), s.start("env graph default -w -o dot --server "+server.URL)
+			text, tree := s.start("app graph shop -w --server "+server.URL), s.start("graph -w --server "+server.URL)
+			diagram := s.start("env graph default -w -o dot --server " + server.URL)
+			tree.out.await(`^steady `)
 			text.out.await(`^Name: steady `)
 			diagram.out.await(`steady`)
 			s.createExtender("brief", "")
-			text.out.await(`^Name: brief \S+\nGroup: default\nHealth: Ready\n`)
+			text.out.await(`^Name: brief \S+\n`)
+			tree.out.await(`^brief .*\nsteady `)
 			diagram.out.await(`^digraph(?s:.*)brief(?s:.*)steady`)
 			s.run("resource delete " + extenders + " brief --yes")
 			text.out.await(`^Name: brief \S+ \[Removed\]\n`)
-			for _, watch := range []*process{text, diagram} {
+			for _, watch := range []*process{text, tree, diagram} {
 				watch.signal(os.Interrupt)
 				watch.exits(0)
 			}
 			if out := text.out.String(); strings.Count(out, "steady") != 1 || text.err.String() != "" {
 				t.Errorf("want the unchanged resource once, and no message; got:\n%s\n%s", out, text.err)
 			}
-			if !olderServer && drawn.Load() != 2 {
-				t.Errorf("two commands called getGraph %d times, want once each", drawn.Load())
+			if !olderServer && drawn.Load() != 3 {
+				t.Errorf("three commands called getGraph %d times, want once each", drawn.Load())
 			}
 		})
 	}
