@@ -173,7 +173,7 @@ func (s summary) versionLines() (lines []string) {
 	names, exposed := map[string][]string{}, map[string]int{}
 	for _, m := range s.Members {
 		if runsContinuously(m) && !s.servesDatabase(m) {
-			version := versionOf(m.Image)
+			version := versionOf(m.Image, m.Name)
 			names[version] = append(names[version], m.Name)
 			exposed[version] = max(exposed[version], min(len(s.EntryPoints[m.ID]), 1))
 		}
@@ -214,15 +214,18 @@ func healthText(health string, stopped bool) string {
 }
 
 // versionOf returns the version that a container runs, as in "1.6", or "1.5 -> 1.6" during a rollout. It is empty for nil.
-func versionOf(image *arm.ContainerImage) string {
+func versionOf(image *arm.ContainerImage, workload string) string {
 	if image == nil {
 		return ""
 	}
 
-	current := tagOf(image.Image)
+	// Some projects have one repository, and end each tag with the name of its service.
+	version := func(image string) string { return strings.TrimSuffix(tagOf(image), "-"+workload) }
+
+	current := version(image.Image)
 	var earlier []string
 	for _, other := range image.Earlier {
-		if tag := tagOf(other); tag != current && !slices.Contains(earlier, tag) {
+		if tag := version(other); tag != current && !slices.Contains(earlier, tag) {
 			earlier = append(earlier, tag)
 		}
 	}

@@ -82,3 +82,22 @@ func TestRevisionIsDescribedInOneLine(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionLeavesOutTheNameOfItsWorkload(t *testing.T) {
+	image := &arm.ContainerImage{Image: "registry.invalid/demo:3.0.0-cart", Earlier: []string{"registry.invalid/demo:2.2.0-cart"}}
+	for workload, want := range map[string]string{"cart": "2.2.0 -> 3.0.0", "web": "2.2.0-cart -> 3.0.0-cart"} {
+		if got := versionOf(image, workload); got != want {
+			t.Errorf("got the version %q for %s, want %q", got, workload, want)
+		}
+	}
+}
+
+func TestAdoptedDatabaseHasFailedWithItsServer(t *testing.T) {
+	s := summary{
+		HealthReport: arm.HealthReport{Health: arm.HealthDegraded, Reason: "It uses Deployment db, which has failed"},
+		server:       arm.HealthReport{Health: arm.HealthFailed, Reason: "container db cannot start"},
+	}
+	if got := s.text(); strings.Contains(got, arm.HealthDegraded) || !strings.Contains(got, s.server.Reason) {
+		t.Errorf("got %q, want the health and the reason of the server", got)
+	}
+}

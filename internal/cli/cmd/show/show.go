@@ -58,6 +58,8 @@ type summary struct {
 	knowsTeam bool
 	// object is the workload or the Recipe that the resource represents, or zero.
 	object arm.Owner
+	// server is the health of the workload that runs an adopted database, or zero.
+	server arm.HealthReport
 }
 
 // NewCommand returns radial show.
@@ -175,6 +177,10 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	holder := id
 	if server, isDatabase := cp.Names.ServerOf(ctx, id); isDatabase {
 		holder = server.ParsedID
+		own, _ := cp.API.Health(ctx, client.HealthQuery{ID: holder}, "") // Without it, the Recipe's reason names the server.
+		if len(own.Value) > 0 {
+			s.server = own.Value[0]
+		}
 	}
 	objects, err := cp.API.Objects(ctx, holder)
 	if s.Objects, s.Skipped = objects.Objects, objects.Skipped; err != nil {
@@ -200,6 +206,11 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 }
 
 func (s summary) text() string {
+	// An adopted database and its server are one thing to a person, as in the graph.
+	if s.server.Health == arm.HealthFailed && s.Health != arm.HealthFailed {
+		s.Health, s.Reason = s.server.Health, s.server.Reason
+	}
+
 	fields := append(s.identityFields(),
 		"Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
 		"Group", s.Group, "Team", s.teamText(), "Health", healthText(s.Health, s.Stopped), "Reason", s.Reason,
@@ -207,7 +218,7 @@ func (s summary) text() string {
 	text := ui.Fields(slices.Concat(fields, s.overviewFields(), s.databaseFields(), s.clientFields())...) + s.backupsText()
 	members, podTable := ui.NewTable("MEMBER", "KIND", "HEALTH", "VERSION", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
 	for _, m := range s.Members {
-		members.Add(m.Name, ui.KindOf(m.Type, m.Owner), m.Health, versionOf(m.Image), ui.OneLine(cmp.Or(m.Reason, m.Detail)))
+		members.Add(m.Name, ui.KindOf(m.Type, m.Owner), m.Health, versionOf(m.Image, m.Name), ui.OneLine(cmp.Or(m.Reason, m.Detail)))
 	}
 	for _, o := range s.Objects {
 		if o.Pod != nil {
