@@ -30,11 +30,8 @@ func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
 		if !o.ShowsHealth(term) {
 			n.Health, n.HealthReason = "", ""
 		}
-		if o.Radius {
-			n.Application = ""
-			n.Namespace, n.Owner = "", ""
-		}
 	}
+	o.Trim(nodes)
 
 	v := View{Data: arm.Graph{Resources: OrEmpty(nodes)}, Watch: WatchHints{Graph: &o}}
 	switch {
@@ -45,6 +42,17 @@ func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
 		v.Text, v.LineColor = TreeText(o.Root, nodes), treeColor
 	}
 	return v
+}
+
+// Trim clears the fields of the nodes that Radius' format lacks, if that format is selected.
+func (o GraphOptions) Trim(nodes []arm.GraphResource) {
+	if !o.Radius {
+		return
+	}
+	for i := range nodes {
+		nodes[i].Application = ""
+		nodes[i].Namespace, nodes[i].Owner = "", ""
+	}
 }
 
 func (o GraphOptions) omits(n arm.GraphResource) bool {

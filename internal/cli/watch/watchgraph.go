@@ -24,6 +24,8 @@ type watchedGraph struct {
 }
 
 func (g *watchedGraph) apply(e arm.GraphEvent) {
+	g.Trim(e.Resources) // A field that is not shown must not count as a change.
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.replica.Apply(e)
