@@ -42,7 +42,7 @@ func (res *Resolver) namespaces(ctx context.Context, r Resource) (all []string) 
 	return slices.Compact(slices.Sorted(slices.Values(all)))
 }
 
-// isIn reports whether a resource belongs to a namespace. What Kubernetes objects have asked for belongs to theirs, which a long list can
+// isIn reports whether a resource belongs to a namespace. A requested resource is in the namespace of its owner, which a long list can
 // tell without reading any cluster.
 func (res *Resolver) isIn(ctx context.Context, r Resource, namespace string) bool {
 	var requesting []string

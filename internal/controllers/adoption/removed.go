@@ -11,7 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/controllers/pairing"
 )
 
-// While the resource of a deleted Recipe waits for approval, the Recipe's record stands for it, so its workloads restart and roll out.
+// While the resource of a deleted Recipe waits for approval, the Recipe's record replaces it, so its workloads restart and roll out.
 
 // findRemoved returns the record of the last Recipe with a name, or nil. A later namespace of the same name has none.
 func (r *Reconciler) findRemoved(ctx context.Context, key types.NamespacedName) (*radapp.Recipe, error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-// Where an environment requires approval, a move is found before it is made, and the undeletion that reverses one is told from others.
+// Where an environment requires approval, a move is found before it is made, and an undeletion that reverses one is recognized.
 
 // reversibleFor is how long after an unapproved loss its undeletion needs no approval. Later, it would displace too much.
 const reversibleFor = 24 * time.Hour
@@ -97,7 +97,7 @@ func (s State) PredictDatabase(earlier, next string, now time.Time) []string {
 	return nil
 }
 
-// SummarizeEmptyStart is the summary of a move that no preview describes. The zero id stands for an existing server.
+// SummarizeEmptyStart is the summary of a move that no preview describes. The zero id means an existing server.
 func SummarizeEmptyStart(next, from core.ID) string {
 	if from.Equal(next) {
 		return "starts empty, although its namespace had used data before it was deleted"

@@ -196,7 +196,7 @@ func (o *Object) readIngress(i *networkingv1.Ingress) {
 	add(i.Spec.DefaultBackend, "")
 }
 
-// tlsHosts returns the hosts for which an Ingress has a certificate. The empty host stands for all.
+// tlsHosts returns the hosts for which an Ingress has a certificate. The empty host matches every host.
 func tlsHosts(i *networkingv1.Ingress) map[string]bool {
 	hosts := map[string]bool{}
 	for _, tls := range i.Spec.TLS {

@@ -47,7 +47,7 @@ func (r *Record) Objects() (all []core.ID) {
 	return all
 }
 
-// RefOf returns the name of the object that a [core.KubernetesID] stands for.
+// RefOf returns the name of the object that a [core.KubernetesID] identifies.
 func RefOf(id core.ID) (r Ref) {
 	r.Cluster, r.Name = strings.ToLower(id.Plane.Name), id.Name()
 	if len(id.Scopes) > 0 {

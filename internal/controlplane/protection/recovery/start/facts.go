@@ -32,7 +32,7 @@ func (f *Fact[T]) Gather(ctx context.Context) error {
 
 // Facts describes a resource or a stack before its run.
 type Facts struct {
-	// Existing means that the resource stands for an existing server. New means that no run has given it objects that could have
+	// Existing means that the resource describes an existing server. New means that no run has given it objects that could have
 	// replaced its earlier volumes.
 	Existing, New, Stack bool
 	Requester            Fact[Requester]
