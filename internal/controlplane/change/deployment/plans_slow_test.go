@@ -421,11 +421,12 @@ func TestRefreshThatWouldDeleteWaitsForApproval(t *testing.T) {
 	if _, exists := w.snapshot()["configmap "+w.namespace+"/db-to-a"]; !exists {
 		t.Fatal("the refresh has not waited")
 	}
+	// The server starts the refresh after it has answered the approval, and looks idle in between.
 	w.approveAll()
-	w.settle()
-	if _, exists := w.snapshot()["configmap "+w.namespace+"/db-to-b"]; !exists {
-		t.Error("the approved refresh has not run")
-	}
+	wait.For(t, "the approved refresh has run", func() error {
+		_, exists := w.snapshot()["configmap "+w.namespace+"/db-to-b"]
+		return wait.Unless(exists, "its ConfigMap is missing")
+	})
 }
 
 func (p *plane) waitingPlans() []wire.Plan {
