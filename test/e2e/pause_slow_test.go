@@ -79,7 +79,8 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 	}
 	i.mustRun(t, "server", "restore", "--from", backup, "--store", "sqlite:"+file)
 	i.mustRun(t, "dev", "start", "--detach")
-	shop.kubectl("annotate", lost, "--overwrite", "radapp.io/recovery-deadline=2020-01-01T00:00:00Z")
+	const overdue = "2020-01-01T00:00:00Z"
+	shop.kubectl("annotate", lost, "--overwrite", "radapp.io/recovery-deadline="+overdue)
 
 	// A release goes on, and everything else is refused.
 	newer.kubectl("wait", "--for=condition=Paused", "recipe/db", "--timeout=2m")
@@ -106,6 +107,14 @@ func TestRestoredStorePausesUntilItIsResumed(t *testing.T) {
 	i.mustRun(t, "env", "create", "newer", "--from", "default", "--allow-namespace", "newer")
 	shop.wantText(shop.kubectl("get", lost), "Retain")
 	i.mustRun(t, "store", "resume", "--force")
+
+	// The window has ended during the pause, so the expiry is announced first.
+	wait.For(t, "the window is extended", func() error {
+		got := shop.kubectl("get", lost, "-o", `jsonpath={.metadata.annotations.radapp\.io/recovery-deadline}`)
+		return wait.Unless(got != overdue, "the deadline is %s", got)
+	})
+	shop.wantText(shop.kubectl("get", lost), "Retain")
+	shop.kubectl("annotate", lost, "--overwrite", "radapp.io/recovery-deadline="+overdue)
 	shop.kubectl("wait", "--for=delete", lost, "--timeout=2m")
 
 	shop.wantText(i.mustRun(t, apply("former", "false")...), "0 deleted, 1 detached")
