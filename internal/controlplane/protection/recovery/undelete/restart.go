@@ -196,8 +196,8 @@ func (r *Operation) stopForRestart(ctx context.Context, from *record.Record, e s
 	if err := r.stopWorkloads(ctx, e.restarted); err != nil {
 		return err
 	}
-	for _, v := range e.returning {
-		r.data.Clusters.AwaitRelease(ctx, v)
+	for i, v := range e.returning {
+		e.returning[i] = r.data.Clusters.AwaitRelease(ctx, v) // Only a volume that was read as released can be bound again.
 		if ctx.Err() != nil {
 			return r.data.Clusters.Open[v.Cluster].Failed(ctx.Err(), "wait for the pods of PVC %s to end", v.ClaimRef())
 		}
