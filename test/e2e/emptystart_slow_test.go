@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -106,14 +107,17 @@ func (s site) testRenamedChart() {
 	s.release("name=store")
 	plan := s.awaitStall("store-db", "revert the change", "continues: shop-db", "radial recovery undelete shop-db")
 	s.wantData(1, data)
-	why := s.i.run(s.T, "why", "deployment/store-web", "-n", s.name, "--kubeconfig", filepath.Join(s.i.dir, "kubeconfig"))
-	s.wantText(why.out, "keep the data as the message says")
+	wait.For(s.T, "the cause of the hold", func() error {
+		why := s.i.run(s.T, "why", "deployment/store-web", "-n", s.name, "--kubeconfig", filepath.Join(s.i.dir, "kubeconfig"))
+		return wait.Unless(strings.Contains(why.out, "keep the data as the message says"), "got %s", why.out)
+	})
 
 	if a := s.helm("rollback", "app", "1", "--wait"); a.code != 0 {
 		s.Fatalf("helm rollback: %s", a.err)
 	}
 	s.awaitServing("shop")
 	s.awaitPlanState(plan, arm.PlanSuperseded)
+	s.volumes(1)
 
 	s.release("name=store")
 	plan = s.awaitStall("store-db")
@@ -238,15 +242,18 @@ func (s site) testApprovedEmptyNamespace() {
 	if result := wait.Receive(s.T, "the undeletion", undeleted); result.code != 0 {
 		s.Fatal(result.err)
 	}
-	s.wantData(1, data)
+	wait.For(s.T, "the Recipe's Secret has the earlier password", func() error {
+		got := s.read(1)
+		return wait.Unless(maps.Equal(got, data), "got the data %q, want %q", got, data)
+	})
 }
 
 func (s site) testLaterTeam() {
 	s.configure("--namespace", s.name+"-own") // A team cannot have the namespace of its environment.
 	earlier, entry := s.recreateNamespace()
-	s.i.mustRun(s.T, "team", "create", s.name, "-e", s.name, "--member", "group:later")
+	s.i.mustRun(s.T, "team", "create", s.name, "-e", s.name, "--member", "group:later", "--use-existing")
 	s.i.kubectl(s.T, fmt.Sprintf("{apiVersion: radapp.io/v1, kind: Recipe, metadata: {name: orders}, "+
-		"spec: {type: %s, environment: %s, secretName: db-client}}", postgreSQL, s.name), "-n", s.name, "apply", "-f", "-")
+		"spec: {type: %s, environment: %s, secretName: orders-client}}", postgreSQL, s.name), "-n", s.name, "apply", "-f", "-")
 	s.kubectl("wait", "--for=condition=Ready", "recipe/orders", "--timeout=2m")
 	if text := s.kubectl("get", "recipe", "orders", "-o", "yaml"); strings.Contains(text, "data of db") {
 		s.Errorf("the Recipe names the data of an earlier team: %s", text)

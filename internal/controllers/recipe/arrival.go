@@ -50,10 +50,19 @@ func (p *pass) resourceIsProvisioned(ctx context.Context) bool {
 func arrivalOf(recipe *radapp.Recipe, live []radapp.Recipe, newest revision) arm.Arrival {
 	arrival := arm.Arrival{Created: recipe.CreationTimestamp.Time}
 	staying := slices.Clone(newest.recipes)
+
+	// A rollback brings the earlier Recipe back before it deletes the waiting one. That must not look like an addition.
+	var alternatives []radapp.Recipe
+	if recipe.WaitsToStartEmpty() && newest.drops(recipe) {
+		alternatives, staying = staying, nil
+	}
+
 	for _, other := range live {
-		if other.DeletionTimestamp != nil || newest.drops(&other) {
+		switch {
+		case other.Name == recipe.Name:
+		case other.DeletionTimestamp != nil, newest.drops(&other), slices.ContainsFunc(alternatives, isNamed(other.Name)):
 			arrival.Dropped = append(arrival.Dropped, other.Name)
-		} else {
+		default:
 			staying = append(staying, other)
 		}
 	}

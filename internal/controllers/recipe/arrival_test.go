@@ -29,6 +29,9 @@ func TestArrivalSaysWhichRecipesStayAndGo(t *testing.T) {
 	recovers := func(r *radapp.Recipe) {
 		r.Spec.Parameters = &runtime.RawExtension{Raw: []byte(`{"restoreFrom":"folder"}`)}
 	}
+	waits := func(r *radapp.Recipe) {
+		r.Status.Conditions = []metav1.Condition{{Type: radapp.ConditionStalled, Reason: radapp.ReasonWaitingForApproval}}
+	}
 
 	type recipes = []radapp.Recipe
 	added, old := of("shop", "new"), of("shop", "old")
@@ -45,6 +48,11 @@ func TestArrivalSaysWhichRecipesStayAndGo(t *testing.T) {
 		"not created yet":  {added, nil, recipes{old, added}, nil, arm.Arrival{Declared: []string{"old"}}},
 		"a renamed hook":   {added, recipes{of("", "old", hook)}, recipes{added}, recipes{old}, arm.Arrival{Dropped: []string{"old"}}},
 		"a foreign hook":   {added, recipes{of("", "old", hook)}, recipes{added}, nil, arm.Arrival{Declared: []string{"old"}}},
+		"rolled back":      {of("shop", "new", waits), recipes{old}, recipes{old}, nil, arm.Arrival{Dropped: []string{"old"}}},
+		"both kept":        {of("shop", "new", waits), recipes{old}, recipes{old, added}, nil, arm.Arrival{Declared: []string{"old"}}},
+		"a hook that is rolled back": {
+			of("", "new", hook, waits), recipes{of("", "old", hook)}, recipes{old}, recipes{added}, arm.Arrival{Dropped: []string{"old"}},
+		},
 		"continued by a third": {
 			added, recipes{old}, recipes{added, of("shop", "heir", continuesOld)}, nil,
 			arm.Arrival{Dropped: []string{"old"}, Declared: []string{"heir", "old"}},

@@ -39,7 +39,8 @@ func (v revision) drops(r *radapp.Recipe) bool {
 	return helmstorage.ReleaseOf(r) == v.release
 }
 
-// readRevision returns the newest revision of the Recipe's release, if that declares the Recipe. live has the Recipes of its namespace.
+// readRevision returns the newest revision of the Recipe's release, if that declares or drops the Recipe. live has the Recipes of its
+// namespace.
 func (p *pass) readRevision(ctx context.Context, live []radapp.Recipe) (revision, error) {
 	releases, err := p.possibleReleases(ctx)
 	if err != nil {
@@ -51,7 +52,7 @@ func (p *pass) readRevision(ctx context.Context, live []radapp.Recipe) (revision
 		if err != nil {
 			return revision{}, err
 		}
-		if slices.ContainsFunc(v.recipes, isNamed(p.recipe.Name)) {
+		if slices.ContainsFunc(v.recipes, isNamed(p.recipe.Name)) || v.drops(p.recipe) {
 			return v, nil
 		}
 	}
