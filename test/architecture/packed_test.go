@@ -24,12 +24,18 @@ const (
 )
 
 func TestNewLinesAreNotPacked(t *testing.T) {
-	if exec.Command("git", "cat-file", "-e", styleBase).Run() != nil {
-		t.Skip("the history does not have 0.4.0: use a full clone, or run git fetch --unshallow")
+	checkLinesSince(t, styleBase, packedForms)
+}
+
+// checkLinesSince applies a rule to the lines that were added or changed after a commit.
+func checkLinesSince(t *testing.T, base string, rule styleRule) {
+	t.Helper()
+	if exec.Command("git", "cat-file", "-e", base).Run() != nil {
+		t.Skipf("the history does not have the commit %s: use a full clone, or run git fetch --unshallow", base)
 	}
 
 	added := addedLines(git(t, "diff", "--unified=0", "--find-renames", "--ignore-all-space", "--no-prefix", "--no-color",
-		"--no-ext-diff", styleBase, "--", "*.go"))
+		"--no-ext-diff", base, "--", "*.go"))
 	untracked := strings.Split(git(t, "ls-files", "--others", "--exclude-standard", "--", "*.go"), "\n")
 
 	for _, name := range goFiles(t) {
@@ -40,9 +46,9 @@ func TestNewLinesAreNotPacked(t *testing.T) {
 			continue
 		}
 
-		for _, form := range packedForms(t, name, source) {
-			if allNew || slices.Contains(added[name], form.line) {
-				t.Errorf("%s:%d: %s", name, form.line, form.message)
+		for _, found := range findings(t, name, source, rule) {
+			if allNew || slices.Contains(added[name], found.line) {
+				t.Errorf("%s:%d: %s", name, found.line, found.message)
 			}
 		}
 	}
@@ -84,12 +90,17 @@ func addedLines(diff string) map[string][]int {
 	return added
 }
 
-type packedForm struct {
+// finding is a form that the style forbids.
+type finding struct {
 	line    int
 	message string
 }
 
-func packedForms(t *testing.T, name, source string) (forms []packedForm) {
+// styleRule calls found for each form in a file that it forbids.
+type styleRule func(file *ast.File, found func(at token.Pos, message string))
+
+// findings applies a rule to a file, unless that is generated.
+func findings(t *testing.T, name, source string, rule styleRule) (all []finding) {
 	t.Helper()
 	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, name, source, parser.ParseComments|parser.SkipObjectResolution)
@@ -100,9 +111,13 @@ func packedForms(t *testing.T, name, source string) (forms []packedForm) {
 		return nil
 	}
 
-	found := func(at token.Pos, message string) {
-		forms = append(forms, packedForm{positions.Position(at).Line, message})
-	}
+	rule(file, func(at token.Pos, message string) {
+		all = append(all, finding{positions.Position(at).Line, message})
+	})
+	return slices.Compact(all)
+}
+
+func packedForms(file *ast.File, found func(at token.Pos, message string)) {
 	for node := range ast.Preorder(file) {
 		switch n := node.(type) {
 		case *ast.IfStmt:
@@ -125,7 +140,6 @@ func packedForms(t *testing.T, name, source string) (forms []packedForm) {
 			}
 		}
 	}
-	return slices.Compact(forms)
 }
 
 // usesResultOf reports whether a condition reads something that the statement assigns.
@@ -140,12 +154,7 @@ func usesResultOf(condition ast.Expr, statement ast.Stmt) bool {
 		assigned = append(assigned, types.ExprString(s.X))
 	}
 
-	for node := range ast.Preorder(condition) {
-		if e, ok := node.(ast.Expr); ok && slices.Contains(assigned, types.ExprString(e)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(assigned, func(name string) bool { return reads(condition, name) })
 }
 
 func TestPackedFormsAreRecognized(t *testing.T) {
@@ -163,12 +172,12 @@ func TestPackedFormsAreRecognized(t *testing.T) {
 		"f(a || b && c)":                    mixedOperators,
 		"f(a || (b && c), a && (b || c))":   "",
 	} {
-		var want []packedForm
+		var want []finding
 		if message != "" {
-			want = []packedForm{{2, message}}
+			want = []finding{{2, message}}
 		}
 
-		if got := packedForms(t, "a.go", "package a\nfunc f() { "+statement+" }"); !slices.Equal(got, want) {
+		if got := findings(t, "a.go", "package a\nfunc f() { "+statement+" }", packedForms); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", statement, got, want)
 		}
 	}
