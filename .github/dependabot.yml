@@ -21,6 +21,6 @@ updates:
       dashboard:
         patterns: ["*"]
   - package-ecosystem: github-actions
-    directories: [/, /.github/actions/setup]
+    directories: [/, /.github/actions/*]
     schedule:
       interval: monthly

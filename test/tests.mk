@@ -77,8 +77,8 @@ test-slow: ## Run the tests that the gate leaves out: make test-ci and make test
 	@$(MAKE) --no-print-directory -k -j1 test-ci test-long
 
 .PHONY: test-ci
-test-ci: ci-programs ## Run all slow tests except those of test/long.txt
-	@$(start); $(call run-parts,1,ci-main); $(call run-parts,2,ci-webhook ci-postgresql ci-dashboard); $(summary)
+test-ci: ci-programs ## Run all slow tests except those of test/long.txt, or one SLOW_PART of them
+	@$(start); $(call run-parts,1,ci-main); $(if $(CI_AFTER),$(call run-parts,2,$(CI_AFTER));) $(summary)
 
 # The real node runs alone, because it changes the machine's network.
 .PHONY: test-long
@@ -112,6 +112,16 @@ browser:
 .PHONY: released
 released:
 	@for commit in $(RELEASES); do tools/build-release.sh $$commit $(BIN)/released/$$commit || exit 1; done
+
+# cache-key FILES COMMITS is a checksum of the sources of some programs, and of the compiler with its flags.
+cache-key = $$({ go version; echo '$(GOFLAGS) $(sort $(2))'; sha256sum $(sort $(1)); } | sha256sum | cut -c1-32)
+
+# The workflows cache the programs that few changes affect under these keys.
+.PHONY: cache-keys
+cache-keys:
+	@echo "kubernetes=$(call cache-key,$(DEVCLUSTER_SOURCES))"
+	@echo "tools=$(call cache-key,Makefile $(wildcard tools/helm/go.* tools/registry/go.*))"
+	@echo "releases=$(call cache-key,tools/build-release.sh,$(RELEASES))"
 
 # These packages test Radial's main job. Their tests with the tag integration may need only the programs of the demo.
 MAIN_JOB := ./internal/controllers/adoption ./test/e2e ./internal/controllers/recipe ./test/chart
@@ -151,16 +161,32 @@ gate-dashboard:
 gate-browser:
 	@$(call in-browser,npx playwright test --grep @gate)
 
-# slow-tests FLAGS runs the slow tests of the main module without those of test/long.txt, or only those.
-slow-tests = $(call part,main) $(RETRY) -tags=$(SLOW_TAGS) -only=slow -long=test/long.txt $(1) $(LONGEST_SLOW) ./... \
-	-- $(GO_TEST_FLAGS) $(TESTFLAGS)
+# slow-tests ARGUMENTS runs the slow tests of some packages without those of test/long.txt, or only those.
+slow-tests = $(call part,main) $(RETRY) -tags=$(SLOW_TAGS) -only=slow -long=test/long.txt $(1) -- $(GO_TEST_FLAGS) $(TESTFLAGS)
+
+# SLOW_PART names the packages that make test-ci runs, and the targets that follow them. A package that runs twice does so within one
+# part, because each run skips tests that the other has. A new package belongs to the part other.
+SLOW_PART := all
+
+packages.all           = $(LONGEST_SLOW) ./...
+after.all              = ci-webhook ci-postgresql ci-dashboard
+packages.upgrades      = ./test/released ./cmd/radial-server
+packages.installations = ./test/e2e ./test/chart
+after.installations    = ci-dashboard
+packages.controllers   = ./internal/controllers/adoption ./test/promises ./test/promises/twin
+after.controllers      = ci-webhook
+packages.other         = -except='$(packages.upgrades) $(packages.installations) $(packages.controllers)' $(packages.all)
+after.other            = ci-postgresql
+
+CI_PACKAGES = $(or $(packages.$(SLOW_PART)),$(error SLOW_PART must be upgrades, installations, controllers or other))
+CI_AFTER    = $(after.$(SLOW_PART))
 
 # These browser tests check what the dashboard shows to whom.
 CI_BROWSER_TESTS := access.spec
 
 .PHONY: ci-main ci-webhook ci-postgresql ci-dashboard
 ci-main:
-	@$(call slow-tests)
+	@$(call slow-tests,$(CI_PACKAGES))
 ci-webhook:
 	@$(call on-older-kubernetes,-run='$(WEBHOOK_TESTS)')
 ci-postgresql:
@@ -170,7 +196,7 @@ ci-dashboard:
 
 .PHONY: long-main long-older-kubernetes long-devcluster long-dashboard long-real-node
 long-main:
-	@$(call slow-tests,-only-long)
+	@$(call slow-tests,-only-long $(packages.all))
 long-older-kubernetes:
 	@$(call on-older-kubernetes,-run='$(OLDER_TESTS)')
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.

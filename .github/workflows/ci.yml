@@ -11,6 +11,11 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        # A test in tools/testrun proves that these parts add up to .ci/run without an argument.
+        part: [check, test, integration, slow-upgrades, slow-installations, slow-controllers, slow-other]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests install Debian's packages, and give the pods of the bundled databases their own namespaces.
@@ -22,5 +27,19 @@ jobs:
         with:
           fetch-depth: 0 # The tests build the releases from the history.
           persist-credentials: false
-      - uses: ./.github/actions/setup
-      - run: .ci/run
+      - id: setup
+        uses: ./.github/actions/setup
+        with:
+          go-cache: "false"
+      # The first job that ends saves a cache. The checks and the tests compile different things, so each kind has its own.
+      - if: github.ref_type != 'tag'
+        uses: actions/cache@v4
+        with:
+          path: |
+            ~/go/pkg/mod
+            ~/.cache/go-build
+            ~/.cache/staticcheck
+          key: go-${{ matrix.part == 'check' && 'checks' || 'tests' }}-${{ steps.setup.outputs.go-version }}-${{ hashFiles('**/go.sum') }}
+      - if: github.ref_type != 'tag' && matrix.part != 'check'
+        uses: ./.github/actions/cached-programs
+      - run: .ci/run ${{ matrix.part }}

@@ -33,46 +33,53 @@ type options struct {
 }
 
 func main() {
-	var o options
-	flag.StringVar(&o.results, "results", "", "the directory of the saved results; without it, the summary is printed at once")
-	flag.StringVar(&o.part, "part", "main", "the name of this part of the tier")
-	flag.BoolVar(&o.report, "report", false, "print the summary of the saved results instead of running tests")
-	flag.Func("shared-cluster", "start the shared cluster of this `name` (may be repeated)", func(name string) error {
-		o.sharedClusters = append(o.sharedClusters, clustertest.Shared(name))
-		return nil
-	})
-	flag.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "the number of packages that run at once")
-	flag.StringVar(&o.tags, "tags", "", "the build tags")
-	flag.StringVar(&o.onlyTag, "only", "", "run only the tests in files that need this tag")
-	flag.Func("except", "leave out these `packages`, separated by spaces", func(list string) error {
-		o.except = append(o.except, strings.Fields(list)...)
-		return nil
-	})
-	flag.Func("skip", "leave out these `tests`, separated by spaces", func(list string) error {
-		o.skip = strings.Fields(list)
-		return nil
-	})
-	flag.Func("long", "with -only, leave out the tests that this `file` lists", func(file string) (err error) {
-		o.long, err = readLong(file)
-		return err
-	})
-	flag.BoolVar(&o.onlyLong, "only-long", false, "run the tests of -long, and no others")
-	flag.Func("flaky", "run a failed test once more, alone, if this `file` lists it", func(file string) (err error) {
-		o.flaky, err = readFlaky(file)
-		return err
-	})
-	flag.StringVar(&o.skipList, "skips", "", "fail the summary for a skip that this file does not list")
-	flag.StringVar(&o.lacks, "without", "", "what this machine lacks, as the headings of -skips name it, separated by spaces")
-	flag.Parse()
-	o.packages = flag.Args()
-	if i := slices.Index(o.packages, "--"); i >= 0 {
-		o.packages, o.flags = o.packages[:i], o.packages[i+1:]
-	}
+	o := parseOptions(os.Args[1:])
 	o.out = os.Stdout
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "testrun:", err)
 		os.Exit(1)
 	}
+}
+
+// parseOptions reads the command line, and exits if that is invalid.
+func parseOptions(args []string) (o options) {
+	flags := flag.NewFlagSet("testrun", flag.ExitOnError)
+	flags.StringVar(&o.results, "results", "", "the directory of the saved results; without it, the summary is printed at once")
+	flags.StringVar(&o.part, "part", "main", "the name of this part of the tier")
+	flags.BoolVar(&o.report, "report", false, "print the summary of the saved results instead of running tests")
+	flags.Func("shared-cluster", "start the shared cluster of this `name` (may be repeated)", func(name string) error {
+		o.sharedClusters = append(o.sharedClusters, clustertest.Shared(name))
+		return nil
+	})
+	flags.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "the number of packages that run at once")
+	flags.StringVar(&o.tags, "tags", "", "the build tags")
+	flags.StringVar(&o.onlyTag, "only", "", "run only the tests in files that need this tag")
+	flags.Func("except", "leave out these `packages`, separated by spaces", func(list string) error {
+		o.except = append(o.except, strings.Fields(list)...)
+		return nil
+	})
+	flags.Func("skip", "leave out these `tests`, separated by spaces", func(list string) error {
+		o.skip = strings.Fields(list)
+		return nil
+	})
+	flags.Func("long", "with -only, leave out the tests that this `file` lists", func(file string) (err error) {
+		o.long, err = readLong(file)
+		return err
+	})
+	flags.BoolVar(&o.onlyLong, "only-long", false, "run the tests of -long, and no others")
+	flags.Func("flaky", "run a failed test once more, alone, if this `file` lists it", func(file string) (err error) {
+		o.flaky, err = readFlaky(file)
+		return err
+	})
+	flags.StringVar(&o.skipList, "skips", "", "fail the summary for a skip that this file does not list")
+	flags.StringVar(&o.lacks, "without", "", "what this machine lacks, as the headings of -skips name it, separated by spaces")
+	_ = flags.Parse(args) // The flag set exits on an error.
+
+	o.packages = flags.Args()
+	if i := slices.Index(o.packages, "--"); i >= 0 {
+		o.packages, o.flags = o.packages[:i], o.packages[i+1:]
+	}
+	return o
 }
 
 func run(o options) (err error) {

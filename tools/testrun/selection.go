@@ -8,6 +8,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -103,7 +104,7 @@ func (s suite) selectTagged(ctx context.Context, packages []listedPackage) (sele
 	if err != nil {
 		return selected, err
 	}
-	if err := s.long.checkAgainst(tests); err != nil {
+	if err := s.checkLong(ctx, tests); err != nil {
 		return selected, err
 	}
 
@@ -122,6 +123,31 @@ func (s suite) selectTagged(ctx context.Context, packages []listedPackage) (sele
 		return selected, fmt.Errorf("no test with the tag %s is selected", s.onlyTag)
 	}
 	return selected, nil
+}
+
+// checkLong checks the whole list of long tests, also if the suite has only some of their packages.
+func (s suite) checkLong(ctx context.Context, known map[string][]string) error {
+	s.packages = nil
+	for dir := range s.long {
+		if known[dir] == nil {
+			s.packages = append(s.packages, "./"+dir)
+		}
+	}
+	if len(s.packages) == 0 {
+		return s.long.checkAgainst(known)
+	}
+
+	packages, err := s.list(ctx)
+	if err != nil {
+		return err
+	}
+
+	tests, err := s.testsThatNeed(ctx, packages, s.onlyTag)
+	if err != nil {
+		return fmt.Errorf("check the list of long tests: %w", err)
+	}
+	maps.Copy(tests, known)
+	return s.long.checkAgainst(tests)
 }
 
 // pattern returns the value of -run or -skip that matches exactly the given tests and subtests.

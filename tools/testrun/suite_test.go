@@ -4,6 +4,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -143,6 +144,22 @@ func TestListLeavesOutNoNamesakeInAnotherPackage(t *testing.T) {
 
 	if err := run(o); err != nil || !strings.Contains(out.String(), "b TestLong") || strings.Contains(out.String(), "a TestLong") {
 		t.Errorf("got %v, want only the TestLong of b in:\n%s", err, &out)
+	}
+}
+
+func TestWholeListIsCheckedWhenOnlySomePackagesRun(t *testing.T) {
+	for want, long := range map[string]longTests{
+		"<nil>":                                {"b": {"TestLong"}},
+		"b TestRenamed, which is no slow test": {"b": {"TestRenamed"}},
+		"./moved does not exist":               {"moved": {"TestLong"}},
+	} {
+		s := suite{tags: "slow", onlyTag: "slow", long: long}
+		s.useModule(t, io.Discard, map[string]string{"a/slow_test.go": slowSample, "b/slow_test.go": slowSample})
+		s.packages = []string{"./a"}
+
+		if _, err := s.selectTests(t.Context()); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the list %v gives %v, want %q", long, err, want)
+		}
 	}
 }
 

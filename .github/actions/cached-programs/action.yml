@@ -1,0 +1,25 @@
+name: Cached programs
+description: Restores the tests' programs that few changes affect, each under a checksum of its sources, and saves them after the job.
+runs:
+  using: composite
+  steps:
+    - id: keys
+      run: make --silent cache-keys >>"$GITHUB_OUTPUT"
+      shell: bash
+    - uses: actions/cache@v4
+      with:
+        path: bin/devcluster
+        key: kubernetes-${{ steps.keys.outputs.kubernetes }}
+    - uses: actions/cache@v4
+      with:
+        path: |
+          bin/helm
+          bin/registry
+        key: tools-${{ steps.keys.outputs.tools }}
+    - uses: actions/cache@v4
+      with:
+        path: bin/released
+        key: releases-${{ steps.keys.outputs.releases }}
+    # A restored program is older than the checkout, so make would build it again.
+    - run: touch --no-create bin/devcluster bin/helm bin/registry
+      shell: bash
