@@ -9,7 +9,7 @@ RELEASES  := $(notdir $(wildcard cmd/radial-server/testdata/released/*))
 # TEST_TIMEOUT ends a package that hangs. The slow tests of test/e2e start whole installations, which takes over half an hour
 # beside the other packages. So do the tests of test/operate, and test/released grows with each release.
 TEST_ENV     := RADIAL_BIN=$(BIN)
-TEST_TIMEOUT ?= $(if $(filter race fault ci-main long-main long-real-node test-realnode,$@),90m,25m)
+TEST_TIMEOUT ?= $(if $(filter race fault ci-main long-main long-changed long-real-node test-realnode,$@),90m,25m)
 FUZZTIME     ?= 30s
 SOAKTIME     ?= 20m
 PROMISESTIME ?= 10m
@@ -89,6 +89,15 @@ test-long: slow-programs aws ## Run the slow tests that CI leaves out; as root t
 	[ -d $(BIN)/older-kubernetes ] || echo "NOT TESTED: Kubernetes $(OLDER_KUBERNETES), which needs micromamba and conda-forge." \
 	  "Its tests ran on the development cluster instead, with the webhook."; \
 	$(summary)
+
+# The programs take long to build, so that waits until a test is known to need them.
+.PHONY: test-long-changed
+test-long-changed: testrun ## Run the tests of test/long.txt that belong to what has changed since BASE (main); LIST=1 only names them
+	@tests=$$($(call slow-tests,-list $(CHANGED_LONG_TESTS))) || exit 1; \
+	echo "$${tests:-No test of test/long.txt belongs to what has changed since $(BASE).}"; \
+	[ -n "$$tests" ] && [ "$(LIST)" != 1 ] || exit 0; \
+	$(start); $(call run-parts,1,slow-programs aws); [ -z "$$failed" ] || exit 1; \
+	$(call run-parts,1,long-changed); $(summary)
 
 .PHONY: test-programs
 test-programs: core-programs $(BIN)/devcluster $(BIN)/helm $(BIN)/registry testrun postgresql browser
@@ -194,9 +203,13 @@ ci-postgresql:
 ci-dashboard:
 	@$(call in-browser,npx playwright test --grep $(CI_BROWSER_TESTS) --grep-invert @gate)
 
-.PHONY: long-main long-older-kubernetes long-devcluster long-dashboard long-real-node
+CHANGED_LONG_TESTS = -only-long -changed-since='$(or $(BASE),$(error BASE is empty))' -covers=test/covers.txt $(packages.all)
+
+.PHONY: long-main long-changed long-older-kubernetes long-devcluster long-dashboard long-real-node
 long-main:
 	@$(call slow-tests,-only-long $(packages.all))
+long-changed:
+	@$(call slow-tests,$(CHANGED_LONG_TESTS))
 long-older-kubernetes:
 	@$(call on-older-kubernetes,-run='$(OLDER_TESTS)')
 # The development cluster sets GOGC itself only if it is empty, and its tests cover that.

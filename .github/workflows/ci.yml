@@ -43,3 +43,19 @@ jobs:
       - if: github.ref_type != 'tag' && matrix.part != 'check'
         uses: ./.github/actions/cached-programs
       - run: .ci/run ${{ matrix.part }}
+  long:
+    if: github.event_name == 'pull_request'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - uses: ./.github/actions/cached-programs
+      # BuildKit would be a container within a container.
+      - run: make test-long-changed BASE="origin/$GITHUB_BASE_REF" CONTAINERS=0

@@ -25,10 +25,10 @@ import (
 var errFailed = errors.New("tests failed")
 
 type options struct {
-	results, part   string
-	report          bool
-	sharedClusters  []clustertest.Shared
-	skipList, lacks string
+	results, part    string
+	report, listOnly bool
+	sharedClusters   []clustertest.Shared
+	skipList, lacks  string
 	suite
 }
 
@@ -47,6 +47,7 @@ func parseOptions(args []string) (o options) {
 	flags.StringVar(&o.results, "results", "", "the directory of the saved results; without it, the summary is printed at once")
 	flags.StringVar(&o.part, "part", "main", "the name of this part of the tier")
 	flags.BoolVar(&o.report, "report", false, "print the summary of the saved results instead of running tests")
+	flags.BoolVar(&o.listOnly, "list", false, "print the selected tests instead of running them")
 	flags.Func("shared-cluster", "start the shared cluster of this `name` (may be repeated)", func(name string) error {
 		o.sharedClusters = append(o.sharedClusters, clustertest.Shared(name))
 		return nil
@@ -67,6 +68,11 @@ func parseOptions(args []string) (o options) {
 		return err
 	})
 	flags.BoolVar(&o.onlyLong, "only-long", false, "run the tests of -long, and no others")
+	flags.StringVar(&o.changedSince, "changed-since", "", "with -only-long, run only the tests of what has changed since this `commit`")
+	flags.Func("covers", "with -changed-since, the `file` that names the folders that long tests cover", func(file string) (err error) {
+		o.covers, err = readCoverage(file)
+		return err
+	})
 	flags.Func("flaky", "run a failed test once more, alone, if this `file` lists it", func(file string) (err error) {
 		o.flaky, err = readFlaky(file)
 		return err
@@ -96,10 +102,22 @@ func run(o options) (err error) {
 	if o.jobs < 1 {
 		return errors.New("-jobs must be at least 1")
 	}
+	if o.changedSince != "" && !o.onlyLong {
+		return errors.New("-changed-since needs -only-long")
+	}
+
 	selected, err := o.selectTests(ctx)
 	if err != nil {
 		return err
 	}
+	if o.listOnly {
+		selected.print(o.out)
+		return nil
+	}
+	if o.onlyTag != "" && len(selected.fresh) == 0 {
+		return fmt.Errorf("no test with the tag %s is selected", o.onlyTag)
+	}
+
 	if err := o.compile(ctx, selected); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io"
 	"maps"
 	"path"
 	"path/filepath"
@@ -69,6 +70,22 @@ func (s selection) packages() []string {
 	return all
 }
 
+// print prints a line for each selected test, or for its package if that runs whole.
+func (s selection) print(out io.Writer) {
+	for _, importPath := range s.cacheable {
+		fmt.Fprintln(out, result{Package: importPath}.name())
+	}
+
+	for _, p := range s.fresh {
+		if len(p.run) == 0 {
+			fmt.Fprintln(out, result{Package: p.importPath}.name())
+		}
+		for _, test := range p.run {
+			fmt.Fprintln(out, result{Package: p.importPath, Test: test}.name())
+		}
+	}
+}
+
 // selectTests finds the tests of the suite, in the order of its packages.
 func (s suite) selectTests(ctx context.Context) (selection, error) {
 	packages, err := s.list(ctx)
@@ -108,6 +125,12 @@ func (s suite) selectTagged(ctx context.Context, packages []listedPackage) (sele
 		return selected, err
 	}
 
+	if s.changedSince != "" {
+		if s.long, err = s.changedLongTests(ctx); err != nil {
+			return selected, err
+		}
+	}
+
 	for _, p := range packages {
 		run, skip := tests[p.relativeDir()], s.long[p.relativeDir()]
 		if s.onlyLong {
@@ -117,10 +140,6 @@ func (s suite) selectTagged(ctx context.Context, packages []listedPackage) (sele
 		if len(run) > 0 {
 			selected.fresh = append(selected.fresh, packageRun{p.ImportPath, run, skip})
 		}
-	}
-
-	if len(selected.fresh) == 0 {
-		return selected, fmt.Errorf("no test with the tag %s is selected", s.onlyTag)
 	}
 	return selected, nil
 }

@@ -23,7 +23,9 @@ type suite struct {
 	except          []string // the packages to leave out, as ./DIR
 	skip            []string // the tests to leave out of every package
 	long            longTests
-	onlyLong        bool              // run the long tests instead of leaving them out
+	onlyLong        bool   // run the long tests instead of leaving them out
+	changedSince    string // with onlyLong, run only the tests that belong to what has changed since this commit
+	covers          []coverage
 	jobs            int               // the number of packages that run at once
 	flaky           map[string]string // the cause of each test that may be retried, by its name
 	out             io.Writer

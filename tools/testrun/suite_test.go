@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -160,6 +161,53 @@ func TestWholeListIsCheckedWhenOnlySomePackagesRun(t *testing.T) {
 		if _, err := s.selectTests(t.Context()); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("the list %v gives %v, want %q", long, err, want)
 		}
+	}
+}
+
+func TestOnlyTheLongTestsOfWhatTheBranchChangedRun(t *testing.T) {
+	var out strings.Builder
+	o := options{suite: suite{tags: "slow", onlyTag: "slow", onlyLong: true, changedSince: "main", long: longTests{}}}
+	files := map[string]string{}
+	for _, pkg := range []string{"committed", "edited", "untracked", "source", "target", "upstream", "untouched"} {
+		files[pkg+"/slow_test.go"] = slowSample
+		files[pkg+"/data"] = pkg
+		o.long[pkg] = []string{"TestLong"}
+	}
+	o.useModule(t, &out, files)
+
+	shell := func(script string) {
+		cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+		cmd.Dir = o.dir
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GIT_CONFIG_NOSYSTEM=1"}
+		if output, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, output)
+		}
+	}
+	shell(`git init -q -b main; git config user.name A; git config user.email a@example.com; git add .; git commit -qm first
+		git branch work; echo more >>upstream/data; git commit -qam upstream; git checkout -q work`)
+
+	o.listOnly = true
+	if err := run(o); err != nil {
+		t.Fatal(err)
+	}
+	if out.Len() > 0 {
+		t.Errorf("a branch without changes selects:\n%s", &out)
+	}
+
+	shell(`echo more >>committed/data; git mv source/data target/moved; git commit -qam work; echo more >>edited/data; touch untracked/né`)
+	o.listOnly = false
+	if err := run(o); err != nil {
+		t.Fatal(err)
+	}
+	want := "NOT TESTED: from the list\n  sample/committed TestLong\n  sample/edited TestLong\n  sample/source TestLong\n" +
+		"  sample/target TestLong\n  sample/untracked TestLong\n\n0 passed, 0 failed, 5 skipped\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got:\n%s\nwant the end:\n%s", &out, want)
+	}
+
+	o.changedSince = "missing"
+	if err := run(o); !strings.Contains(fmt.Sprint(err), "cannot compare with missing") {
+		t.Errorf("an unknown base gives %v, want a refusal", err)
 	}
 }
 
