@@ -39,8 +39,7 @@ func (c *Client) Backup(ctx context.Context) (io.ReadCloser, error) {
 func (c *Client) BackupStatuses(ctx context.Context) ([]arm.ResourceBackups, error) {
 	var list arm.BackupStatusList
 	_, err := c.callJSON(ctx, http.MethodGet, arm.BackupStatusPath, nil, nil, nil, &list)
-	switch core.CodeOf(err).Status() {
-	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed:
+	if IsUnknownRoute(err) {
 		return nil, nil
 	}
 	return list.Value, err

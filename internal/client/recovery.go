@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"slices"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
@@ -26,7 +25,7 @@ func (c *Client) Deleted(ctx context.Context, id core.ID) (list arm.DeletedList,
 func (c *Client) Terminating(ctx context.Context) ([]arm.TerminatingData, error) {
 	var list arm.TerminatingList
 	_, err := c.callJSON(ctx, http.MethodGet, arm.TerminatingPath, nil, nil, nil, &list)
-	if err != nil && slices.Contains([]int{400, 403, 404, 405}, core.CodeOf(err).Status()) { // Such a server takes the path for an id.
+	if IsUnknownRoute(err) || core.CodeOf(err).Status() == http.StatusForbidden { // Such a server denies the path to all but root.
 		return nil, nil
 	}
 	return list.Value, err

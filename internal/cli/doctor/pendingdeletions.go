@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -13,7 +14,7 @@ func (e *examination) checkPendingDeletions(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	all, err := e.api.PendingDeletions(ctx)
-	if status := core.CodeOf(err).Status(); err != nil && (status == 400 || status == 404 || status == 405) {
+	if client.IsUnknownRoute(err) {
 		return nil // An older server has none.
 	}
 

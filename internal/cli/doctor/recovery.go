@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -19,8 +20,8 @@ func (e *examination) checkRecovery(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
 	defer cancel()
 	settings, err := e.api.RecoverySettings(ctx)
-	if lacksRecovery(err) {
-		return nil
+	if client.IsUnknownRoute(err) {
+		return nil // An older server has no recovery window.
 	}
 	for _, env := range settings.Environments {
 		name := ui.NameFromID(env.ID)
@@ -56,8 +57,8 @@ func (e *examination) checkExpiring(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*requestTimeout) // The server asks each cluster.
 	defer cancel()
 	deleted, err := e.api.Deleted(ctx, core.ID{})
-	if lacksRecovery(err) {
-		return nil
+	if client.IsUnknownRoute(err) {
+		return nil // An older server has no recovery window.
 	}
 
 	for _, entry := range deleted.Value {
@@ -80,11 +81,6 @@ func expiryFinding(entry arm.DeletedResource) Finding {
 		Cause: "it has the deleted data of " + whose + ", which is destroyed permanently at " + ui.FormatTime(entry.PurgeTime),
 		NextStep: "if an application has moved without this data, run radial recovery undelete " + entry.Name +
 			"; if nobody needs it, let it expire or run radial recovery purge " + entry.Name}
-}
-
-// lacksRecovery reports whether an error is that of an older server, which has no recovery window.
-func lacksRecovery(err error) bool {
-	return err != nil && slices.Contains([]int{400, 404, 405}, core.CodeOf(err).Status())
 }
 
 // noteKeepData names the switch for the environments without the rule that no edit destroys data.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
-	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/client"
 )
 
 // checkRules reports the resources that break a rule or set a locked parameter, and the rules that only warn.
@@ -13,7 +13,7 @@ func (e *examination) checkRules(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 6*requestTimeout) // The server reads every resource that has rules.
 	defer cancel()
 	report, err := e.api.RuleReport(ctx)
-	if status := core.CodeOf(err).Status(); err != nil && (status == 400 || status == 404 || status == 405) {
+	if client.IsUnknownRoute(err) {
 		return nil // An older server has no rules.
 	}
 	for _, t := range report.InactiveTypes {

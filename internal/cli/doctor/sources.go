@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -11,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/envsettings"
 	"github.com/radial-project/radial/internal/cli/setup"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/recipes"
 )
@@ -68,9 +68,9 @@ func (e *examination) checkSources(ctx context.Context) {
 // recipesOf returns the recipes that run in an environment, including those of its packs.
 func (e *examination) recipesOf(ctx context.Context, environment core.ID) []arm.EffectiveRecipe {
 	report, err := e.api.EffectiveRecipes(ctx, environment.String())
-	switch status := core.CodeOf(err).Status(); {
+	switch {
 	case err == nil, ctx.Err() != nil:
-	case status == http.StatusBadRequest, status == http.StatusNotFound, status == http.StatusMethodNotAllowed:
+	case client.IsUnknownRoute(err):
 		e.skip(sourcesCheck, "the server does not list the recipes of every environment")
 	default:
 		e.recordError(sourcesCheck, err)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/client"
 )
 
 // checkValues reports the resources whose charts get other values at their next write.
@@ -12,7 +12,7 @@ func (e *examination) checkValues(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 6*requestTimeout) // The server reads every resource that has a recipe.
 	defer cancel()
 	report, err := e.api.ValuesReport(ctx)
-	if status := core.CodeOf(err).Status(); err != nil && (status == 400 || status == 404 || status == 405) {
+	if client.IsUnknownRoute(err) {
 		return nil // An older server does not merge values.
 	}
 	for _, r := range report.Resources {

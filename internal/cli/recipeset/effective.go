@@ -3,7 +3,6 @@ package recipeset
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/recipe"
 )
@@ -32,8 +32,7 @@ func InEffect(ctx context.Context, res *resolve.Resolver, env *arm.Resource) (Ef
 		return effectiveOf(report), nil
 	}
 
-	switch core.CodeOf(err).Status() {
-	case http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed:
+	if client.IsUnknownRoute(err) {
 		return Predict(ctx, res, env)
 	}
 	return Effective{}, err

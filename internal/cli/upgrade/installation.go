@@ -41,7 +41,7 @@ func checkOwner(ctx context.Context, api *client.Client) error {
 
 // unlessMissing returns an error unless it says that the server has no such route. For such a route, all but root get 403.
 func unlessMissing(err error) error {
-	if err != nil && slices.Contains([]int{400, 403, 404, 405}, core.CodeOf(err).Status()) {
+	if client.IsUnknownRoute(err) || core.CodeOf(err).Status() == http.StatusForbidden {
 		return nil
 	}
 	return err
