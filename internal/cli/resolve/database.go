@@ -2,41 +2,54 @@ package resolve
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/controlplane/view/graph"
 	"github.com/radial-project/radial/internal/core"
 )
 
 // workloadType is the type of the resources of adopted workloads.
 const workloadType = "Applications.Core/containers"
 
-// serverIDs returns the workloads that a Recipe for an existing server names as its own. It is empty for any other resource.
-func serverIDs(r *arm.Resource) (servers []core.ID) {
+// asNode returns the fields of a resource's node in the graph that [ui.ServerOf] reads.
+func asNode(r *arm.Resource) arm.GraphResource {
+	id, _ := core.ParseID(r.ID) // The server has formatted it.
+	n := arm.GraphResource{ID: r.ID, Type: id.Type()}
+	if r.Owner == nil {
+		return n
+	}
+	n.Owner, n.Namespace = r.Owner.Kind+"/"+r.Owner.Name, r.Owner.Namespace
+
 	status, _ := r.Properties["status"].(map[string]any)
 	outputs, _ := status["outputResources"].([]any)
-	if r.Owner == nil || r.Owner.Kind != RecipeKind.Kind || status["recipe"] != nil || len(outputs) > 0 {
-		return nil
+	if status["recipe"] != nil || len(outputs) > 0 { // Only their presence counts.
+		n.OutputResources = []arm.GraphOutput{{}}
 	}
 
-	id, _ := core.ParseID(r.ID) // The server has formatted it.
 	connections, _ := r.Properties["connections"].(map[string]any)
 	for connection := range connections {
 		if name, ok := strings.CutPrefix(core.StringAt(connections, connection, "source"), "http://"); ok {
-			servers = append(servers, id.Scope().Resource(workloadType, name))
+			target := id.Scope().Resource(workloadType, name)
+			n.Connections = append(n.Connections, arm.GraphConnection{ID: target.String(), Direction: graph.Outbound})
 		}
 	}
-	return servers
+	return n
 }
 
 // withoutServers leaves out each workload that runs the database of a Recipe among the namesakes.
 func withoutServers(namesakes []Resource) []Resource {
-	return keep(namesakes, func(r Resource) bool {
-		return !slices.ContainsFunc(namesakes, func(recipe Resource) bool {
-			return slices.ContainsFunc(serverIDs(recipe.Resource), r.ParsedID.Equal)
-		})
-	})
+	var nodes []arm.GraphResource
+	for _, r := range namesakes {
+		nodes = append(nodes, asNode(r.Resource))
+	}
+
+	isServer := map[string]bool{}
+	for _, server := range ui.Servers(nodes) {
+		isServer[server.ID] = true
+	}
+	return keep(namesakes, func(r Resource) bool { return !isServer[r.ID] })
 }
 
 // ServerOf returns the workload that runs an adopted database. It returns false for any other resource, and if the user may not read
@@ -46,14 +59,16 @@ func (res *Resolver) ServerOf(ctx context.Context, id core.ID) (Resource, bool) 
 		return Resource{}, false
 	}
 	database, _ := res.get(ctx, id.String()) // The caller's own requests report an error.
-	servers := serverIDs(&database)
-	if len(servers) != 1 {
-		return Resource{}, false
-	}
 
-	server, err := res.findID(ctx, Filter{}, servers[0])
-	if err != nil {
-		return Resource{}, false
-	}
-	return server, server.Owner != nil && server.Owner.Namespace == database.Owner.Namespace
+	read := map[string]Resource{}
+	server, found := ui.ServerOf(asNode(&database), func(target string) arm.GraphResource {
+		parsed, _ := core.ParseID(target) // An invalid id is not found.
+		r, err := res.findID(ctx, Filter{}, parsed)
+		if err != nil {
+			return arm.GraphResource{}
+		}
+		read[r.ID] = r
+		return asNode(r.Resource)
+	})
+	return read[server.ID], found
 }

@@ -43,8 +43,13 @@ func treeRows(nodes []arm.GraphResource, sectionOf func(arm.GraphResource) strin
 	for _, n := range nodes {
 		byID[strings.ToLower(n.ID)] = &treeRow{GraphResource: n, kind: kindInTree(n), section: sectionOf(n)}
 	}
+	servers := Servers(nodes)
 	for _, n := range nodes {
-		joinServer(byID, n)
+		if server, found := servers[n.ID]; found {
+			row := byID[strings.ToLower(n.ID)]
+			row.joinServer(server)
+			byID[strings.ToLower(server.ID)] = row
+		}
 	}
 
 	for _, n := range nodes {
@@ -53,7 +58,7 @@ func treeRows(nodes []arm.GraphResource, sectionOf func(arm.GraphResource) strin
 			rows = append(rows, row)
 		}
 		for _, c := range n.Connections {
-			if c.Direction == graph.Outbound {
+			if c.Direction == graph.Outbound && !strings.EqualFold(c.ID, servers[n.ID].ID) {
 				row.addEdge(treeEdge{to: byID[strings.ToLower(c.ID)], id: c.ID, found: c.Kind == arm.EdgeFound})
 			}
 		}
@@ -74,27 +79,16 @@ func kindInTree(n arm.GraphResource) string {
 	return kind
 }
 
-// joinServer gives the workload of an adopted database the row of its Recipe, if a node is such a Recipe.
-func joinServer(byID map[string]*treeRow, n arm.GraphResource) {
-	if !strings.HasPrefix(n.Owner, "Recipe/") || len(n.OutputResources) > 0 {
-		return
+// joinServer makes the row of an adopted database's Recipe also that of its server.
+func (r *treeRow) joinServer(server arm.GraphResource) {
+	healthOf := func(n arm.GraphResource) arm.HealthReport {
+		return arm.HealthReport{Health: n.Health, Reason: n.HealthReason, Stopped: n.Stopped}
 	}
-	for _, c := range n.Connections {
-		recipe, server := byID[strings.ToLower(n.ID)], byID[strings.ToLower(c.ID)]
-		if c.Direction != graph.Outbound || server == nil || !graph.IsContainer(server.Type) {
-			continue
-		}
-		if server.Name != n.Name || server.Namespace != n.Namespace {
-			continue
-		}
-
-		recipe.kind = "Recipe + " + server.kind
-		recipe.Stopped, recipe.Incomplete = recipe.Stopped || server.Stopped, server.Incomplete
-		if server.Health != arm.HealthProvisioned && recipe.Health != arm.HealthFailed {
-			recipe.Health, recipe.HealthReason = server.Health, server.HealthReason
-		}
-		byID[strings.ToLower(server.ID)] = recipe
-	}
+	joint := DatabaseHealth(healthOf(r.GraphResource), healthOf(server))
+	r.Health, r.HealthReason = joint.Health, joint.Reason
+	r.Stopped = joint.Stopped
+	r.Incomplete = server.Incomplete
+	r.kind = DatabaseKind(r.Name, kindInTree(server), server.Name)
 }
 
 // addEdge adds an edge unless the row has one to that target. A declared edge replaces a found one.

@@ -206,10 +206,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 }
 
 func (s summary) text() string {
-	// An adopted database and its server are one thing to a person, as in the graph.
-	if s.server.Health == arm.HealthFailed && s.Health != arm.HealthFailed {
-		s.Health, s.Reason = s.server.Health, s.server.Reason
-	}
+	s.HealthReport = ui.DatabaseHealth(s.HealthReport, s.server)
 
 	fields := append(s.identityFields(),
 		"Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
