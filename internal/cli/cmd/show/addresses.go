@@ -41,8 +41,8 @@ func (s *summary) addAddresses(ctx context.Context, api *client.Client, id core.
 	}
 }
 
-func (a addresses) addressesText() (text string) {
-	edges, hosts := ui.NewTable("WORKLOAD", "USES", "GROUP", "FOUND IN"), ui.NewTable("WORKLOAD", "EXTERNAL HOST", "FOUND IN")
+func (a addresses) addressTables() (edges, hosts ui.Table) {
+	edges, hosts = ui.NewTable("WORKLOAD", "USES", "GROUP", "FOUND IN"), ui.NewTable("WORKLOAD", "EXTERNAL HOST", "FOUND IN")
 	for _, e := range a.FoundEdges {
 		to, _ := core.ParseID(e.To) // The server has formatted it.
 		edges.Add(ui.NameFromID(e.From), to.Name(), to.Group(), e.FoundIn)
@@ -54,12 +54,11 @@ func (a addresses) addressesText() (text string) {
 		}
 		hosts.Add(ui.NameFromID(h.From), host, h.FoundIn)
 	}
+	return edges, hosts
+}
 
-	for _, t := range []ui.Table{edges, hosts} {
-		if len(t.Rows) > 0 {
-			text += "\n" + t.String()
-		}
-	}
-	return text + bullets("The list of found connections and external hosts is incomplete", a.Incomplete) +
+// gapsText says where the server could not look for addresses.
+func (a addresses) gapsText() string {
+	return bullets("The list of found connections and external hosts is incomplete", a.Incomplete) +
 		bullets("Addresses may be missing", a.UnreadEntryPoints)
 }

@@ -100,17 +100,9 @@ func runsContinuously(m arm.MemberHealth) bool {
 	return m.Layer == arm.LayerWorkload && m.Image != nil && !strings.HasSuffix(path.Dir(m.Owner), "Job")
 }
 
-// servesDatabase reports whether a workload is the server of one of the databases. An adopted one is named after its Service, which
-// need not have the workload's name.
+// servesDatabase reports whether a workload is one of the databases, or the server of one.
 func (s *summary) servesDatabase(m arm.MemberHealth) bool {
-	return slices.ContainsFunc(s.Databases, func(d memberDatabase) bool {
-		return d.Name == m.Name || (d.Image == m.Image.Image && !s.hasOwnPods(d))
-	})
-}
-
-// hasOwnPods reports whether a database runs its image itself, as a workload or in one that Radial has created for it.
-func (s *summary) hasOwnPods(d memberDatabase) bool {
-	return slices.ContainsFunc(s.Members, func(m arm.MemberHealth) bool { return m.ID == d.ID && m.Image != nil })
+	return slices.ContainsFunc(s.Databases, func(d memberDatabase) bool { return d.ID == m.ID || s.servers[d.ID] == m.ID })
 }
 
 // overviewFields returns the labels and the values that sum an application up. Anything else has at most addresses.
@@ -187,7 +179,7 @@ func (s summary) versionLines() (lines []string) {
 	}
 	for i, version := range versions {
 		if i == maxVersions-1 && len(versions) > maxVersions {
-			return append(lines, fmt.Sprintf("and %d more; see the members", len(versions)-i))
+			return append(lines, fmt.Sprintf("and %d more; see -o wide", len(versions)-i))
 		}
 		lines = append(lines, version+" ("+someNames(names[version])+")")
 	}
@@ -195,7 +187,12 @@ func (s summary) versionLines() (lines []string) {
 }
 
 func (s summary) databaseLines() (lines []string) {
+	rows := s.memberRows()
 	for _, d := range s.Databases {
+		if i := slices.IndexFunc(rows, func(r memberRow) bool { return r.ID == d.ID }); i >= 0 {
+			d.Health, d.Stopped = rows[i].Health, rows[i].Stopped
+		}
+
 		parts := []string{strings.TrimSpace(d.Product + " " + d.Version)}
 		if d.Bytes > 0 {
 			parts = append(parts, ui.FormatBytes(d.Bytes))

@@ -42,12 +42,12 @@ func TestApplicationIsSummedUpByItsAddressesVersionsAndDatabases(t *testing.T) {
 				deployment("a", "a"), deployment("b", "b@sha256:1234567890"), deployment("c", "c:3"), deployment("d", "d:4"), web,
 			},
 			addresses: addresses{EntryPoints: map[string][]arm.EntryPoint{web.ID: {{Kind: "Service", Name: "public"}}}},
-			want: "Address: not known (Service public, to web) Version: 1.0 -> 1.1 (web) latest (a) @1234567 (b) and 2 more; see the members " +
+			want: "Address: not known (Service public, to web) Version: 1.0 -> 1.1 (web) latest (a) @1234567 (b) and 2 more; see -o wide " +
 				"Databases: none",
 		},
 		"adopted databases with and without a Recipe": {
 			members:   []arm.MemberHealth{api, stopped, deployment("pg", "postgres:17")},
-			databases: []memberDatabase{{Name: "db", Product: "PostgreSQL", Version: "17", Image: "postgres:17", Bytes: 8 << 30, Health: "Ready"}},
+			databases: []memberDatabase{{ID: "db", Name: "db", Product: "PostgreSQL", Version: "17", Bytes: 8 << 30, Health: "Ready"}},
 			addresses: addresses{UnreadEntryPoints: []string{"Radial may not."}},
 			want: "Address: unknown; see below Version: 2 Databases: db: PostgreSQL 17, 8Gi, Ready " +
 				"cache: Redis 7, Ready (stopped: it is scaled to zero)",
@@ -58,6 +58,7 @@ func TestApplicationIsSummedUpByItsAddressesVersionsAndDatabases(t *testing.T) {
 		},
 	} {
 		s := summary{HealthReport: arm.HealthReport{Members: c.members}, Databases: c.databases, addresses: c.addresses, isOverview: true}
+		s.servers = map[string]string{"db": deployment("pg", "").ID}
 		s.addDatabaseWorkloads()
 		if got := strings.Join(strings.Fields(ui.Fields(s.overviewFields()...)), " "); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
@@ -97,7 +98,7 @@ func TestAdoptedDatabaseHasFailedWithItsServer(t *testing.T) {
 		HealthReport: arm.HealthReport{Health: arm.HealthDegraded, Reason: "It uses Deployment db, which has failed"},
 		server:       arm.HealthReport{Health: arm.HealthFailed, Reason: "container db cannot start"},
 	}
-	if got := s.text(); strings.Contains(got, arm.HealthDegraded) || !strings.Contains(got, s.server.Reason) {
+	if got := s.text(false); strings.Contains(got, arm.HealthDegraded) || !strings.Contains(got, s.server.Reason) {
 		t.Errorf("got %q, want the health and the reason of the server", got)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -60,13 +59,15 @@ type summary struct {
 	object arm.Owner
 	// server is the health of the workload that runs an adopted database, or zero.
 	server arm.HealthReport
+	// servers has the id of the workload that runs each adopted database of an application, by the id of its Recipe.
+	servers map[string]string
 }
 
 // NewCommand returns radial show.
 func NewCommand(f *cmdutil.Factory) *cobra.Command {
 	o := subject.Selector{Guess: true}
 	c := &cobra.Command{
-		Use: "show [" + subject.Usage + "]", Args: cobra.MaximumNArgs(2),
+		Use: "show [" + subject.Usage + "]", Args: cobra.MaximumNArgs(2), Annotations: cmdutil.Formats("wide"),
 		Short: "Show the health, members and pods of an application, a workload or a resource",
 		Long: `Show the health of an application, a workload or a resource as the dashboard does, with its team, its
 members and pods, and its direct and indirect clients with their teams. An application also has its
@@ -77,8 +78,9 @@ cluster of --kubeconfig and --kube-context.
 
 ` + subject.Help + "\n\n" + subject.GuessHelp + `
 
-For adopted workloads, it lists the connections that Radial has found in their addresses, and the
-external hosts if you may read the workload's YAML.
+For an adopted workload, it lists the connections that Radial has found in its addresses, and the
+external hosts if you may read the workload's YAML. For an application, it sums those up, and of more
+than ten members or pods it lists only those that are not ready. -o wide lists everything.
 
 An object without a resource is Ready or NotReady, as radial why finds it. The exit code does not
 depend on the health. radial resource show prints the properties of a resource.`,
@@ -94,7 +96,7 @@ depend on the health. radial resource show prints the properties of a resource.`
 			if s.Database != nil {
 				s.measureDisks(c.Context(), &o.Cluster)
 			}
-			return f.Term.Show(ui.View{Data: s, Text: s.text()})
+			return f.Term.Show(ui.View{Data: s, Text: s.text(f.Term.Wide)})
 		},
 	}
 	o.AddFlags(f, c, "p")
@@ -183,7 +185,8 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 		}
 	}
 	objects, err := cp.API.Objects(ctx, holder)
-	if s.Objects, s.Skipped = objects.Objects, objects.Skipped; err != nil {
+	s.Objects, s.Skipped = objects.Objects, objects.Skipped
+	if err != nil {
 		s.Skipped = []string{"its pods: " + err.Error()}
 	}
 	if err := s.addBackups(ctx, cp.API, r.Resource); err != nil {
@@ -192,6 +195,7 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	s.addClients(ctx, cp.API, id)
 	s.isOverview = core.IsApplication(r.Type)
 	if s.isOverview {
+		s.addServers(ctx, cp.API, r)
 		s.addMemberDatabases(ctx, cp.API)
 	} else {
 		s.addDatabase(ctx, cp.API, id)
@@ -205,43 +209,18 @@ func ofResource(ctx context.Context, f *cmdutil.Factory, id core.ID) (s summary,
 	return s, ctx.Err()
 }
 
-func (s summary) text() string {
+// text formats a summary. That of an application is brief unless wide is set.
+func (s summary) text(wide bool) string {
 	s.HealthReport = ui.DatabaseHealth(s.HealthReport, s.server)
 
 	fields := append(s.identityFields(),
 		"Application", ui.NameFromID(s.Application), "Environment", ui.NameFromID(s.Environment),
 		"Group", s.Group, "Team", s.teamText(), "Health", healthText(s.Health, s.Stopped), "Reason", s.Reason,
 	)
-	text := ui.Fields(slices.Concat(fields, s.overviewFields(), s.databaseFields(), s.clientFields())...) + s.backupsText()
-	members, podTable := ui.NewTable("MEMBER", "KIND", "HEALTH", "VERSION", "DETAIL"), ui.NewTable("POD", "NAMESPACE", "STATUS", "RESTARTS")
-	for _, m := range s.Members {
-		members.Add(m.Name, ui.KindOf(m.Type, m.Owner), m.Health, versionOf(m.Image, m.Name), ui.OneLine(cmp.Or(m.Reason, m.Detail)))
-	}
-	for _, o := range s.Objects {
-		if o.Pod != nil {
-			status, restarts := statusOf(o.Pod)
-			podTable.Add(o.Name, o.Namespace, status, strconv.Itoa(restarts))
-		}
-	}
-	for _, t := range []ui.Table{members, podTable} {
-		if len(t.Rows) > 0 {
-			text += "\n" + t.String()
-		}
-	}
-	return text + s.revisionsText() + s.addressesText() + bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
-}
-
-// statusOf returns the state of a pod in one word, and the restarts of all its containers.
-func statusOf(p *arm.Pod) (status string, restarts int) {
-	if status = p.Phase; p.Ready && p.Phase == "Running" {
-		status = arm.HealthReady
-	}
-	for _, c := range p.Containers {
-		if restarts += c.Restarts; p.Problem != "" && c.Name == p.DefaultContainer {
-			status = c.State
-		}
-	}
-	return status, restarts
+	brief := s.isOverview && !wide
+	fields = slices.Concat(fields, s.overviewFields(), s.contentFields(), s.databaseFields(), s.clientFields())
+	return ui.Fields(fields...) + s.backupsText() + s.tablesText(brief) + s.revisionsText() + s.gapsText() +
+		bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
 }
 
 func bullets(title string, items []string) string {
