@@ -135,7 +135,7 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 		}
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		fmt.Fprint(f.Term.Err, w.explain(ctx))
+		fmt.Fprint(f.Term.Err, diagnose.Text(w.explain(ctx)))
 	}
 	return waitResult{Name: "Application " + w.id.Name(), ID: w.id.String(), State: arm.HealthReady}, cmp.Or(ctx.Err(), err)
 }
@@ -269,11 +269,12 @@ func (w *applicationWait) awaitVerdict(ctx context.Context) error {
 }
 
 // failure returns the error for a failed application. It omits the first line of the explanation if that repeats the reason.
-func failure(title, reason, explanation string) error {
-	if first, rest, _ := strings.Cut(explanation, "\n"); strings.Contains(first, strings.TrimSuffix(reason, ".")) {
-		explanation = rest
+func failure(title, reason string, e arm.Explanation) error {
+	text := diagnose.Text(e)
+	if len(e.Chain) > 0 && strings.Contains(e.Chain[0].Message, strings.TrimSuffix(reason, ".")) {
+		_, text, _ = strings.Cut(text, "\n")
 	}
-	return errors.New(strings.TrimSpace(fmt.Sprintf("%s has failed: %s\n%s", title, reason, explanation)))
+	return errors.New(strings.TrimSpace(fmt.Sprintf("%s has failed: %s\n%s", title, reason, text)))
 }
 
 // settledAt returns the time from which a verdict counts.
@@ -297,12 +298,16 @@ func (w *applicationWait) nextHealth(ctx context.Context, q client.HealthQuery, 
 	return w.cp.API.Health(ctx, q, "")
 }
 
-// explain returns the chain from the application to its root cause, or "" if there is none.
-func (w *applicationWait) explain(ctx context.Context) string {
+// explain returns the chain from the application to its root cause, or the zero value if there is none.
+func (w *applicationWait) explain(ctx context.Context) arm.Explanation {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), explainTimeout)
 	defer cancel()
-	if e, err := w.cp.API.Explain(ctx, w.id); err == nil && !e.Ready {
-		return diagnose.Text(e)
+	e, err := w.cp.API.Explain(ctx, w.id)
+	if err != nil {
+		return arm.Explanation{}
 	}
-	return ""
+	if e.Ready {
+		return arm.Explanation{}
+	}
+	return e
 }

@@ -56,12 +56,16 @@ func TestCrashCountsUnlessItsReplacementIsStarting(t *testing.T) {
 }
 
 func TestAFailureNamesItsCauseOnce(t *testing.T) {
-	const head, chain = "application shop has failed: web is Failed.\n", "  <- Pod shop/web: it crashes"
-	for explanation, want := range map[string]string{
-		"shop is not ready: web is Failed (MemberNotReady)\n" + chain: head + chain,
-		"shop is not ready: db is missing (NotFound)\n" + chain:       head + "shop is not ready: db is missing (NotFound)\n" + chain,
+	const head, chain = "application shop has failed: web is Failed.\n", "  <- Pod shop/web: it crashes (Crash)"
+	for message, want := range map[string]string{
+		"its health is Failed: web is Failed": head + chain,
+		"its health is Failed: db is missing": head + "Application shop is not ready: its health is Failed (MemberNotReady)\n" + chain,
 	} {
-		if got := failure("application shop", "web is Failed.", explanation).Error(); got != want {
+		e := arm.Explanation{Chain: []arm.Cause{
+			{Kind: "Application", Name: "shop", Reason: "MemberNotReady", Message: message},
+			{Kind: "Pod", Namespace: "shop", Name: "web", Reason: "Crash", Message: "it crashes"},
+		}}
+		if got := failure("application shop", "web is Failed.", e).Error(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -14,6 +14,8 @@ const (
 	resourceNotReady = "its resource is not ready"
 	// reasonResourceNotReady means that a Recipe has no problem but that of its resource.
 	reasonResourceNotReady = "ResourceNotReady"
+	// reasonDependencyNotReady means that something has no problem but that of what it uses.
+	reasonDependencyNotReady = "DependencyNotReady"
 )
 
 // RepresentedBy returns the workload or the Recipe for which Radial keeps a resource. It is zero if there is none, or none any longer.
@@ -32,11 +34,46 @@ func causeOf(r *arm.Resource) arm.Cause {
 	return arm.Cause{ID: r.ID, Kind: r.Type, Name: r.Name, Owner: RepresentedBy(r)}
 }
 
-// shorten returns a chain in which each workload and each Recipe appears once. The data has one link for such an object and one for its
-// resource, and before a workload that another uses, one for the annotation.
+// shorten returns a chain in which each workload, each Recipe and each adopted database appears once.
 func shorten(chain []arm.Cause) (short []arm.Cause) {
+	chain = joinResources(chain)
+	for i := 0; i < len(chain); i++ {
+		c, rest := chain[i], chain[i+1:]
+		switch {
+		case c.Reason == ReasonMemberNotReady && len(rest) > 0: // The rest of the message is what the following links say.
+			c.Message, _, _ = strings.Cut(c.Message, ": ")
+		case c.Kind == kindConnection && beginsWithDatabase(rest):
+			continue
+		case beginsWithDatabase(chain[i:]):
+			c = joinServer(c, rest[0])
+			i++
+		}
+		short = append(short, c)
+	}
+	return short
+}
+
+// beginsWithDatabase reports whether the first two links are the Recipe of an adopted database and the workload that serves it.
+func beginsWithDatabase(chain []arm.Cause) bool {
+	return len(chain) > 1 && chain[0].Kind == "Recipe" && chain[0].Reason == reasonDependencyNotReady && isWorkloadLink(chain[1])
+}
+
+func isWorkloadLink(c arm.Cause) bool { return workload.KindNamed(objectOf(c).Kind) != nil }
+
+// joinServer returns the one link of an adopted database, which names both objects and has the problem of the server.
+func joinServer(recipe, server arm.Cause) arm.Cause {
+	o, prefix := objectOf(server), "Recipe"
+	if o.Name != recipe.Name {
+		prefix = Describe(recipe)
+	}
+	return arm.Cause{Kind: prefix + " + " + o.Kind, Namespace: o.Namespace, Name: o.Name, Reason: server.Reason, Message: server.Message}
+}
+
+// joinResources returns a chain with one link for each workload and each Recipe. The data has one link for such an object and one for its
+// resource, and before a workload that another uses, one for the annotation.
+func joinResources(chain []arm.Cause) (short []arm.Cause) {
 	for i, c := range chain {
-		if c.Kind == kindConnection && i+1 < len(chain) && workload.KindNamed(objectOf(chain[i+1]).Kind) != nil {
+		if c.Kind == kindConnection && i+1 < len(chain) && isWorkloadLink(chain[i+1]) {
 			continue
 		}
 

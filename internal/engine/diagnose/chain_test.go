@@ -20,7 +20,7 @@ func TestTextNamesEachWorkloadAndRecipeOnce(t *testing.T) {
 	}{
 		"from an application to the server of an adopted database": {
 			[]arm.Cause{
-				{Kind: "Applications.Core/applications", Name: "shop", Reason: ReasonMemberNotReady, Message: "it has failed"},
+				{Kind: "Applications.Core/applications", Name: "shop", Reason: ReasonMemberNotReady, Message: "it has failed: db: no pod runs"},
 				resource("Deployment", "web", reasonOwnerNotReady, "its Deployment is not ready"),
 				object("Deployment", "web", "DependencyNotReady", "it uses something"),
 				{Kind: kindConnection, Name: "data", Reason: "ConnectionNotReady", Message: "it needs Recipe shop/db"},
@@ -30,10 +30,20 @@ func TestTextNamesEachWorkloadAndRecipeOnce(t *testing.T) {
 			},
 			`Application shop is not ready: it has failed (MemberNotReady)
   <- Deployment shop/web: it uses something (DependencyNotReady)
-  <- Connection data: it needs Recipe shop/db (ConnectionNotReady)
-  <- Recipe shop/db: its server is not ready (DependencyNotReady)
-  <- StatefulSet shop/db: no pod runs (PodsUnavailable)
+  <- Recipe + StatefulSet shop/db: no pod runs (PodsUnavailable)
 `,
+		},
+		"an adopted database whose server has another name": {
+			[]arm.Cause{
+				object("Recipe", "db", "DependencyNotReady", "its server is not ready"),
+				{Kind: kindConnection, Name: "server", Reason: "ConnectionNotReady", Message: "it needs StatefulSet shop/pg"},
+				object("StatefulSet", "pg", "PodsUnavailable", "no pod runs"),
+			},
+			"Recipe shop/db + StatefulSet shop/pg is not ready: no pod runs (PodsUnavailable)\n",
+		},
+		"an application whose member cannot be examined": {
+			[]arm.Cause{{Kind: "Applications.Core/applications", Name: "shop", Reason: ReasonMemberNotReady, Message: "it has failed: db crashes"}},
+			"Application shop is not ready: it has failed: db crashes (MemberNotReady)\n",
 		},
 		"a held workload says what its resource does": {
 			[]arm.Cause{

@@ -128,7 +128,7 @@ func (q *inquiry) examineRecipe(ctx context.Context, p path, l link) *link {
 
 	servers := q.examineServers(ctx, p, l.object, r)
 	if server := firstFailing(servers...); server != nil {
-		return l.because("DependencyNotReady", "the workload that serves it is not ready", server)
+		return l.because(reasonDependencyNotReady, "the workload that serves it is not ready", server)
 	}
 	if allStopped(resource) || allStopped(servers...) {
 		return l.isStopped()

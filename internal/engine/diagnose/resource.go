@@ -169,7 +169,7 @@ func explainProvisioned(l link, id core.ID, r *arm.Resource, all parts) *link {
 	case all.owner.failing() && r.Owner.Kind != "Recipe":
 		return l.because(reasonOwnerNotReady, "its "+r.Owner.Kind+" is not ready", all.owner)
 	case dependency != nil:
-		return l.because("DependencyNotReady", "something that it uses is not ready", dependency)
+		return l.because(reasonDependencyNotReady, "something that it uses is not ready", dependency)
 	case all.owner.failing():
 		return l.because(reasonOwnerNotReady, "its Recipe is not ready", all.owner)
 	}

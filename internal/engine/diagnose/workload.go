@@ -67,7 +67,7 @@ func (q *inquiry) examineWorkload(ctx context.Context, p path, l link, w *worklo
 		dependency = paired
 	}
 	if dependency != nil {
-		return l.because("DependencyNotReady", rollout.Message+", and something that it uses is not ready", dependency)
+		return l.because(reasonDependencyNotReady, rollout.Message+", and something that it uses is not ready", dependency)
 	}
 	if ignored := IgnoredAnnotations(w); len(ignored) > 0 {
 		return l.fails(ignored[0].Reason, ignored[0].Message, ignored[0].NextStep)

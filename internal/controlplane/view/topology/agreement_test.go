@@ -90,7 +90,8 @@ func TestTopologyGraphStreamAndCommandLineAgreeWhilePodsCrash(t *testing.T) {
 	agree(cache, arm.HealthDegraded, "CrashLoopBackOff")
 	agree(web, arm.HealthDegraded, "It uses redis (apps/Deployment)")
 	agree(bankApp, arm.HealthFailed, "redis is Failed")
-	why(bankApp, "its health is Failed: redis is Failed")
+	why(bankApp, "its health is Failed")
+	why(bankApp, "redis")
 	why(environment, "its health is Failed")
 	if n := v.node(web); n.Health != arm.HealthReady || v.node(environment).OverallHealth != arm.HealthFailed {
 		t.Errorf("got %+v in %+v, want its own health Ready, and the environment Failed", n, v.node(environment))
