@@ -120,7 +120,7 @@ func TestApplicationIsTheSubject(t *testing.T) {
 	i := newInstallation(t)
 	i.mustRun(t, "env", "create", "production", "--from", "default")
 	waiting := i.start(t, "wait", "app/shop", "-e", "production", "--settle", "0s")
-	waiting.await(`Waiting: application "shop" does not exist`)
+	waiting.await(`Waiting for app/shop to be created`)
 	for environment, namespace := range map[string]string{"default": "staging", "production": "live"} {
 		i.kubectl(t, "", "create", "namespace", namespace)
 		i.mustRun(t, "env", "update", environment, "--allow-namespace", namespace)

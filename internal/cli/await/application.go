@@ -174,7 +174,7 @@ func (w *applicationWait) tolerate(ctx context.Context, err error) error {
 	if !w.connected || ctx.Err() != nil || !core.IsCode(err, core.CodeUnavailable) && !core.IsCode(err, core.CodeTooManyRequests) {
 		return err
 	}
-	w.cp.Term.ReportWaiting(err.Error())
+	w.cp.Term.ReportWaiting("waiting for the server: " + err.Error())
 	w.outages++
 	return core.Sleep(ctx, outageBackoff.Delay(w.outages-1))
 }
@@ -216,10 +216,8 @@ func (w *applicationWait) awaitExistence(ctx context.Context) (r resolve.Resourc
 // zero while none has failed. It returns the next such time, or the failure.
 func (w *applicationWait) reportMissing(ctx context.Context, missing error, list arm.HealthList, settled time.Time) (time.Time, error) {
 	switch {
-	case len(list.Failures) == 0 && len(list.Pending) > 0:
-		w.cp.Term.ReportWaiting(strings.TrimSuffix(missing.Error()+"; "+firstOf(list.Pending), "."))
 	case len(list.Failures) == 0:
-		w.cp.Term.ReportWaiting(missing.Error())
+		w.cp.Term.ReportWaiting(creationProgress(w.target.text, missing, list.Pending))
 	case settled.IsZero():
 		return w.settledAt(ctx, failed), nil
 	case time.Now().Before(settled):
@@ -228,6 +226,22 @@ func (w *applicationWait) reportMissing(ctx context.Context, missing error, list
 		return settled, fmt.Errorf("application %s cannot be created: %s", w.target.Name, firstOf(list.Failures))
 	}
 	return time.Time{}, nil
+}
+
+// creationProgress returns the line of progress for a target that does not exist yet, as is usual right after an installation. missing
+// is the error of its lookup, and pending has the states of the objects that will create it.
+func creationProgress(target string, missing error, pending []string) string {
+	line := "waiting for " + target + " to be created"
+	lookup, isMissing := errors.AsType[resolve.Missing](missing)
+	switch {
+	case len(pending) > 0:
+		return line + ": " + strings.TrimSuffix(pending[0], ".")
+	case !isMissing, len(lookup.Elsewhere) > 0: // A flag may be wrong, and the error says which.
+		return line + ": " + missing.Error()
+	case len(lookup.Near) > 0:
+		return line + "; did you mean " + strings.Join(lookup.Near, " or ") + "?"
+	}
+	return line
 }
 
 // awaitVerdict returns nil once the application is ready.

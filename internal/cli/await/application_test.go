@@ -1,10 +1,12 @@
 package await
 
 import (
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/cli/resolve"
 )
 
 func TestOnlyAWholeApplicationIsReady(t *testing.T) {
@@ -66,6 +68,22 @@ func TestAFailureNamesItsCauseOnce(t *testing.T) {
 			{Kind: "Pod", Namespace: "shop", Name: "web", Reason: "Crash", Message: "it crashes"},
 		}}
 		if got := failure("application shop", "web is Failed.", e).Error(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestWaitForAMissingApplicationBeginsAsProgress(t *testing.T) {
+	for rest, c := range map[string]struct {
+		missing error
+		pending []string
+	}{
+		"":                             {missing: resolve.Missing{}},
+		"; did you mean shops?":        {missing: resolve.Missing{Near: []string{"shops"}}},
+		": Deployment/web is held":     {resolve.Missing{Near: []string{"shops"}}, []string{"Deployment/web is held.", "Job/init is held."}},
+		": environment x is not known": {missing: errors.New("environment x is not known")},
+	} {
+		if got, want := creationProgress("app/shop", c.missing, c.pending), "waiting for app/shop to be created"+rest; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

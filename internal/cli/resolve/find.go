@@ -23,6 +23,8 @@ type Missing struct {
 	ID core.ID
 	// Elsewhere has the resources of that name that were not selected.
 	Elsewhere []Resource
+	// Near has the similar names that the message suggests.
+	Near []string
 }
 
 // Unwrap returns the error with the code.
@@ -312,7 +314,8 @@ func (res *Resolver) missing(ctx context.Context, f Filter, searches []*search) 
 	if f.Group != AnyGroup {
 		list += " -g " + f.Group
 	}
-	return Missing{error: NotFound(strings.Join(nouns, " or "), first.name, known, list)}
+	near := nearest(first.name, known)
+	return Missing{error: notFoundNear(strings.Join(nouns, " or "), first.name, near, list), Near: near}
 }
 
 // checkGroup returns the error for a filter whose group does not exist.

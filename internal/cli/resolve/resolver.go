@@ -106,7 +106,11 @@ func (res *Resolver) ListKind(ctx context.Context, kind Kind, group string) ([]a
 
 // NotFound returns a NotFound error that suggests similar names and the command that lists all of them.
 func NotFound(what, name string, known []string, list string) error {
-	return notFoundNear(what, name, core.Nearest(name, slices.Compact(slices.Sorted(slices.Values(known)))), list)
+	return notFoundNear(what, name, nearest(name, known), list)
+}
+
+func nearest(name string, known []string) []string {
+	return core.Nearest(name, slices.Compact(slices.Sorted(slices.Values(known))))
 }
 
 func notFoundNear(what, name string, near []string, list string) error {

@@ -51,6 +51,8 @@ type Terminal struct {
 	mu sync.Mutex
 	// showsProgress is set between [Terminal.ShowProgress] and its end.
 	showsProgress bool
+	// printed has the lines of progress that have been printed since then. mu guards it.
+	printed map[string]bool
 }
 
 // Adapt applies the user's settings for colors and progress, makes standard error printable, and lets ctx end a prompt.
@@ -131,7 +133,7 @@ func (term *Terminal) StartSpinner(what string) (stop func()) {
 
 // ShowProgress keeps the reason for waiting in one line of a terminal until stop is called. The line begins as what.
 func (term *Terminal) ShowProgress(what string) (stop func()) {
-	term.showsProgress = true
+	term.showsProgress, term.printed = true, map[string]bool{}
 	stopSpinner := term.Spin(func() string {
 		term.mu.Lock()
 		defer term.mu.Unlock()
@@ -143,20 +145,24 @@ func (term *Terminal) ShowProgress(what string) (stop func()) {
 	}
 }
 
-// ReportWaiting records the reason for waiting. Unless a line of progress has it, it is printed to standard error whenever it changes.
+// ReportWaiting records the reason for waiting, and prints it to standard error whenever it changes. During [Terminal.ShowProgress],
+// a terminal has it in the line of progress instead, and any other output gets each reason once.
 func (term *Terminal) ReportWaiting(reason string) {
 	const longest = 400 // An error or a timeout has the whole reason.
 	term.mu.Lock()
 	before, line := core.Truncate(OneLine(term.Progress), longest), core.Truncate(OneLine(reason), longest)
 	term.Progress = reason
+	isRepeated := term.printed[line]
+	if term.showsProgress {
+		term.printed[line] = true
+	}
 	term.mu.Unlock()
 
 	switch {
-	case line == before, term.showsProgress && term.Terminal:
-	case term.showsProgress && strings.Contains(line, ": waiting "):
-		term.PrintLine(Capitalize(line))
-	default:
+	case !term.showsProgress && line != before:
 		term.PrintLine("Waiting: " + line)
+	case term.showsProgress && !term.Terminal && !isRepeated:
+		term.PrintLine(Capitalize(line))
 	}
 }
 
