@@ -3,12 +3,17 @@ package graphview
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/core"
 )
 
 // FilterOf returns the filter of a command whose flags [AcceptFile] has added.
@@ -39,5 +44,35 @@ func Show(ctx context.Context, cp *cmdutil.ControlPlane, o ui.GraphOptions, vers
 	if err != nil {
 		return err
 	}
+	if o.ShowsTrees(cp.Term) {
+		o.Entries = entriesOf(ctx, cp.API, o, g.Resources)
+	}
 	return cp.Term.Show(o.View(cp.Term, g.Resources))
+}
+
+// maxEntryRequests limits the applications whose entry points are read for one graph. Each takes a request.
+const maxEntryRequests = 10
+
+// entriesOf returns the ids of the nodes that an Ingress, a route or a load balancer leads to, as far as the server tells them.
+func entriesOf(ctx context.Context, api *client.Client, o ui.GraphOptions, nodes []arm.GraphResource) (entries []string) {
+	applications := slices.Clone(o.Applications)
+	if core.IsApplication(o.Root.Type()) {
+		applications = []string{o.Root.String()}
+	}
+	if applications == nil {
+		for _, n := range nodes {
+			if n.Application != "" && !n.Outline && len(n.Connections) > 0 {
+				applications = append(applications, n.Application)
+			}
+		}
+	}
+	slices.Sort(applications)
+	applications = slices.Compact(applications)
+
+	for _, application := range applications[:min(len(applications), maxEntryRequests)] {
+		id, _ := core.ParseID(application) // The server has formatted it.
+		list, _ := api.Addresses(ctx, id)  // Without them, the trees have the same rows in another order.
+		entries = slices.AppendSeq(entries, maps.Keys(list.EntryPoints))
+	}
+	return entries
 }

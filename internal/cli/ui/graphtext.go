@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,13 +15,14 @@ import (
 const usesWidth = 44
 
 // TreeText formats the graph of root as a table of trees for each application, followed by the reasons why something is not ready.
-func TreeText(root core.ID, nodes []arm.GraphResource) string {
+// The trees begin at entries, the ids of the nodes where traffic enters.
+func TreeText(root core.ID, nodes []arm.GraphResource, entries ...string) string {
 	sectionOf := func(n arm.GraphResource) string { return strings.ToLower(n.Application) }
 	if core.IsApplication(root.Type()) { // What it uses of other applications is a part of its trees.
 		sectionOf = func(arm.GraphResource) string { return root.Key() }
 	}
 	headings, nodes := takeHeadings(nodes, sectionOf)
-	rows := treeRows(nodes, sectionOf)
+	rows := treeRows(nodes, entries, sectionOf)
 	if len(rows) == 0 {
 		return headingOf(root, nil) + "\n\n(empty)\n"
 	}
@@ -30,6 +32,7 @@ func TreeText(root core.ID, nodes []arm.GraphResource) string {
 		sections[r.section] = append(sections[r.section], r)
 	}
 	var parts []string
+	edges := countEdges(rows)
 	for _, key := range slices.SortedFunc(maps.Keys(sections), compareSections) {
 		heading := "Outside applications"
 		if key == root.Key() || (len(sections) == 1 && key == "") {
@@ -37,9 +40,9 @@ func TreeText(root core.ID, nodes []arm.GraphResource) string {
 		} else if key != "" {
 			heading = applicationHeading(cmp.Or(headings[key], &arm.GraphResource{ID: sections[key][0].Application}), sections[key])
 		}
-		parts = append(parts, Field(heading)+"\n"+treeTable(sections[key]).String())
+		parts = append(parts, Field(heading)+"\n"+treeTable(sections[key], edges.marksFound()).String())
 	}
-	return strings.Join(append(parts, treeNotes(rows, len(sections) > 1)...), "\n")
+	return strings.Join(append(parts, treeNotes(rows, edges, len(sections) > 1)...), "\n")
 }
 
 // takeHeadings separates the applications that have members from the nodes that get a row. An environment needs one only for its edges,
@@ -122,11 +125,12 @@ func healthInTree(n arm.GraphResource) string {
 type treeWriter struct {
 	table Table
 	// namesakes counts the rows with each name.
-	namesakes map[string]int
+	namesakes  map[string]int
+	marksFound bool
 }
 
-func treeTable(rows []*treeRow) Table {
-	w := treeWriter{table: NewTable("NAME", "KIND", "HEALTH", "ALSO USES"), namesakes: map[string]int{}}
+func treeTable(rows []*treeRow, marksFound bool) Table {
+	w := treeWriter{table: NewTable("NAME", "KIND", "HEALTH", "ALSO USES"), namesakes: map[string]int{}, marksFound: marksFound}
 	for _, r := range rows {
 		w.namesakes[r.Namespace+"/"+r.Name]++
 	}
@@ -150,7 +154,7 @@ func (w *treeWriter) add(r *treeRow, label, indent string) {
 			continue
 		}
 
-		name, last := marked(r.target(e), e), &uses[len(uses)-1]
+		name, last := w.marked(r.target(e), e), &uses[len(uses)-1]
 		if e.to != nil && w.namesakes[e.to.Namespace+"/"+e.to.Name] > 1 {
 			name += " (" + KindOf(e.to.Type, e.to.Owner) + ")"
 		}
@@ -174,22 +178,52 @@ func (w *treeWriter) add(r *treeRow, label, indent string) {
 		if i == len(branches)-1 {
 			fork, below = "└─ ", "   "
 		}
-		w.add(e.to, indent+fork+marked(r.target(e), e), indent+below)
+		w.add(e.to, indent+fork+w.marked(r.target(e), e), indent+below)
 	}
 }
 
 // marked adds the sign of a found edge to the name of its target.
-func marked(name string, e treeEdge) string {
-	if e.found {
+func (w *treeWriter) marked(name string, e treeEdge) string {
+	if e.found && w.marksFound {
 		return name + "*"
 	}
 	return name
 }
 
+// edgeCount counts the edges of a graph's rows.
+type edgeCount struct{ all, found int }
+
+func countEdges(rows []*treeRow) (count edgeCount) {
+	for _, r := range rows {
+		for _, e := range r.edges {
+			count.all++
+			if e.found {
+				count.found++
+			}
+		}
+	}
+	return count
+}
+
+// marksFound reports whether found edges get a sign. A sign on most edges would tell nothing.
+func (c edgeCount) marksFound() bool { return 2*c.found <= c.all }
+
+// note explains the found edges, if there are any.
+func (c edgeCount) note() string {
+	switch {
+	case c.found == 0:
+		return ""
+	case c.marksFound():
+		return "* Radial has found this connection in an address. It changes no health.\n"
+	}
+	return fmt.Sprintf("Radial has found %d of %s in addresses. Those change no health, and radial show -o wide lists them.\n",
+		c.found, Pluralize(c.all, "connection"))
+}
+
 // treeNotes returns the paragraphs that follow the tables. With qualified, a name has its namespace or its group.
-func treeNotes(rows []*treeRow, qualified bool) (notes []string) {
+func treeNotes(rows []*treeRow, edges edgeCount, qualified bool) []string {
 	var reasons, gaps strings.Builder
-	incomplete, hasFound := map[string][]string{}, false
+	incomplete := map[string][]string{}
 	for _, r := range rows {
 		name := r.Name
 		if qualified {
@@ -201,16 +235,12 @@ func treeNotes(rows []*treeRow, qualified bool) (notes []string) {
 		if r.Incomplete != "" {
 			incomplete[r.Incomplete] = append(incomplete[r.Incomplete], name)
 		}
-		hasFound = hasFound || slices.ContainsFunc(r.edges, func(e treeEdge) bool { return e.found })
 	}
 	for _, reason := range slices.Sorted(maps.Keys(incomplete)) {
 		Layoutf(&gaps, "The connections of %s may be incomplete: %s\n", strings.Join(incomplete[reason], ", "), reason)
 	}
 
-	if hasFound {
-		notes = append(notes, "* Radial has found this connection in an address. It changes no health.\n")
-	}
-	return slices.DeleteFunc(append(notes, gaps.String(), reasons.String()), func(text string) bool { return text == "" })
+	return slices.DeleteFunc([]string{edges.note(), gaps.String(), reasons.String()}, func(text string) bool { return text == "" })
 }
 
 // treeColor returns the color of a line of [TreeText] that has a health other than Ready.

@@ -104,3 +104,36 @@ func TestTreeOfALongChainStaysNarrowAndComplete(t *testing.T) {
 		t.Errorf("got %d rows and %d edges, want %d of each", len(lines), edges, len(nodes))
 	}
 }
+
+func TestTreeBeginsWhereTrafficEntersAndMarksNoMajority(t *testing.T) {
+	const ready, proxy = arm.HealthProvisioned, "shop/Deployment/proxy"
+	nodes := []arm.GraphResource{
+		adopted("shop/Deployment/accounting", ready, "", "shop/Recipe/queue"),
+		adopted("shop/Deployment/load", ready, "", proxy+"*"),
+		adopted(proxy, ready, "", "shop/Deployment/web*"),
+		adopted("shop/Deployment/web", ready, "", "shop/Recipe/queue*"),
+		adopted("shop/Recipe/queue", ready, ""),
+	}
+	const note = "\nRadial has found 3 of 4 connections in addresses. Those change no health, and radial show -o wide lists them.\n"
+
+	for want, entries := range map[string][]string{
+		`NAME         KIND                  HEALTH  ALSO USES
+proxy        Deployment            Ready
+└─ web       Deployment            Ready
+   └─ queue  Recipe (redisCaches)  Ready
+load         Deployment            Ready   proxy
+accounting   Deployment            Ready   queue
+`: {idOfObject(proxy).String()},
+		`NAME            KIND                  HEALTH  ALSO USES
+load            Deployment            Ready
+└─ proxy        Deployment            Ready
+   └─ web       Deployment            Ready
+      └─ queue  Recipe (redisCaches)  Ready
+accounting      Deployment            Ready   queue
+`: nil,
+	} {
+		if _, got, _ := strings.Cut(TreeText(applicationIn("shop"), nodes, entries...), "\n"); got != want+note {
+			t.Errorf("with the entries %q: got\n%s\nwant\n%s", entries, got, want+note)
+		}
+	}
+}

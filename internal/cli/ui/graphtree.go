@@ -25,6 +25,8 @@ type treeRow struct {
 	edges   []treeEdge
 	// clients counts the edges from the rows of its section.
 	clients int
+	// isEntry is true if traffic from outside the cluster reaches it.
+	isEntry bool
 	placed  bool
 }
 
@@ -38,7 +40,7 @@ type treeEdge struct {
 }
 
 // treeRows returns the rows of some nodes with their edges, ordered by name.
-func treeRows(nodes []arm.GraphResource, sectionOf func(arm.GraphResource) string) (rows []*treeRow) {
+func treeRows(nodes []arm.GraphResource, entries []string, sectionOf func(arm.GraphResource) string) (rows []*treeRow) {
 	byID := map[string]*treeRow{}
 	for _, n := range nodes {
 		byID[strings.ToLower(n.ID)] = &treeRow{GraphResource: n, kind: kindInTree(n), section: sectionOf(n)}
@@ -49,6 +51,11 @@ func treeRows(nodes []arm.GraphResource, sectionOf func(arm.GraphResource) strin
 			row := byID[strings.ToLower(n.ID)]
 			row.joinServer(server)
 			byID[strings.ToLower(server.ID)] = row
+		}
+	}
+	for _, id := range entries {
+		if row := byID[strings.ToLower(id)]; row != nil {
+			row.isEntry = true
 		}
 	}
 
@@ -106,12 +113,22 @@ func (r *treeRow) addEdge(e treeEdge) {
 	}
 }
 
-// plantTrees chooses the branches among the edges of a section's rows, and returns the roots. Those without clients come first, and
-// then one row of each cycle and each long chain.
+// plantTrees chooses the branches among the edges of a section's rows, and returns the roots. The rows where traffic enters come first,
+// then those without clients, and then one row of each cycle and each long chain.
 func plantTrees(rows []*treeRow) []*treeRow {
-	roots := slices.DeleteFunc(slices.Clone(rows), func(r *treeRow) bool { return r.clients > 0 })
-	slices.SortStableFunc(roots, func(a, b *treeRow) int { return cmp.Compare(min(len(b.edges), 1), min(len(a.edges), 1)) })
+	roots := slices.DeleteFunc(slices.Clone(rows), func(r *treeRow) bool { return !r.isEntry })
 	waiting := grow(roots)
+
+	unused := slices.DeleteFunc(slices.Clone(rows), func(r *treeRow) bool { return r.isEntry || r.clients > 0 })
+	reach := map[*treeRow]int{}
+	for _, r := range unused {
+		reach[r] = r.reach()
+	}
+	slices.SortStableFunc(unused, func(a, b *treeRow) int { return cmp.Compare(reach[b], reach[a]) })
+	for _, r := range unused {
+		roots = append(roots, r)
+		waiting = append(waiting, grow([]*treeRow{r})...)
+	}
 
 	byClients := slices.SortedStableFunc(slices.Values(rows), func(a, b *treeRow) int {
 		return cmp.Or(cmp.Compare(min(len(b.edges), 1), min(len(a.edges), 1)), cmp.Compare(a.clients, b.clients))
@@ -128,6 +145,21 @@ func plantTrees(rows []*treeRow) []*treeRow {
 		}
 	}
 	return roots
+}
+
+// reach counts the rows of its section that a row leads to. It stops counting at about as many as a screen can show.
+func (r *treeRow) reach() int {
+	const enough = 100
+
+	reached := []*treeRow{r}
+	for i := 0; i < len(reached) && len(reached) < enough; i++ {
+		for _, e := range reached[i].edges {
+			if e.to != nil && e.to.section == r.section && !slices.Contains(reached, e.to) {
+				reached = append(reached, e.to)
+			}
+		}
+	}
+	return len(reached) - 1
 }
 
 // grow places each row that some roots lead to below its client that is nearest to them. It returns the rows at which it had to stop.

@@ -17,6 +17,13 @@ type GraphOptions struct {
 	Radius bool
 	// Applications, if it is not nil, has the ids of the only applications to show.
 	Applications []string
+	// Entries has the ids of the nodes where traffic enters, at which the trees begin.
+	Entries []string
+}
+
+// ShowsTrees reports whether the terminal's format is that of [TreeText].
+func (o GraphOptions) ShowsTrees(term *Terminal) bool {
+	return !term.PrintsData() && !o.Radius && term.Output != "mermaid" && term.Output != "dot"
 }
 
 // ShowsHealth reports whether the terminal's format includes the health that the server reports, and with it the found edges.
@@ -35,11 +42,10 @@ func (o GraphOptions) View(term *Terminal, nodes []arm.GraphResource) View {
 
 	v := View{Data: arm.Graph{Resources: OrEmpty(nodes)}, Watch: WatchHints{Graph: &o}}
 	switch {
-	case term.PrintsData():
-	case o.Radius || term.Output == "mermaid" || term.Output == "dot":
+	case o.ShowsTrees(term):
+		v.Text, v.LineColor = TreeText(o.Root, nodes, o.Entries...), treeColor
+	case !term.PrintsData():
 		v.Text = graph.Format(term.Output, o.Root, nodes)
-	default:
-		v.Text, v.LineColor = TreeText(o.Root, nodes), treeColor
 	}
 	return v
 }
