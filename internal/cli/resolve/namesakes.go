@@ -89,20 +89,26 @@ func (res *Resolver) choose(ctx context.Context, f Filter, s *search, current st
 	}
 	choices := ""
 	for _, r := range found {
-		choices += "\n  " + r.ID
-		if len(r.Environments) > 0 {
-			choices += " (environment " + r.EnvironmentName() + ")"
-		}
-		if len(r.applications) == 1 {
-			choices += " of application " + ui.NameFromID(r.applications[0])
-		}
-		if r.Owner != nil {
-			choices += ": " + ui.Title(r.Resource)
-		}
+		choices += "\n  " + describeNamesake(r) + ": " + r.ID
 	}
 	return Resource{}, ambiguous{
-		exit.Usagef("more than one %s is named %q: specify %s, or use one of these ids:%s", s.noun, s.name, distinction(found), choices), found,
+		exit.Usagef("more than one %s is named %q: specify %s, or use the id of one:%s", s.noun, s.name, distinction(found), choices), found,
 	}
+}
+
+// describeNamesake names a resource as people know it, as in "Deployment shop/web (environment staging) of application shop".
+func describeNamesake(r Resource) string {
+	text := ui.KindOf(r.ParsedID.Type(), "") + " " + r.Name + " in group " + r.ParsedID.Group()
+	if r.Owner != nil {
+		text = ui.Title(r.Resource)
+	}
+	if len(r.Environments) > 0 {
+		text += " (environment " + r.EnvironmentName() + ")"
+	}
+	if len(r.applications) == 1 {
+		text += " of application " + ui.NameFromID(r.applications[0])
+	}
+	return text
 }
 
 // distinction returns what a user can specify to tell namesakes apart.

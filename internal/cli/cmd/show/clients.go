@@ -85,12 +85,12 @@ func ofOutline(ctx context.Context, f *cmdutil.Factory, filter resolve.Filter, a
 		found = slices.DeleteFunc(found, func(r arm.ResourceClients) bool { return !isPreferred(r) })
 	}
 	if len(found) > 1 {
-		var ids []string
+		var choices []string
 		for _, r := range found {
-			ids = append(ids, r.ID)
+			choices = append(choices, cmp.Or(ui.OwnerText(ownerOf(r.ResourceOutline)), ui.Describe(r.ID, ""))+": "+r.ID)
 		}
-		return summary{}, exit.Usagef("%q is ambiguous: specify --environment or --namespace, or use one of these ids:\n  %s",
-			ref.Name, strings.Join(ids, "\n  "))
+		return summary{}, exit.Usagef("%q is ambiguous: specify --environment or --namespace, or use the id of one:\n  %s",
+			ref.Name, strings.Join(choices, "\n  "))
 	}
 
 	r := found[0]
