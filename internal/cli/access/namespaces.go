@@ -10,13 +10,14 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/team"
 )
 
 // EnvironmentsOf returns the ids of the environments that a namespace uses: those of its teams, or else those of its applications, or else
 // those that allow it by name. Any other namespace uses the environment "default".
 func EnvironmentsOf(ctx context.Context, res *resolve.Resolver, namespace string) (ids []string, _ error) {
-	teams, err := ListTeams(ctx, res)
-	if err != nil && !core.IsCode(err, core.CodeForbidden) {
+	teams, err := readableTeams(ctx, res)
+	if err != nil {
 		return nil, err
 	}
 	for _, t := range teams {
@@ -55,8 +56,8 @@ func EnvironmentsOf(ctx context.Context, res *resolve.Resolver, namespace string
 // NamespacesOf returns the namespaces that are known to use an environment: those of its teams, and those with the owners or the objects
 // of its resources.
 func NamespacesOf(ctx context.Context, res *resolve.Resolver, env resolve.Resource) (namespaces []string, _ error) {
-	teams, err := ListTeams(ctx, res)
-	if err != nil && !core.IsCode(err, core.CodeForbidden) {
+	teams, err := readableTeams(ctx, res)
+	if err != nil {
 		return nil, err
 	}
 	for _, t := range teams {
@@ -84,4 +85,13 @@ func NamespacesOf(ctx context.Context, res *resolve.Resolver, env resolve.Resour
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(namespaces))), nil
+}
+
+// readableTeams is like [ListTeams], but it is no error if the user may not list them.
+func readableTeams(ctx context.Context, res *resolve.Resolver) ([]team.Team, error) {
+	teams, err := ListTeams(ctx, res)
+	if core.IsCode(err, core.CodeForbidden) {
+		return teams, nil
+	}
+	return teams, err
 }

@@ -88,8 +88,10 @@ func (f *waitReporter) followHealth(ctx context.Context, api *client.Client, sub
 	}
 
 	state, operation := clause(m.Reason), ""
-	if id, err := core.ParseID(m.ID); err == nil && m.Layer == arm.LayerResource {
-		operation = liveOperation(ctx, api, id)
+	if m.Layer == arm.LayerResource {
+		if id, err := core.ParseID(m.ID); err == nil {
+			operation = liveOperation(ctx, api, id)
+		}
 	}
 	if operation != "" {
 		state = beingProvisioned

@@ -76,7 +76,11 @@ func (e *examination) checkClaimsIn(ctx context.Context, namespace string, claim
 		if err != nil {
 			return err
 		}
-		if owner, err := core.ParseID(text); err == nil && owner.IsResource() {
+		owner, err := core.ParseID(text)
+		if err != nil { // No resource has the claim.
+			continue
+		}
+		if owner.IsResource() {
 			e.add(Finding{Severity: Warning, Reason: radapp.ConditionPVCTerminating,
 				Object: Object{Kind: "PersistentVolumeClaim", Namespace: namespace, Name: c.Name},
 				Cause:  "it " + c.Cause(), NextStep: c.NextStep(owner) + " (" + terminatingGuide + ")"})

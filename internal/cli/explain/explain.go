@@ -21,12 +21,7 @@ import (
 // Subject explains a subject with the user's own rights. The error for one that does not exist suggests similar names.
 func Subject(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags, id core.ID) (arm.Explanation, error) {
 	sources := whySources(f, k)
-	explanation, err := diagnose.Explain(ctx, sources, id)
-	if err == nil && explanation.Chain[0].Reason == diagnose.ReasonNotFound {
-		if left, found := leftBy(ctx, f, explanation.Chain[0]); found {
-			explanation, err = diagnose.Explain(ctx, sources, left)
-		}
-	}
+	explanation, err := explainOrLeftover(ctx, f, sources, id)
 	if f.Connection != nil && err == nil {
 		pending, _ := f.Connection.API.PendingDeletions(ctx) // An older server has none.
 		diagnose.AddPendingDeletions(&explanation, id, pending)
@@ -41,6 +36,21 @@ func Subject(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFlags
 		err = subject.WithHint(id, suggestSubject(ctx, f, sources, id, err))
 	}
 	return explanation, err
+}
+
+// explainOrLeftover explains a subject, or the resource that it has left if it is a Recipe that does not exist.
+func explainOrLeftover(ctx context.Context, f *cmdutil.Factory, sources diagnose.Sources, id core.ID) (arm.Explanation, error) {
+	explanation, err := diagnose.Explain(ctx, sources, id)
+	if err != nil {
+		return explanation, err
+	}
+	if explanation.Chain[0].Reason != diagnose.ReasonNotFound {
+		return explanation, nil
+	}
+	if left, found := leftBy(ctx, f, explanation.Chain[0]); found {
+		return diagnose.Explain(ctx, sources, left)
+	}
+	return explanation, nil
 }
 
 // leftBy returns the resource of a missing Recipe, if that waits for the approval of its deletion.

@@ -142,7 +142,11 @@ func (res *Resolver) FindGroup(ctx context.Context, name string) (*arm.Resource,
 // Title is [ui.Title] for the id of an adopted workload's resource, and [ui.Describe] for any other.
 func (res *Resolver) Title(ctx context.Context, id, group string) string {
 	if parsed, _ := core.ParseID(id); strings.EqualFold(parsed.Type(), workloadType) { // An invalid id has no type.
-		if r, err := res.get(ctx, id); err == nil && r.Owner != nil {
+		r, err := res.get(ctx, id)
+		if err != nil {
+			return ui.Describe(id, group)
+		}
+		if r.Owner != nil {
 			return ui.Title(&r)
 		}
 	}

@@ -145,8 +145,11 @@ func TestServiceNameThatShadowsAPortGetsAWarning(t *testing.T) {
 func TestExamplesAndGuidesGetNoWarningAboutOrderKeysOrNames(t *testing.T) {
 	inputs := 0
 	visit := func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || (filepath.Ext(path) != ".md" && filepath.Ext(path) != ".yaml") {
+		if err != nil {
 			return err
+		}
+		if entry.IsDir() || (filepath.Ext(path) != ".md" && filepath.Ext(path) != ".yaml") {
+			return nil
 		}
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -181,7 +184,11 @@ func TestExamplesAndGuidesGetNoWarningAboutOrderKeysOrNames(t *testing.T) {
 func manifestsIn(text string) (manifests []string) {
 	for block := range strings.SplitSeq(text, "```") {
 		block = strings.TrimPrefix(block, "yaml")
-		if objects, err := Read([]byte(block)); err == nil && len(objects) > 0 {
+		objects, err := Read([]byte(block))
+		if err != nil {
+			continue
+		}
+		if len(objects) > 0 {
 			manifests = append(manifests, block)
 		}
 	}

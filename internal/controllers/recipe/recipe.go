@@ -249,11 +249,15 @@ func (r *reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	ctx = client.WithNamespace(ctx, core.Namespace{Cluster: r.Cluster, Name: req.Namespace})
 	result, err := r.reconcileRecipe(ctx, req)
 
-	if failure := r.followRemoved(ctx, req.NamespacedName); failure != nil && err == nil {
+	failure := r.followRemoved(ctx, req.NamespacedName)
+	if err != nil {
+		return result, err
+	}
+	if failure != nil {
 		r.Log.Debug("cannot follow the resource of a deleted Recipe", "recipe", req.String(), "error", failure)
 		result.RequeueAfter = min(cmp.Or(result.RequeueAfter, pairing.RefusalRetry), pairing.RefusalRetry)
 	}
-	return result, err
+	return result, nil
 }
 
 func (r *reconciler) reconcileRecipe(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {

@@ -33,14 +33,20 @@ func (p *pass) requestRemoval(ctx context.Context, id core.ID, version string) (
 	remover, before := p.remover(), p.record
 	if p.r.Removed != nil {
 		remover.NamespaceUID, err = pairing.NamespaceUID(ctx, p.r.live, p.recipe.Namespace)
-		if err != nil && !apierrors.IsForbidden(err) { // Under the role of the first release, the Recipe itself waits.
+		if apierrors.IsForbidden(err) { // Under the role of the first release, the Recipe itself waits.
+			err = nil
+		}
+		if err != nil {
 			return out, err
 		}
 	}
 
 	out, err = remover.Remove(ctx, id, version, string(p.recipe.UID), &p.record)
-	if err != nil || remover.NamespaceUID == "" || remover.Retain {
+	if err != nil {
 		return out, err
+	}
+	if remover.NamespaceUID == "" || remover.Retain {
+		return out, nil
 	}
 	if err := p.recordIfPending(ctx, out.Answered, remover.NamespaceUID); err != nil {
 		p.record = before // The next attempt must find the same resources.
@@ -181,10 +187,13 @@ func (r *reconciler) followRemoved(ctx context.Context, key types.NamespacedName
 
 	for i, removed := range all {
 		waits, err := r.stillWaits(ctx, removed.Recipe, ids[i])
-		if err == nil && !waits {
-			err = r.cleanUpRemoved(ctx, removed)
-		}
 		if err != nil {
+			return err
+		}
+		if waits {
+			continue
+		}
+		if err := r.cleanUpRemoved(ctx, removed); err != nil {
 			return err
 		}
 	}

@@ -253,12 +253,14 @@ func (r references) expand(c *corev1.Container, secrets recipeSecrets, warn func
 		}
 
 		keys, err := r.variablesIn(source)
-		switch {
-		case err != nil && isConnectedSecret(source):
-			return nil, err
-		case err != nil && secrets.isSource(source):
-			warn(source.SecretRef.Name, err)
-		case len(keys) == 0 && secrets.isSource(source):
+		if err != nil {
+			if isConnectedSecret(source) {
+				return nil, err
+			}
+			if secrets.isSource(source) {
+				warn(source.SecretRef.Name, err)
+			}
+		} else if len(keys) == 0 && secrets.isSource(source) {
 			warn(source.SecretRef.Name, errors.New("it is not written yet"))
 		}
 		env = append(env, keys...)

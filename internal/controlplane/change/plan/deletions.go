@@ -124,11 +124,12 @@ func (s *Service) callsForLook(batch changefeed.Batch, plans []summary) bool {
 // lookAt takes the next step for the target of some plans, after count earlier looks.
 func (s *Service) lookAt(ctx context.Context, plans []summary, count int) recheck {
 	settled, err := s.advance(ctx, plans)
-	isRace := core.IsCode(err, core.CodePrecondition) || core.IsCode(err, core.CodePlanRefused)
-	if err != nil && !isRace && ctx.Err() == nil {
-		s.o.Log.Warn("cannot go on with a pending deletion; will retry", "resource", plans[0].Target, "error", err.Error())
-	}
-	if settled && err == nil {
+	if err != nil {
+		isRace := core.IsCode(err, core.CodePrecondition) || core.IsCode(err, core.CodePlanRefused)
+		if !isRace && ctx.Err() == nil {
+			s.o.Log.Warn("cannot go on with a pending deletion; will retry", "resource", plans[0].Target, "error", err.Error())
+		}
+	} else if settled {
 		return recheck{}
 	}
 	return recheck{at: s.o.Now().Add(recheckBackoff.Delay(count)), count: count + 1}
@@ -137,7 +138,10 @@ func (s *Service) lookAt(ctx context.Context, plans []summary, count int) rechec
 // advance takes the next step for the target of some plans. It reports whether only a change of the store can call for another.
 func (s *Service) advance(ctx context.Context, plans []summary) (settled bool, _ error) {
 	r, live, err := s.o.Store.Get(ctx, plans[0].target())
-	if err != nil && !core.IsCode(err, core.CodeNotFound) {
+	if core.IsCode(err, core.CodeNotFound) { // Its plans are obsolete.
+		err = nil
+	}
+	if err != nil {
 		return false, err
 	}
 	if plans, err = s.withdrawObsolete(ctx, r, plans); err != nil {
@@ -152,8 +156,12 @@ func (s *Service) advance(ctx context.Context, plans []summary) (settled bool, _
 	case arm.PlanRejected, arm.PlanExpired:
 		return true, nil
 	case arm.PlanApplied:
-		if interrupted, err := s.resumeInterrupted(ctx, p); interrupted || err != nil {
+		interrupted, err := s.resumeInterrupted(ctx, p)
+		if err != nil {
 			return false, err
+		}
+		if interrupted {
+			return false, nil
 		}
 	}
 
@@ -171,9 +179,14 @@ func (s *Service) advance(ctx context.Context, plans []summary) (settled bool, _
 
 // repeatDeletion sends the request of a plan again, unless a Recipe wants the resource.
 func (s *Service) repeatDeletion(ctx context.Context, r core.Resource, p summary) error {
-	if requested, err := s.isRequested(ctx, r); requested || err != nil {
+	requested, err := s.isRequested(ctx, r)
+	if err != nil {
 		return err
 	}
+	if requested {
+		return nil
+	}
+
 	version, err := s.o.Provider.Types.Default(r.ID.Type())
 	if err != nil {
 		return err

@@ -49,7 +49,10 @@ func (s *Service) orphanDependents(ctx context.Context, r core.Resource) error {
 	for _, o := range outputs {
 		err := removeOwner(ctx, target, o.ID, types.UID(r.Owner.UID))
 		isOutOfReach := apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || errors.Is(err, extension.ErrNotServed)
-		if err != nil && !isOutOfReach {
+		if isOutOfReach {
+			continue
+		}
+		if err != nil {
 			return core.Errorf(core.CodeUnavailable, "cannot make sure that %s outlives its Recipe: %w", nameOf(o.ID), err)
 		}
 	}

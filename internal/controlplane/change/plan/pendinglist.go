@@ -33,7 +33,10 @@ func (s *Service) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDe
 			continue
 		}
 		r, _, err := s.o.Store.Get(ctx, ids[key])
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		if core.IsCode(err, core.CodeNotFound) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
 		if !resource.IsPendingDeletion(r) || r.State == core.StateDeleting {
@@ -108,7 +111,11 @@ func (s *Service) updatePending(ctx context.Context, before map[string]core.ID, 
 	found := maps.Clone(before)
 	for _, id := range changed {
 		r, _, err := s.o.Store.Get(ctx, id)
-		if err != nil && !core.IsCode(err, core.CodeNotFound) {
+		if core.IsCode(err, core.CodeNotFound) {
+			delete(found, id.Key())
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
 		delete(found, id.Key())

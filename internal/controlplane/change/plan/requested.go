@@ -70,12 +70,13 @@ func requests(recipe radapp.Recipe, r core.Resource, canonical func(core.ID) cor
 		return keeps && string(recipe.UID) == r.Owner.UID
 	}
 
-	paired, err := core.ParseID(recipe.Status.Resource)
-	if err == nil && canonical(paired).Equal(r.ID) {
-		return true
-	}
-	if err == nil && recipe.Status.ObservedGeneration == recipe.Generation {
-		return false
+	if paired, err := core.ParseID(recipe.Status.Resource); err == nil {
+		if canonical(paired).Equal(r.ID) {
+			return true
+		}
+		if recipe.Status.ObservedGeneration == recipe.Generation {
+			return false
+		}
 	}
 
 	namesIt := func(name string) bool {

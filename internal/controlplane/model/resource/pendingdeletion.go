@@ -81,8 +81,12 @@ func (w *write) checkTakeBack(ctx context.Context) error {
 	}
 
 	w.TakesBack = uid == r.Tags[radapp.TagPendingDeletion]
-	if may, err := w.p.MayTakeBack(ctx, r, uid); may || err != nil {
+	may, err := w.p.MayTakeBack(ctx, r, uid)
+	if err != nil {
 		return err
+	}
+	if may {
+		return nil
 	}
 	return core.Errorf(core.CodeUndeletionRefused, "%s is not provisioned, because it still has the data of an earlier namespace %s, "+
 		"which was deleted. Have its deletion approved (`radial why %s` names the plan). An Owner of the environment can then bring the data "+
