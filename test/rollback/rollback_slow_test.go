@@ -57,7 +57,11 @@ func TestFlux(t *testing.T) {
 
 	p := startProduction(t)
 	flux := gitopstest.StartFlux(t, p.Cluster)
-	p.check(t, "helmrelease", func(m *team) tool { return m.useFlux(flux.HelmRelease(m.t, m.namespace)) }, committed...)
+	p.check(t, "helmrelease", func(m *team) tool {
+		helm := m.useFlux(flux.HelmRelease(m.t, m.namespace))
+		helm.leavesFailed = true
+		return helm
+	}, committed...)
 	p.check(t, "kustomization", func(m *team) tool {
 		kustomize := m.useFlux(flux.Kustomization(m.t, m.namespace))
 		kustomize.createsFirst = true
@@ -183,7 +187,22 @@ func (m *team) makeAndUndo(tool tool, mistake string) {
 	m.checkNoEmptyDatabase(before, unforeseen)
 
 	undo()
+	if tool.leavesFailed && strings.HasPrefix(mistake, "renamed-") {
+		m.deleteLeftovers(before)
+	}
 	m.checkUndone(before)
+}
+
+// deleteLeftovers checks that the Recipe of a failed revision still waits, and follows its advice.
+func (m *team) deleteLeftovers(before oracle.Snapshot) {
+	m.t.Helper()
+	wait.For(m.t, "the advice for the Recipe that Helm has left", func() error {
+		recipes := m.mustDo("kubectl -n shop get recipes -o json")
+		return wait.Unless(strings.Contains(recipes, "its Helm release no longer declares it"), "got %s", recipes)
+	})
+	m.awaitAnswers()
+	m.checkNoEmptyDatabase(before, false)
+	m.mustDo("kubectl -n shop delete --ignore-not-found deployment/store-web recipe/store-db recipe/store-cache recipe/shop-orders")
 }
 
 // releasesOf returns the manifests before and after a mistake. That of the README drops the Recipe from its example.

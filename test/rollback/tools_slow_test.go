@@ -27,6 +27,8 @@ type tool struct {
 	migrates bool
 	// createsFirst means that Radial may see a new Recipe before it can know that an old one is going to be pruned.
 	createsFirst bool
+	// leavesFailed means that the undoing is a Helm upgrade, which deletes nothing that only a failed revision has created.
+	leavesFailed bool
 }
 
 func (m *team) useHelm(program string) tool {

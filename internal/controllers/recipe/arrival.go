@@ -36,6 +36,7 @@ func (p *pass) describeArrival(ctx context.Context) error {
 		}
 	}
 
+	p.undeclared = newest.drops(p.recipe)
 	p.desired.Body.Usage.Arrival = new(arrivalOf(p.recipe, list.Items, newest))
 	return nil
 }

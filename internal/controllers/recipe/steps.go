@@ -45,6 +45,8 @@ type pass struct {
 	predecessorReturns bool
 	// leavesPending means that the resource of a deleted Recipe waits for the approval of its deletion.
 	leavesPending bool
+	// undeclared means that the newest revision of the Recipe's Helm release no longer has it. Only a new Recipe looks for that.
+	undeclared bool
 	// sourceValues are those of spec.valuesFrom or spec.parametersFrom, and values is the connection data for spec.secretName.
 	sourceValues, values map[string]any
 	// valuesWarning says what the values of an existing database lack.
@@ -386,6 +388,10 @@ func (p *pass) applyResource(ctx context.Context) error {
 
 func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 	if wait := waitForPlan(out); wait != nil {
+		if wait.startsEmpty && p.undeclared {
+			wait.message = "its Helm release no longer declares it. If Helm has left it behind, delete it and the workloads that it holds. " +
+				"Otherwise " + wait.message
+		}
 		return wait
 	}
 	reason := radapp.ReasonProvisioningFailed
