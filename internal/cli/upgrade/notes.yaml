@@ -71,7 +71,8 @@
       text: >-
         `radial graph` and `radial env graph` print a tree. Use `radial app graph` or `-o json` for a fixed format. The table of `radial
         operation list` has `Recorded` in place of `Succeeded` for adopted workloads, and JSON is unchanged. The `detail` of a workload
-        that is scaled to zero is `stopped`.
+        that is scaled to zero is `stopped`. Of more than ten members or pods, `radial show` lists only those that are not ready, unless you
+        add `-o wide`.
     - topic: scripts
       text: >-
         `radial run` no longer passes `PATH`, `NODE_OPTIONS`, `JAVA_TOOL_OPTIONS` and the like, even where they are built from
