@@ -53,7 +53,7 @@ func (p *pass) followPredecessors(ctx context.Context) error {
 }
 
 func (p *pass) mayHavePredecessor(v recipeView) bool {
-	lacksResource := v.recipe == nil || recipeReason(v.recipe) == radapp.ReasonWaitingForHandover
+	lacksResource := v.recipe == nil || recipeReason(v.recipe) == radapp.ReasonWaitingForHandover || v.recipe.WaitsToStartEmpty()
 	return lacksResource && v.Valid() && v.key.Namespace == p.key.Namespace
 }
 
@@ -72,6 +72,16 @@ func (p *pass) plannedPredecessors(ctx context.Context) (map[string]string, erro
 
 	names := map[string]string{}
 	for _, v := range p.recipes {
+		// An earlier release may have removed the predecessor, whose resource then waits for approval.
+		continues, _ := h.specOf(v)[continuesPointer].(string)
+		removed, err := p.r.findRemoved(ctx, client.ObjectKey{Namespace: p.key.Namespace, Name: continues})
+		if err != nil {
+			return nil, err
+		}
+		if removed != nil {
+			h.recipes = append(h.recipes, *removed)
+		}
+
 		if predecessor, sameDatabase := h.predecessorOf(v); sameDatabase {
 			names[v.Name] = predecessor.Name
 		}
@@ -101,12 +111,17 @@ func (p *pass) deliveredPredecessors(ctx context.Context) (map[string]string, er
 	return names, nil
 }
 
+// specOf returns the spec that the Recipe of a connection has after the hook's release. It is pure.
+func (h hook) specOf(v recipeView) specFields {
+	if v.recipe != nil {
+		return h.fieldsAfterRelease(v.recipe)
+	}
+	return h.changes[v.key].desired
+}
+
 // predecessorOf returns the Recipe whose resource that of a connection takes over, or nil. It is pure.
 func (h hook) predecessorOf(v recipeView) (_ *radapp.Recipe, sameDatabase bool) {
-	spec := h.changes[v.key].desired
-	if v.recipe != nil {
-		spec = h.fieldsAfterRelease(v.recipe)
-	}
+	spec := h.specOf(v)
 	continues, _ := spec[continuesPointer].(string)
 
 	for _, precedes := range []func(radapp.Recipe) bool{
