@@ -146,7 +146,11 @@ func recipeProgress(r *radapp.Recipe) (done bool, reason string, err error) {
 		return true, ready.Message, nil
 	}
 	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionStalled); c != nil && c.Status == metav1.ConditionTrue {
-		return false, "", core.Errorf(core.CodeConflict, "%s: %s", c.Reason, strings.TrimPrefix(c.Message, c.Reason+": "))
+		err := core.Errorf(core.CodeConflict, "%s: %s", c.Reason, strings.TrimPrefix(c.Message, c.Reason+": "))
+		if r.WaitsToStartEmpty() { // The controller may not have seen an approval yet.
+			return false, "", refusal{err}
+		}
+		return false, "", err
 	}
 	if isRefused(ready) {
 		return false, "", refusal{core.Errorf(core.CodeConflict, "%s: %s", ready.Reason, ready.Message)}

@@ -66,7 +66,7 @@
     - topic: approval
       text: >-
         With `--keep-data`, a new Recipe needs approval while a used database of its type in its namespace waits for deletion or is
-        retained. So does a change of `database`. Such a Recipe is `Stalled`, and fails `radial wait` and a GitOps sync at once.
+        retained. So does a change of `database`. Such a Recipe is `Stalled`, and fails `radial wait` and a GitOps sync.
     - topic: scripts
       text: >-
         `radial graph` and `radial env graph` print a tree. Use `radial app graph` or `-o json` for a fixed format. The table of `radial
