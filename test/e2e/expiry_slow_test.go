@@ -47,12 +47,13 @@ func (s site) testOtherReleaseComesFirst() {
 	s.wantText(s.moves(1)[0].Message, "store has moved from the data of shop")
 }
 
-// announced returns the names of the resources whose data radial doctor announces to expire, among so many entries.
-func (s site) announced(entries int) string {
+// announced returns the names of the resources whose data radial doctor announces to a namespace, among so many entries.
+func (s site) announced(namespace string, entries int) string {
 	s.Helper()
 	var names []string
-	report := s.i.run(s.T, "doctor", "-o", "json").out
-	for _, e := range s.entries(entries) {
+	all := s.entries(entries)
+	report := s.i.run(s.T, "doctor", "-n", namespace, "-o", "json").out
+	for _, e := range all {
 		if strings.Contains(report, "radial recovery undelete "+e.Name) {
 			names = append(names, e.Owner.Name)
 		}
@@ -71,8 +72,12 @@ func (s site) testAnnouncement() {
 	s.configure("--recovery-window", "23h")
 	s.request("scaled", caches, "", "Ready")
 	s.kubectl("delete", "recipe", "db", "used")
-	if got := s.announced(4); got != "used" {
-		s.Errorf("the expiry of %q is announced, want that of used", got)
+	wait.For(s.T, "the announcement", func() error {
+		got := s.announced(s.name, 4)
+		return wait.Unless(got == "used", "the expiry of %q is announced, want that of used", got)
+	})
+	if got := s.announced("default", 4); got != "" {
+		s.Errorf("another namespace is told of %q", got)
 	}
 }
 

@@ -62,7 +62,8 @@ func (e *examination) checkExpiring(ctx context.Context) error {
 	}
 
 	for _, entry := range deleted.Value {
-		if entry.Expiring {
+		elsewhere := e.Namespace != "" && entry.Owner != nil && entry.Owner.Namespace != e.Namespace
+		if entry.Expiring && !elsewhere {
 			e.add(expiryFinding(entry))
 		}
 	}
