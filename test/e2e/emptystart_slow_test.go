@@ -49,6 +49,19 @@ spec:
   template:
     metadata: {labels: {app: {{ .Values.web | default .Values.name }} }}
     spec: {containers: [{name: web, image: example.test/web}]}
+{{ if .Values.migrates }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: migrate
+  labels: {app.kubernetes.io/instance: {{ .Release.Name }} }
+  annotations: {helm.sh/hook: pre-upgrade, radapp.io/environment: {{ .Release.Namespace }}, radapp.io/connection-db: {{ .Values.name }}-db}
+spec:
+  template:
+    metadata: {annotations: {fakenode/fate: succeed}}
+    spec: {restartPolicy: Never, containers: [{name: migrate, image: example.test/web}]}
+{{ end }}
 `
 
 func (s site) helm(args ...string) commandResult {
@@ -121,7 +134,7 @@ func (s site) testRenamedChart() {
 
 	s.release("name=store")
 	plan = s.awaitStall("store-db")
-	s.release("name=store,continues=shop-db")
+	s.release("name=store,continues=shop-db,migrates=true")
 	s.awaitServing("store")
 	s.awaitPlanState(plan, arm.PlanSuperseded)
 	s.wantData(1, data)
@@ -210,6 +223,11 @@ func (s site) recreateNamespace() (data map[string]string, entry string) {
 	s.kubectl("delete", "namespace", s.name)
 	entry = s.entries(1)[0].Name
 	s.kubectl("create", "namespace", s.name)
+	report := s.i.run(s.T, "doctor", "-n", s.name, "-o", "json").out
+	s.wantText(report, "was deleted with its namespace", "radial recovery undelete")
+	if strings.Contains(report, "roll back") {
+		s.Errorf("radial doctor advises a rollback, which cannot reach the data:\n%s", report)
+	}
 	return data, entry
 }
 
@@ -232,7 +250,7 @@ func (s site) testApprovedEmptyNamespace() {
 	data, entry := s.recreateNamespace()
 	s.request("db", postgreSQL, "", "WaitingForApproval")
 	s.i.mustRun(s.T, "plan", "approve", s.awaitStall("db"))
-	s.awaitReason("Ready", "Ready")
+	s.i.mustRun(s.T, "wait", "recipe/db", "-n", s.name, "--kubeconfig", filepath.Join(s.i.dir, "kubeconfig"))
 	s.wantEmpty()
 	s.moves(1)
 

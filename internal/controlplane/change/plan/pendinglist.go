@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
@@ -15,6 +17,9 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/store"
 )
+
+// namespacesTimeout limits the time for which one list asks the clusters about namespaces, because a user waits for it.
+const namespacesTimeout = 2 * time.Second
 
 // PendingDeletions lists the pending deletions that the caller may read. It finds them by their resources, which outlast their plans.
 func (s *Service) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDeletion, error) {
@@ -26,6 +31,9 @@ func (s *Service) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDe
 	if err != nil {
 		return nil, err
 	}
+
+	asking, cancel := context.WithTimeout(ctx, namespacesTimeout)
+	defer cancel()
 
 	all, visible := []arm.PendingResourceDeletion{}, auth.Viewer(ctx)
 	for _, key := range slices.Sorted(maps.Keys(ids)) {
@@ -47,13 +55,28 @@ func (s *Service) PendingDeletions(ctx context.Context) ([]arm.PendingResourceDe
 		if plans := slices.DeleteFunc(byTarget[key], func(p summary) bool { return p.Owner.UID != r.Owner.UID }); len(plans) > 0 {
 			p = deciding(plans, s.o.Now())
 		}
-		all = append(all, describePending(r, p))
+		lost := s.hasLostNamespace(asking, r)
+		if lost { // What is outside the namespace still runs.
+			if lost, err = s.o.Provider.MayTakeBack(ctx, r, ""); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, describePending(r, p, lost))
 	}
 	return all, nil
 }
 
+// hasLostNamespace reports whether the namespace of a pending deletion is known to have been deleted since.
+func (s *Service) hasLostNamespace(ctx context.Context, r core.Resource) bool {
+	_, namespace, err := s.readNamespace(ctx, r.Owner.ClusterNamespace())
+	if err != nil {
+		return apierrors.IsNotFound(err)
+	}
+	return namespace.GetDeletionTimestamp() != nil || string(namespace.GetUID()) != r.Tags[radapp.TagPendingDeletion]
+}
+
 // describePending says what a pending deletion waits for. p is zero if it has no plan.
-func describePending(r core.Resource, p summary) arm.PendingResourceDeletion {
+func describePending(r core.Resource, p summary, wentWithNamespace bool) arm.PendingResourceDeletion {
 	d := arm.PendingResourceDeletion{
 		ResourceID: r.ID.String(), Application: r.Application.String(), Environment: r.Environment.String(), Owner: arm.Owner(r.Owner),
 	}
@@ -80,6 +103,13 @@ func describePending(r core.Resource, p summary) arm.PendingResourceDeletion {
 		step = "remove that Recipe, or check that the server reaches the cluster"
 	}
 
+	if wentWithNamespace {
+		d.Message = fmt.Sprintf("its Recipe %s/%s was deleted with its namespace, and nothing of it runs any more. Radial still lists it "+
+			"because %s", r.Owner.Namespace, r.Owner.Name, state)
+		d.NextStep = fmt.Sprintf("to get its data back, create the namespace again, and have an Owner run `radial recovery undelete` for its "+
+			"entry in `radial recovery list`; to %s it, %s", verb, step)
+		return d
+	}
 	d.Message = fmt.Sprintf("its Recipe %s/%s was deleted, and it stays because %s", r.Owner.Namespace, r.Owner.Name, state)
 	d.NextStep = fmt.Sprintf("to keep it, roll back or apply the Recipe again; to %s it, %s", verb, step)
 	return d

@@ -10,7 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -36,20 +38,26 @@ func (s *Service) isRequested(ctx context.Context, r core.Resource) (bool, error
 	return s.o.Provider.MayTakeBack(ctx, r, namespaceUID)
 }
 
+// readNamespace returns a namespace, and the client of its cluster.
+func (s *Service) readNamespace(ctx context.Context, n core.Namespace) (dynamic.Interface, *unstructured.Unstructured, error) {
+	target, err := s.o.Connect(ctx, n.Cluster)
+	if err != nil {
+		return nil, nil, err
+	}
+	cluster, err := target.Client()
+	if err != nil {
+		return nil, nil, err
+	}
+	namespace, err := cluster.Resource(corev1.SchemeGroupVersion.WithResource("namespaces")).Get(ctx, n.Name, metav1.GetOptions{})
+	return cluster, namespace, err
+}
+
 // recipesIn returns the Recipes of a namespace, and its uid.
 func (s *Service) recipesIn(ctx context.Context, n core.Namespace) (_ []radapp.Recipe, uid string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 
-	target, err := s.o.Connect(ctx, n.Cluster)
-	if err != nil {
-		return nil, "", err
-	}
-	cluster, err := target.Client()
-	if err != nil {
-		return nil, "", err
-	}
-	namespace, err := cluster.Resource(corev1.SchemeGroupVersion.WithResource("namespaces")).Get(ctx, n.Name, metav1.GetOptions{})
+	cluster, namespace, err := s.readNamespace(ctx, n)
 	if err != nil {
 		return nil, "", err
 	}
