@@ -100,6 +100,8 @@ type applicationWait struct {
 	// outages counts the requests in a row that have not reached the server. connected is true once one has.
 	outages   int
 	connected bool
+	// missing is the error of the last search that has found nothing.
+	missing error
 }
 
 // waitNamed waits for a resource, or until an application exists and has been ready or has failed for the time to settle.
@@ -112,6 +114,9 @@ func waitNamed(ctx context.Context, f *cmdutil.Factory, t target, settle time.Du
 	var found resolve.Resource
 	if t.mayBeApplication() {
 		found, err = w.awaitExistence(ctx)
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && w.missing != nil { // It may exist, and be hidden from the user.
+			cp.Term.PrintLine(w.missing.Error())
+		}
 	} else {
 		found, err = w.find(ctx)
 	}
@@ -197,6 +202,7 @@ func (w *applicationWait) awaitExistence(ctx context.Context) (r resolve.Resourc
 		if err == nil {
 			w.connected, w.outages, revision = true, 0, list.Revision
 			if r, err = w.find(ctx); core.IsCode(err, core.CodeNotFound) {
+				w.missing = err
 				if settled, err = w.reportMissing(ctx, err, list, settled); err != nil {
 					return r, err
 				}
