@@ -124,13 +124,15 @@ func (s *Service) callsForLook(batch changefeed.Batch, plans []summary) bool {
 // lookAt takes the next step for the target of some plans, after count earlier looks.
 func (s *Service) lookAt(ctx context.Context, plans []summary, count int) recheck {
 	settled, err := s.advance(ctx, plans)
-	if err != nil {
-		isRace := core.IsCode(err, core.CodePrecondition) || core.IsCode(err, core.CodePlanRefused)
-		if !isRace && ctx.Err() == nil {
-			s.o.Log.Warn("cannot go on with a pending deletion; will retry", "resource", plans[0].Target, "error", err.Error())
+	switch {
+	case err == nil:
+		if settled {
+			return recheck{}
 		}
-	} else if settled {
-		return recheck{}
+	case ctx.Err() != nil:
+	case core.IsCode(err, core.CodePrecondition), core.IsCode(err, core.CodePlanRefused): // Another writer came first.
+	default:
+		s.o.Log.Warn("cannot go on with a pending deletion; will retry", "resource", plans[0].Target, "error", err.Error())
 	}
 	return recheck{at: s.o.Now().Add(recheckBackoff.Delay(count)), count: count + 1}
 }
