@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -210,8 +211,8 @@ func TestBackupsRestoreIntoNewAndExistingServers(t *testing.T) {
 			b := source.backUp("a")
 			source.client(product.change)
 
-			if b.Data == "" || b.Empty {
-				t.Errorf("backup %s does not say which data it has", b.Name)
+			if b.Data == "" || b.Empty || !b.Manual {
+				t.Errorf("backup %s does not say which data it has, or that it is manual", b.Name)
 			}
 
 			cutShort := source.asReleased(b, "2001-01-01T00-00-00Z", 0.9)
@@ -427,7 +428,10 @@ func TestScheduledBackupsRunThePodOfTheCommand(t *testing.T) {
 				f.get("PersistentVolumeClaim", s.set.Name+"-backup", &corev1.PersistentVolumeClaim{})
 			}
 			server := backups.NewServer(core.GroupID("g").Resource(resourceType, "db"), &settings, &s.set)
-			f.mustSchedule(cron, server.BackupPod(server.Location(backups.Location{})))
+			pod := server.BackupPod(server.Location(backups.Location{}))
+			dump := &pod.Spec.InitContainers[0]
+			dump.Env = slices.DeleteFunc(dump.Env, func(v corev1.EnvVar) bool { return v.Name == "BACKUP_MANUAL" })
+			f.mustSchedule(cron, pod)
 		}
 		self := fmt.Sprint(f.snapshots[0].Values["endpoint"], "/data")
 		for message, parameters := range map[string]map[string]any{

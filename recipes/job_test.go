@@ -92,6 +92,7 @@ func TestPruningLeavesTheBackupsOfOtherResources(t *testing.T) {
 func TestPruningCountsOnlyBackupsOfTheSameData(t *testing.T) {
 	const empty = "data 1\nempty"
 	day := func(n int) time.Time { return time.Date(2020, 1, n, 12, 0, 0, 0, time.UTC) }
+	const manual = "data 1;BACKUP_MANUAL=true"
 	since := func(n int) string { return fmt.Sprint("since ", day(n).Add(-time.Hour).Unix()) }
 
 	// Each step is the backup of one day, with the server's facts and perhaps a variable. Two backups are to be kept.
@@ -109,6 +110,9 @@ func TestPruningCountsOnlyBackupsOfTheSameData(t *testing.T) {
 		"a new database":       {[]string{empty, "data 1", "data 1"}, "23"},
 		"no identity":          {[]string{since(1), since(1), since(1)}, "23"},
 		"a restart without it": {[]string{since(1), since(1), since(3), since(3), since(3)}, "245"},
+		"a safety backup":      {[]string{"data 1", "data 1", manual}, "123"},
+		"many manual backups":  {[]string{"data 1", manual, manual, manual, "data 1"}, "1345"},
+		"many scheduled ones":  {[]string{manual, "data 1", "data 1", "data 1"}, "134"},
 		"objects that expire":  {[]string{since(1), since(1), since(2), since(3)}, "34"},
 	} {
 		store := newClaim(t, "db-backup")
@@ -130,6 +134,15 @@ func TestPruningCountsOnlyBackupsOfTheSameData(t *testing.T) {
 		if got != c.wantDays {
 			t.Errorf("%s: the backups of the days %s remain, want %s", name, got, c.wantDays)
 		}
+	}
+}
+
+func TestPruningNamesWhatItDeletes(t *testing.T) {
+	c := newClaim(t, "shared")
+	old := filepath.Base(c.backUp("a", "key"))
+	c.mustStep("db", "b", "key", "dump", "sh", "echo data >dump", "echo data 1")
+	if out := c.mustStep("db", "b", "key", "store"); !strings.Contains(out, "note: Deleted the backup "+old+",") {
+		t.Errorf("got %q, want a note that names %s", out, old)
 	}
 }
 

@@ -293,7 +293,7 @@ locals {
 # Runs one step of a Job that writes, lists or restores backups. The arguments are the step's name and its own arguments.
 # A backup is the folder SERVER/TIME-OWNER-SUFFIX of a claim or a bucket. Its file MANIFEST is the line
 # "backup FOLDER KIBIBYTES DIGEST IMAGE RESOURCE". OWNER tells apart the resources that have had one id. SUFFIX is the lineage, if that is
-# known, and then the end of the pod's name, which tells apart the backups of one second.
+# known, and then the end of the pod's name, which tells apart the backups of one second. It ends in "manual" if BACKUP_MANUAL is set.
 #
 # A lineage is a hash of the data's identity, the database's name and the cluster, followed by one of these:
 #
@@ -408,7 +408,7 @@ dump() {
   now=$(date -u +%Y-%m-%dT%H-%M-%SZ)
   found=$(lineage "$1" "$${3:-}") && [ "$${found%s*}" = "$${before%s*}" ] || found=
   [ -n "$found" ] || echo "note: It is unknown which data the server has, so this backup displaces no other, and is kept."
-  name=$now-$(short_hash "$INTERNAL_KEY")-$found$${HOSTNAME##*-}
+  name=$now-$(short_hash "$INTERNAL_KEY")-$found$${HOSTNAME##*-}$${BACKUP_MANUAL:+manual}
   printf '%s\n' "backup $NAME/$name $(size "$partial") $(digest "$partial") $BACKUP_IMAGE $BACKUP_RESOURCE" >"$partial/MANIFEST"
   trap - EXIT
 }
@@ -437,11 +437,15 @@ store() {
 
 digits() { echo "$${1%%Z*}" | tr -d T-; }
 
-# surplus prints those names of its input that are too old to keep, except for the new backup's. Backups of an empty database displace
-# only each other. Without an identity, a backup stays unless the data of the next one is known to be older than it.
+kind() { case $1 in *manual) echo manual ;; *) echo scheduled ;; esac; }
+
+# surplus prints those names of its input that are too old to keep, except for the new backup's. Manual and scheduled backups are counted
+# separately, and those of an empty database displace only each other. Without an identity, a backup stays unless the data of the next one
+# is known to be older than it.
 surplus() {
   newer=0 since=0
   LC_ALL=C sort -r | while read -r old; do
+    [ "$(kind "$old")" = "$(kind "$name")" ] || continue
     state=$${old#*-"$origin"}
     case $${name#*-"$origin"}/$state in
       z*/z*) counts=1 continued=0 ;;
@@ -466,8 +470,10 @@ delete() {
   fi
 }
 
+expire() { delete "$1" && echo "note: Deleted the backup $${1##*/}, because backupKeep retains $BACKUP_KEEP of the $(kind "$1") backups."; }
+
 prune_claim() {
-  for old in $(ls -d $own | surplus); do delete "$old" || return; done
+  for old in $(ls -d $own | surplus); do expire "$old" || return; done
 }
 
 # prune_bucket also deletes the uploads that were abandoned without a manifest.
@@ -475,7 +481,7 @@ prune_bucket() {
   all=$(rclone lsf --dirs-only --dir-slash=false --include "/$own/" "$bucket/$server/") || return
   complete=$(rclone lsf -R --files-only --max-depth 2 --include "/$own/MANIFEST" "$bucket/$server/") || return
   complete=$(echo "$complete" | cut -d / -f 1)
-  for old in $(echo "$complete" | surplus); do delete "$server/$old" || return; done
+  for old in $(echo "$complete" | surplus); do expire "$server/$old" || return; done
   limit=$(date -u -d "@$(($(date +%s) - abandoned * 60))" +%Y%m%d%H%M%S)
   for old in $(echo "$all" | grep -Fvx "$complete" | grep -e "Z-$origin"); do
     [ "$(digits "$old")" -ge "$limit" ] || rclone delete "$bucket/$server/$old/" || return

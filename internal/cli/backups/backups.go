@@ -24,6 +24,8 @@ type Backup struct {
 	// Resource and Image describe the server. They are empty in a backup without a manifest.
 	Resource string `json:"resource,omitempty"`
 	Image    string `json:"image,omitempty"`
+	// Manual is set for a backup of radial backup create. The manual backups of 0.6.0 and earlier count as scheduled.
+	Manual bool `json:"manual,omitempty"`
 
 	Origin
 	// Kept says why newer backups do not displace this one, if that is so. Only [MarkKept] sets it.
@@ -50,7 +52,7 @@ func Parse(log string) (all []Backup) {
 		if m == nil {
 			continue
 		}
-		b := Backup{Server: m[1], Name: m[2], Origin: parseOrigin(m[4])}
+		b := Backup{Server: m[1], Name: m[2], Manual: strings.HasSuffix(m[4], "manual"), Origin: parseOrigin(m[4])}
 		b.Time, _ = time.Parse("2006-01-02T15-04-05Z", m[3]) // A folder with an impossible time sorts first.
 		kibibytes, _ := strconv.ParseInt(m[5], 10, 48)       // An impossible size is cut to the largest one.
 		b.Bytes = kibibytes << 10

@@ -61,7 +61,11 @@ func (o Origin) differenceFrom(earlier Origin) string {
 
 // MarkKept sets [Backup.Kept] in a list that goes from the oldest backup to the newest, and returns the number of those that are kept.
 func MarkKept(all []Backup) (kept int) {
-	present, since := map[string]Origin{}, map[string]time.Time{}
+	type series struct {
+		server string
+		manual bool
+	}
+	present, since := map[string]Origin{}, map[series]time.Time{}
 	for i, b := range slices.Backward(all) {
 		if present[b.Server].Data == "" {
 			present[b.Server] = b.Origin
@@ -73,10 +77,11 @@ func MarkKept(all []Backup) (kept int) {
 		case present[b.Server].differenceFrom(b.Origin) != "":
 			all[i].Kept = "other data"
 		case !b.Empty:
-			if !since[b.Server].Before(b.Time) {
+			own := series{b.Server, b.Manual}
+			if !since[own].Before(b.Time) {
 				all[i].Kept = "perhaps other data"
 			}
-			since[b.Server] = b.since
+			since[own] = b.since
 		}
 		if all[i].Kept != "" {
 			kept++

@@ -32,6 +32,7 @@ func TestTheListSaysWhyABackupIsKept(t *testing.T) {
 		"other data,":              logOf(oldData, oldEmpty),
 		",unknown data":            logOf(oldData, unknownData),
 		"perhaps other data,,":     logOf(firstRun, secondRun, secondRun),
+		",":                        strings.Replace(logOf(firstRun, secondRun), "bcdf2", "bcdf2manual", 1),
 	} {
 		all := Parse(log)
 		MarkKept(all)

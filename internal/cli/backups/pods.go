@@ -145,7 +145,7 @@ func (s Server) OnlyIfEmpty() Server {
 	return s
 }
 
-// BackupPod returns the pod that writes a backup. It deletes older backups only from the recipe's own location.
+// BackupPod returns the pod that writes a manual backup. It deletes only older manual backups, and only from the recipe's own location.
 func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 	data, server := s.settings, s.container
 	keep := "0"
@@ -154,7 +154,7 @@ func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 	}
 	dump := step("dump", data["image"], data["shell"], data["backup.sh"], s.script("identify.sh"))
 	described := []corev1.EnvVar{variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}
-	dump.Env = slices.Concat(s.originEnv(), described, server.Env)
+	dump.Env = slices.Concat([]corev1.EnvVar{variable("BACKUP_MANUAL", "true")}, s.originEnv(), described, server.Env)
 	store := step("store", to.Image)
 	store.Env = append([]corev1.EnvVar{variable("BACKUP_CLAIM", to.Claim), variable("BACKUP_KEEP", keep)}, to.bucketEnv()...)
 	dump.VolumeMounts = []corev1.VolumeMount{{Name: "backup", MountPath: "/backup", SubPath: s.Name()}}

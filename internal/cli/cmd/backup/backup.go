@@ -36,8 +36,9 @@ func backupCreate(f *cmdutil.Factory) *cobra.Command {
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Back up a resource and wait until the backup is complete.
 
-The backup goes to the bucket or PVC that the recipe's parameters name, where it counts toward
-backupKeep. With --bucket or --claim it goes to another place, from which nothing is deleted.`,
+The backup goes to the bucket or PVC that the recipe's parameters name. The command deletes the
+manual backups there that exceed backupKeep, and names them. It deletes no scheduled backup. With
+--bucket or --claim the backup goes to another place, from which nothing is deleted.`,
 		Example: `  radial backup create postgreSqlDatabases orders
   radial backup create postgreSqlDatabases orders --bucket https://s3.example.com/backups --bucket-secret keys`,
 		PreRunE: o.check,
