@@ -49,6 +49,7 @@ export LOGIN=radial_admin SECRET=$INTERNAL_KEY
 mongosh --quiet --nodb --eval 'void disableTelemetry(); const { NAME, HOST, LOGIN, SECRET } = process.env;
 new Mongo(`mongodb://${LOGIN}:${SECRET}@${HOST}/?authSource=admin&replicaSet=${NAME}`).getDB("admin").runCommand({ listDatabases: 1 })' \
   &>/dev/null || LOGIN=$USERNAME SECRET=$PASSWORD
+sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 run '
 const { NAME, HOST, LOGIN, SECRET } = process.env;
 const login = `${encodeURIComponent(LOGIN)}:${encodeURIComponent(SECRET)}`;

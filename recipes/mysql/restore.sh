@@ -30,14 +30,17 @@ collation=$(sql -N --database="$DATABASE" -e 'SELECT @@collation_database' 2>/de
 # MySQL 8.4 keeps a foreign key to columns that are not unique, but creates one only on request.
 restriction=$(sql -N -e "SHOW VARIABLES LIKE 'restrict_fk_on_non_standard_key'")
 
-trap 'drop $trial || true' EXIT
+leftover="note: A copy of the data may remain on the server's volume. The next restore removes it, and so does this statement:"
+trap 'drop $trial || echo "$leftover DROP DATABASE IF EXISTS $trial;"' EXIT
 case ${RESTORE_TRIAL-} in
   none) ;;
   schema) echo "progress: trying the schema" && load $trial schema ;;
   *) echo "progress: loading the trial database" && load $trial cat ;;
 esac
 drop $trial
+trap - EXIT
 
+sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 echo "progress: loading the database"
 load "$DATABASE" cat
 [[ $(gzip -dc database.sql.gz | head -c 14) == 'ALTER DATABASE' ]] || sql -N --database="$DATABASE" <<'SQL'

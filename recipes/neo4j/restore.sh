@@ -7,4 +7,5 @@ if [[ $nodes != 0 ]]; then
   echo "Neo4j can be restored only into an empty database: restore into a new resource. Nothing was changed." >&2
   exit 1
 fi
+sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 gzip -dc database.cypher.gz | cypher --fail-fast

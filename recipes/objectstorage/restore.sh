@@ -10,6 +10,7 @@ if [ "$source" != "$BUCKET" ] && [ -d "$source" ]; then
   fi
   mv "$source" "$BUCKET"
 fi
+sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 for folder in */; do
   [ ! -d "$folder" ] || rclone copy --config "" --s3-provider Other --s3-region us-east-1 --ignore-times "./$folder" ":s3:$folder"
 done

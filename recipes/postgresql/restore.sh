@@ -1,6 +1,6 @@
 # Restores into a new database, which takes the place of the resource's in one transaction once it is complete.
 set -euo pipefail
-export PGHOST=$HOST PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=postgres PGCLIENTENCODING=UTF8
+export PGHOST=$HOST PGUSER=$USERNAME PGPASSWORD=$PASSWORD PGDATABASE=postgres PGCLIENTENCODING=UTF8 PGAPPNAME=radial_restore
 export PGOPTIONS='-c client_min_messages=warning -c search_path=pg_catalog'
 [[ $DATABASE != postgres ]] || PGDATABASE=template1
 new=radial_restore_new old=radial_restore_old
@@ -12,7 +12,10 @@ exec 4>&1 # The other output of a load is held back until it ends.
 progress() { echo "progress: $1" >&4; }
 # disconnect ends the sessions of the database whose oid the query $1 returns.
 disconnect() { sql <<<"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datid IN ($1)" >/dev/null; }
+# clean_up also ends the restore's other sessions, because one of them may be creating the new database.
 clean_up() {
+  sql <<<"SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+    WHERE application_name = current_setting('application_name') AND pid <> pg_backend_pid()" >/dev/null
   disconnect "SELECT oid FROM pg_database WHERE datname IN (:'new', :'old')"
   sql <<<'DROP DATABASE IF EXISTS :"new"; DROP DATABASE IF EXISTS :"old";'
 }
@@ -172,7 +175,9 @@ try_load() {
   return $status
 }
 
-trap 'clean_up || true' EXIT
+leftover="note: A copy of the data may remain on the server's volume. The next restore removes it, and so do these statements:"
+trap 'clean_up || echo "$leftover DROP DATABASE IF EXISTS $new; DROP DATABASE IF EXISTS $old;" >&4' EXIT
+trap 'exit 1' INT # Version 0.6.0 of radial backup runs this script as the container's first process.
 plan=$(plan_jobs)
 read -r jobs sort_size <<<"$plan"
 # The schemas come first, because the extensions need them.
@@ -196,6 +201,7 @@ elif ! try_load; then # The backup predates the list of roles, and may name one 
 fi
 [[ ! -e settings.sql ]] || sql -f settings.sql
 
+sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 progress "replacing the database"
 # Renaming blocks new sessions and waits for the present ones, so those must end while it waits.
 present=$(sql <<<"SELECT coalesce(max(oid::bigint), 0) FROM pg_database WHERE datname = :'database'")

@@ -381,15 +381,54 @@ loaded() {
   awk 'NR > 2 && $1 != "lo:" { sent += $10 / 1048576 } END { if (sent >= 1) printf "%d MiB sent\n", sent }' /proc/net/dev
 }
 
-# restore runs the script $3, after it has said into which data, if that is known.
-restore() {
+# supervise runs a restore, and handles the stop signal of its pod, which is SIGINT in the image of PostgreSQL.
+#
+# A script must run the shell command BEFORE_OVERWRITE before it changes the server's data, and end if that fails. That command and the
+# signal each try to create one folder, so only one of them takes effect. The pod's termination message then says "unchanged" or
+# "overwriting", also after a kill.
+supervise() {
+  trap 'exit 143' INT TERM
+  export RESTORE_LOCK="$PWD/.lock" BEFORE_OVERWRITE='
+    [ -d "$RESTORE_LOCK/overwriting" ] || { mkdir "$RESTORE_LOCK" && mkdir "$RESTORE_LOCK/overwriting"; } || exit
+    [ ! -w /dev/termination-log ] || echo overwriting >/dev/termination-log'
+  rm -rf "$RESTORE_LOCK"
+  [ ! -w /dev/termination-log ] || echo unchanged >/dev/termination-log
+
+  "$@" &
+  script=$!
+  trap stop_script INT TERM
+  wait "$script" || exit
+}
+
+# stop_script gives the script 25 seconds to remove its copy of the data, unless it has begun to overwrite.
+stop_script() {
+  trap '' INT TERM
+  if ! mkdir "$RESTORE_LOCK" 2>/dev/null && [ -d "$RESTORE_LOCK" ]; then
+    echo "note: The pod is being deleted, but the restore has begun to overwrite the data, so it continues."
+    wait "$script"
+    exit 0
+  fi
+
+  echo "progress: stopping"
+  kill "$script" 2>/dev/null || true
+  for _ in $(seq 250); do
+    kill -0 "$script" 2>/dev/null || exit 143
+    sleep 0.1
+  done
+  exit 137
+}
+
+# restore runs the script $3, after it has said into which data, if that is known. fill does so only if the database is known to be empty.
+restore() { supervise load_into_any "$@"; }
+fill() { supervise load_into_empty "$@"; }
+
+load_into_any() {
   (identify "$1" "$2") 2>/dev/null || true
   report "loading the backup" loaded
   exec "$1" -c "$3"
 }
 
-# fill is like restore, but only for a database that is known to be empty.
-fill() {
+load_into_empty() {
   found=$(identify "$1" "$2")
   [ "$${found%z}" != "$found" ] || fail "The database is not empty. Nothing was changed."
   echo "$found"
@@ -502,9 +541,13 @@ list() {
 
 # fetch copies the backup $1 to the folder $2, where pruning cannot delete it during the restore, and verifies the copy.
 fetch() {
+  trap 'exit 143' INT TERM
   report "fetching the backup" fetched "$2"
-  if [ -n "$${bucket:-}" ]; then rclone copy "$bucket/$1/" "$2"; else cp -R "$1" "$2"; fi
-  kill $! 2>/dev/null || true
+  reporter=$!
+  # The shell handles a signal at once only while it waits for a background process.
+  if [ -n "$${bucket:-}" ]; then rclone copy "$bucket/$1/" "$2"; else cp -R "$1" "$2"; fi &
+  wait $!
+  kill "$reporter" 2>/dev/null || true
   echo "progress: verifying the backup"
   case $1 in */$time) return ;; esac
   [ -f "$2/MANIFEST" ] && [ "$(cut -d ' ' -f 4 "$2/MANIFEST")" = "$(digest "$2")" ] ||

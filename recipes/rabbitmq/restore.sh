@@ -16,5 +16,6 @@ ok = file:write_file("restored.json", rabbit_json:encode(maps:merge(All, maps:fr
   [{Key, Without(Key, Names)} || {Key, Names} <- [{<<"users">>, [Old, New]}, {<<"vhosts">>, [<<"/">>]},
     {<<"global_parameters">>, [<<"cluster_name">>, <<"internal_cluster_id">>]}]])))),
 halt().'
+sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 rabbitmqctl --longnames --node "rabbit@$NAME-0.$DOMAIN" import_definitions "$PWD/restored.json"
 echo "note: The users, queues, exchanges and policies were added. A backup of RabbitMQ holds no messages."

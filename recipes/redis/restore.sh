@@ -36,6 +36,7 @@ fi
 
 echo "progress: sending the keys"
 address=$(primary client info | sed -E 's/.* addr=\[?([^] ]*)\]?:[0-9]+ .*/\1/')
+sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 trap 'primary replicaof no one; kill $server' EXIT
 trap 'exit 1' TERM
 primary replicaof "$address" 6379

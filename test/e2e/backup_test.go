@@ -168,6 +168,7 @@ func TestBackupCommands(t *testing.T) {
 	t.Run("the settings of other types can be copied", b.testOtherTypes)
 	t.Run("another environment gets no Secret or bucket of the source", b.testOtherEnvironment)
 	t.Run("a Job that does not finish is a failure", b.testFailures)
+	t.Run("the end of a deleted pod decides a restore", b.testDeletedPod)
 	t.Run("what is missing is named", b.testRefusals)
 }
 
@@ -290,6 +291,46 @@ func (b backupTest) testFailures(t *testing.T) {
 	b.kubectl(t, "", "delete", "jobs", "--all", "-n", namespace)
 	if a := wait.Receive(t, "the first restore ends", interrupted); a.code == 0 || !strings.Contains(a.err, "was deleted") {
 		t.Errorf("a restore whose Job was deleted exited with %d: %s", a.code, a.err)
+	}
+}
+
+func (b backupTest) testDeletedPod(t *testing.T) {
+	_, namespace := b.create(t, "stopped")
+	b.node.set("restore", "never")
+	defer b.node.set("restore", "succeed")
+	kubectl := func(args ...string) string {
+		return strings.TrimSpace(b.kubectl(t, "", append(args, "-n", namespace)...))
+	}
+
+	for _, c := range []struct{ deleted, phase, state, want string }{
+		{"pods", "Failed", `{"exitCode": 143, "message": "unchanged\n"}`, "its pod was deleted\nThe data of stopped was not changed."},
+		{"pods", "Succeeded", `{"exitCode": 0}`, "restored into stopped"},
+		{"jobs", "Succeeded", `{"exitCode": 0}`, "restored into stopped"},
+	} {
+		ended := make(chan commandResult, 1)
+		go func() { ended <- b.run(t, b.args("restore mySqlDatabases stopped --in-place --yes"+bucketFlags)...) }()
+		var pod string
+		wait.Until(t, "the restore has a pod", func() bool { return len(b.node.restores()) > 0 })
+		wait.Until(t, "that pod has a node", func() bool {
+			pod = kubectl("get", "pods", "-l", "job-name", "-o", `jsonpath={.items[?(@.spec.nodeName)].metadata.name}`)
+			return strings.Contains(pod, "-restore-") && !strings.Contains(pod, " ")
+		})
+
+		// The finalizer keeps the pod as a grace period would.
+		kubectl("patch", "pod", pod, "-p", `{"metadata": {"finalizers": ["example.test/grace"]}}`)
+		names := map[string]string{"pods": pod, "jobs": pod[:strings.LastIndex(pod, "-")]}
+		kubectl("delete", c.deleted, names[c.deleted], "--wait=false")
+		wait.Until(t, "the pod is being deleted", func() bool {
+			return kubectl("get", "pod", pod, "-o", "jsonpath={.metadata.deletionTimestamp}") != ""
+		})
+		kubectl("patch", "pod", pod, "--subresource=status", "--type=merge", "-p", fmt.Sprintf(
+			`{"status": {"phase": %q, "containerStatuses": [{"name": "restore", "state": {"terminated": %s}}]}}`, c.phase, c.state))
+		kubectl("patch", "pod", pod, "--type=merge", "-p", `{"metadata": {"finalizers": null}}`)
+
+		a := wait.Receive(t, "the restore ends", ended)
+		if (a.code == 0) != (c.phase == "Succeeded") || !strings.Contains(a.err+a.out, c.want) {
+			t.Errorf("after the deletion of its %s, the restore exited with %d, want %q:\n%s%s", c.deleted, a.code, c.want, a.err, a.out)
+		}
 	}
 }
 

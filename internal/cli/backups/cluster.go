@@ -19,7 +19,6 @@ import (
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/engine/backupstate"
 )
 
 // Cluster runs the Jobs of backups with the user's credentials, and shows their progress.
@@ -203,22 +202,6 @@ func (c *Cluster) suitOpenShift(security *corev1.PodSecurityContext) {
 	}
 }
 
-// Restore restores a backup into a server. Its Job has a fixed name, so a server has one restore at a time.
-func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup) error {
-	if err := c.freeRestoreName(ctx, s); err != nil {
-		return err
-	}
-	job := s.newJob(c.withMeasuredVolume(ctx, s).RestorePod(from, b))
-	job.Name = s.restoreName()
-	c.record(ctx, s, radapp.AnnotationRestoreBegun)
-	log, err := c.run(ctx, job, "restoring "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)
-	if err != nil {
-		return err
-	}
-	c.record(ctx, s, radapp.AnnotationRestoreFinished, parseOrigin(lastLine(log, "origin ")).Data)
-	return nil
-}
-
 // Delete deletes a backup.
 func (c *Cluster) Delete(ctx context.Context, s Server, from Location, b Backup) error {
 	job := s.newJob(s.DeletePod(from, b))
@@ -226,31 +209,6 @@ func (c *Cluster) Delete(ctx context.Context, s Server, from Location, b Backup)
 	_, err := c.run(ctx, job, "deleting backup "+b.Name)
 	return err
 }
-
-func (c *Cluster) freeRestoreName(ctx context.Context, s Server) error {
-	earlier, err := c.finishedRestore(ctx, s)
-	if err != nil || earlier == nil {
-		return err
-	}
-	return c.delete(ctx, earlier)
-}
-
-// finishedRestore returns the Job that an interrupted command left, if any. It fails if a restore is still running.
-func (c *Cluster) finishedRestore(ctx context.Context, s Server) (*batchv1.Job, error) {
-	job, err := c.typed.BatchV1().Jobs(s.Namespace()).Get(ctx, s.restoreName(), metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err):
-		return nil, nil
-	case err != nil:
-		return nil, fmt.Errorf("cannot look for a running restore: %w", err)
-	case backupstate.Outcome(job) == nil:
-		return nil, core.Errorf(core.CodeConflict, "%s is being restored or copied into: wait for the Job, which you can follow with %s",
-			s.Resource.Name(), logsCommand(job))
-	}
-	return job, nil
-}
-
-func (s Server) restoreName() string { return s.Name() + "-restore" }
 
 // newJob returns a Job that is deleted with the resource, whose claim its pod would otherwise keep in use.
 func (s Server) newJob(pod corev1.PodTemplateSpec) *batchv1.Job {

@@ -68,11 +68,19 @@ func (c *Cluster) run(ctx context.Context, job *batchv1.Job, what string, secret
 // Follow waits until a Job is complete, and returns the log of its last container. It deletes the Job once its outcome is known.
 // What describes the work, as in "backing up db".
 func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (log string, err error) {
+	return c.follow(ctx, job, c.newProgress(what))
+}
+
+func (c *Cluster) follow(ctx context.Context, job *batchv1.Job, p *progress) (log string, err error) {
+	what := p.what
 	continues := fmt.Sprintf("the Job may still be %s; see %s", what, logsCommand(job))
 	c.term.Progress = continues
-	p := &progress{what: what, notify: c.term.PrintLine}
 	stop := p.show(ctx, c.term)
 	result, err := c.await(ctx, job, p)
+	p.complete = result != nil && result.Type == batchv1.JobComplete
+	if err == nil && !p.complete {
+		err = c.awaitPod(ctx, job, p)
+	}
 	stop()
 	switch {
 	case ctx.Err() != nil:
@@ -84,7 +92,7 @@ func (c *Cluster) Follow(ctx context.Context, job *batchv1.Job, what string) (lo
 	case result == nil:
 		return "", fmt.Errorf("%s did not finish: the Job %s/%s was deleted", what, job.Namespace, job.Name)
 	}
-	log, err = c.readLogs(ctx, job, p, result.Type == batchv1.JobComplete)
+	log, err = c.readLogs(ctx, job, p)
 	if result.Type == batchv1.JobFailed {
 		if errors.Is(err, errPodDeleted) && result.Reason == batchv1.JobReasonBackoffLimitExceeded {
 			log = "Its pod was deleted, so the work may be partly done. Run the command again."
@@ -153,13 +161,47 @@ func (c *Cluster) await(ctx context.Context, job *batchv1.Job, p *progress) (res
 	return result, err
 }
 
+// awaitPod waits for the end of the pod, which may outlast a Job that has failed or was deleted, and sets p.endedPod.
+func (c *Cluster) awaitPod(ctx context.Context, job *batchv1.Job, p *progress) error {
+	pod := p.seenPod
+	if pod == nil || p.endedPod != nil {
+		return nil
+	}
+
+	if !hasFinished(pod) {
+		if name := runningStep(job, pod); name != "" {
+			followed := pod
+			defer ui.Background(ctx, func(ctx context.Context) { c.followLog(ctx, followed, name, p) })()
+		}
+		known := &unstructured.Unstructured{}
+		known.SetResourceVersion(pod.ResourceVersion)
+		pods := c.dynamic.Resource(corev1.SchemeGroupVersion.WithResource("pods")).Namespace(job.Namespace)
+		err := listwatch.Until(ctx, pods, pod.Name, known, func(u *unstructured.Unstructured) bool {
+			var seen corev1.Pod
+			if u != nil && u != known && runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &seen) == nil {
+				pod = &seen
+			}
+			return u == nil || hasFinished(pod)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	p.endedPod = pod
+	return nil
+}
+
+func hasFinished(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
 func podsOf(job *batchv1.Job) metav1.ListOptions {
 	return metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)}
 }
 
 // watchStart returns an error when a container of the Job cannot start, which Kubernetes would retry forever. Until then, it
 // passes each state of the Job's pod to seen.
-func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(*corev1.Pod)) error {
+func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(pod *corev1.Pod, gone bool)) error {
 	slow := time.AfterFunc(patience, func() {
 		c.term.PrintLine(fmt.Sprintf("Waiting: the pod has not started; see kubectl describe -n %[1]s job/%[2]s, "+
 			"and kubectl describe -n %[1]s pod -l job-name=%[2]s", job.Namespace, job.Name))
@@ -169,7 +211,7 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(*c
 		Watch: func(ctx context.Context, _ metav1.ListOptions) (watch.Interface, error) {
 			return c.typed.CoreV1().Pods(job.Namespace).Watch(ctx, podsOf(job))
 		},
-		Changed: func(_ context.Context, pod *corev1.Pod, _ bool) error {
+		Changed: func(_ context.Context, pod *corev1.Pod, gone bool) error {
 			for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 				if waiting := status.State.Waiting; waiting == nil {
 					slow.Stop()
@@ -177,7 +219,7 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(*c
 					return fmt.Errorf("%w: %s", errCannotStart, cmp.Or(waiting.Message, waiting.Reason))
 				}
 			}
-			seen(pod)
+			seen(pod, gone)
 			return nil
 		},
 		Failed: func(f listwatch.Failure) error {
@@ -191,7 +233,8 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(*c
 
 // readLogs prints the remaining notes of a finished Job's scripts. It returns the log of the last container if the Job is complete,
 // and otherwise the end of the log of the container that failed.
-func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, p *progress, complete bool) (log string, err error) {
+func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, p *progress) (log string, err error) {
+	complete := p.complete
 	pods := c.typed.CoreV1().Pods(job.Namespace)
 	list, err := pods.List(ctx, podsOf(job))
 	if err != nil {

@@ -28,7 +28,7 @@ func TestPodThatCannotStartIsNoticedAfterAnOutage(t *testing.T) {
 	}))
 	defer server.Close()
 	c := &Cluster{typed: kubernetes.NewForConfigOrDie(&rest.Config{Host: server.URL})}
-	err := c.watchStart(wait.Context(t), newJob("shop", corev1.PodTemplateSpec{}), func(*corev1.Pod) {})
+	err := c.watchStart(wait.Context(t), newJob("shop", corev1.PodTemplateSpec{}), func(*corev1.Pod, bool) {})
 	if !errors.Is(err, errCannotStart) || !strings.Contains(err.Error(), "no such image") {
 		t.Errorf("got %v, want the reason why the pod cannot start", err)
 	}

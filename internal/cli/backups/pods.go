@@ -170,7 +170,7 @@ func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 	data, server := s.settings, s.container
 	fetch, volumes := from.fetcher(b)
-	restore := step("restore", data["image"], data["shell"], s.script("identify.sh"), data["restore.sh"])
+	restore := step(restoreStep, data["image"], data["shell"], s.script("identify.sh"), data["restore.sh"])
 	restore.WorkingDir = fetchedDir
 	if s.onlyIfEmpty {
 		restore.Args[0] = "fill"
@@ -181,7 +181,10 @@ func (s Server) RestorePod(from Location, b Backup) corev1.PodTemplateSpec {
 	requestDisk(max(b.Bytes, min(b.Bytes+s.disk(), autopilotDisk)), &fetch, &restore)
 	s.addSpaceCheck(&restore)
 	volumes = append(volumes, s.mountLogin(&restore)...)
-	return s.pod(fetch, restore, volumes...)
+	pod := s.pod(fetch, restore, volumes...)
+	// A deleted pod ends within seconds unless it has begun to overwrite, and then it must not be killed halfway.
+	pod.Spec.TerminationGracePeriodSeconds = new(int64(deadlineSeconds))
+	return pod
 }
 
 // capacityEnv returns the variables that bound the jobs of a restore. Servers from earlier releases lack MEMORY_REQUEST.
@@ -205,7 +208,7 @@ var workMount = corev1.VolumeMount{Name: "work", MountPath: "/scratch"}
 
 // fetcher returns the container that copies a backup and checks its digest, and the volumes that it needs.
 func (l Location) fetcher(b Backup) (corev1.Container, []corev1.Volume) {
-	fetch, source := l.reader(step("fetch", l.Image, b.Path(), fetchedDir), b.Server)
+	fetch, source := l.reader(step(fetchStep, l.Image, b.Path(), fetchedDir), b.Server)
 	fetch.VolumeMounts = append(fetch.VolumeMounts, workMount)
 	return fetch, []corev1.Volume{source, volume(workMount.Name, "")}
 }

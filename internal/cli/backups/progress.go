@@ -36,9 +36,19 @@ type progress struct {
 	// notify prints a note, and notes has those that it has printed. One reader of the log uses them at a time.
 	notify func(string)
 	notes  []string
+	// log has what that reader has read of the last container, because a deleted pod takes its log with it.
+	log strings.Builder
+
+	// complete means that the Job has succeeded. seenPod is the last known state of its pod, and endedPod the final one.
+	complete          bool
+	seenPod, endedPod *corev1.Pod
 
 	mu           sync.Mutex
 	step, amount string
+}
+
+func (c *Cluster) newProgress(what string) *progress {
+	return &progress{what: what, notify: c.term.PrintLine}
 }
 
 // String returns a text such as "restoring db: loading the rows, 340 MiB sent".
@@ -57,6 +67,7 @@ func (p *progress) String() string {
 
 // read takes the progress from a log, until that ends.
 func (p *progress) read(log io.Reader) {
+	p.log.Reset()
 	lines := bufio.NewReader(log)
 	for {
 		line, err := lines.ReadString('\n')
@@ -65,6 +76,8 @@ func (p *progress) read(log io.Reader) {
 		}
 		if m := progressLine().FindStringSubmatch(line); m != nil {
 			p.update(m[1], m[2])
+		} else {
+			p.log.WriteString(line)
 		}
 		p.showNote(line)
 	}
@@ -112,7 +125,12 @@ func (c *Cluster) watchProgress(ctx context.Context, job *batchv1.Job, p *progre
 	followed, stop := "", func() {}
 	defer func() { stop() }()
 
-	return c.watchStart(ctx, job, func(pod *corev1.Pod) {
+	return c.watchStart(ctx, job, func(pod *corev1.Pod, gone bool) {
+		p.seenPod = pod
+		if gone {
+			p.endedPod = pod
+			return
+		}
 		name := runningStep(job, pod)
 		if name == "" || name == followed {
 			return

@@ -227,6 +227,15 @@ func (s *servers) restore(server Server, b Backup) error {
 	return err
 }
 
+// restoreStopped runs a restore whose script learns just before the overwrite that it was stopped.
+func (s *servers) restoreStopped(server Server, b Backup) error {
+	pod := server.RestorePod(server.Location(Location{Claim: "backups"}), b)
+	script := &pod.Spec.Containers[0].Args[3]
+	*script = "export BEFORE_OVERWRITE=false; " + *script
+	_, err := s.runJob(server, pod)
+	return err
+}
+
 func TestDataMovesBetweenRealServersWithOrdinaryOwners(t *testing.T) {
 	for product := range products {
 		t.Run(product, func(t *testing.T) {
@@ -328,6 +337,8 @@ func (s *servers) backUpAndRestore() {
 	s.as("old", "change")
 	after := s.backUp(old)
 	s.mustRefuse(s.restore(old.OnlyIfEmpty(), before), "not empty")
+	s.mustRefuse(s.restoreStopped(old, before), "exit status 1")
+	s.mustShow("old", "after a stopped restore", changed)
 	s.must(s.restore(old, before))
 	s.mustShow("old", "after a restore in place", seeded)
 

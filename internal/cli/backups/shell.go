@@ -20,7 +20,7 @@ import (
 const (
 	shellContainer = "client"
 	// idleScript ends the pod once nobody renews the file alive, so that a killed command leaves neither a login nor a running copy.
-	idleScript = `trap exit TERM
+	idleScript = `trap exit INT TERM
 echo "This pod serves radial resource copy. If that command is killed, it ends within two minutes."
 while sleep 60 & wait; rm alive 2>/dev/null; do :; done`
 	heartbeat = 15 * time.Second
@@ -103,7 +103,7 @@ func (c *Cluster) openShell(ctx context.Context, job *batchv1.Job) (*Shell, erro
 func (c *Cluster) awaitRunning(ctx context.Context, job *batchv1.Job) (started *corev1.Pod, _ error) {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
-	err := c.watchStart(watching, job, func(pod *corev1.Pod) {
+	err := c.watchStart(watching, job, func(pod *corev1.Pod, _ bool) {
 		if pod.Status.Phase != corev1.PodPending || pod.DeletionTimestamp != nil {
 			started = pod
 			stop()

@@ -160,7 +160,7 @@ func (c *Cluster) awaitNode(ctx context.Context, job *batchv1.Job) error {
 	watching, stop := context.WithTimeout(ctx, nodePatience)
 	defer stop()
 	obstacle := "its pod was not created, perhaps because of a quota or a limit of the namespace"
-	err := c.watchStart(watching, job, func(pod *corev1.Pod) {
+	err := c.watchStart(watching, job, func(pod *corev1.Pod, _ bool) {
 		if pod.Spec.NodeName != "" {
 			obstacle = ""
 			stop()

@@ -1,6 +1,7 @@
 package podtest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -98,6 +99,9 @@ func (i image) mounts() (args []string) {
 	}
 	return args
 }
+
+// signal returns the stop signal of the official image.
+func (i image) signal() syscall.Signal { return cmp.Or(i.stopSignal, syscall.SIGTERM) }
 
 func (i image) environment() []string {
 	return append([]string{"LANG=C.UTF-8", "PATH=/programs"}, i.env...)

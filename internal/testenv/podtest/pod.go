@@ -288,10 +288,17 @@ func (p *Pod) Reconnect() {
 	p.c.must(p.c.network.hub.ip("link set dev " + p.link.port + " master pods"))
 }
 
-// Stop deletes the pod as Kubernetes does: with the image's stop signal, and with SIGKILL after the grace period.
+// Terminate sends the image's stop signal to the running container, as Kubernetes does when it begins to delete a pod.
+func (p *Pod) Terminate() {
+	if running, err := p.container(); err == nil {
+		running.signal(p.images[running.spec.Image].signal())
+	}
+}
+
+// Stop deletes the pod as Kubernetes does: with the image's stop signal, and with SIGKILL after the default grace period.
 func (p *Pod) Stop() {
 	if running, err := p.container(); err == nil {
-		running.signal(cmp.Or(p.images[running.spec.Image].stopSignal, syscall.SIGTERM))
+		p.Terminate()
 		select {
 		case <-running.Done():
 		case <-time.After(gracePeriod):

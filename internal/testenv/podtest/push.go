@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -44,7 +45,9 @@ func PushImage(t testing.TB, registry, name string, aliases ...string) {
 	}
 	files := pack(t, dir, layerScript, image.installed...)
 	for _, reference := range append([]string{"library/" + name}, aliases...) {
-		push(t, registry+"/"+reference, files, image.environment())
+		push(t, registry+"/"+reference, files, image.environment(), func(c *ocispec.ImageConfig) {
+			c.StopSignal = strconv.Itoa(int(image.signal()))
+		})
 	}
 }
 

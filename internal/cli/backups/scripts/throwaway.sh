@@ -31,7 +31,8 @@ load_throwaway() {
   trap 'rm -rf ../server' EXIT
 
   {
-    env -u PASSWORD -u INTERNAL_KEY -u MEMORY_REQUEST LOAD_ONLY=true bash -c "$VERIFY_SCRIPT" verify "${@:2}" &>../throwaway.log
+    env -u PASSWORD -u INTERNAL_KEY -u MEMORY_REQUEST -u BEFORE_OVERWRITE LOAD_ONLY=true \
+      bash -c "$VERIFY_SCRIPT" verify "${@:2}" &>../throwaway.log
     echo $?
   } | {
     # The status of read is above 128 after its timeout.

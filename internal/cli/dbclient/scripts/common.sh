@@ -124,6 +124,7 @@ replace_with() {
   differences
   is_empty || try_schema >/dev/null || fail "$refused"
 
+  sh -c "${BEFORE_OVERWRITE-}" # See recipes/job.sh.
   trap '(($? == 0)) || echo "The database may now have only a part of its data." >&2; rm -rf "$HOME"' EXIT
   wipe
   "$@" | load

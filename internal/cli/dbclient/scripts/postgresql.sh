@@ -243,9 +243,17 @@ execute() {
     }' >&2
 }
 
+# psql itself runs BEFORE_OVERWRITE of recipes/job.sh, because this script writes statements long before the server has executed them.
+committing='\set allowed `sh -c "${BEFORE_OVERWRITE-}" >&2 && echo true || echo false`
+\if :allowed
+COMMIT;
+\else
+\quit
+\endif'
+
 # apply runs the SQL in $1 and then the dump in one transaction, which it commits only after pg_restore has read the whole dump.
 apply() {
-  if ! { transaction "$1" && printf '%s\n' "COMMIT; SELECT 1 \g '$HOME/committed'" "${1:+$sweeping}"; } | execute; then
+  if ! { transaction "$1" && printf '%s\n' "$committing" "SELECT 1 \g '$HOME/committed'" "${1:+$sweeping}"; } | execute; then
     [[ -e $HOME/committed ]] || fail "The transaction has failed."
     note "The data is complete, but some of the replaced data remains, as large objects or in schemas named radial_replaced_*."
   fi
