@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -263,6 +264,34 @@ func TestAParallelRestoreKeepsTheOrderThatFunctionsNeed(t *testing.T) {
 	const query = `psql -At "$1" -c "SELECT total, has_function_privilege('public', 'total()', 'EXECUTE') FROM n"`
 	if got, want := db.client(query), "2000|f"; got != want {
 		t.Errorf("the restored database has %q, want %q", got, want)
+	}
+}
+
+func TestARestoreOfPostgreSQLOutlastsItsViewsAndNamesWhatAnotherUserMisses(t *testing.T) {
+	c, parameters := podtest.New(t), map[string]any{"backupClaim": "backups", "unprivilegedOwner": true}
+	db := startBackedUp(t, c, "postgresql", "db", map[string]any{"username": "shop"}, parameters)
+	db.client(`psql -v ON_ERROR_STOP=1 "$1" -c "CREATE SCHEMA shop; CREATE TABLE a AS SELECT generate_series(1, 3) i;
+		ALTER TABLE a ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY p ON a USING (i < 3);
+		CREATE MATERIALIZED VIEW visible AS SELECT count(*) FROM a;
+		SET app.tenant = 1; CREATE MATERIALIZED VIEW needy AS SELECT current_setting('app.tenant')"`)
+	b, location := db.backUp("a"), db.Location(backups.Location{})
+
+	log, err := c.RunPod("restore", db.RestorePod(location, b))
+	if err != nil || !strings.Contains(log, "run: REFRESH MATERIALIZED VIEW shop.needy;\n") || strings.Contains(log, "search_path") {
+		t.Fatalf("got %v, want a restore that names only the view which needs a setting:\n%s", err, log)
+	}
+	if got := db.client(`psql -At "$1" -c "TABLE visible"`); got != "2" {
+		t.Errorf("the view counts %s rows, want the 2 that its owner may see", got)
+	}
+
+	other := startBackedUp(t, c, "postgresql", "other", map[string]any{"username": "app"}, parameters)
+	log, err = c.RunPod("restore", other.RestorePod(location, b))
+	advice := regexp.MustCompile(`ALTER ROLE .*;`).FindString(log)
+	if err != nil || advice == "" {
+		t.Fatalf("got %v, want a restore that says how to find the tables:\n%s", err, log)
+	}
+	if got := other.client(`psql -qAt "$1" -c "` + advice + `"; psql -At "$1" -c "SELECT count(*) FROM a"`); got != "2" {
+		t.Errorf("after %s, the other user sees %q rows, want 2", advice, got)
 	}
 }
 

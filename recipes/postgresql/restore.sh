@@ -123,11 +123,11 @@ SQL
 }
 
 # load_in_parallel keeps the order of a serial load wherever the dump may not know a dependency, so a failure needs no serial attempt.
-# The function of an index may read any table, and that of a materialized view any other view. Privileges may forbid both.
+# The function of an index may read any table, which privileges may forbid.
 load_in_parallel() {
   local -x PGOPTIONS="$PGOPTIONS -c maintenance_work_mem=${sort_size}MB"
   local restore=(pg_restore --exit-on-error -d "$new" "$@")
-  local ordered='^[0-9; ]+(ACL|DEFAULT ACL|COMMENT|ROW SECURITY) |^[0-9]+; 0 [0-9]+ MATERIALIZED VIEW DATA '
+  local ordered='^[0-9; ]+(ACL|DEFAULT ACL|COMMENT|ROW SECURITY) '
   # A foreign key also locks the partitions of its tables, which pg_restore does not expect.
   ! grep -aEq '^[0-9; ]+(TABLE|INDEX) ATTACH ' rest || ordered+='|^[0-9; ]+FK CONSTRAINT '
   LC_ALL=C sed -E "/$ordered/d" rest >middle && LC_ALL=C sed -En "/$ordered/p" rest >last || return
@@ -137,8 +137,26 @@ load_in_parallel() {
   "${restore[@]}" --use-list=middle --section=data --jobs="$(row_jobs)" database.dump || return
   progress "building the indexes with $jobs jobs"
   "${restore[@]}" --use-list=middle --section=post-data --jobs="$jobs" database.dump || return
-  progress "applying the privileges and refreshing the views"
+  progress "applying the privileges"
   "${restore[@]}" --use-list=last database.dump
+}
+
+# refresh_views fills the materialized views as their owners would, under row security. A dump does not have their rows, and their queries
+# may need a setting of the application, or fail on newer data. Such a view stays empty, unless a second attempt may find a missing name.
+refresh_views() {
+  [[ -s views ]] || return 0
+  progress "refreshing the views"
+  ! pg_restore --enable-row-security -d $new --use-list=views "$@" database.dump 2>refusals || return 0
+
+  local failed
+  failed=$(LC_ALL=C sed -nE 's/^Command was: (REFRESH MATERIALIZED VIEW .*;)$/\1/p' refusals | paste -sd ' ')
+  if [[ -z $failed ]] || grep -aq 'No space left on device' refusals ||
+    grep -a '^pg_restore: error: ' refusals | grep -av ' ERROR:  ' >/dev/null ||
+    { [[ ! $needs_path ]] && grep -aq 'does not exist' refusals; }; then
+    cat refusals >&2
+    return 1
+  fi
+  echo "note: The queries of some materialized views have failed, so those cannot be read until you run: $failed"
 }
 
 # Only a superuser can be given these objects, so they stay with the role that restores them until owners.sql runs.
@@ -159,6 +177,7 @@ load() {
     progress "loading the rows and building the indexes"
     pg_restore --exit-on-error -d $new --use-list=rest "$@" database.dump || return
   fi
+  refresh_views "$@" || return
   progress "collecting the statistics"
   sql -d $new -c ANALYZE && { [[ ! $needs_path ]] || take_path; }
 }
@@ -183,7 +202,9 @@ read -r jobs sort_size <<<"$plan"
 # The schemas come first, because the extensions need them.
 pg_restore --list database.dump >contents
 LC_ALL=C sed -En '/^[0-9; ]+SCHEMA /p' contents >first
-LC_ALL=C sed -E '/^[0-9; ]+SCHEMA /d' contents >rest
+refresh='^[0-9]+; 0 [0-9]+ MATERIALIZED VIEW DATA '
+LC_ALL=C sed -En "/$refresh/p" contents >views
+LC_ALL=C sed -E "/^[0-9; ]+SCHEMA |$refresh/d" contents >rest
 
 if [[ -e roles.sql ]]; then
   sql -f roles.sql
@@ -200,6 +221,16 @@ elif ! try_load; then # The backup predates the list of roles, and may name one 
   echo "note: The owners and privileges in the backup could not be applied, so all objects belong to $USERNAME."
 fi
 [[ ! -e settings.sql ]] || sql -f settings.sql
+
+# The throwaway server of a verification has no clients.
+[[ $user == "$USERNAME" || $USERNAME == radial_verify ]] || administer <<'SQL'
+SELECT format('note: The search_path of %1$I does not find the tables of the schema %2$I, which is named after the backup''s user. '
+    'To find them, run: ALTER ROLE %1$I IN DATABASE %3$I SET search_path = %2$I, public;', :'owner', nspname, :'database')
+  FROM pg_namespace n WHERE nspname = :'user' AND EXISTS (SELECT FROM pg_class WHERE relnamespace = n.oid) AND NOT EXISTS (
+    SELECT FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+    WHERE datname = current_database() AND (setrole = 0 OR pg_get_userbyid(setrole) = :'owner')
+    AND quote_ident(nspname) = ANY (string_to_array(substring(setting FROM '^search_path=(.*)'), ', ')));
+SQL
 
 sh -c "${BEFORE_OVERWRITE-}" # See job.sh.
 progress "replacing the database"

@@ -354,7 +354,7 @@ func TestACopyCarriesMoreThanRowsOrLeavesItsTargetAlone(t *testing.T) {
 	}{
 		"postgresql": {
 			unreadable: "BYPASSRLS", arrived: "cafe|f|f|0|20001|0", refusal: "permission denied for language internal",
-			notes: []string{"collation builtin C,", "creates them in the target: dblink", "can create them: watch"},
+			notes: []string{"collation builtin C,", "creates them in the target: dblink", "can create them: watch", "search_path = old, "},
 		},
 		"mysql": {unreadable: "SHOW_ROUTINE", arrived: "1234567 5C270A0D0900 NULL 5 1 2 utf8mb4_bin", refusal: "without a primary key"},
 	} {

@@ -53,16 +53,20 @@ REVOKE ALL ON FUNCTION plain FROM PUBLIC;
 REVOKE DELETE ON words FROM CURRENT_USER;
 CREATE TABLE hidden AS SELECT 1;
 ALTER TABLE hidden ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE MATERIALIZED VIEW visible AS SELECT count(*) FROM hidden;
+SET app.tenant = 1;
+CREATE MATERIALIZED VIEW needy AS SELECT current_setting('app.tenant');
 CREATE TABLE days (day int PRIMARY KEY, note text) PARTITION BY LIST (day);
 SELECT format('CREATE TABLE day_%s PARTITION OF days FOR VALUES IN (%1$s)', generate_series(1, 1100)) \gexec
 SELECT count(lo_create(0)) FROM generate_series(1, 20000);
 CREATE FUNCTION watch() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
 SQL
   admin -c 'CREATE EVENT TRIGGER watch ON sql_drop EXECUTE FUNCTION watch()'
+  sql -c "CREATE SCHEMA $DB; CREATE TABLE personal ()"
 }
 show_details() {
   sql -c "SELECT plain, has_function_privilege('other', 'plain(text)', 'EXECUTE'), has_table_privilege('words', 'DELETE'),
-    (SELECT count(*) FROM hidden), (SELECT count(*) FROM pg_largeobject_metadata),
+    (SELECT count(*) FROM hidden, visible), (SELECT count(*) FROM pg_largeobject_metadata),
     (SELECT count(*) FROM pg_namespace WHERE nspname ~ '^radial') FROM words"
 }
 obstruct() { admin -c "CREATE FUNCTION pi2() RETURNS float8 LANGUAGE internal AS 'dpi'"; }

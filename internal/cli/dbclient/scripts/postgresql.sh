@@ -104,7 +104,8 @@ extensions() { entries EXTENSION | awk '{ print $6 }'; }
 # These kinds of entries do not load as pg_restore writes them.
 event_triggers='(COMMENT - )?EVENT TRIGGER'
 privileges='(DEFAULT )?ACL'
-special="SCHEMA|(COMMENT - )?EXTENSION|COMMENT - SCHEMA public|BLOB|$event_triggers|$privileges"
+refreshes=' 0 [0-9]+ MATERIALIZED VIEW DATA'
+special="SCHEMA|(COMMENT - )?EXTENSION|COMMENT - SCHEMA public|BLOB|$event_triggers|$privileges|$refreshes"
 
 # to_sql prints a part of a dump for any owner and for older servers. It changes only the lines before the first entry.
 to_sql() {
@@ -124,7 +125,7 @@ to_sql() {
   }
 }
 
-part() { entries "$1" >"$HOME/part" && to_sql --use-list="$HOME/part" "$schema"; }
+part() { entries "$1" >"$HOME/part" && to_sql --use-list="$HOME/part" "${@:2}" "$schema"; }
 
 # optional turns the failure of an entry into a note.
 optional() {
@@ -221,6 +222,8 @@ transaction() {
   to_sql "${ordinary[@]}" --section=pre-data "$schema" || return
   [[ ${2-} ]] || rows "${ordinary[@]}" || return
   to_sql "${ordinary[@]}" --section=post-data "$schema" || return
+  # A materialized view is refreshed as its owner would do it. Its query may need a setting of the application, or fail on newer data.
+  [[ ${2-} ]] || part "$refreshes" --enable-row-security | optional || return
 
   if [[ $at_origin ]]; then part "$privileges"; else optional <"$HOME/revocations"; fi || return
   part "$event_triggers" | optional
@@ -262,11 +265,18 @@ apply() {
     note "The data is complete, but has no statistics yet: run ANALYZE."
 }
 
+# user_schemas prints the schemas with tables that are named after an owner in the dump, whose search_path finds them as "$user".
+user_schemas() {
+  entries 'SCHEMA|TABLE|VIEW' | awk '{ owners[$NF] } $4 != "SCHEMA" { used[$5] }
+    END { for (name in used) if (name in owners) print name }'
+}
+
 # differences reads the settings and the privileges of the source's database from the statements that would create it.
 differences() {
   local database
   database=$(pg_restore --create --schema-only --file=- "$schema" | LC_ALL=C sed -nE 's/[^ -~]/?/g; /^(CREATE|[A-Z, ]+ ON) DATABASE /p')
-  query -v database="$database" -v extensions="$(extensions)" -v triggers="$(entries 'EVENT TRIGGER' | awk '{ print $7 }')" >&2 <<SQL
+  query -v database="$database" -v extensions="$(extensions)" -v triggers="$(entries 'EVENT TRIGGER' | awk '{ print $7 }')" \
+    -v user_schemas="$(user_schemas)" >&2 <<SQL
 WITH source AS (SELECT jsonb_object_agg(m[1], btrim(m[2], '''')) s FROM regexp_matches(:'database', '([A-Z_]+) = (''[^'']*''|\w+)', 'g') m)
 SELECT format('note: The source has the %s %s, but the target has %s. %s', name, was, becomes, effect)
   FROM source, pg_database d, to_jsonb(d) t, LATERAL (VALUES
@@ -299,6 +309,13 @@ SELECT format('note: %s: %s.', difference, string_agg(e, ', ')) FROM (
 
 SELECT format('note: These event triggers are left out, because only a superuser can create them: %s.', replace(:'triggers', E'\n', ', '))
   WHERE :'triggers' <> '' AND NOT $is_admin;
+
+-- The throwaway server of a verification has no clients.
+SELECT format('note: The search_path of %1\$I does not find the tables of the schema %2\$I, which is named after a user of the source. '
+    'To find them, run: ALTER ROLE %1\$I IN DATABASE %3\$I SET search_path = %2\$I, %4\$s;', current_user, s, current_database(), reset_val)
+  FROM unnest(string_to_array(:'user_schemas', E'\n')) s, pg_settings
+  WHERE name = 'search_path' AND current_user NOT IN (s, 'radial_verify')
+  AND s <> ALL (string_to_array(translate(reset_val, '" ', ''), ','));
 SQL
 }
 
