@@ -82,15 +82,20 @@ func startingWith(all []Backup, prefix string) []Backup {
 	return slices.DeleteFunc(slices.Clone(all), func(b Backup) bool { return !b.StartsWith(prefix) })
 }
 
-// Select returns the only backup whose name or path starts with prefix. Without a prefix it returns the newest, unless the
-// backups are known to come from different data: a database that has started again after a loss has newer ones, which lack the rows.
+// Select returns the newest backup whose name or path starts with prefix, unless those backups are known to come from different data: a
+// database that has started again after a loss has newer ones, which lack the rows.
 func Select(all []Backup, prefix string) (Backup, error) {
 	if len(all) == 0 {
 		return Backup{}, core.Errorf(core.CodeNotFound, "there is no backup to restore (see radial backup list)")
 	}
-	if prefix == "" {
-		return newest(all)
+	if found := startingWith(all, prefix); len(found) > 0 {
+		return newest(found)
 	}
+	return SelectOnly(all, prefix)
+}
+
+// SelectOnly returns the only backup whose name or path starts with prefix.
+func SelectOnly(all []Backup, prefix string) (Backup, error) {
 	found := startingWith(all, prefix)
 	switch len(found) {
 	case 0:

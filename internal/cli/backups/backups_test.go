@@ -36,7 +36,8 @@ func TestSelect(t *testing.T) {
 		"an emptied database":         {first + logOf(oldEmpty), "", "an empty database"},
 		"a day":                       {first + ofSuccessor, "2026-01-02", "-x1"},
 		"a path":                      {first + released, "db/2026-01-01T00-00-00Z", "2026-01-01T00-00-00Z"},
-		"a day with several backups":  {first + second, "2026-01-02", "2 backups start with"},
+		"a day with several backups":  {first + second, "2026-01-02", "-x2"},
+		"a month with different data": {logOf(oldData, otherData), "2026-02", "different volumes"},
 		"a backup that is not listed": {first, "2025", "does not exist"},
 	} {
 		b, err := Select(Parse(c.log), c.prefix)
@@ -47,5 +48,11 @@ func TestSelect(t *testing.T) {
 		if !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q in it", name, got, c.want)
 		}
+	}
+}
+
+func TestSelectOnlyDoesNotGuess(t *testing.T) {
+	if b, err := SelectOnly(Parse(first+second), "2026-01-02"); err == nil {
+		t.Errorf("got %s, want an error for a day with two backups", b.Name)
 	}
 }

@@ -55,7 +55,7 @@ func (o *deleteOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 	if err != nil {
 		return err
 	}
-	b, err := backups.Select(all, o.backup)
+	b, err := backups.SelectOnly(all, o.backup)
 	if err != nil {
 		return err
 	}
