@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -165,6 +166,7 @@ func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, er
 	}
 	job := s.newJob(s.BackupPod(to))
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = s.Name()+"-backup-", new(int64(deadlineSeconds))
+	began := time.Now()
 	log, err := c.run(ctx, job, "backing up "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)
 	if err != nil {
 		return Backup{}, err
@@ -173,7 +175,7 @@ func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, er
 	if len(written) != 1 {
 		return Backup{}, fmt.Errorf("the Job has ended without naming a backup of %s (see radial backup list)", s.Resource.Name())
 	}
-	c.record(ctx, s, radapp.AnnotationLastBackup)
+	c.annotate(ctx, s, radapp.AnnotationLastBackup, timestamp(began))
 	return written[0], nil
 }
 

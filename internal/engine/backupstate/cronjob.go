@@ -22,6 +22,8 @@ const (
 	// Nothing watches pods and Secrets. A Job's pods are read again after half of its age, but no sooner than minPodInterval.
 	minPodInterval = 5 * time.Second
 	secretInterval = 20 * time.Second
+	// completionLag is by how much the times may differ that a Job's condition and its CronJob give for its end.
+	completionLag = time.Second
 )
 
 var (
@@ -40,6 +42,9 @@ var (
 // judgeServer decides the status of a bundled server.
 func (d *decision) judgeServer(o Objects, previous arm.BackupStatus) {
 	d.status.LastBackup = d.judgeRuns(backingUp, o.Parts.Backups, o.Backups, d.recorded(o, radapp.AnnotationLastBackup), previous.LastBackup)
+	if o.Settings == nil && o.Parts.Backups.IsZero() && !o.Parts.Settings.IsZero() {
+		d.status.LastBackup = previous.LastBackup // Manual backups outlast their record.
+	}
 	d.status.LastProof = d.judgeRuns(proving, o.Parts.Proofs, o.Proofs, d.recorded(o, radapp.AnnotationLastProof), previous.LastProof)
 
 	if failed := d.recorded(o, radapp.AnnotationFailedProof); !failed.IsZero() && !failed.Before(d.status.LastProof) {
@@ -60,7 +65,7 @@ func (d *decision) recorded(o Objects, annotation string) time.Time {
 }
 
 // judgeRuns reports the problems of the CronJob with an id, which may be zero. It returns the time of the last success, of that CronJob or
-// of a manual run.
+// of a manual run. That is the start of a backup's Job while the Job exists, because the backup may lack all that was written since.
 func (d *decision) judgeRuns(a activity, id core.ID, r Runs, manual, previous time.Time) time.Time {
 	switch {
 	case id.IsZero():
@@ -79,12 +84,12 @@ func (d *decision) judgeRuns(a activity, id core.ID, r Runs, manual, previous ti
 		d.recheckAt(d.now.Add(secretInterval))
 	}
 
-	_, completed := r.lastWith(batchv1.JobComplete)
+	succeeded, completed := r.lastWith(batchv1.JobComplete)
 	scheduled := latest(completed, ptr.Deref(r.CronJob.Status.LastSuccessfulTime, metav1.Time{}).Time)
 	last := latest(scheduled, manual)
-	if job, failed := r.lastWith(batchv1.JobFailed); job != "" && !failed.Before(last) {
+	if job, failed := r.lastWith(batchv1.JobFailed); job != nil && !failed.Before(last) {
 		d.report(a.failed, "the last "+a.noun+" has failed",
-			fmt.Sprintf("read its log: kubectl -n %s logs job/%s --all-containers --ignore-errors", r.CronJob.Namespace, job))
+			fmt.Sprintf("read its log: kubectl -n %s logs job/%s --all-containers --ignore-errors", r.CronJob.Namespace, job.Name))
 	}
 
 	unfinished := r.unfinished()
@@ -100,6 +105,10 @@ func (d *decision) judgeRuns(a activity, id core.ID, r Runs, manual, previous ti
 		id: id, parser: cronJobParser, schedule: spec.Schedule, timeZone: ptr.Deref(spec.TimeZone, ""), since: since,
 		running: len(unfinished) > 0,
 	})
+
+	if a == backingUp && succeeded != nil && succeeded.Status.StartTime != nil && !completed.Before(scheduled.Add(-completionLag)) {
+		return latest(succeeded.Status.StartTime.Time, manual)
+	}
 	return last
 }
 
@@ -130,14 +139,14 @@ func (d *decision) judgeStart(a activity, job *batchv1.Job, pods []corev1.Pod) {
 	}
 }
 
-// lastWith returns the name of the Job that was the last to get a condition, and when it did.
-func (r Runs) lastWith(condition batchv1.JobConditionType) (name string, at time.Time) {
+// lastWith returns the Job that was the last to get a condition, if any, and when it did.
+func (r Runs) lastWith(condition batchv1.JobConditionType) (last *batchv1.Job, at time.Time) {
 	for _, job := range r.Jobs {
 		if c := Outcome(&job); c != nil && c.Type == condition && !c.LastTransitionTime.Time.Before(at) {
-			name, at = job.Name, c.LastTransitionTime.Time
+			last, at = &job, c.LastTransitionTime.Time
 		}
 	}
-	return name, at
+	return last, at
 }
 
 func (r Runs) unfinished() []batchv1.Job {

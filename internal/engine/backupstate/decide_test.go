@@ -122,12 +122,18 @@ func TestScheduledBackupsOfABundledServer(t *testing.T) {
 	}
 	fresh, good := cronJob("db-backup", nightly, ""), cronJob("db-backup", nightly, succeeded)
 	failed, active := job("db-backup", "Failed", "2T09:00"), job("db-backup", "Other", "3T03:00")
+	began := func(start, end string) string {
+		return strings.Replace(job("db-backup", "Complete", end), "status: {", "status: {startTime: @"+start+", ", 1)
+	}
 	running, blocked := pod("running: {}"), pod("waiting: {reason: CreateContainerConfigError, message: hunter2}")
 
 	check(t, server+" batch/CronJob/db-backup", []scenario{
 		{"before the first run", manifests{fresh}, "2T03:59", "", ""},
 		{"never fired", manifests{fresh}, "2T04:00", "BackupOverdue", ""},
 		{"current", manifests{good}, "3T03:59", "", "2T03:05"},
+		{"as old as its data", manifests{good, began("2T03:00", "2T03:05")}, "3T03:59", "", "2T03:00"},
+		{"with only an earlier Job", manifests{good, began("1T03:00", "1T03:05")}, "3T03:59", "", "2T03:05"},
+		{"failed during a success", manifests{good, failed, began("2T08:00", "2T10:00")}, "2T11:00", "", "2T08:00"},
 		{"missed", manifests{good}, "3T04:00", "BackupOverdue", "2T03:05"},
 		{"missed a short period", with("schedule: '*/5 * * * *'"), "2T03:15", "BackupOverdue", "2T03:05"},
 		{"weekly", with("schedule: 0 3 * * sat"), "8T23:00", "", "2T03:05"},
@@ -152,7 +158,8 @@ func TestScheduledBackupsOfABundledServer(t *testing.T) {
 
 	// The recipes of early releases have no settings.
 	check(t, "apps/StatefulSet/db batch/CronJob/db-backup", []scenario{{"early", manifests{fresh}, "3T04:00", "BackupOverdue", ""}})
-	check(t, server+" batch/CronJob/mail-verify", []scenario{{"a CronJob of something else", nil, "9T00:00", "", ""}})
+	check(t, server+" batch/CronJob/mail-verify", []scenario{{"a CronJob of something else", manifests{settings("")}, "9T00:00", "", ""}})
+	check(t, server, []scenario{{"manual backups of a lost cluster", nil, "9T00:00", "", "1T01:00"}})
 }
 
 func TestProofs(t *testing.T) {
