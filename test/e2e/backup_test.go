@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,7 +39,9 @@ type jobNode struct {
 	mu        sync.Mutex
 	fates     map[string]string // by the name of the pod's last container; the default is succeed
 	manifests string
-	restored  []corev1.Pod
+	// lostRecipe names a Recipe that the proxy does not find, as in a new cluster.
+	lostRecipe atomic.Value
+	restored   []corev1.Pod
 }
 
 func startJobNode(t *testing.T, config *rest.Config) *jobNode {
@@ -50,6 +53,10 @@ func startJobNode(t *testing.T, config *rest.Config) *jobNode {
 		t.Fatal(err)
 	}
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, fmt.Sprint("/recipes/", n.lostRecipe.Load())) {
+			http.NotFound(w, r)
+			return
+		}
 		if !strings.HasSuffix(r.URL.Path, "/log") {
 			proxy.ServeHTTP(w, r)
 			return
@@ -58,6 +65,7 @@ func startJobNode(t *testing.T, config *rest.Config) *jobNode {
 		defer n.mu.Unlock()
 		fmt.Fprint(w, map[string]string{
 			"dump": "note: A remark.\n", "store": n.manifests, "list": n.manifests, "restore": "the script's last words\n",
+			"identify": "origin aaaaaaaa-11111111k\n",
 		}[r.URL.Query().Get("container")])
 	}))
 	t.Cleanup(front.Close)
@@ -227,6 +235,11 @@ spec:
 	b.mustPrint(t, "restore Applications.Datastores/mongoDatabases carts --set database=new", "Created the Recipe team/carts-restored")
 	b.mustHaveRestored(t, "team db/"+backupName+" new")
 	b.kubectl(t, "", "get", "-n", "team", "secret/carts", "secret/carts-restored")
+
+	b.node.lostRecipe.Store("carts-restored")
+	b.mustPrint(t, "restore --all -e default -n team", "Its Recipe team/carts-restored does not exist, and no backup")
+	b.node.holds(strings.TrimSpace(b.kubectl(t, "", "get", "-n", "team", "recipe/carts-restored", "-o", "jsonpath={.status.resource}")))
+	b.mustFail(t, b.args("restore --all -e default -n team"), "team/carts-restored does not exist, and it may have backups")
 }
 
 func (b backupTest) testOtherEnvironment(t *testing.T) {

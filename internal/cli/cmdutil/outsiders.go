@@ -27,7 +27,7 @@ func (cp *ControlPlane) warnOfOutsiders(ctx context.Context, what string, member
 // WarnOfUsers names the object that still asks for a resource that is about to be deleted, and the resources that connect to it.
 func (cp *ControlPlane) WarnOfUsers(ctx context.Context, r *arm.Resource, what string) error {
 	if o := r.Owner; o != nil && r.Tags[radapp.TagRetained] == "" {
-		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: %s %s/%s asks for %s, and will create it again, empty.",
+		cp.Term.PrintLine(ui.Printable(fmt.Sprintf("Warning: if %s %s/%s still exists, it will create %s again, empty.",
 			o.Kind, o.Namespace, o.Name, what)))
 	}
 	return cp.warnOfConnections(ctx, what, []arm.Resource{*r}, func(user, _ string) string {

@@ -34,6 +34,8 @@ type restoreOptions struct {
 	recovers bool
 	// temporary means that the new resource has no clients, and is deleted after its data has been copied.
 	temporary bool
+	// locations has, by namespace, where --all has looked for backups.
+	locations map[string][]backups.Location
 }
 
 // restoreResult is the output of radial backup restore.

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,6 +24,8 @@ import (
 
 // recipePatience keeps a Recipe that never becomes ready from holding up the other databases.
 const recipePatience = 10 * time.Minute
+
+var errNoRecipe = errors.New("its Recipe does not exist")
 
 // fillResult is one item of the output.
 type fillResult struct {
@@ -62,14 +65,23 @@ func (o *restoreOptions) restoreAll(ctx context.Context, cp *cmdutil.ControlPlan
 		return core.Errorf(core.CodeNotFound, "the folder %s belongs to no database of environment %s", o.point.Folder, o.filter.Environment)
 	}
 
+	all = slices.DeleteFunc(all, func(r arm.Resource) bool { return !backups.MayHoldData(&r) })
+	fillings, errs := make([]backups.Filling, len(all)), make([]error, len(all))
+	o.locations = map[string][]backups.Location{}
+	for i, r := range all {
+		if fillings[i], errs[i] = o.fill(ctx, cp, r); ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+
 	var results []fillResult
 	var failed []string
 	t := ui.NewTable("RESOURCE", "TYPE", "GROUP", "RESULT", "MESSAGE")
-	for _, r := range all {
-		if !backups.MayHoldData(&r) {
-			continue
+	for i, r := range all {
+		f, err := fillings[i], errs[i]
+		if errors.Is(err, errNoRecipe) {
+			f, err = o.skipWithoutBackups(ctx, r)
 		}
-		f, err := o.fill(ctx, cp, r)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -133,12 +145,43 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 		return skipped("It has no place for backups.")
 	}
 
+	if known := o.locations[server.Namespace()]; !slices.Contains(known, location) {
+		o.locations[server.Namespace()] = append(known, location)
+	}
+
 	f, err := o.cluster.Fill(ctx, server, location, o.backup)
 	if err == nil && f.Result == backups.Restored {
 		cp.Term.PrintLine(fmt.Sprintf("Restored %s in namespace %s.", r.Name, server.Namespace()))
 		recordRestore(ctx, cp, r)
 	}
 	return f, err
+}
+
+// skipWithoutBackups skips a database whose Recipe does not exist, such as that of a trial restore, unless it has backups. Its own settings
+// are gone with the cluster, and its status may be older than its first backup, so the locations of its namespace are searched too.
+func (o *restoreOptions) skipWithoutBackups(ctx context.Context, r arm.Resource) (backups.Filling, error) {
+	namespace, status := r.Owner.Namespace, arm.BackupStatusOf(&r)
+	missing := fmt.Sprintf("Recipe %s/%s does not exist", namespace, r.Owner.Name)
+	refusal := fmt.Errorf("its %s, and it may have backups: apply that Recipe, or delete the resource if you no longer need it", missing)
+
+	locations := o.locations[namespace]
+	if len(locations) == 0 && o.location.IsSet() {
+		locations = []backups.Location{o.location}
+	}
+	if !status.LastBackup.IsZero() || backups.HasArchive(&r) || (status.Scheduled && len(locations) == 0) {
+		return backups.Filling{}, refusal
+	}
+
+	for _, location := range locations {
+		all, err := o.cluster.List(ctx, namespace, location, "")
+		if err != nil {
+			return backups.Filling{}, fmt.Errorf("its %s, and it is unknown whether it has backups: %w", missing, err)
+		}
+		if slices.ContainsFunc(all, func(b backups.Backup) bool { return !b.Empty && strings.EqualFold(b.Resource, r.ID) }) {
+			return backups.Filling{}, refusal
+		}
+	}
+	return skipped("Its " + missing + ", and no backup of it is known. If you no longer need it, delete it.")
 }
 
 // awaitProvisioning returns a resource once its Recipe is ready. Until then, a restored store describes the objects of the lost cluster.
@@ -148,7 +191,10 @@ func (o *restoreOptions) awaitProvisioning(ctx context.Context, cp *cmdutil.Cont
 		defer cancel()
 		inNamespace := o.kubernetes
 		inNamespace.Namespace = owner.Namespace
-		if err := await.Recipe(waiting, o.factory, &inNamespace, owner.Name); err != nil {
+		switch err := await.Recipe(waiting, o.factory, &inNamespace, owner.Name); {
+		case core.IsCode(err, core.CodeNotFound):
+			return resolve.Resource{}, errNoRecipe
+		case err != nil:
 			return resolve.Resource{}, fmt.Errorf("its Recipe %s/%s is not ready: %w", owner.Namespace, owner.Name, err)
 		}
 	}
