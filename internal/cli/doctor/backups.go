@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -41,6 +42,10 @@ func (e *examination) checkBackups(ctx context.Context) (err error) {
 		if b.Status.HasProblem() {
 			f := backupFinding(Object{Kind: "Resource", Name: b.ResourceID}, b.Status)
 			f.needs = []dependency{scheduleDependency(b.ResourceID)}
+			if b.Status.Problem.Reason == radapp.ReasonBackupStopped && e.lacksRecipe(b.Owner) {
+				f.NextStep = "apply the Recipe, which was not found in this cluster; if you no longer need the database, run " +
+					"radial resource delete " + b.ResourceID
+			}
 			e.addForOwner(f, b.Owner)
 		} else if b.Owner == nil || e.Namespace == "" || e.Namespace == b.Owner.Namespace {
 			notes = append(notes, fmt.Sprintf("%s in group %s: %s", ui.NameFromID(b.ResourceID), ui.GroupFromID(b.ResourceID), b.Status.Summary()))
@@ -67,6 +72,14 @@ func (e *examination) checkBackups(ctx context.Context) (err error) {
 	e.report.Notes = append(e.report.Notes, notes...)
 	e.noteRemovedSchedules(listed)
 	return err
+}
+
+// lacksRecipe reports whether an owner is a Recipe that the examined cluster should have, but does not.
+func (e *examination) lacksRecipe(owner *arm.Owner) bool {
+	if owner == nil || owner.Kind != "Recipe" || !e.hasListedRecipes || owner.Cluster != cmp.Or(e.member, core.LocalCluster) {
+		return false
+	}
+	return !slices.ContainsFunc(e.recipes, func(r *radapp.Recipe) bool { return r.Namespace == owner.Namespace && r.Name == owner.Name })
 }
 
 // noteRemovedSchedules names the other namespaces in which a database has lost its schedule. A registration can cause that, and its author

@@ -88,7 +88,7 @@ type examination struct {
 	layout   layout
 	// The parallel checks set these fields if they can. member is the name of the cluster if it joins a control plane.
 	serverVersion, controllerVersion, member string
-	serverUsable                             bool
+	serverUsable, hasListedRecipes           bool
 	environments                             []arm.Resource
 	recipes                                  []*radapp.Recipe
 

@@ -50,6 +50,7 @@ func (e *examination) checkRecipes(ctx context.Context) error {
 		e.recipes = append(e.recipes, &r)
 		return nil
 	})
+	e.hasListedRecipes = err == nil
 	if apierrors.IsNotFound(err) {
 		e.add(Finding{Reason: "CRDMissing", Object: Object{Kind: crdKind, Name: resource.GroupResource().String()}, breaks: needsCRD,
 			Cause: "the cluster does not serve Recipes, so Radial is not installed or incomplete", NextStep: e.layout.reinstall()})
