@@ -1,6 +1,7 @@
 package recipes_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"regexp"
 	"strings"
@@ -61,6 +62,7 @@ func TestCloudNativePGWritesWhatItsParametersSay(t *testing.T) {
 		{"", "resources: {requests: {memory: 1288490188800m}}", "Cluster", `"parameters":{"password_encryption":"scram-sha-256"}`},
 		{"", "resources: {requests: {cpu: 1}}", "Cluster", `"parameters":{"password_encryption":"scram-sha-256"}`},
 		{"", "settings: {shared_buffers: 100MB}", "Cluster", `"shared_buffers":"100MB"`},
+		{"", "replicas: 1", "Cluster", `"enablePDB":false`},
 		{"", "", "ObjectStore", "null"},
 		{"", "", "Service", "null"},
 		{"", "serviceName: db", "Service", `"cnpg.io/instanceRole":"primary"`},
@@ -83,6 +85,61 @@ func TestCloudNativePGWritesWhatItsParametersSay(t *testing.T) {
 		if got := r.text(c.kind); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %s", c, got)
 		}
+	}
+}
+
+func TestUploadsHaveChecksumsInAmazonS3OrWhenAsked(t *testing.T) {
+	const amazon = "backupSecret: keys, backupBucket: https://s3.eu-west-1.amazonaws.com/b, "
+	in := func(host string) string { return "backupSecret: keys, backupBucket: 'https://" + host + "/b'" }
+	for _, c := range []struct {
+		before, parameters string
+		want               bool
+	}{
+		{"", amazon, true},
+		{amazon, amazon, true},
+		{withArchive, amazon, true},
+		{"replicas: 1", amazon, true},
+		{"", in("S3.cn-north-1.amazonaws.com.cn:443"), true},
+		{"", in("s3-fips.us-east-1.amazonaws.com"), true},
+		{"", in("bucket.vpce-1a2b.s3.us-east-1.vpce.amazonaws.com"), true},
+		{"", in("s3-1234.eu-west-1.elb.amazonaws.com"), false},
+		{"", in("s3.test/s3.amazonaws.com"), false},
+		{"", withArchive, false},
+		{amazon, withArchive, false},
+		{withArchive, withArchive + "backupChecksums: true", true},
+		{withArchive + "backupChecksums: true", withArchive, false},
+		{"", amazon + "restoreBucket: https://s3.test/b, restoreFrom: g.old.postgres_db.app.17-trixie.x", true},
+	} {
+		r := newOperatorRecipe(t)
+		if c.before != "" {
+			r.folderAfter(c.before)
+		}
+		r.folderAfter(c.parameters)
+		if stores := r.text("ObjectStore"); strings.Contains(stores, "AWS_REQUEST_CHECKSUM_CALCULATION") == c.want {
+			t.Errorf("%+v: got %s", c, stores)
+		}
+	}
+}
+
+func TestAnExistingArchiveGetsChecksumsOnlyWhenAsked(t *testing.T) {
+	const amazon = "backupSecret: keys, backupBucket: https://s3.eu-west-1.amazonaws.com/b, "
+	r := newOperatorRecipe(t)
+	current := r.Template
+	r.Template = bytes.ReplaceAll(current, []byte(".amazonaws."), []byte(".unknown.")) // Until 0.6.0, no host was Amazon's.
+	r.folderAfter(amazon)
+	before := r.text("Cluster") + r.text("ObjectStore")
+
+	r.Template = current
+	r.folderAfter(amazon)
+	if after := r.text("Cluster") + r.text("ObjectStore"); after != before || !strings.Contains(after, "when_required") {
+		t.Errorf("the new recipe has changed\n%s\ninto\n%s", before, after)
+	}
+
+	// The Cluster's variable makes the preview announce the restart, and the run wait for it.
+	r.folderAfter(amazon + "backupChecksums: true")
+	after := r.text("Cluster") + r.text("ObjectStore")
+	if strings.Contains(after, "when_required") || !strings.Contains(after, "RADIAL_ARCHIVE_CHECKSUMS") {
+		t.Errorf("got %s", after)
 	}
 }
 

@@ -56,6 +56,10 @@ parameters:
     defaultValue: 0
     minValue: 0
     metadata: {description: "Days that stay recoverable, whatever the schedule. If 0, backupKeep decides."}
+  backupChecksums:
+    type: bool
+    defaultValue: false
+    metadata: {description: "Whether every upload has a checksum, as Object Lock requires. New archives in Amazon S3 have them anyway."}
   restoreFrom:
     type: string
     defaultValue: ""
@@ -127,11 +131,22 @@ functions:
           type: object
           value: >-
             [shallowMerge(createArray(variables('spec'), variables('options'), cache.spec(parameters('cluster')),
+            cluster.environment(parameters('cluster')),
             if(and(variables('recovers'),
             or(empty(parameters('record')), not(empty(tryGet(parameters('cluster'), 'spec', 'bootstrap', 'recovery'))))),
             variables('recovery'), cluster.initialization(origin.find(parameters('cluster'), parameters('record')).locale)),
             if(variables('archives'), archive.plugins(parameters('cluster'),
             archive.prefix(origin.find(parameters('cluster'), parameters('record')).distribution)), createObject())))]
+      # environment returns the servers' variables. Two of them record what the Clusters of earlier releases lack.
+      environment:
+        parameters: [{name: cluster, type: object, nullable: true}]
+        output:
+          type: object
+          value:
+            env: >-
+              [concat(variables('spec').env,
+              if(empty(cache.spec(parameters('cluster'))), createArray(), createArray(variables('cacheMark'))),
+              if(archive.hasChecksums(parameters('cluster')), createArray(variables('checksumMark')), createArray()))]
       # C is the operator's default, and is left out so that the Clusters of earlier releases stay as they are.
       initialization:
         parameters: [{name: locale, type: string}]
@@ -228,6 +243,16 @@ functions:
           value: >-
             [format('{0}.{1}.{2}{3}.{4}', variables('folderOwner'), variables('folderLogin'), variables('fixed')['major version'],
             if(empty(parameters('distribution')), '', concat('-', parameters('distribution'))), variables('bucketHash'))]
+      # hasChecksums is true in Amazon S3, unless the Cluster already archives there without them, because they would restart it.
+      hasChecksums:
+        parameters: [{name: cluster, type: object, nullable: true}]
+        output:
+          type: bool
+          value: >-
+            [and(variables('archives'), or(variables('wantsChecksums'), and(bucket.isAmazon(variables('backupBucket')),
+            or(contains(coalesce(tryGet(parameters('cluster'), 'spec', 'env'), createArray()), variables('checksumMark')),
+            not(startsWith(last(split(coalesce(tryGet(parameters('cluster'), 'spec', 'plugins', 0, 'parameters', 'serverName'), ''), '.')),
+            variables('bucketHash')))))))]
       # word returns a name, or its hash if it does not suit the name of a folder.
       word:
         parameters: [{name: text, type: string}]
@@ -269,9 +294,30 @@ functions:
             format('The parameter {0}Bucket must have the form https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without keys.',
             parameters('kind')),
             if(empty(parameters('secret')), format('The parameter {0}Bucket needs {0}Secret.', parameters('kind')), ''))]
+      # isAmazon also looks for a label of S3, because load balancers and machines have names under amazonaws.com too.
+      isAmazon:
+        parameters: [{name: url, type: string}]
+        output:
+          type: bool
+          value: >-
+            [and(contains(bucket.labels(parameters('url')), '.amazonaws.'), not(contains(bucket.labels(parameters('url')), '.elb.')),
+            or(contains(bucket.labels(parameters('url')), '.s3.'), contains(bucket.labels(parameters('url')), '.s3-')))]
+      labels:
+        parameters: [{name: url, type: string}]
+        output: {type: string, value: "[concat('.', toLower(coalesce(tryGet(split(parameters('url'), '/'), 2), '')))]"}
+      # sidecar returns the settings of the plugin's container. It gets the variables of both ObjectStores, so the source of a
+      # recovery must not turn off the checksums of the archive.
+      sidecar:
+        parameters: [{name: url, type: string}, {name: checksums, type: bool}]
+        output:
+          type: object
+          value: >-
+            [union(variables('sidecar'), if(not(parameters('checksums')),
+            createObject('env', createArray(variables('noRequestChecksums'), variables('noResponseChecksums'))),
+            if(bucket.isAmazon(parameters('url')), createObject(), createObject('env', createArray(variables('noResponseChecksums'))))))]
       # store returns the spec of an ObjectStore from which nothing is deleted.
       store:
-        parameters: [{name: url, type: string}, {name: secret, type: string}]
+        parameters: [{name: url, type: string}, {name: secret, type: string}, {name: checksums, type: bool}]
         output:
           type: object
           value:
@@ -285,7 +331,7 @@ functions:
                 region: {name: "[parameters('secret')]", key: region}
               data: {compression: gzip, immediateCheckpoint: true}
               wal: {compression: gzip}
-            instanceSidecarConfiguration: "[variables('sidecar')]"
+            instanceSidecarConfiguration: "[bucket.sidecar(parameters('url'), parameters('checksums'))]"
       # The plugin neither trims keys nor has defaults for them, so it reads a copy. That also returns with an undeleted
       # database, and stands in for the user's Secret while that is missing.
       keys:
@@ -407,8 +453,10 @@ variables:
         value: >-
           [uniqueString(string(variables('configuration')), concat(string(empty(parameters('walStorage'))), parameters('backupBucket'),
           if(empty(parameters('affinity')), '', string(parameters('affinity')))))]
+  # The operator's disruption budget lets no primary go, so it would block every drain of a single server's node.
   options: >-
     [union(if(empty(parameters('walStorage')), createObject(), variables('wal')),
+    if(equals(parameters('replicas'), 1), createObject('enablePDB', false()), createObject()),
     if(empty(parameters('affinity')), createObject(), createObject('affinity', parameters('affinity'))))]
   fixed: "[cluster.fixed(variables('spec'))]"
 
@@ -428,7 +476,6 @@ variables:
   cacheSetting: {parameters: {shared_buffers: "[format('{0}MB', variables('cacheMegabytes'))]"}}
   cacheMark: {name: RADIAL_SIZES_CACHE, value: "true"}
   cacheSpec:
-    env: "[concat(variables('spec').env, createArray(variables('cacheMark')))]"
     postgresql: >-
       [union(if(greater(variables('cacheMegabytes'), 0), variables('cacheSetting'), createObject()), variables('spec').postgresql)]
 
@@ -450,11 +497,13 @@ variables:
   folderOwner: "[concat(variables('idParts')[add(indexOf(variables('idParts'), 'resourcegroups'), 1)], '.', last(variables('idParts')))]"
   folderLogin: "[concat(archive.word(variables('database')), '.', archive.word(variables('username')))]"
   byteOrderMark: "[json('\"\\ufeff\"')]"
+  backupBucket: "[parameters('backupBucket')]"
+  wantsChecksums: "[parameters('backupChecksums')]"
+  checksumMark: {name: RADIAL_ARCHIVE_CHECKSUMS, value: "true"}
+  # Many buckets outside AWS refuse the checksums that its library sends by default.
+  noRequestChecksums: {name: AWS_REQUEST_CHECKSUM_CALCULATION, value: when_required}
+  noResponseChecksums: {name: AWS_RESPONSE_CHECKSUM_VALIDATION, value: when_required}
   sidecar:
-    # Many buckets outside AWS refuse the checksums that its library sends by default.
-    env:
-      - {name: AWS_REQUEST_CHECKSUM_CALCULATION, value: when_required}
-      - {name: AWS_RESPONSE_CHECKSUM_VALIDATION, value: when_required}
     # A quota that demands limits of the server demands them of the sidecar too.
     resources: >-
       [union(createObject('requests', createObject('cpu', '50m', 'memory', '128Mi')),
@@ -606,7 +655,9 @@ resources:
         name: "[variables('archiveName')]"
         labels: "[variables('labels')]"
         annotations: &unawaited {radapp.io/ready-condition: none}
-      spec: "[union(bucket.store(parameters('backupBucket'), variables('archiveName')), variables('retention'))]"
+      spec: >-
+        [union(bucket.store(parameters('backupBucket'), variables('archiveName'), archive.hasChecksums(reference('earlierCluster'))),
+        variables('retention'))]
   sourceKeys:
     condition: "[variables('recovers')]"
     import: kubernetes
@@ -625,7 +676,7 @@ resources:
     dependsOn: [sourceKeys]
     properties:
       metadata: {name: "[variables('sourceName')]", labels: "[variables('labels')]", annotations: *unawaited}
-      spec: "[bucket.store(variables('restoreBucket'), variables('sourceName'))]"
+      spec: "[bucket.store(variables('restoreBucket'), variables('sourceName'), archive.hasChecksums(reference('earlierCluster')))]"
   cluster:
     import: kubernetes
     type: postgresql.cnpg.io/Cluster@v1

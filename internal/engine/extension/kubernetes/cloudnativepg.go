@@ -18,8 +18,7 @@ func isBundled(a objectHandle, group string) bool {
 	return a.gvk.Group == group && a.object.GetLabels()["app.kubernetes.io/managed-by"] == "radial"
 }
 
-// checkBarmanPlugin refuses an ObjectStore if the plugin has no Service beside the operator's. Unlike its Cluster, an ObjectStore is
-// known in advance, and thus previewed before the run.
+// checkBarmanPlugin refuses an ObjectStore if the plugin has no Service beside the operator's.
 func (t *Target) checkBarmanPlugin(ctx context.Context, a objectHandle) error {
 	if !isBundled(a, cloudnativepg.ObjectStores.Group) {
 		return nil
@@ -41,9 +40,11 @@ func (t *Target) checkBarmanPlugin(ctx context.Context, a objectHandle) error {
 		a.description, t.c.name, cloudnativepg.BarmanPlugin)
 }
 
-// checkCloudNativePGRights asks for the rights to write a Cluster or a ScheduledBackup, which no dry run can try in advance.
-func (t *Target) checkCloudNativePGRights(ctx context.Context, a objectHandle, r extension.Resource) error {
-	if r.Existing || r.Mode == extension.Reconstruct || !isBundled(a, cloudnativepg.Kind.Group) {
+// checkCloudNativePG asks for the rights to write a Cluster, an ObjectStore or a ScheduledBackup, and looks for the plugin. These
+// objects depend on the existing Cluster, so no dry run can try them in advance.
+func (t *Target) checkCloudNativePG(ctx context.Context, a objectHandle, r extension.Resource) error {
+	ofRecipe := isBundled(a, cloudnativepg.Kind.Group) || isBundled(a, cloudnativepg.ObjectStores.Group)
+	if r.Existing || r.Mode == extension.Reconstruct || !ofRecipe {
 		return nil
 	}
 
@@ -53,5 +54,5 @@ func (t *Target) checkCloudNativePGRights(ctx context.Context, a objectHandle, r
 				a.description, t.c.name, verb, a.kind.resource, a.gvk.Group, extension.AdviceForForbidden)
 		}
 	}
-	return nil
+	return t.checkBarmanPlugin(ctx, a)
 }

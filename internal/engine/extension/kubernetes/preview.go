@@ -23,7 +23,7 @@ func (t *Target) Identify(ctx context.Context, r extension.Resource) (extension.
 	if err := t.admit(ctx, a, extension.Access{Write: !r.Existing}); err != nil {
 		return extension.State{}, err
 	}
-	if err := t.checkCloudNativePGRights(ctx, a, r); err != nil {
+	if err := t.checkCloudNativePG(ctx, a, r); err != nil {
 		return extension.State{}, err
 	}
 
