@@ -49,6 +49,9 @@ type Abandonment struct {
 	// From is the id of the resource that had the data, if that is another one.
 	From string    `json:"from,omitempty"`
 	Time time.Time `json:"time"`
+	// Lost means that the earlier data no longer exists. Held means that the clients of the resource wait until it is restored.
+	Lost bool `json:"lost,omitempty"`
+	Held bool `json:"held,omitempty"`
 	// Message says what has moved, and how to undo or acknowledge that.
 	Message string `json:"message"`
 }

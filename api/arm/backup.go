@@ -28,12 +28,22 @@ type BackupStatus struct {
 	Scheduled bool `json:"scheduled,omitempty"`
 	// ScheduleRemoved is when the resource lost its schedule. A new schedule or a later backup resets it.
 	ScheduleRemoved time.Time `json:"scheduleRemoved,omitzero"`
-	// LastBackup is when the last good backup ended, and LastProof when a backup was last restored on trial.
+	// LastBackup is when the last good backup of the present data began, and LastProof when such a backup was last restored on trial.
 	LastBackup time.Time `json:"lastBackup,omitzero"`
 	LastProof  time.Time `json:"lastProof,omitzero"`
+	// HasEarlier means that the resource has been backed up, although no backup is known to have its present data.
+	HasEarlier bool `json:"hasEarlier,omitempty"`
+	// Location is [BackupsInBucket] or [BackupsInCluster]. It is empty if the recipe names no place, and before 0.7.0.
+	Location string `json:"location,omitempty"`
 	// Problem is the worst one. It is zero if nothing needs attention.
 	Problem BackupProblem `json:"problem,omitzero"`
 }
+
+// These are the locations of backups.
+const (
+	BackupsInBucket  = "Bucket"
+	BackupsInCluster = "Cluster"
+)
 
 // BackupProblem is why backups or their proofs need attention.
 type BackupProblem struct {
@@ -46,11 +56,16 @@ type BackupProblem struct {
 // HasProblem reports whether the backups need attention.
 func (s BackupStatus) HasProblem() bool { return s.Problem.Reason != "" }
 
+// HasBackups reports whether the resource has been backed up, with its present data or with earlier data.
+func (s BackupStatus) HasBackups() bool { return s.HasEarlier || !s.LastBackup.IsZero() }
+
 // Summary describes the problem, the last backup and the last proof in one line.
 func (s BackupStatus) Summary() string {
 	text := "no good backup is known"
 	if !s.LastBackup.IsZero() {
 		text = "the last good backup is from " + s.LastBackup.Format(time.RFC3339)
+	} else if s.HasEarlier {
+		text = "it has earlier backups, but no good one of its present data"
 	}
 	if !s.LastProof.IsZero() {
 		text += ", and the last verification is from " + s.LastProof.Format(time.RFC3339)
@@ -61,6 +76,8 @@ func (s BackupStatus) Summary() string {
 		return s.Problem.Message + "; " + text
 	case !s.Scheduled:
 		return text + "; no backup is scheduled"
+	case s.HasEarlier:
+		return text + "; the next one is scheduled"
 	case s.LastBackup.IsZero():
 		return text + "; the first one is scheduled"
 	}

@@ -9,3 +9,10 @@ const AnnotationAcknowledgeAbandoned = "radapp.io/acknowledge-abandoned"
 // ConditionDataAbandoned is present after a Recipe or a workload has moved from existing data to new and empty volumes, until that is
 // undone or acknowledged. It does not affect Ready.
 const ConditionDataAbandoned = "DataAbandoned"
+
+// ConditionWaitingForRestore is present while the database of a Recipe has lost data of which a bucket has backups, until it is restored
+// or the loss is acknowledged. The Recipe is Ready, but creates no Secret, and the rollouts of its workloads wait with this reason.
+const (
+	ConditionWaitingForRestore = "WaitingForRestore"
+	ReasonWaitingForRestore    = "WaitingForRestore"
+)

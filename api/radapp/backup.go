@@ -2,7 +2,7 @@ package radapp
 
 // These annotations record what a command has done, in the format of RFC 3339. The CronJobs have the times of scheduled runs.
 const (
-	// AnnotationLastBackup holds the time of the last backup that a command has written.
+	// AnnotationLastBackup holds the time at which the last backup began that a command has written.
 	//
 	//radial:annotation on the backup settings of a bundled server; by `radial backup`
 	AnnotationLastBackup = "radapp.io/last-backup"

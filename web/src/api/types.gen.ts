@@ -13,6 +13,8 @@ export interface Abandonment {
   connection?: string;
   from?: string;
   time: string;
+  lost?: boolean;
+  held?: boolean;
   message: string;
 }
 
@@ -42,6 +44,8 @@ export interface BackupStatus {
   scheduleRemoved?: string;
   lastBackup?: string;
   lastProof?: string;
+  hasEarlier?: boolean;
+  location?: string;
   problem?: BackupProblem;
 }
 

@@ -136,7 +136,7 @@ func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
 
 		happened := strings.Replace(m.Summary, "moves", "has moved", 1)
 		all = append(all, arm.Abandonment{
-			Name: name, ResourceID: r.ID.String(), Connection: m.Connection, From: m.From.String(), Time: m.Time,
+			Name: name, ResourceID: r.ID.String(), Connection: m.Connection, From: m.From.String(), Time: m.Time, Lost: m.Lost,
 			Message: fmt.Sprintf("%s %s. %s. To accept the move, %s", r.ID.Name(), happened, m.wayBack(r), accept),
 		})
 	}
