@@ -3,6 +3,9 @@
 # "backup FOLDER KIBIBYTES DIGEST IMAGE RESOURCE". OWNER tells apart the resources that have had one id. SUFFIX is the lineage, if that is
 # known, and then the end of the pod's name, which tells apart the backups of one second. It ends in "manual" if BACKUP_MANUAL is set.
 #
+# If the data was restored after a loss, a second line "ancestors FOLDER NAME,NAME" has the backups of all recoveries, the last one first.
+# That line must have no fourth field, which every release would take for a part of the digest.
+#
 # A lineage is a hash of the data's identity, the database's name and the cluster, followed by one of these:
 #
 #   k          The server keeps an identity with its data, so the hash says all.
@@ -155,8 +158,12 @@ dump() {
   now=$(date -u +%Y-%m-%dT%H-%M-%SZ)
   found=$(lineage "$1" "${3:-}") && [ "${found%s*}" = "${before%s*}" ] || found=
   [ -n "$found" ] || echo "note: It is unknown which data the server has, so this backup displaces no other, and is kept."
-  name=$now-$(short_hash "$INTERNAL_KEY")-$found${HOSTNAME##*-}${BACKUP_MANUAL:+manual}
+  origin=$(short_hash "$INTERNAL_KEY")-$found
+  name=$now-$origin${HOSTNAME##*-}${BACKUP_MANUAL:+manual}
   printf '%s\n' "backup $NAME/$name $(size "$partial") $(digest "$partial") $BACKUP_IMAGE $BACKUP_RESOURCE" >"$partial/MANIFEST"
+  # BACKUP_ANCESTRY is "OWNER-HASH NAME,NAME", and applies only to the data that it names.
+  printf '%s\n' "${BACKUP_ANCESTRY:-}" |
+    sed -nE "s|^$(echo "$origin" | cut -c1-17) ([0-9a-zTZ,-]+)\$|ancestors $NAME/$name \1|p" >>"$partial/MANIFEST"
   trap - EXIT
 }
 
@@ -164,7 +171,7 @@ dump() {
 store() {
   trap 'rm -rf "$partial"' EXIT
   manifest=$(cat "$partial/MANIFEST")
-  folder=$(cut -d ' ' -f 2 "$partial/MANIFEST")
+  folder=$(head -n 1 "$partial/MANIFEST" | cut -d ' ' -f 2)
   server=${folder%/*} name=${folder#*/}
   origin=$(echo "$name" | sed -nE 's/^.{21}([0-9a-f]{8}-[0-9a-f]{8})[ksz].+/\1/p')
   own="$time-$origin*"

@@ -137,6 +137,22 @@ func TestPruningCountsOnlyBackupsOfTheSameData(t *testing.T) {
 	}
 }
 
+func TestABackupCarriesOnlyTheAncestryOfItsOwnData(t *testing.T) {
+	const ancestors = "2002-01-01T00-00-00Z-aaaaaaaa-11111111kx," + released
+	c := newClaim(t, "shared")
+	origin := strings.Fields(c.mustStep("db", "a", "key", "identify", "sh", "echo data 1"))[1]
+	c.env = []string{"BACKUP_ANCESTRY=" + strings.TrimSuffix(origin, "k") + " " + ancestors}
+
+	for facts, want := range map[string]bool{"data 1": true, "data 2": false, "": false} {
+		c.facts = facts
+		path := c.backUp("a", "key")
+		if got := c.mustStep(".", "b", "", "list", "db"); strings.Contains(got, "\nancestors "+path+" "+ancestors+"\n") != want {
+			t.Errorf("with the facts %q, got the manifests %q, want the ancestors of %s: %t", facts, got, path, want)
+		}
+		c.mustStep(".", "b", "", "fetch", path, t.TempDir()+"/copy")
+	}
+}
+
 func TestPruningNamesWhatItDeletes(t *testing.T) {
 	c := newClaim(t, "shared")
 	old := filepath.Base(c.backUp("a", "key"))

@@ -64,8 +64,8 @@ func startJobNode(t *testing.T, config *rest.Config) *jobNode {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		fmt.Fprint(w, map[string]string{
-			"dump": "note: A remark.\n", "store": n.manifests, "list": n.manifests, "restore": "the script's last words\n",
-			"identify": "origin aaaaaaaa-11111111k\n",
+			"dump": "note: A remark.\n", "store": n.manifests, "list": n.manifests, "identify": "origin aaaaaaaa-11111111k\n",
+			"restore": "origin aaaaaaaa-11111111z\nthe script's last words\n",
 		}[r.URL.Query().Get("container")])
 	}))
 	t.Cleanup(front.Close)
@@ -175,6 +175,7 @@ func TestBackupCommands(t *testing.T) {
 	t.Run("a Recipe is restored into a new Recipe", b.testRecipe)
 	t.Run("the settings of other types can be copied", b.testOtherTypes)
 	t.Run("another environment gets no Secret or bucket of the source", b.testOtherEnvironment)
+	t.Run("only the restore of lost data records an ancestry", b.testAncestry)
 	t.Run("a Job that does not finish is a failure", b.testFailures)
 	t.Run("the end of a deleted pod decides a restore", b.testDeletedPod)
 	t.Run("what is missing is named", b.testRefusals)
@@ -281,6 +282,27 @@ func (b backupTest) testOtherTypes(t *testing.T) {
 		if got := address("copied-restored"); got == address("copied") {
 			t.Errorf("the new %s has the address of the old one, %q", r.Type, got)
 		}
+	}
+}
+
+func (b backupTest) testAncestry(t *testing.T) {
+	id, namespace := b.create(t, "lost")
+	server := strings.TrimSpace(b.mustRun(t, "resource", "show", id, "-o", "jsonpath={.properties.host}"))
+	server, _, _ = strings.Cut(server, ".")
+	ancestry := func() string {
+		b.mustPrint(t, "restore "+id+" --in-place --yes"+bucketFlags, "restored into lost")
+		return b.kubectl(t, "", "get", "-n", namespace, "configmap", server+"-ancestry", "--ignore-not-found", "-o", "jsonpath={.data.ancestry}")
+	}
+	if got := ancestry(); got != "" {
+		t.Errorf("got the ancestry %q without a loss", got)
+	}
+
+	b.kubectl(t, "", "delete", "-n", namespace, "pvc/data-"+server+"-0", "pod/"+server+"-0", "--wait=false")
+	wait.Until(t, "the loss is reported", func() bool {
+		return strings.Contains(b.mustRun(t, "resource", "show", id, "-o", "json"), `"abandoned"`)
+	})
+	if got, want := ancestry(), "aaaaaaaa-11111111 "+backupName; strings.TrimSpace(got) != want {
+		t.Errorf("got the ancestry %q, want %q", got, want)
 	}
 }
 

@@ -199,6 +199,16 @@ resource "kubernetes_cron_job_v1" "backup" {
                   }
                 }
               }
+              env {
+                name = "BACKUP_ANCESTRY"
+                value_from {
+                  config_map_key_ref {
+                    name     = "${local.name}-ancestry"
+                    key      = "ancestry"
+                    optional = true
+                  }
+                }
+              }
               dynamic "env" {
                 for_each = local.dump_env
                 content {

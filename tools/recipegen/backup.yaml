@@ -64,6 +64,8 @@ variables:
     - {name: BACKUP_RESOURCE, value: "[replace(parameters('context').resource.id, '$', '$$')]"}
   clusterEnv:
     - {name: CLUSTER_CA, valueFrom: {configMapKeyRef: {name: kube-root-ca.crt, key: ca.crt, optional: true}}}
+    - name: BACKUP_ANCESTRY
+      valueFrom: {configMapKeyRef: {name: "[format('{0}-ancestry', variables('name'))]", key: ancestry, optional: true}}
   storeEnv:
     - {name: BACKUP_CLAIM, value: "[variables('backupVolumeClaim')]"}
     - {name: BACKUP_KEEP, value: "[string(parameters('backupKeep'))]"}

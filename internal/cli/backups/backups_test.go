@@ -34,6 +34,8 @@ func TestSelect(t *testing.T) {
 		"a restart of Redis":          {logOf(firstRun, secondRun), "", secondRun},
 		"a lost disk":                 {logOf(oldData, otherData), "", "different volumes"},
 		"an emptied database":         {first + logOf(oldEmpty), "", "an empty database"},
+		"an empty replacement":        {logOf(oldData, otherEmpty), "", oldData},
+		"only empty backups":          {logOf(oldEmpty, otherEmpty), "", otherEmpty},
 		"a day":                       {first + ofSuccessor, "2026-01-02", "-x1"},
 		"a path":                      {first + released, "db/2026-01-01T00-00-00Z", "2026-01-01T00-00-00Z"},
 		"a day with several backups":  {first + second, "2026-01-02", "-x2"},

@@ -128,7 +128,10 @@ func (c *Cluster) bundledServer(ctx context.Context, r *arm.Resource) (Server, e
 	if err != nil {
 		return Server{}, fmt.Errorf("cannot read the server of %s: %w", r.Name, err)
 	}
-	return NewServer(id, settings, set), nil
+
+	s := NewServer(id, settings, set)
+	s.lostData = hasLostData(r)
+	return s, nil
 }
 
 // HasSettings reports whether the recipe of a resource has created backup settings, as the bundled ones do.

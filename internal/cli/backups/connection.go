@@ -90,6 +90,7 @@ func (c *Cluster) Connection(ctx context.Context, cp *cmdutil.ControlPlane, r re
 		var written core.SystemData
 		_ = json.Unmarshal(r.SystemData, &written) // Without the time, all resources with this id count as one.
 		s = NewForeignServer(r.ParsedID, written.CreatedAt, namespace)
+		s.lostData = hasLostData(r.Resource)
 	}
 
 	found := Connection{Namespace: s.namespace, server: s}

@@ -63,6 +63,9 @@ func (c *Cluster) Fill(ctx context.Context, s Server, from Location, prefix stri
 	if earlier != nil && backupstate.Outcome(earlier).Type == batchv1.JobComplete && s.restores.begun > s.restores.finished {
 		// The command that began it was interrupted.
 		s.restores.finished, s.restores.into = max(s.restores.begun, timestamp(time.Now())), present.Data
+		if !present.Empty {
+			c.recordAncestry(ctx, s, present, Ancestry(earlier.Annotations[ancestryAnnotation]))
+		}
 		c.record(ctx, s, radapp.AnnotationRestoreFinished, present.Data)
 	}
 	f, err := planFilling(present, s.restores, all, prefix)
@@ -82,8 +85,8 @@ type restores struct {
 // planFilling decides what becomes of a database with the present origin. One that is not empty is never changed. That is an error if
 // it is known to lack the data of its backups, because a client was faster or a restore has broken off. For a product without an
 // identity, a restart looks like a lost volume, so the result may be unknown.
-func planFilling(present Origin, last restores, all []Backup, prefix string) (Filling, error) {
-	all = slices.DeleteFunc(slices.Clone(all), func(b Backup) bool { return b.Empty })
+func planFilling(present Origin, last restores, listed []Backup, prefix string) (Filling, error) {
+	all := slices.DeleteFunc(slices.Clone(listed), func(b Backup) bool { return b.Empty })
 	if len(all) == 0 {
 		return Filling{Result: Skipped, Message: "No backup with data was found."}, nil
 	}
@@ -93,7 +96,7 @@ func planFilling(present Origin, last restores, all []Backup, prefix string) (Fi
 		if len(candidates) == 0 {
 			return Filling{}, core.Errorf(core.CodeNotFound, "no backup with data starts with %q (see radial backup list)", prefix)
 		}
-		b, err := newest(candidates)
+		b, err := newest(candidates, listed)
 		return Filling{Result: Restored, Backup: &b, Message: "It has the data of backup " + b.Name + "."}, err
 	}
 
@@ -114,11 +117,15 @@ func planFilling(present Origin, last restores, all []Backup, prefix string) (Fi
 	return Filling{Result: HasData, Message: "It is not empty, and was left as it is."}, nil
 }
 
-// newestOfOtherData returns the last backup of the data that the present one has replaced. Other data that was backed up later than the
-// present one is that of a drill.
+// newestOfOtherData returns the last backup of the data that the present one has replaced without being restored. Other data that was
+// backed up later than the present one is that of a drill.
 func newestOfOtherData(present Origin, all []Backup) (newest Backup, found bool) {
+	if slices.ContainsFunc(all, func(b Backup) bool { return b.isSame(present) && b.Ancestors != "" }) {
+		return Backup{}, false
+	}
+
 	for _, b := range all {
-		if b.owner == present.owner && b.Data == present.Data {
+		if b.isSame(present) {
 			break
 		}
 		if present.differenceFrom(b.Origin) != "" {

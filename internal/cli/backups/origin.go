@@ -59,22 +59,35 @@ func (o Origin) differenceFrom(earlier Origin) string {
 	return ""
 }
 
-// MarkKept sets [Backup.Kept] in a list that goes from the oldest backup to the newest, and returns the number of those that are kept.
-func MarkKept(all []Backup) (kept int) {
+// isSame reports whether two origins are known to be one database, which may have been emptied or filled in between.
+func (o Origin) isSame(other Origin) bool { return o.owner == other.owner && o.Data == other.Data }
+
+// mayBeSame is like isSame, but also true if the data of o is unknown, and of the same resource.
+func (o Origin) mayBeSame(other Origin) bool {
+	return o.isSame(other) || (o.Data == "" && (o.owner == "" || o.owner == other.owner))
+}
+
+// KeptAsAncestor is the [Backup.Kept] of lost data that was restored, and has been backed up since.
+const KeptAsAncestor = "ancestor"
+
+// MarkKept sets [Backup.Kept] in a list that goes from the oldest backup to the newest.
+func MarkKept(all []Backup) {
 	type series struct {
 		server string
 		manual bool
 	}
-	present, since := map[string]Origin{}, map[series]time.Time{}
+	present, since := map[string]Backup{}, map[series]time.Time{}
 	for i, b := range slices.Backward(all) {
 		if present[b.Server].Data == "" {
-			present[b.Server] = b.Origin
+			present[b.Server] = b
 		}
 
-		switch {
+		switch last := present[b.Server]; {
+		case !last.Empty && !last.isSame(b.Origin) && last.continues(b, all):
+			all[i].Kept = KeptAsAncestor
 		case b.Data == "":
 			all[i].Kept = "unknown data"
-		case present[b.Server].differenceFrom(b.Origin) != "":
+		case last.differenceFrom(b.Origin) != "":
 			all[i].Kept = "other data"
 		case !b.Empty:
 			own := series{b.Server, b.Manual}
@@ -83,11 +96,7 @@ func MarkKept(all []Backup) (kept int) {
 			}
 			since[own] = b.since
 		}
-		if all[i].Kept != "" {
-			kept++
-		}
 	}
-	return kept
 }
 
 // PrunesBlindly reports whether the server's recipe predates origins, so that its schedule counts all backups of the resource.

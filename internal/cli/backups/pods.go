@@ -57,8 +57,10 @@ type Server struct {
 	product string
 	// onlyIfEmpty makes a restore refuse a database that has data.
 	onlyIfEmpty bool
-	restores    restores
-	replicas    int32
+	// lostData means that the server is known to lack the data that its resource had, so that a restore is a recovery.
+	lostData bool
+	restores restores
+	replicas int32
 	// volume is the use of the fullest volume of the replicas, if that is known.
 	volume *pods.DiskUsage
 	// settings has the keys of that ConfigMap, and owners refers to it if there is one.
@@ -153,7 +155,7 @@ func (s Server) BackupPod(to Location) corev1.PodTemplateSpec {
 		keep = data["keep"]
 	}
 	dump := step("dump", data["image"], data["shell"], data["backup.sh"], s.script("identify.sh"))
-	described := []corev1.EnvVar{variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}
+	described := []corev1.EnvVar{s.ancestryEnv(), variable("BACKUP_IMAGE", server.Image), variable("BACKUP_RESOURCE", s.Resource.String())}
 	dump.Env = slices.Concat([]corev1.EnvVar{variable("BACKUP_MANUAL", "true")}, s.originEnv(), described, server.Env)
 	store := step("store", to.Image)
 	store.Env = append([]corev1.EnvVar{variable("BACKUP_CLAIM", to.Claim), variable("BACKUP_KEEP", keep)}, to.bucketEnv()...)

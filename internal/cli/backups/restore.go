@@ -39,6 +39,8 @@ func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup
 	}
 	job := s.newJob(c.withMeasuredVolume(ctx, s).RestorePod(from, b))
 	job.Name = s.restoreName()
+	ancestry := s.ancestryAfter(b)
+	metav1.SetMetaDataAnnotation(&job.ObjectMeta, ancestryAnnotation, string(ancestry))
 	job.Spec.PodReplacementPolicy = new(batchv1.Failed) // Otherwise the Job fails with the deletion of a pod that goes on to succeed.
 
 	p := c.newProgress("restoring " + s.Resource.Name())
@@ -65,7 +67,10 @@ func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup
 		}
 		return fmt.Errorf("%w\n%s", err, s.aftermath(pod))
 	}
-	c.record(ctx, s, radapp.AnnotationRestoreFinished, parseOrigin(lastLine(log, "origin ")).Data)
+
+	restored := parseOrigin(lastLine(log, "origin "))
+	c.recordAncestry(ctx, s, restored, ancestry)
+	c.record(ctx, s, radapp.AnnotationRestoreFinished, restored.Data)
 	return nil
 }
 

@@ -103,13 +103,34 @@ command lists all backups there and needs no control plane.`,
 	return c
 }
 
+// explainKept advises deleting only the backups whose data lives on in the newest.
+func explainKept(term *ui.Terminal, all []backups.Backup) {
+	var ancestors, others int
+	for _, b := range all {
+		if b.Kept == backups.KeptAsAncestor {
+			ancestors++
+		} else if b.Kept != "" {
+			others++
+		}
+	}
+
+	if others > 0 {
+		term.PrintLine(fmt.Sprintf("Note: backupKeep spares the %s of other or unknown data (see KEPT). If the database has lost that data, "+
+			"there may be no other copy: restore it with radial backup restore --backup NAME.", ui.Pluralize(others, "backup")))
+	}
+	if ancestors > 0 {
+		term.PrintLine(fmt.Sprintf("Note: backupKeep spares the %s marked %q, whose data was restored and has been backed up since. "+
+			"Use radial backup delete if you no longer need that history.", ui.Pluralize(ancestors, "backup"), backups.KeptAsAncestor))
+	}
+}
+
 func showBackups(term *ui.Terminal, s source, all []backups.Backup, archived []backups.BaseBackup) error {
 	if s.server.PrunesBlindly() {
 		term.PrintLine("Warning: " + s.name + " has an earlier recipe, whose schedule lets the backups of an empty database displace " +
 			"the good ones. Ask for the current one (see radial recipe rollout).")
-	} else if kept := backups.MarkKept(all); kept > 0 {
-		term.PrintLine(fmt.Sprintf("Note: backupKeep does not delete the %s with a reason under KEPT, whose data may differ from that of "+
-			"the newest. Use radial backup delete for those that you no longer need.", ui.Pluralize(kept, "backup")))
+	} else {
+		backups.MarkKept(all)
+		explainKept(term, all)
 	}
 
 	t := ui.NewTable("BACKUP", "RESOURCE", "TIME", "SIZE", "DATA", "KEPT").WithWide("GROUP", "SERVER", "IMAGE")

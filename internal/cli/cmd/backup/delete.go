@@ -25,8 +25,8 @@ func backupDelete(f *cmdutil.Factory) *cobra.Command {
 		Annotations: cmdutil.Formats("name"), ValidArgsFunction: f.CompleteArgs(cmdutil.CompleteTypesOrIDs, cmdutil.CompleteResources),
 		Long: `Permanently delete one backup of a resource.
 
-backupKeep deletes only the backups of the database's present data. Use this command for the others,
-which radial backup list marks as kept.`,
+backupKeep deletes only the backups of the database's present data. radial backup list marks the
+others as kept. Unless it marks them "ancestor", they may be the only copies of lost data.`,
 		Example: `  radial backup delete postgreSqlDatabases orders --backup 2026-05-04`,
 		PreRunE: func(c *cobra.Command, args []string) error {
 			if o.backup == "" {
