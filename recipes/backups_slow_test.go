@@ -277,8 +277,11 @@ func TestARestoreOfPostgreSQLOutlastsItsViewsAndNamesWhatAnotherUserMisses(t *te
 	b, location := db.backUp("a"), db.Location(backups.Location{})
 
 	log, err := c.RunPod("restore", db.RestorePod(location, b))
-	if err != nil || !strings.Contains(log, "run: REFRESH MATERIALIZED VIEW shop.needy;\n") || strings.Contains(log, "search_path") {
-		t.Fatalf("got %v, want a restore that names only the view which needs a setting:\n%s", err, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(log, "run: REFRESH MATERIALIZED VIEW shop.needy;\n") || strings.Contains(log, "search_path") {
+		t.Fatalf("want a restore that names only the view which needs a setting:\n%s", log)
 	}
 	if got := db.client(`psql -At "$1" -c "TABLE visible"`); got != "2" {
 		t.Errorf("the view counts %s rows, want the 2 that its owner may see", got)
@@ -286,9 +289,12 @@ func TestARestoreOfPostgreSQLOutlastsItsViewsAndNamesWhatAnotherUserMisses(t *te
 
 	other := startBackedUp(t, c, "postgresql", "other", map[string]any{"username": "app"}, parameters)
 	log, err = c.RunPod("restore", other.RestorePod(location, b))
+	if err != nil {
+		t.Fatal(err)
+	}
 	advice := regexp.MustCompile(`ALTER ROLE .*;`).FindString(log)
-	if err != nil || advice == "" {
-		t.Fatalf("got %v, want a restore that says how to find the tables:\n%s", err, log)
+	if advice == "" {
+		t.Fatalf("want a restore that says how to find the tables:\n%s", log)
 	}
 	if got := other.client(`psql -qAt "$1" -c "` + advice + `"; psql -At "$1" -c "SELECT count(*) FROM a"`); got != "2" {
 		t.Errorf("after %s, the other user sees %q rows, want 2", advice, got)

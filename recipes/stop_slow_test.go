@@ -79,8 +79,11 @@ func TestEveryProductStopsUntilItOverwritesAndThenContinues(t *testing.T) {
 			pod.Terminate()
 			wait.Until(t, "the restore says that it continues", func() bool { return strings.Contains(pod.Log(), "so it continues") })
 			_, _ = pod.Exec("touch /tmp/released") // The container may end before this command does.
-			if err := pod.Wait(); err != nil || pod.Message() != "overwriting\n" {
-				t.Errorf("got %v and the message %q, want a restore that has finished", err, pod.Message())
+			if err := pod.Wait(); err != nil {
+				t.Fatal(err)
+			}
+			if pod.Message() != "overwriting\n" {
+				t.Errorf("got the message %q, want that of a restore which has overwritten", pod.Message())
 			}
 			db.mustRead("after a restore that was stopped too late", product.wantSeeded)
 		})

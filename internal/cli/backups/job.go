@@ -78,8 +78,10 @@ func (c *Cluster) follow(ctx context.Context, job *batchv1.Job, p *progress) (lo
 	stop := p.show(ctx, c.term)
 	result, err := c.await(ctx, job, p)
 	p.complete = result != nil && result.Type == batchv1.JobComplete
-	if err == nil && !p.complete {
-		err = c.awaitPod(ctx, job, p)
+	if !p.complete {
+		if err == nil {
+			err = c.awaitPod(ctx, job, p)
+		}
 	}
 	stop()
 	switch {

@@ -130,8 +130,11 @@ func (s Server) aftermath(pod *corev1.Pod) string {
 
 func (c *Cluster) freeRestoreName(ctx context.Context, s Server) error {
 	earlier, err := c.finishedRestore(ctx, s)
-	if err != nil || earlier == nil {
+	if err != nil {
 		return err
+	}
+	if earlier == nil {
+		return nil
 	}
 	return c.delete(ctx, earlier)
 }
