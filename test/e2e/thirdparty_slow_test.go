@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"encoding/base64"
 	"errors"
 	"os"
 	"path/filepath"
@@ -45,6 +46,9 @@ func TestGuideToThirdPartyCharts(t *testing.T) {
 	}
 	if get("secret/"+get("deployment/blog", "..secretKeyRef.name"), ".data.db-password") == "" {
 		t.Error("the chart's Secret has no password")
+	}
+	if got := get("secret/blog-db", ".data.db-sslmode"); got != base64.StdEncoding.EncodeToString([]byte("disable")) {
+		t.Errorf("the chart's Secret has the sslmode %q in base64, want disable", got)
 	}
 
 	i.kubectl(t, "", "-n", "blog", "apply", "-k", filepath.Join(dir, "base"))

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/radial-project/radial/internal/core/connection"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -43,11 +44,11 @@ var (
 // NewLogin reads the values and secrets of a resource. A URL among them precedes the other values, which may be only the defaults of
 // the resource's type. No error contains a value.
 func NewLogin(resourceType string, values map[string]string) (Login, error) {
-	s := settings{}
+	s := connection.Settings{}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		s.set(name, values[name])
+		s.Set(name, values[name])
 	}
-	address := parseAddress(strings.TrimSpace(cmp.Or(s["url"], s["uri"], s["connectionstring"])))
+	address := connection.ParseAddress(strings.TrimSpace(cmp.Or(s["url"], s["uri"], s["connectionstring"])))
 	product := productOf(resourceType, address["scheme"], cmp.Or(address["port"], s["port"]))
 	if product == nil {
 		return Login{}, ErrUnsupported
@@ -67,7 +68,7 @@ func NewLogin(resourceType string, values map[string]string) (Login, error) {
 	hosts, ports := splitHosts(cmp.Or(s["host"], s["endpoint"]), cmp.Or(s["port"], product.port))
 	l := Login{
 		Product: product, Database: s["database"], host: strings.Join(hosts, ","), port: strings.Join(ports, ","),
-		username: s["username"], password: s["password"], tls: s.tlsMode(product), ca: s["ca"],
+		username: s["username"], password: s["password"], tls: tlsMode(s, product), ca: s["ca"],
 	}
 	if product == MongoDB {
 		l.uri = l.mongoURI(s, hosts, ports)
@@ -128,34 +129,32 @@ func (l Login) validate() error {
 	return nil
 }
 
-// tlsModes maps the words of drivers, without their punctuation, to those of PostgreSQL.
-var tlsModes = map[string]string{
-	"disable": "disable", "disabled": "disable", "none": "disable",
-	"": "prefer", "false": "prefer", "0": "prefer", "allow": "prefer", "prefer": "prefer", "preferred": "prefer", "optional": "prefer",
-	"require": "require", "required": "require", "skipverify": "require", "noverify": "require",
-	"verifyca": "verify-ca", "verifyfull": "verify-full", "verifyidentity": "verify-full", "true": "verify-full", "1": "verify-full",
-}
-
-// tlsMode returns "" for a setting that it does not know.
-func (s settings) tlsMode(p *Product) string {
-	word := strings.ToLower(punctuation.Replace(strings.TrimSpace(cmp.Or(s["sslmode"], s["tls"]))))
-	switch mode := tlsModes[word]; {
-	case s["tlsinsecure"] == "true", s["tlsallowinvalidcertificates"] == "true":
-		return "require"
-	case s["sslmode"] == "" && s["scheme"] == "rediss":
-		return "verify-full"
-	case s["ca"] != "" && (word == "" || (mode == "require" && p == MySQL)):
-		return "verify-ca"
-	default:
+// tlsMode returns "" for a setting that it does not know. MySQL's client verifies the server whenever it has a CA.
+func tlsMode(s connection.Settings, p *Product) string {
+	if mode := s.TLSMode(); mode != "require" || p != MySQL || s["ca"] == "" {
 		return mode
 	}
+	return "verify-ca"
+}
+
+// splitHosts returns the hosts and the ports in a list such as "a:1,b".
+func splitHosts(list, defaultPort string) (hosts, ports []string) {
+	for item := range strings.SplitSeq(strings.TrimSpace(list), ",") {
+		host, port, err := net.SplitHostPort(item)
+		if err != nil {
+			host = strings.Trim(item, "[]")
+		}
+		hosts = append(hosts, host)
+		ports = append(ports, cmp.Or(port, strings.TrimSpace(defaultPort)))
+	}
+	return hosts, ports
 }
 
 // replacedOptions matches the options of a MongoDB URL that the scripts set themselves, or that suit only the application.
 var replacedOptions = lazyregexp.New(`(?i)^($|appName=|authSource=|readPreference|maxStaleness|w=|(socket)?TimeoutMS=|\w*CAFile=|ssl_ca)`)
 
 // mongoURI returns a URL without a database, which keeps the other options of the resource's own.
-func (l Login) mongoURI(s settings, hosts, ports []string) string {
+func (l Login) mongoURI(s connection.Settings, hosts, ports []string) string {
 	options := append(slices.DeleteFunc(strings.Split(s["query"], "&"), replacedOptions().MatchString), "appName=radial")
 	add := func(name, value string) {
 		if value != "" && !slices.ContainsFunc(options, func(o string) bool { return strings.EqualFold(o, name+"="+value) }) {

@@ -150,6 +150,9 @@ func (s segment) expand(values map[string]any) (text string, found bool) {
 			value, _, _ = core.LookupPointer(values, "/"+strings.ReplaceAll(s.name, ".", "/"))
 		}
 		if value == nil {
+			value = connection.Derived(values)[s.name]
+		}
+		if value == nil {
 			return "", false
 		}
 		text = connection.Text(value)

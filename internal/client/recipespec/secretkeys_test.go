@@ -52,6 +52,15 @@ func TestSecretKeysComposeValues(t *testing.T) {
 		}
 	}
 
+	for url, want := range map[string]string{
+		"postgresql://h/d?sslmode=disable": "disable false",
+		"postgresql://h/d?sslmode=require": "require true",
+	} {
+		if got := composeText(t, "{{sslmode}} {{tls}}", map[string]any{"url": url}); got != want {
+			t.Errorf("%s: got %s, want %s", url, got, want)
+		}
+	}
+
 	for written, want := range map[string]string{`{}`: "", `null`: "", `{"port":5432}`: "5432"} {
 		if data, err := composeKeys(written, values); err != nil || string(data["port"]) != want {
 			t.Errorf("%s: got %q and %v, want the port %q", written, data, err, want)

@@ -208,7 +208,9 @@ func (p *pass) planInjection(ctx context.Context) error {
 	}
 	azure := id != nil && id.Kind == arm.GrantAzure
 	merge := func() (map[string]string, []connection.Collision) {
-		variables, collisions := connection.Merge(p.data.values)
+		variables, collisions := connection.Merge(connection.WithDerived(p.data.values, func(variable string) bool {
+			return needsVariable(p.key.Name, p.intent, p.current.template, variable)
+		}))
 		if azure { // The variable selects this workload's identity even if its ServiceAccount is bound to another's.
 			variables[identity.ClientIDVariable] = id.ClientID
 		}

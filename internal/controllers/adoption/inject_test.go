@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/radial-project/radial/api/radapp"
@@ -15,6 +16,20 @@ func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestAVariableOfTheContainersOwnIsNotDerived(t *testing.T) {
+	const name = "CONNECTION_REDIS_TLS"
+	d := deployment(connect("redis", "db"))
+	needs := func(env ...corev1.EnvVar) bool {
+		d.Spec.Template.Spec.Containers[0].Env = env
+		return needsVariable(d.Name, workload.ParseIntent(d.Annotations), &d.Spec.Template, name)
+	}
+
+	reference := corev1.EnvVar{Name: "TLS", Value: "$(" + name + ")"}
+	if needs() || !needs(reference) || needs(corev1.EnvVar{Name: name, Value: "true"}, reference) {
+		t.Error("want the variable only for a reference that nothing else answers")
 	}
 }
 

@@ -108,6 +108,25 @@ func planVariables(workload string, in workload.Intent, template *corev1.PodTemp
 	return inj
 }
 
+// needsVariable reports whether a connected container refers to a variable that it does not set itself.
+func needsVariable(workload string, in workload.Intent, template *corev1.PodTemplateSpec, variable string) bool {
+	isOwn := func(e corev1.EnvVar) bool {
+		return e.Name == variable && !isInjected(workload, e) && !isCopied(workload, template, e)
+	}
+	return slices.ContainsFunc(containersOf(template), func(c podContainer) bool {
+		return in.Selects(c.Name) && connection.Refers(variable, expandedTexts(c.Container)...) && !slices.ContainsFunc(c.Env, isOwn)
+	})
+}
+
+// expandedTexts returns the fields of a container in which Kubernetes expands $(NAME).
+func expandedTexts(c *corev1.Container) []string {
+	texts := slices.Concat(c.Command, c.Args)
+	for _, e := range c.Env {
+		texts = append(texts, e.Value)
+	}
+	return texts
+}
+
 // appliedTo reports whether a template has the injection's hash, all of its variables and no other injected
 // ones. A rollout is released only when this is true.
 func (inj injection) appliedTo(workload string, template *corev1.PodTemplateSpec) bool {

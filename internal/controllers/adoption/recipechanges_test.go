@@ -12,6 +12,23 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 )
 
+func TestEveryKindGetsADerivedVariableThatItRefersTo(t *testing.T) {
+	t.Parallel()
+	const pod = `initContainers: [], containers: [{name: web, image: "app:1", envFrom: [], args: ["--mode=$(CONNECTION_REDIS_SSLMODE)"]}]`
+	s := start(t)
+	s.create(t, s.recipe("db"))
+	for _, k := range kinds {
+		c := s.applyWorkload(t, k, "", pod, radapp.ReasonReady).containers[0]
+		got := s.env(t, *c.Container)["CONNECTION_REDIS_SSLMODE"]
+		if name := c.jobSecret(); name != "" {
+			got = string(s.secret(t, name).Data["CONNECTION_REDIS_SSLMODE"])
+		}
+		if got != "verify-full" {
+			t.Errorf("%s has the sslmode %q, want verify-full", k.Kind, got)
+		}
+	}
+}
+
 func TestEveryKindConnectsToAnExistingDatabase(t *testing.T) {
 	t.Parallel()
 	s := start(t)

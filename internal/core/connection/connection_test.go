@@ -110,8 +110,13 @@ func TestDocumentedExamplesMatchMerge(t *testing.T) {
 			t.Errorf("row %q (-want +got):\n%s", row, diff)
 		}
 	}
-	if len(tables) != 3 {
-		t.Errorf("the page has tables %q, want three", slices.Collect(maps.Keys(tables)))
+	for _, row := range tables["URL|As from|tls|sslmode"] {
+		if got := Derived(map[string]any{"url": row[0]}); Text(got["tls"]) != row[2] || got["sslmode"] != row[3] {
+			t.Errorf("row %q: got %v", row, got)
+		}
+	}
+	if len(tables) != 4 {
+		t.Errorf("the page has tables %q, want four", slices.Collect(maps.Keys(tables)))
 	}
 	for name := range managementProperties {
 		if !strings.Contains(strings.ToLower(string(page)), "`"+name+"`") {

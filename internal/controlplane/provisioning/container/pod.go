@@ -77,11 +77,15 @@ func (b *builder) setVariables(c *corev1.Container) error {
 	for name := range b.props.Container.Env {
 		userDefined[name] = true
 	}
-	injectedNames := b.connectionVariables(userDefined)
 	declared, stored, err := b.declaredVariables()
 	if err != nil {
 		return err
 	}
+	expanded := slices.Concat(c.Command, c.Args)
+	for _, e := range slices.Concat(c.Env, declared) {
+		expanded = append(expanded, e.Value)
+	}
+	injectedNames := b.connectionVariables(userDefined, expanded)
 	maps.Copy(b.data, stored)
 	var injected []corev1.EnvVar
 	if len(b.data) > 0 {

@@ -354,8 +354,8 @@ func dropNulls(v any) any {
 }
 
 // connectionVariables adds the variables of all connections to the Secret data and returns the names of those
-// to inject into the container.
-func (b *builder) connectionVariables(userDefined map[string]bool) []string {
+// to inject into the container. expanded has the texts of the container that may refer to variables.
+func (b *builder) connectionVariables(userDefined map[string]bool, expanded []string) []string {
 	data := map[string]map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(b.props.Connections)) {
 		c := b.props.Connections[name]
@@ -373,7 +373,9 @@ func (b *builder) connectionVariables(userDefined map[string]bool) []string {
 		}
 		data[name] = values
 	}
-	variables, collisions := connection.Merge(data)
+	variables, collisions := connection.Merge(connection.WithDerived(data, func(variable string) bool {
+		return !userDefined[variable] && connection.Refers(variable, expanded...)
+	}))
 	for _, c := range collisions {
 		b.out.Warnings = append(b.out.Warnings, c.String())
 	}

@@ -241,6 +241,18 @@ func TestRenderErrorNamesPropertyAndFix(t *testing.T) {
 
 // The variables, the Secret's name and the hash come from the same functions that the Kubernetes controller
 // uses.
+func TestContainerGetsADerivedVariableThatItRefersTo(t *testing.T) {
+	t.Parallel()
+	rendered, err := render(newInput(t, `{connections: {redis: {source: /planes/radius/local/resourceGroups/g/providers/A.B/c/d}},
+  container: {image: app, env: {MODE: {value: $(CONNECTION_REDIS_SSLMODE)}}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if raw, _ := json.Marshal(rendered.Objects); !strings.Contains(string(raw), `"key":"CONNECTION_REDIS_SSLMODE"`) {
+		t.Errorf("the container lacks the variable: %s", raw)
+	}
+}
+
 func TestConnectionDataIsStoredInHashedSecret(t *testing.T) {
 	t.Parallel()
 	in := newInput(t, `connections: {redis: {source: /planes/radius/local/resourceGroups/g/providers/A.B/c/d}}`)

@@ -1,16 +1,15 @@
-package dbclient
+package connection
 
 import (
 	"cmp"
-	"net"
 	"net/url"
 	"strings"
 
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
-// settings holds connection data under standard names in lower case.
-type settings map[string]string
+// Settings holds connection data under standard names in lower case.
+type Settings map[string]string
 
 // standardNames maps the names that drivers and charts use, without their punctuation, to the standard ones.
 var standardNames = map[string]string{
@@ -22,8 +21,8 @@ var standardNames = map[string]string{
 
 var punctuation = strings.NewReplacer(" ", "", "-", "", "_", "", ".", "")
 
-// set ignores an empty value, and the path of a certificate, which only the application has. A standard name precedes its synonyms.
-func (s settings) set(name, value string) {
+// Set ignores an empty value, and the path of a certificate, which only the application has. A standard name precedes its synonyms.
+func (s Settings) Set(name, value string) {
 	name = strings.ToLower(punctuation.Replace(name))
 	standard := cmp.Or(standardNames[name], name)
 	isPath := standard == "ca" && !strings.Contains(value, "-----BEGIN")
@@ -45,40 +44,40 @@ var (
 	listStart = lazyregexp.New(`^[\w.:\[\]-]+(,|$)`)
 )
 
-// parseAddress reads a URL, or a connection string of ADO.NET, libpq, StackExchange.Redis or Go's driver for MySQL.
-func parseAddress(text string) settings {
-	s := settings{}
+// ParseAddress reads a URL, or a connection string of ADO.NET, libpq, StackExchange.Redis or Go's driver for MySQL.
+func ParseAddress(text string) Settings {
+	s := Settings{}
 	switch {
 	case urlPattern().MatchString(text):
 		s.setParts(urlPattern().FindStringSubmatch(text), unescape)
 	case dsnPattern().MatchString(text):
 		s.setParts(dsnPattern().FindStringSubmatch(text), func(part string) string { return part })
-		s["scheme"] = MySQL.Name
+		s["scheme"] = "mysql"
 	case adoStart().MatchString(text):
 		for _, m := range adoPattern().FindAllStringSubmatch(text, -1) {
-			s.set(m[1], unquote(strings.TrimSpace(m[2])))
+			s.Set(m[1], unquote(strings.TrimSpace(m[2])))
 		}
 	case listStart().MatchString(text):
 		for item := range strings.SplitSeq("host="+text, ",") {
 			name, value, _ := strings.Cut(item, "=")
-			s.set(name, value)
+			s.Set(name, value)
 		}
 	default:
 		for _, m := range pairPattern().FindAllStringSubmatch(text, -1) {
-			s.set(m[1], escape().ReplaceAllString(m[2]+m[3], "$1"))
+			s.Set(m[1], escape().ReplaceAllString(m[2]+m[3], "$1"))
 		}
 	}
 	return s
 }
 
 // setParts sets the groups of urlPattern, and the parameters in its query.
-func (s settings) setParts(groups []string, decode func(string) string) {
+func (s Settings) setParts(groups []string, decode func(string) string) {
 	for i, name := range []string{"scheme", "username", "password", "host", "database"} {
-		s.set(name, decode(groups[i+1]))
+		s.Set(name, decode(groups[i+1]))
 	}
 	for parameter := range strings.SplitSeq(groups[6], "&") {
 		name, value, _ := strings.Cut(parameter, "=")
-		s.set(name, unescape(value))
+		s.Set(name, unescape(value))
 	}
 	s["query"] = groups[6]
 }
@@ -98,17 +97,4 @@ func unquote(value string) string {
 		}
 	}
 	return value
-}
-
-// splitHosts returns the hosts and the ports in a list such as "a:1,b".
-func splitHosts(list, defaultPort string) (hosts, ports []string) {
-	for item := range strings.SplitSeq(strings.TrimSpace(list), ",") {
-		host, port, err := net.SplitHostPort(item)
-		if err != nil {
-			host = strings.Trim(item, "[]")
-		}
-		hosts = append(hosts, host)
-		ports = append(ports, cmp.Or(port, strings.TrimSpace(defaultPort)))
-	}
-	return hosts, ports
 }
