@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/api/radapp"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -135,19 +136,17 @@ func digestOf(spec specFields, namespace string) (d specDigest) {
 
 		field, name, _ := strings.Cut(strings.ToLower(pointer[1:]), "/")
 		isTarget := false
-		switch field {
-		case "type", "application", "environment", "continues":
-			isTarget = true
-		case "recipe":
+		switch recipespec.FieldNamed(field).Change {
+		case recipespec.NoInput:
+			continue
+		case recipespec.KeepsDatabase:
+		case recipespec.ReplacesAfterRun:
 			d.Recipe, _ = value.(string)
-		case "parameters":
-			isTarget = slices.Contains(databaseParameters, name)
-		case "parametersfrom":
-		case "values":
-			isTarget = isAddress(name)
-		case "valuesfrom":
-			isTarget = isAddress(name) || (name == "secretname" && spec["/values/host"] == nil)
-		default:
+		case recipespec.DependsOnKey:
+			isTarget = spec.choosesDatabase(field, name)
+		case recipespec.OtherDatabase:
+			isTarget = true
+		default: // The Recipe has no such field.
 			continue
 		}
 
@@ -160,6 +159,17 @@ func digestOf(spec specFields, namespace string) (d specDigest) {
 	d.Inputs = inputs.hash()
 	d.Target = target.hash()
 	return d
+}
+
+// choosesDatabase reports whether a key in a field of a Recipe's spec says which database is meant. Both names are in lower case.
+func (f specFields) choosesDatabase(field, key string) bool {
+	switch field {
+	case "parameters":
+		return slices.Contains(databaseParameters, key)
+	case "valuesfrom":
+		return isAddress(key) || (key == "secretname" && f["/values/host"] == nil)
+	}
+	return isAddress(key)
 }
 
 // sameDatabase reports whether both specs lead to the same database once they are applied.

@@ -22,6 +22,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/client"
+	"github.com/radial-project/radial/internal/client/recipespec"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -235,12 +236,7 @@ func (o *restoreOptions) newRecipe(old *unstructured.Unstructured, name string) 
 	if spec["secretName"] != nil {
 		spec["secretName"] = name
 	}
-	delete(spec, "continues") // The copy must not take over an existing resource.
-	if o.temporary {
-		delete(spec, "secretName")
-		delete(spec, "secretKeys")
-		delete(spec, "deletionPolicy")
-	}
+	maps.DeleteFunc(spec, func(field string, _ any) bool { return !recipespec.FieldNamed(field).IsCopied(o.temporary) })
 	if o.filter.Environment != "" {
 		spec["environment"] = o.filter.Environment
 	}
