@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/radial-project/radial/internal/product"
 )
 
 // optionalRecipe describes a recipe of [Optional].
@@ -15,7 +17,7 @@ type optionalRecipe struct {
 	locked []string
 }
 
-// optional holds the recipes of [Optional] by their folders.
+// optional holds the recipes of [Optional] by their folders, apart from the servers in the table of products.
 var optional = map[string]optionalRecipe{
 	"aws-identity": {resourceType: "Radial.Core/identities", module: true, locked: []string{"*"}},
 	"aws-postgresql": {resourceType: "Radius.Data/postgreSqlDatabases", module: true, locked: []string{
@@ -31,11 +33,17 @@ var optional = map[string]optionalRecipe{
 }
 
 // Optional returns the recipes that the server has, but that no environment gets until its Owner registers one as builtin:DIR. Each
-// needs something that Radial does not install. The order is stable.
+// needs something that Radial does not install, or is a second product for its type. The order is stable.
 func Optional() []Recipe {
 	var all []Recipe
 	for _, dir := range slices.Sorted(maps.Keys(optional)) {
 		all = append(all, Recipe{Type: optional[dir].resourceType, Name: "default", Dir: dir})
+	}
+
+	for _, p := range product.All {
+		for _, resourceType := range p.Optional {
+			all = append(all, Recipe{Type: resourceType, Name: "default", Dir: p.Name, Storage: true})
+		}
 	}
 	return all
 }

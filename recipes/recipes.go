@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+
+	"github.com/radial-project/radial/internal/product"
 )
 
 const (
@@ -97,7 +99,7 @@ const ParameterUnprivilegedOwner = "unprivilegedOwner"
 // Parameters returns a new map with the values that a new registration sets, or nil. They are not the template's defaults, because
 // the applications of an existing environment may rely on those.
 func (r Recipe) Parameters() map[string]any {
-	if !slices.Contains([]string{"postgresql", "mysql", "mongodb"}, r.Dir) {
+	if !product.Named(r.Dir).UnprivilegedOwner {
 		return nil
 	}
 	return map[string]any{ParameterUnprivilegedOwner: true}

@@ -1,24 +1,10 @@
 package recipes
 
-import (
-	"path"
-	"strings"
-)
+import "github.com/radial-project/radial/internal/product"
 
 // ParameterStorage is the size of a server's volume. If it is empty, the server has none.
-const ParameterStorage = "storage"
+const ParameterStorage = product.ParameterStorage
 
-// ServerAt returns the folder of the recipe with [Recipe].Storage that a template path names, or "". The template may be built in,
-// in a directory or in a registry.
-func ServerAt(templatePath string) string {
-	source := strings.TrimSuffix(strings.TrimPrefix(templatePath, BuiltinPrefix), "/"+TemplateFile)
-	name, _, _ := strings.Cut(path.Base(source), "@")
-	name, _, _ = strings.Cut(name, ":")
-
-	for _, r := range Local() {
-		if r.Storage && r.Dir == name {
-			return name
-		}
-	}
-	return ""
-}
+// ServerAt returns the folder of the recipe of [Local] with [Recipe].Storage that a template path names, or "". The template may be
+// built in, in a directory or in a registry. The path is only a guess: a template declares its product in its metadata.
+func ServerAt(templatePath string) string { return product.GuessFromPath(templatePath) }

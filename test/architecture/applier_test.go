@@ -18,7 +18,7 @@ func TestApplierDependsOnNoTemplateAndNoCloud(t *testing.T) {
 	reached := []string{applier}
 	for i := 0; i < len(reached); i++ {
 		for _, other := range all[reached[i]] {
-			allowed := slices.Contains(engine, other) || within(other, "internal/core", "internal/runtime", "internal/text")
+			allowed := slices.Contains(engine, other) || within(other, "internal/core", "internal/product", "internal/runtime", "internal/text")
 			forbidden := within(other, "internal", "github.com/Azure", "github.com/AzureAD") && !allowed
 
 			if forbidden {

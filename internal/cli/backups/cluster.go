@@ -20,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
 )
 
 // Cluster runs the Jobs of backups with the user's credentials, and shows their progress.
@@ -141,7 +142,10 @@ func HasSettings(r *arm.Resource) bool {
 }
 
 func findSettings(r *arm.Resource) (id core.ID, uid string) {
-	return findOutput(r, "core/ConfigMap", func(name string) bool { return strings.HasSuffix(name, "-backup") })
+	return findOutput(r, "core/ConfigMap", func(name string) bool {
+		_, isSettings := product.Backup.ServerOf(name)
+		return isSettings
+	})
 }
 
 // findOutput returns the id and the UID of one of the resource's current objects, or the zero id.
@@ -168,7 +172,7 @@ func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, er
 		return Backup{}, err
 	}
 	job := s.newJob(s.BackupPod(to))
-	job.GenerateName, job.Spec.ActiveDeadlineSeconds = s.Name()+"-backup-", new(int64(deadlineSeconds))
+	job.GenerateName, job.Spec.ActiveDeadlineSeconds = product.Backup.NameFor(s.Name())+"-", new(int64(deadlineSeconds))
 	began := time.Now()
 	log, err := c.run(ctx, job, "backing up "+s.Resource.Name(), s.Secrets(job.Spec.Template)...)
 	if err != nil {

@@ -40,9 +40,10 @@ type Filling struct {
 
 // MayHoldData reports whether a resource is a data service, or has created something that holds data.
 func MayHoldData(r *arm.Resource) bool {
-	isService := func(bundled recipes.Recipe) bool { return bundled.Storage && strings.EqualFold(bundled.Type, r.Type) }
+	bundled := slices.Concat(recipes.Local(), recipes.Optional())
+	isService := func(b recipes.Recipe) bool { return b.Storage && strings.EqualFold(b.Type, r.Type) }
 	holdsData := func(id core.ID) bool { return !id.IsZero() && dataloss.KindOf(id, "").Location != dataloss.Nowhere }
-	return slices.ContainsFunc(recipes.Local(), isService) || slices.ContainsFunc(backupstate.OutputsOf(r), holdsData)
+	return slices.ContainsFunc(bundled, isService) || slices.ContainsFunc(backupstate.OutputsOf(r), holdsData)
 }
 
 // Fill restores an empty database from the newest backup that has data, among those whose names start with prefix.

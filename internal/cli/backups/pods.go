@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/dbclient"
 	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 	"github.com/radial-project/radial/recipes"
 )
@@ -53,7 +54,7 @@ type Server struct {
 	Login *dbclient.Login
 
 	name, namespace string
-	// product is the folder of the product's bundled recipe.
+	// product is the name of its row in the table of products, and the folder of its bundled recipe.
 	product string
 	// onlyIfEmpty makes a restore refuse a database that has data.
 	onlyIfEmpty bool
@@ -76,7 +77,7 @@ func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) 
 	pod := set.Spec.Template.Spec
 	s := Server{
 		Resource: id, name: set.Name, namespace: set.Namespace, settings: settings.Data, security: pod.SecurityContext,
-		product: set.Labels["app.kubernetes.io/name"], replicas: ptr.Deref(set.Spec.Replicas, 1),
+		product: product.OfLabels(set.Labels), replicas: ptr.Deref(set.Spec.Replicas, 1),
 		owners: []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
 	}
 	s.restores.begun = settings.Annotations[radapp.AnnotationRestoreBegun]
@@ -297,7 +298,7 @@ func (s Server) pod(first, second corev1.Container, volumes ...corev1.Volume) co
 
 // labels returns those by which a network policy can admit the server's Jobs.
 func (s Server) labels() map[string]string {
-	labels := map[string]string{"app.kubernetes.io/instance": s.name + "-backup"}
+	labels := map[string]string{"app.kubernetes.io/instance": product.Backup.NameFor(s.name)}
 	if s.Login != nil {
 		labels["app.kubernetes.io/name"] = "radial-client"
 	}

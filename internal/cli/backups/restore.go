@@ -15,6 +15,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/backupstate"
+	"github.com/radial-project/radial/internal/product"
 )
 
 // This file runs a restore, and tells from the last state of its pod what has become of the data.
@@ -25,12 +26,6 @@ const (
 	// killedCode is the exit code of a container whose script had no time to clean up.
 	killedCode = 137
 )
-
-// dropCopy has the statements that remove the copy of the data which a product's script loads into the server.
-var dropCopy = map[string]string{
-	"postgresql": "DROP DATABASE IF EXISTS radial_restore_new; DROP DATABASE IF EXISTS radial_restore_old;",
-	"mysql":      "DROP DATABASE IF EXISTS radial_restore_trial;",
-}
 
 // Restore restores a backup into a server. Its Job has a fixed name, so a server has one restore at a time.
 func (c *Cluster) Restore(ctx context.Context, s Server, from Location, b Backup) error {
@@ -113,7 +108,7 @@ func (s Server) aftermath(pod *corev1.Pod) string {
 	switch {
 	case s.isUnchangedBy(pod):
 		text = "The data of " + name + " was not changed."
-	case s.product == "postgresql":
+	case product.Named(s.product).AtomicRestore:
 		text = "The database " + name + " has either its earlier data or the whole backup."
 	default:
 		text = "The data of " + name + " may be partly overwritten: if so, restore it again."
@@ -122,7 +117,7 @@ func (s Server) aftermath(pod *corev1.Pod) string {
 	// A script that ends by itself removes its copy, or else names it in a note.
 	ended := stateOf(pod, restoreStep).Terminated
 	cleanedUp := s.announcesOverwrite() && ended != nil && ended.ExitCode != killedCode
-	if drop := dropCopy[s.product]; drop != "" && s.Login == nil && !cleanedUp && !endedBeforeScript(pod) {
+	if drop := product.Named(s.product).DropCopy; drop != "" && s.Login == nil && !cleanedUp && !endedBeforeScript(pod) {
 		text += "\nA copy of the data may remain on the server's volume. The next restore removes it, and so does this SQL: " + drop
 	}
 	return text

@@ -2,9 +2,10 @@ package backups
 
 import (
 	"context"
-	"embed"
+	_ "embed"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/pods"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/product"
+	"github.com/radial-project/radial/recipes"
 )
 
 // This file checks that a restore fits on the server's volume. The command measures the free space, which a database does not report,
@@ -25,17 +28,13 @@ const (
 	measureTimeout = 20 * time.Second
 )
 
-//go:embed scripts
-var scripts embed.FS
-
-// spaceChecks lists the scripts that make up the check of each product.
-var spaceChecks = map[string][]string{
-	"mysql":         {"space.sh", "throwaway.sh", "mysql.sh"},
-	"postgresql":    {"space.sh", "throwaway.sh", "postgresql.sh"},
-	"mongodb":       {"space.sh", "mongodb.sh"},
-	"redis":         {"space.sh", "redis.sh"},
-	"objectstorage": {"space.sh", "objectstorage.sh"},
-}
+// The script of a product's check follows these.
+var (
+	//go:embed scripts/space.sh
+	spaceScript string
+	//go:embed scripts/throwaway.sh
+	throwawayScript string
+)
 
 // WithVolume returns the server with a restore that first checks whether the backup fits on such a volume.
 func (s Server) WithVolume(usage pods.DiskUsage) Server {
@@ -43,7 +42,9 @@ func (s Server) WithVolume(usage pods.DiskUsage) Server {
 	return s
 }
 
-func (s Server) hasSpaceCheck() bool { return s.Login == nil && spaceChecks[s.product] != nil }
+func (s Server) hasSpaceCheck() bool {
+	return s.Login == nil && product.Named(s.product).SpaceCheck != ""
+}
 
 // addSpaceCheck puts the check before the script of a container that restores, which is its last argument. The check uses only what the
 // container requests anyway, so no quota or LimitRange refuses the pod because of it.
@@ -52,11 +53,14 @@ func (s Server) addSpaceCheck(restore *corev1.Container) {
 		return
 	}
 
+	p := product.Named(s.product)
 	var check strings.Builder
-	for _, name := range spaceChecks[s.product] {
-		text, _ := scripts.ReadFile("scripts/" + name) // The files are embedded.
-		check.Write(text)
+	check.WriteString(spaceScript)
+	if p.SpaceCheckLoadsBackup {
+		check.WriteString(throwawayScript)
 	}
+	own, _ := fs.ReadFile(recipes.Files(), p.SpaceCheck) // The files are embedded.
+	check.Write(own)
 	check.WriteString("main\n")
 
 	last := len(restore.Args) - 1
@@ -72,7 +76,7 @@ func (s Server) addSpaceCheck(restore *corev1.Container) {
 
 // withMeasuredVolume returns the server with the use of its volume. If that is unknown, it only warns.
 func (c *Cluster) withMeasuredVolume(ctx context.Context, s Server) Server {
-	if c.SkipSpaceCheck || s.product == "rabbitmq" { // A backup of RabbitMQ has only definitions.
+	if c.SkipSpaceCheck || product.Named(s.product).BacksUpOnlyDefinitions {
 		return s
 	}
 

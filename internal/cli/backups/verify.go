@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/dbclient"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -48,10 +49,8 @@ var (
 
 // VerifiableProduct returns the server's product, or an error if its backups cannot be verified.
 func (s Server) VerifiableProduct() (*dbclient.Product, error) {
-	for _, p := range []*dbclient.Product{dbclient.PostgreSQL, dbclient.MySQL, dbclient.MongoDB} {
-		if p.Name == s.product {
-			return p, nil
-		}
+	if p := product.Named(s.product); p.Verifiable {
+		return dbclient.Named(p.Client), nil
 	}
 	return nil, core.Errorf(core.CodeConflict, "only the backups of PostgreSQL, MySQL and MongoDB can be verified: "+
 		"to try one of %s, restore it into a new resource", s.Resource.Name())
@@ -79,7 +78,7 @@ func (s Server) limits(room Room) (corev1.ResourceList, error) {
 // VerifyPod returns the pod that restores a backup into a throwaway server, with the script of a real restore. The container that runs
 // the backup's code gets no Secret, and lacks the label by which network policies admit a pod to the real server.
 func (s Server) VerifyPod(from Location, b Backup, room Room) (corev1.PodTemplateSpec, error) {
-	product, err := s.VerifiableProduct()
+	client, err := s.VerifiableProduct()
 	if err != nil {
 		return corev1.PodTemplateSpec{}, err
 	}
@@ -93,7 +92,7 @@ func (s Server) VerifyPod(from Location, b Backup, room Room) (corev1.PodTemplat
 
 	restore := s.settings["restore.sh"]
 	if s.Login != nil {
-		restore = "HOST=${MYSQL_UNIX_PORT:-$HOST} TLS=disable CA= URI=\nset -- restore\n" + product.Script()
+		restore = "HOST=${MYSQL_UNIX_PORT:-$HOST} TLS=disable CA= URI=\nset -- restore\n" + client.Script()
 		restore = strings.ReplaceAll(restore, "$", "$$") // Kubernetes expands the arguments of a container.
 	}
 	fetch, volumes := from.fetcher(b)
@@ -105,7 +104,7 @@ func (s Server) VerifyPod(from Location, b Backup, room Room) (corev1.PodTemplat
 	fetch.Resources = verify.Resources
 
 	pod := s.pod(fetch, verify, volumes...)
-	pod.Labels = map[string]string{"app.kubernetes.io/instance": s.name + "-verify"}
+	pod.Labels = map[string]string{"app.kubernetes.io/instance": product.Verify.NameFor(s.name)}
 	return pod, nil
 }
 
@@ -136,7 +135,7 @@ func (c *Cluster) prove(ctx context.Context, s Server, from Location, b Backup, 
 		return Proof{}, err
 	}
 	job := s.newJob(pod)
-	job.GenerateName, job.Spec.ActiveDeadlineSeconds = s.name+"-verify-", new(int64(deadlineSeconds))
+	job.GenerateName, job.Spec.ActiveDeadlineSeconds = product.Verify.NameFor(s.name)+"-", new(int64(deadlineSeconds))
 	if job, err = c.create(ctx, job); err != nil {
 		return Proof{}, err
 	}

@@ -58,6 +58,16 @@ var (
 	products = []*Product{PostgreSQL, MySQL, MongoDB, Redis}
 )
 
+// Named returns the product with a name, or nil.
+func Named(name string) *Product {
+	for _, p := range products {
+		if p.Name == name {
+			return p
+		}
+	}
+	return nil
+}
+
 //go:embed scripts
 var scripts embed.FS
 

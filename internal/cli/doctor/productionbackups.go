@@ -3,7 +3,6 @@ package doctor
 import (
 	"context"
 	"net/url"
-	"slices"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -20,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloudnativepg"
 	"github.com/radial-project/radial/internal/engine/backupstate"
+	"github.com/radial-project/radial/internal/product"
 )
 
 const scheduleBackups = "set the parameters backupBucket, backupSecret and backupSchedule (docs/guides/database-backups.md)"
@@ -78,18 +78,18 @@ func (e *examination) eachBundledServer(ctx context.Context, visit func(server O
 	}
 	return eachItem(ctx, list, func(o runtime.Object) error {
 		settings := o.(*corev1.ConfigMap)
-		if settings.Name != settings.Data["server"]+"-backup" {
+		if settings.Name != product.Backup.NameFor(settings.Data["server"]) {
 			return nil
 		}
 		return visit(Object{Kind: "StatefulSet", Namespace: settings.Namespace, Name: settings.Data["server"]}, settings)
 	})
 }
 
-// checkDatabases checks the volumes, the schedules and the proofs of bundled servers. Redis and RabbitMQ may hold nothing that lasts.
+// checkDatabases checks the volumes, the schedules and the proofs of bundled servers. Caches and brokers may hold nothing that lasts.
 func (e *examination) checkDatabases(ctx context.Context) error {
 	return e.eachBundledServer(ctx, func(server Object, settings *corev1.ConfigMap) error {
-		product := settings.Labels["app.kubernetes.io/name"]
-		if product == "redis" || product == "rabbitmq" {
+		p := product.Named(product.OfLabels(settings.Labels))
+		if p.Cache || p.BacksUpOnlyDefinitions {
 			return nil
 		}
 
@@ -107,7 +107,7 @@ func (e *examination) checkDatabases(ctx context.Context) error {
 			return err
 		case schedule == nil || settings.Data["bucket"] == "":
 			e.warn("DatabaseNotBackedUp", server, "it has no scheduled backups in a bucket", scheduleBackups)
-		case slices.Contains([]string{"postgresql", "mysql", "mongodb"}, product):
+		case p.Verifiable:
 			return e.checkEverProved(ctx, server, settings)
 		}
 		return nil
@@ -126,7 +126,7 @@ func (e *examination) checkArchives(ctx context.Context) error {
 func (e *examination) checkEverProved(ctx context.Context, server Object, settings *corev1.ConfigMap) error {
 	objects, err := backupstate.Read(ctx, withoutSecrets{e.cluster}, backupstate.Parts{
 		Settings: core.KubernetesID(core.LocalCluster, server.Namespace, "", "ConfigMap", settings.Name),
-		Proofs:   core.KubernetesID(core.LocalCluster, server.Namespace, "batch", "CronJob", server.Name+"-verify"),
+		Proofs:   core.KubernetesID(core.LocalCluster, server.Namespace, "batch", "CronJob", product.Verify.NameFor(server.Name)),
 	})
 	if err != nil {
 		return err

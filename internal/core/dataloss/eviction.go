@@ -3,12 +3,11 @@ package dataloss
 import (
 	"strconv"
 	"strings"
+
+	"github.com/radial-project/radial/internal/product"
 )
 
-// EvictionSetting is the setting with which the bundled Redis deletes keys when its memory is full.
-const EvictionSetting = "maxmemory-policy"
-
-// EvictionScope says which keys a Redis may evict.
+// EvictionScope says which keys a server may evict.
 type EvictionScope int
 
 // Each scope includes the keys of the smaller ones. The values are stored.
@@ -18,39 +17,49 @@ const (
 	AllKeys
 )
 
-// ScopeOfPolicy returns the scope of a value of [EvictionSetting].
-func ScopeOfPolicy(policy string) EvictionScope {
+// ScopeOfPolicy returns the scope of a value of a product's setting for the policy.
+func ScopeOfPolicy(settings product.Eviction, policy string) EvictionScope {
 	switch prefix, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(policy)), "-"); prefix {
-	case "volatile":
+	case "":
+	case settings.ExpiringKeys:
 		return ExpiringKeys
-	case "allkeys":
+	case settings.AllKeys:
 		return AllKeys
 	}
 	return NoKeys
 }
 
-// Eviction says which keys a Redis evicts above how many bytes. The zero value evicts none.
+// Eviction says which keys a server evicts above how many bytes. The zero value evicts none.
 type Eviction struct {
 	Scope EvictionScope `json:"scope"`
 	Limit int64         `json:"limit"`
 }
 
-// EvictionOf reads the settings that the bundled recipe repeats in the pod template of its StatefulSet.
+// EvictionOf reads the settings that a server's recipe repeats in the pod template of its StatefulSet.
 func EvictionOf(set map[string]any) (e Eviction) {
-	for _, variable := range objectsAt(set, "/spec/template/spec/containers/0/env") {
-		if variable["name"] != "ROLLOUT_SETTINGS" {
-			continue
-		}
-		for word := range strings.FieldsSeq(text(variable, "/value")) {
-			switch name, value, _ := strings.Cut(word, "="); name {
-			case "maxmemory":
-				e.Limit, _ = strconv.ParseInt(value, 10, 64) // The recipe has checked it.
-			case EvictionSetting:
-				e.Scope = ScopeOfPolicy(value)
-			}
+	values := settingsOf(set)
+	for _, settings := range product.Evictions() {
+		found := Eviction{Scope: ScopeOfPolicy(settings, values[settings.Policy])}
+		found.Limit, _ = strconv.ParseInt(values[settings.Limit], 10, 64) // The recipe has checked it.
+		if e == (Eviction{}) || found.Scope > e.Scope {
+			e = found
 		}
 	}
 	return e
+}
+
+func settingsOf(set map[string]any) map[string]string {
+	values := map[string]string{}
+	for _, variable := range objectsAt(set, "/spec/template/spec/containers/0/env") {
+		if variable["name"] != product.SettingsVariable {
+			continue
+		}
+		for word := range strings.FieldsSeq(text(variable, "/value")) {
+			name, value, _ := strings.Cut(word, "=")
+			values[name] = value
+		}
+	}
+	return values
 }
 
 // Exceeds reports whether e may evict keys that an earlier eviction has kept.

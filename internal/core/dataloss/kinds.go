@@ -58,13 +58,6 @@ var (
 // Kinds is the one table of what holds data. To teach every guard another operator, add its row.
 var Kinds = []Kind{Claim, StatefulSet, cloudNativePG, UnknownOperator, SharedDatabase, CloudResource}
 
-// A recipe may give its StatefulSet a ConfigMap that is named after it with VersionSuffix. Its key VersionKey has the image that has
-// written the data, so that the recipe can refuse one that cannot open it. That ConfigMap returns with the volumes.
-const (
-	VersionSuffix = "-version"
-	VersionKey    = "image"
-)
-
 const (
 	// SharedPlane is the type of the plane in the id of a database on a shared server.
 	SharedPlane = "postgresql"

@@ -346,13 +346,24 @@ func restartWarning(id core.ID, before map[string]any, paths []string) string {
 	}
 	volumes, _ := pod["volumes"].([]any)
 	losesFiles := func(v any) bool {
-		isSharedMemory := core.StringAt(v, "name") == "shm" && core.StringAt(v, "emptyDir", "medium") == "Memory"
+		isSharedMemory := core.StringAt(v, "emptyDir", "medium") == "Memory" && isMountedAt(pod, core.StringAt(v, "name"), "/dev/shm")
 		return jsonvalue.Object(v)["emptyDir"] != nil && !isSharedMemory
 	}
 	if slices.ContainsFunc(volumes, losesFiles) {
 		return "its pods restart and lose the contents of their emptyDir volumes"
 	}
 	return "its pods restart"
+}
+
+// isMountedAt reports whether a container of a pod mounts a volume at a path.
+func isMountedAt(pod map[string]any, volume, path string) bool {
+	containers, _ := pod["containers"].([]any)
+	return slices.ContainsFunc(containers, func(container any) bool {
+		mounts, _ := jsonvalue.Object(container)["volumeMounts"].([]any)
+		return slices.ContainsFunc(mounts, func(m any) bool {
+			return core.StringAt(m, "name") == volume && core.StringAt(m, "mountPath") == path
+		})
+	})
 }
 
 // Excuse notes the error of a dry run and returns nil instead, because the writes that precede the item may make its target accept it. Only

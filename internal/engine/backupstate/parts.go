@@ -13,6 +13,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/cloudnativepg"
+	"github.com/radial-project/radial/internal/product"
 )
 
 var (
@@ -22,12 +23,6 @@ var (
 	cronJobKind         = schema.GroupKind{Group: "batch", Kind: "CronJob"}
 	scheduledBackupKind = schema.GroupKind{Group: cloudnativepg.Kind.Group, Kind: "ScheduledBackup"}
 	objectStoreKind     = schema.GroupKind{Group: cloudnativepg.ObjectStores.Group, Kind: "ObjectStore"}
-)
-
-// These follow the name of a bundled server in the names of its objects.
-const (
-	backupSuffix = "-backup"
-	proofSuffix  = "-verify"
 )
 
 // Parts has the ids of the objects that tell of a database's backups. Those that the database lacks are zero.
@@ -45,11 +40,11 @@ type Parts struct {
 func Find(outputs []core.ID) (p Parts) {
 	for _, id := range outputs {
 		switch kind := KindOf(id); {
-		case kind == configMapKind && isNamedAfterServer(id, backupSuffix, outputs):
+		case kind == configMapKind && isNamedAfterServer(id, product.Backup, outputs):
 			p.Settings = id
-		case kind == cronJobKind && isNamedAfterServer(id, backupSuffix, outputs):
+		case kind == cronJobKind && isNamedAfterServer(id, product.Backup, outputs):
 			p.Backups = id
-		case kind == cronJobKind && isNamedAfterServer(id, proofSuffix, outputs):
+		case kind == cronJobKind && isNamedAfterServer(id, product.Verify, outputs):
 			p.Proofs = id
 		case kind == cloudnativepg.Kind:
 			p.Cluster, p.HasServer = id, true
@@ -83,13 +78,13 @@ func ServesOnlyBackups(id core.ID, outputs []core.ID) bool {
 	case scheduledBackupKind, objectStoreKind:
 		return true
 	case cronJobKind, configMapKind, schema.GroupKind{Kind: "PersistentVolumeClaim"}:
-		return isNamedAfterServer(id, backupSuffix, outputs) || isNamedAfterServer(id, proofSuffix, outputs)
+		return isNamedAfterServer(id, product.Backup, outputs) || isNamedAfterServer(id, product.Verify, outputs)
 	}
 	return false
 }
 
-func isNamedAfterServer(id core.ID, suffix string, outputs []core.ID) bool {
-	server, ok := strings.CutSuffix(id.Name(), suffix)
+func isNamedAfterServer(id core.ID, role product.Role, outputs []core.ID) bool {
+	server, ok := role.ServerOf(id.Name())
 	return ok && slices.ContainsFunc(outputs, func(other core.ID) bool { return other.Name() == server && KindOf(other) == statefulSetKind })
 }
 

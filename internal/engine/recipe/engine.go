@@ -19,6 +19,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/cloudauth"
 	"github.com/radial-project/radial/internal/engine/recipeconfig"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/services/cloud"
 )
 
@@ -169,9 +170,10 @@ func (e *Engine) execute(ctx context.Context, r Request) (Result, error) {
 	}
 	env.DriverSettings = def.settingsFingerprint(ctx)
 	fingerprint := r.fingerprint(r.Inputs, env, run)
-	if run.Content, run.Definition.Digest, err = driver.Fetch(ctx, run); err != nil {
+	if err := run.fetch(ctx, driver); err != nil {
 		return partial, err
 	}
+	partial.Definition.Product, partial.Definition.Volume = run.Definition.Product, run.Definition.Volume
 	if r.unchanged(env, run) {
 		return partial, ErrUnchanged
 	}
@@ -279,6 +281,20 @@ func (e *Engine) prepare(ctx context.Context, env Environment, r Request) (Drive
 	run.grantPlaceholders()
 	run.registerInputs(ctx)
 	return driver, run, nil
+}
+
+// fetch adds the recipe's content to a prepared run, and applies what that declares.
+func (r *Run) fetch(ctx context.Context, driver Driver) (err error) {
+	r.Content, r.Definition.Digest, err = driver.Fetch(ctx, *r)
+	if err != nil {
+		return err
+	}
+
+	if template, ok := r.Content.(product.Template); ok {
+		r.Definition.Product = product.DeclaredBy(template)
+		r.Definition.Volume = r.Request.chooseVolume(r.Definition, r.Parameters)
+	}
+	return nil
 }
 
 func (e *Engine) isRegistered(resourceType string) (ok bool) {

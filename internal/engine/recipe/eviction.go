@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/engine/change"
+	"github.com/radial-project/radial/internal/product"
 )
 
 // RecordedSet is a StatefulSet whose PVCs exist, as it was when it last used them. It may have been deleted since.
@@ -23,15 +24,24 @@ type RecordedSet struct {
 type evictionCheck struct {
 	// settings is the run's parameter of that name.
 	settings any
+	// eviction names the settings in it that evict keys, and declared is the product that the recipe declares.
+	eviction product.Eviction
+	declared string
 	// sets lists the StatefulSets that may have keys. It is empty if the settings evict none.
 	sets     []core.ID
 	recorded []RecordedSet
 }
 
 func newEvictionCheck(ctx context.Context, run Run) (check evictionCheck, err error) {
-	for name, value := range run.Parameters { // Templates ignore the case of a parameter's name.
-		if strings.EqualFold(name, "settings") && dataloss.ScopeOfPolicy(core.StringAt(value, dataloss.EvictionSetting)) != dataloss.NoKeys {
-			check.settings = value
+	check.declared = run.Definition.Product
+	for name, value := range run.Parameters {
+		if !strings.EqualFold(name, product.ParameterSettings) { // Templates ignore the case of a parameter's name.
+			continue
+		}
+		for _, eviction := range product.Evictions() {
+			if dataloss.ScopeOfPolicy(eviction, core.StringAt(value, eviction.Policy)) != dataloss.NoKeys {
+				check.settings, check.eviction = value, eviction
+			}
 		}
 	}
 	if check.settings == nil {
@@ -80,17 +90,25 @@ func (check evictionCheck) instance(id core.ID, changes []change.Change) string 
 		return ""
 	}
 
-	// Other recipes may have a parameter of the same name, but only the bundled one is sure to repeat it in its StatefulSet.
-	version := id.Name() + dataloss.VersionSuffix
-	bundled := slices.ContainsFunc(changes, func(c change.Change) bool { return !c.ID.IsZero() && c.ID.Name() == version })
 	switch {
 	case eviction.To.Exceeds(eviction.From):
 		return fmt.Sprintf("%s %d %d", eviction.Instance, eviction.To.Scope, eviction.To.Limit)
-	case eviction.To.Scope == dataloss.NoKeys && (bundled || c.Action == change.Unknown):
-		limit, _, _ := core.LookupPointer(check.settings, "/maxmemory")
-		return fmt.Sprintf("%s %s %v", eviction.Instance, core.StringAt(check.settings, dataloss.EvictionSetting), limit)
+	case eviction.To.Scope == dataloss.NoKeys && (check.isServer(id, changes) || c.Action == change.Unknown):
+		limit, _, _ := core.LookupPointer(check.settings, "/"+check.eviction.Limit)
+		return fmt.Sprintf("%s %s %v", eviction.Instance, core.StringAt(check.settings, check.eviction.Policy), limit)
 	}
 	return ""
+}
+
+// isServer reports whether a StatefulSet is sure to repeat the settings. Other recipes may have a parameter of the same name.
+func (check evictionCheck) isServer(id core.ID, changes []change.Change) bool {
+	var objects []string
+	for _, c := range changes {
+		if !c.ID.IsZero() {
+			objects = append(objects, c.ID.Name())
+		}
+	}
+	return product.IsServerName(id.Name(), check.declared) || product.GuessIsServer(id.Name(), objects)
 }
 
 // changeOf returns the change of an object. Without one, it returns an unknown change that may be the object's, or zero.
@@ -106,7 +124,7 @@ func changeOf(id core.ID, changes []change.Change) (unknown change.Change) {
 	return unknown
 }
 
-// checkEviction refuses a run that may let a Redis evict more of its keys, unless it has the consent that the rule for data requires.
+// checkEviction refuses a run that may let a server evict more of its keys, unless it has the consent that the rule for data requires.
 // Only a run with such a setting is previewed for this.
 func (e *Engine) checkEviction(ctx context.Context, driver Driver, run Run) error {
 	rule := run.DataRule()

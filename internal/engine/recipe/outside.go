@@ -179,7 +179,7 @@ func (e *Engine) Continues(ctx context.Context, r Request, data OutsideData) (bo
 			return workspaces != nil && workspaces.WorkspaceOf(run).Equal(first), nil
 		}
 
-		if run.Content, run.Definition.Digest, err = driver.Fetch(ctx, run); err != nil {
+		if err := run.fetch(ctx, driver); err != nil {
 			return false, err
 		}
 		preview, err := e.previewQuietly(ctx, driver, run)

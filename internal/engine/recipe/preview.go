@@ -75,7 +75,7 @@ func (e *Engine) Preview(ctx context.Context, r Request) (Preview, error) {
 func (e *Engine) prepareToPreview(ctx context.Context, env Environment, r Request) (Driver, Run, error) {
 	driver, run, err := e.prepare(ctx, env, r)
 	if err == nil {
-		run.Content, run.Definition.Digest, err = driver.Fetch(ctx, run)
+		err = run.fetch(ctx, driver)
 	}
 	return driver, run, err
 }

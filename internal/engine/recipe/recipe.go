@@ -49,7 +49,9 @@ type Definition struct {
 	Marks secrecy.Marks `json:"-"`
 	// Digest is the digest of the content that a run has fetched.
 	Digest string `json:"digest,omitempty"`
-	// Volume is what a run has decided for a bundled server.
+	// Product is what the content that a run has fetched declares itself to be.
+	Product string `json:"product,omitempty"`
+	// Volume is what a run has decided for a server.
 	Volume Volume `json:"volume,omitzero"`
 	// Settings holds the logins and settings with which the recipe is fetched. The engine sets it from an authority. It may be nil.
 	Settings *recipeconfig.Config `json:"-"`

@@ -1,8 +1,11 @@
 package recipe
 
 import (
+	"context"
 	"fmt"
 	"testing"
+
+	"github.com/radial-project/radial/internal/core"
 )
 
 func TestOnlyANewServerUnderTheRuleIgnoresAnEmptyRegisteredStorage(t *testing.T) {
@@ -38,6 +41,55 @@ func TestOnlyANewServerUnderTheRuleIgnoresAnEmptyRegisteredStorage(t *testing.T)
 		result, err := engine(d).Execute(t.Context(), r)
 		if storage := d.run.Parameters["storage"]; err != nil || result.Definition.Volume != c.want || storage != c.wantStorage {
 			t.Errorf("%s: got %+v, the storage %#v and %v, want %+v and %#v", name, result.Definition.Volume, storage, err, c.want, c.wantStorage)
+		}
+	}
+}
+
+// declaringDriver fetches a template that declares a product.
+type declaringDriver struct {
+	fakeDriver
+	product string
+}
+
+func (d *declaringDriver) Fetch(context.Context, Run) (any, string, error) { return d, "", nil }
+
+func (d *declaringDriver) MetadataString(...string) string { return d.product }
+
+func TestDeclarationGuardsTheVolumeOfAnyTemplateButChangesNoRunningServer(t *testing.T) {
+	const renamed = "r/orders-db:2"
+	required, missing := Volume{Required: true}, Volume{Missing: true}
+	running := []core.Output{{ID: core.KubernetesID(core.LocalCluster, "n", "apps", "StatefulSet", "redis-abc")}}
+
+	for name, c := range map[string]struct {
+		path, declared string
+		recorded       *Definition
+		previous       []core.Output
+		want           Volume
+	}{
+		"a renamed copy":             {path: renamed, declared: "redis", want: required},
+		"a product without a row":    {path: renamed, declared: "own", want: required},
+		"no declaration":             {path: renamed},
+		"a released template":        {path: "r/redis:1", want: required},
+		"a denial of being one":      {path: "r/redis:1", declared: "No server", want: required},
+		"a copy that ran before":     {renamed, "redis", &Definition{Path: "r/orders-db:1"}, running, missing},
+		"from the bundled recipe":    {renamed, "redis", &Definition{Path: "builtin:redis"}, running, missing},
+		"back to the bundled one":    {"builtin:redis", "", &Definition{Path: renamed, Product: "redis"}, running, missing},
+		"after another product":      {renamed, "own", &Definition{Path: "builtin:redis"}, running, required},
+		"after a download's failure": {renamed, "redis", &Definition{Path: renamed}, nil, required},
+	} {
+		d, r := &declaringDriver{product: c.declared}, request()
+		d.result.Outputs = c.previous
+		r.Recorded, r.Previous = c.recorded, c.previous
+		r.Record = func(context.Context, []core.Output, []core.ID) error { return nil }
+		r.Environment = environment(fmt.Sprintf(`{"compute":{"namespace":"n"},"recovery":{"keepData":true},
+			"recipes":{%q:{"default":{"templateKind":"template","templatePath":%q,"parameters":{"storage":""}}}}}`, redis.Type(), c.path))
+
+		result, err := engine(d).Execute(t.Context(), r)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if _, isEmpty := d.run.Parameters["storage"]; result.Definition.Volume != c.want || isEmpty == c.want.Required {
+			t.Errorf("%s: got %+v with the parameters %v, want %+v", name, result.Definition.Volume, d.run.Parameters, c.want)
 		}
 	}
 }

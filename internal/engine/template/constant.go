@@ -2,6 +2,18 @@ package template
 
 import "strings"
 
+// MetadataString returns the string at a path in the template's metadata, and otherwise an empty string. Metadata has no expressions.
+func (t *Template) MetadataString(path ...string) string {
+	n := t.root.get("metadata")
+	for _, key := range path {
+		n = n.get(key)
+	}
+	if n == nil || n.kind != kindString {
+		return ""
+	}
+	return n.text
+}
+
 // ConstantString returns the value of a variable that is a literal string, and otherwise an empty string. It follows
 // a reference to another variable, which Bicep generates for loadTextContent.
 func (t *Template) ConstantString(name string) string {

@@ -18,6 +18,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
 )
 
 // This file implements radial backup restore --all.
@@ -131,7 +132,7 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 	case backups.HasArchive(r.Resource):
 		return o.fillFromArchive(ctx, cp, r)
 	case backups.HasSettings(r.Resource):
-	case !dbclient.Supports(r.Type), strings.HasSuffix(strings.ToLower(r.Type), "/rediscaches"):
+	case !dbclient.Supports(r.Type), product.OfType(r.Type).Cache:
 		return skipped("Radial has no backups of it.")
 	case !o.location.IsSet():
 		return skipped("Its recipe takes no backups. If you have taken some, name their place with --bucket or --claim.")

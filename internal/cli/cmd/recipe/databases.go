@@ -14,6 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/setup"
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/recipes"
 )
 
@@ -31,8 +32,11 @@ func inheritOwner(ctx context.Context, cp *cmdutil.ControlPlane, env resolve.Res
 	maps.Copy(heir.Parameters, r.Parameters)
 	var checks arm.RecipeChecks
 	err = cp.API.Action(ctx, env.ParsedID, "checkRecipes", setup.CoreVersion, arm.RecipeCheckRequest{Recipes: asRecipes(heir)}, &checks)
+	if err != nil {
+		return r
+	}
 	mayBeUnread := slices.ContainsFunc(checks.Recipes, func(c arm.RecipeCheck) bool { return c.Warning != "" })
-	if err != nil || (mayBeUnread && recipes.ServerAt(r.Path) == "") {
+	if mayBeUnread && product.GuessFromPath(r.Path) == "" {
 		return r
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/product"
 )
 
 // Where an environment requires approval, a move is found before it is made, and an undeletion that reverses one is recognized.
@@ -20,8 +21,8 @@ const reversibleFor = 24 * time.Hour
 // startsEmpty ends the summary of a return that is not complete.
 const startsEmpty = " starts empty"
 
-// IsCache reports whether a resource is expected to start empty at times.
-func IsCache(id core.ID) bool { return strings.HasSuffix(strings.ToLower(id.Type()), "/rediscaches") }
+// IsCache reports whether a resource is expected to start empty at times. That lifts guards, so only its type says so.
+func IsCache(id core.ID) bool { return product.OfType(id.Type()).Cache }
 
 // RetainedAt returns when a resource has lost its owner, or zero if it has not.
 func RetainedAt(r core.Resource) time.Time {

@@ -3,6 +3,7 @@ package resource
 import (
 	"strings"
 
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/recipes"
 )
 
@@ -13,7 +14,7 @@ func (s Status) noVolumeWarning() string {
 	}
 
 	// The runs of 0.5.0 have recorded only that they found no claims.
-	isBuiltIn := strings.HasPrefix(s.Recipe.Path, recipes.BuiltinPrefix) && recipes.ServerAt(s.Recipe.Path) != ""
+	isBuiltIn := strings.HasPrefix(s.Recipe.Path, recipes.BuiltinPrefix) && product.GuessFromPath(s.Recipe.Path) != ""
 	foundNone := isBuiltIn && s.RecipeError == "" && s.Data.Stores != nil && len(s.Data.Stores) == 0
 	if !s.Recipe.Volume.Missing && !foundNone {
 		return ""

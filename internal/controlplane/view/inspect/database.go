@@ -20,6 +20,8 @@ import (
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/workload"
 	"github.com/radial-project/radial/internal/engine/backupstate"
+	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/store"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -33,35 +35,14 @@ var (
 	versionTag = lazyregexp.New(`^v?(\d+(?:\.\d+)*)(?:$|[-_@])`)
 )
 
-// product is a kind of server. types are the last segments of its resource types, and images are the last segments of the
-// repositories whose tags are its versions.
-type product struct {
-	title         string
-	types, images []string
-}
-
-var products = []product{
-	{"PostgreSQL", []string{"postgreSqlDatabases"}, []string{"postgres", "postgresql", "postgis"}},
-	{"MySQL", []string{"mySqlDatabases"}, []string{"mysql"}},
-	{"MongoDB", []string{"mongoDatabases"}, []string{"mongo", "mongodb"}},
-	{"Redis", []string{"redisCaches"}, []string{"redis"}},
-	{"RabbitMQ", []string{"rabbitMQ", "rabbitMQQueues"}, []string{"rabbitmq"}},
-	{"Neo4j", []string{"neo4jDatabases"}, []string{"neo4j"}},
-	{"SQL Server", []string{"sqlDatabases"}, nil},
-}
-
-// identify returns the product and the version of an image, or else only the product of a resource type.
-func identify(resourceType, image string) (title, version string) {
-	name, tag, _ := strings.Cut(path.Base(image), ":")
-	for _, p := range products {
-		if m := versionTag().FindStringSubmatch(tag); m != nil && slices.Contains(p.images, name) {
-			return p.title, m[1]
-		}
-		if slices.ContainsFunc(p.types, func(t string) bool { return strings.EqualFold(t, path.Base(resourceType)) }) {
-			title = p.title
-		}
+// identify returns the product and the version of an image, or else only the product that the recipe declares or that of the type.
+func identify(resourceType, declared, image string) (title, version string) {
+	repository, tag, _ := strings.Cut(path.Base(image), ":")
+	title = product.OfImage(repository).Title
+	if m := versionTag().FindStringSubmatch(tag); m != nil && title != "" {
+		return title, m[1]
 	}
-	return title, ""
+	return cmp.Or(product.Named(declared).Title, product.OfType(resourceType).Title), ""
 }
 
 // Database describes a resource to any of its readers. The result is empty unless the resource's type is that of a known product, or
@@ -98,7 +79,7 @@ func (s *Service) Database(ctx context.Context, id core.ID) (d arm.Database, _ e
 	if err := s.addServers(ctx, &d, s.holderOfPods(ctx, stored)); err != nil {
 		d.Skipped = append(d.Skipped, core.AsError(err).Message)
 	}
-	d.Product, d.Version = identify(id.Type(), d.Image)
+	d.Product, d.Version = identify(id.Type(), cmp.Or(status.Recipe, &recipe.Definition{}).Product, d.Image)
 	d.Product = cmp.Or(d.Product, path.Base(id.Type()))
 	return d, nil
 }
@@ -129,8 +110,7 @@ func isDatabase(id core.ID, outputs []core.Output) bool {
 	for _, o := range outputs {
 		ids = append(ids, o.ID)
 	}
-	title, _ := identify(id.Type(), "")
-	return title != "" || len(backupstate.Find(ids).IDs()) > 0
+	return product.OfType(id.Type()).Title != "" || len(backupstate.Find(ids).IDs()) > 0
 }
 
 func (s *Service) addClients(ctx context.Context, d *arm.Database, database core.Resource) error {

@@ -1,6 +1,11 @@
 package inspect
 
-import "testing"
+import (
+	"slices"
+	"testing"
+
+	"github.com/radial-project/radial/internal/product"
+)
 
 func TestOnlyTheTagOfAProductsOwnImageIsItsVersion(t *testing.T) {
 	const postgres = "Radius.Data/postgreSqlDatabases"
@@ -14,8 +19,20 @@ func TestOnlyTheTagOfAProductsOwnImageIsItsVersion(t *testing.T) {
 		{"Acme.Data/caches", "redis:7.4", "Redis", "7.4"},
 		{"Acme.Data/caches", "", "", ""},
 	} {
-		if title, version := identify(c.resourceType, c.image); title != c.title || version != c.version {
+		if title, version := identify(c.resourceType, "", c.image); title != c.title || version != c.version {
 			t.Errorf("%+v: got %q and %q", c, title, version)
+		}
+	}
+}
+
+func TestDeclaredProductPrecedesThatOfTheType(t *testing.T) {
+	before := product.All
+	product.All = append(slices.Clone(before), product.Product{Name: "acme", Title: "Acme", Images: []string{"acme"}})
+	t.Cleanup(func() { product.All = before })
+
+	for image, want := range map[string]string{"acme:2.1": "Acme 2.1", "own:7": "Acme "} {
+		if title, version := identify("Radius.Data/redisCaches", "acme", image); title+" "+version != want {
+			t.Errorf("%s: got %q and %q, want %q", image, title, version, want)
 		}
 	}
 }

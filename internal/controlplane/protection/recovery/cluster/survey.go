@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/platform/reclaim"
+	"github.com/radial-project/radial/internal/product"
 )
 
 // Kinds maps the lower-case types of the outputs that a survey reads to their resources.
@@ -358,7 +359,7 @@ func (v *Survey) readVersions(ctx context.Context, outputs []core.Output) error 
 			continue
 		}
 
-		image := core.StringAt(u.Object, "data", dataloss.VersionKey)
+		image := core.StringAt(u.Object, "data", product.VersionKey)
 		if immutable := u.Object["immutable"] == true; !immutable && len(image) <= maxImageBytes {
 			v.Sets[i].Image = image
 			v.Versions[s.Ref] = Object{at, ConfigMapResource, u}

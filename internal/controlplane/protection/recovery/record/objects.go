@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/radial-project/radial/internal/core"
-	"github.com/radial-project/radial/internal/core/dataloss"
+	"github.com/radial-project/radial/internal/product"
 )
 
 // ExpectedClaims returns the claims of a record, with the first of each StatefulSet, which may be younger than the record.
@@ -64,8 +64,8 @@ func SetID(s Ref) core.ID {
 	return core.KubernetesID(s.Cluster, s.Namespace, "apps", "StatefulSet", s.Name)
 }
 
-func (s StatefulSet) VersionRef() Ref { return Ref{s.NamespaceID, s.Name + dataloss.VersionSuffix} }
+func (s StatefulSet) VersionRef() Ref { return Ref{s.NamespaceID, product.Version.NameFor(s.Name)} }
 
 func (s StatefulSet) VersionData() map[string]any {
-	return map[string]any{dataloss.VersionKey: s.Image}
+	return map[string]any{product.VersionKey: s.Image}
 }

@@ -102,7 +102,7 @@ type StatefulSet struct {
 	Templates []string          `json:"templates"`
 	Labels    map[string]string `json:"labels,omitempty"`
 	Secrets   []string          `json:"secrets,omitempty"`
-	// Image has written the data, if the recipe says so; see [dataloss.VersionSuffix].
+	// Image has written the data, if the recipe says so; see product.Version.
 	Image string `json:"image,omitempty"`
 	// Eviction is that of a Redis.
 	Eviction dataloss.Eviction `json:"eviction,omitzero"`

@@ -14,7 +14,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 )
 
-// This file brings back the ConfigMap of [dataloss.VersionSuffix] with the volumes. Without its StatefulSet, a recipe may trust it only
+// This file brings back the ConfigMap of product.Version with the volumes. Without its StatefulSet, a recipe may trust it only
 // while it has [radapp.AnnotationRecovered].
 
 // versionedSets returns the StatefulSets of a record that have an image, and all of whose data the undeletion replaces.

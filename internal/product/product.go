@@ -1,0 +1,104 @@
+// Package product describes the databases, caches and brokers that Radial knows, so that no other package has to. [All] has a row for
+// each. A recipe names its row in a declaration, with which it also promises the names of its parameters and objects.
+//
+// Anybody can write a declaration, so it may only add guards. A right, or an exemption from a guard, never follows from it.
+package product
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// Product is a kind of server. The zero value of each field promises nothing.
+type Product struct {
+	// Name is the folder of its bundled recipe, the value of its declaration and the prefix of its objects. It is empty without a recipe.
+	Name string
+	// Title is its name in messages.
+	Title string
+	// Types are the last segments of its resource types. The first row with a type is the product of that type.
+	Types []string
+	// Images are the last segments of the repositories whose tags are its versions.
+	Images []string
+	// Optional lists the resource types for which an Owner can register its recipe as builtin:NAME, if no environment starts with it.
+	Optional []string
+	// OtherPrefixes begin the names of the objects that its other bundled recipes create.
+	OtherPrefixes []string
+
+	// Cache means that its applications expect it to start empty at times.
+	Cache bool
+	// Eviction is set if it can be told to delete keys when its memory is full.
+	Eviction Eviction
+	// UnprivilegedOwner means that its recipe has the parameter of that name, which a new registration sets.
+	UnprivilegedOwner bool
+
+	// Client names the product whose client programs work with it, as package dbclient does.
+	Client string
+	// Verifiable means that its recipe has a verify.sh, which restores a backup into a throwaway server. It requires Client.
+	Verifiable bool
+	// BacksUpOnlyDefinitions means that its backups hold no data, so they need neither a schedule nor space.
+	BacksUpOnlyDefinitions bool
+	// SpaceCheck is the path of the script, among the bundled recipes, that measures the space which a restore requires.
+	SpaceCheck string
+	// SpaceCheckLoadsBackup means that this script calls load_throwaway.
+	SpaceCheckLoadsBackup bool
+	// AtomicRestore means that an interrupted restore leaves either the earlier data or the whole backup.
+	AtomicRestore bool
+	// DropCopy has the SQL that removes the copy of the data which an interrupted restore may leave on the server.
+	DropCopy string
+}
+
+// Eviction names the settings with which a server deletes keys when its memory is full.
+type Eviction struct {
+	// Policy chooses the keys, and Limit is the memory in bytes.
+	Policy, Limit string
+	// ExpiringKeys and AllKeys are the words before the first hyphen of the policies that evict those keys.
+	ExpiringKeys, AllKeys string
+}
+
+// Named returns the product with a name, or the zero value.
+func Named(name string) Product {
+	return first(func(p Product) bool { return name != "" && p.Name == name })
+}
+
+// OfType returns the product of a resource type, or the zero value.
+func OfType(resourceType string) Product {
+	isType := func(t string) bool { return strings.EqualFold(t, path.Base(resourceType)) }
+	return first(func(p Product) bool { return slices.ContainsFunc(p.Types, isType) })
+}
+
+// OfImage returns the product whose versions are the tags of a repository, given by its last segment, or the zero value.
+func OfImage(repository string) Product {
+	return first(func(p Product) bool { return slices.Contains(p.Images, repository) })
+}
+
+func first(matches func(Product) bool) Product {
+	if i := slices.IndexFunc(All, matches); i >= 0 {
+		return All[i]
+	}
+	return Product{}
+}
+
+// Evictions returns the evictions of all products. A guard looks for each in every server, so that no declaration can hide one.
+func Evictions() (all []Eviction) {
+	for _, p := range All {
+		if p.Eviction != (Eviction{}) && !slices.Contains(all, p.Eviction) {
+			all = append(all, p.Eviction)
+		}
+	}
+	return all
+}
+
+// ClaimPattern returns the regular expression for the names of the PVCs of all products, which is all that the kubelet's metrics have.
+func ClaimPattern() string {
+	var prefixes []string
+	for _, p := range All {
+		if p.Name != "" {
+			prefixes = append(prefixes, p.Name)
+		}
+		prefixes = append(prefixes, p.OtherPrefixes...)
+	}
+
+	slices.Sort(prefixes)
+	return "(data-)?(" + strings.Join(prefixes, "|") + ")-[a-z0-9]{13}-.+"
+}
