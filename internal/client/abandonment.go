@@ -42,3 +42,13 @@ func AbandonedBy(r *arm.Resource) (moves []arm.Abandonment) {
 	}
 	return moves
 }
+
+// HoldAmong returns the move that makes clients wait for a restore. It is zero if there is none.
+func HoldAmong(moves []arm.Abandonment) arm.Abandonment {
+	for _, a := range moves {
+		if a.Held {
+			return a
+		}
+	}
+	return arm.Abandonment{}
+}

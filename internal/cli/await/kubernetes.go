@@ -125,7 +125,10 @@ func waitRecipe(ctx context.Context, f *cmdutil.Factory, k *cmdutil.KubernetesFl
 }
 
 func recipeWarning(r *radapp.Recipe) string {
-	for _, kind := range []string{radapp.ConditionPVCTerminating, radapp.ConditionNoVolume, radapp.ConditionRecipeWarning} {
+	kinds := []string{
+		radapp.ConditionWaitingForRestore, radapp.ConditionPVCTerminating, radapp.ConditionNoVolume, radapp.ConditionRecipeWarning,
+	}
+	for _, kind := range kinds {
 		if c := meta.FindStatusCondition(r.Status.Conditions, kind); c != nil {
 			return c.Message
 		}

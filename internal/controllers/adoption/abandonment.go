@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/radial-project/radial/api/radapp"
+	radial "github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/controllers/pairing"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -57,10 +58,13 @@ func sourcesOf(properties map[string]any) map[string]string {
 func (p *pass) reportAbandonment(ctx context.Context) error {
 	var messages []string
 	if p.container != nil {
-		var err error
-		if messages, err = pairing.Abandoned(ctx, p.r.API, p.container, p.current.Annotations); err != nil {
+		moves, err := pairing.Abandoned(ctx, p.r.API, p.container, p.current.Annotations)
+		if err != nil {
 			p.r.Log.Warn("cannot acknowledge abandoned data; will retry", "workload", p.key.String(), "error", err)
 			p.report.requeueWithin(revisionRetryDelay)
+		}
+		for _, a := range moves {
+			messages = append(messages, a.Message)
 		}
 	} else if last := meta.FindStatusCondition(parseStatus(p.current).Conditions, radapp.ConditionDataAbandoned); last != nil {
 		p.report.warn(last.Type, last.Message)
@@ -76,4 +80,36 @@ func (p *pass) reportAbandonment(ctx context.Context) error {
 		p.report.warn(radapp.ConditionDataAbandoned, message)
 	}
 	return nil
+}
+
+// awaitedRestore says how the database of a connection gets its lost data back, if new clients wait for that. The server's answer decides,
+// because the record of a deleted Recipe does not change.
+func (v recipeView) awaitedRestore() string {
+	if v.live.usable() {
+		return radial.HoldAmong(v.live.abandoned).Message
+	}
+	return restoreAwaitedBy(v.recipe)
+}
+
+// restoreAwaitedBy returns the message of the condition WaitingForRestore of a Recipe, which may be nil.
+func restoreAwaitedBy(r *radapp.Recipe) string {
+	if r == nil {
+		return ""
+	}
+	if c := meta.FindStatusCondition(r.Status.Conditions, radapp.ConditionWaitingForRestore); c != nil {
+		return c.Message
+	}
+	return ""
+}
+
+// findEarlierClient finds out whether the pods of the workload already use a database that waits for its restore.
+func (p *pass) findEarlierClient(ctx context.Context, v *recipeView) error {
+	if p.facts.held || v.awaitedRestore() == "" {
+		return nil
+	}
+	secrets, err := p.readSecrets(ctx, p.current.secrets)
+	for _, s := range secrets {
+		v.isClient = v.isClient || recordOf(s).Connections[v.Name].Recipe == v.key.String()
+	}
+	return err
 }

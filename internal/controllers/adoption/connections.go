@@ -41,6 +41,9 @@ func (p *pass) readConnections(ctx context.Context) error {
 		if err := p.findData(ctx, &v); err != nil {
 			return err
 		}
+		if err := p.findEarlierClient(ctx, &v); err != nil {
+			return err
+		}
 		p.facts.connections = append(p.facts.connections, v)
 	}
 

@@ -372,7 +372,7 @@ func recipePredicate() predicate.Predicate {
 		before, now := e.ObjectOld.(*radapp.Recipe), e.ObjectNew.(*radapp.Recipe)
 		return before.UID != now.UID || before.Generation != now.Generation || before.Status.Resource != now.Status.Resource ||
 			recipeReady(before) != recipeReady(now) || recipeCause(before) != recipeCause(now) ||
-			unconfirmedPassword(before) != unconfirmedPassword(now) ||
+			unconfirmedPassword(before) != unconfirmedPassword(now) || restoreAwaitedBy(before) != restoreAwaitedBy(now) ||
 			before.Status.ObservedGeneration != now.Status.ObservedGeneration || recipeETag(before) != recipeETag(now)
 	}}
 }

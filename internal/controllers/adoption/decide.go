@@ -79,7 +79,7 @@ func (d decision) onlyReported() decision { return decision{cause: d.cause} }
 
 // Any of the rules can stop a rollout. Their order only chooses the cause to report if there are several.
 var rules = []func(facts) decision{
-	hookRule, accountRule, operationRule, serverRule, jobRule, grantRule, dataRule, injectionRule, helmRule, upgradeRule,
+	hookRule, accountRule, operationRule, serverRule, jobRule, grantRule, restoreRule, dataRule, injectionRule, helmRule, upgradeRule,
 }
 
 // decide says what happens to a rollout.
@@ -276,6 +276,17 @@ func grantRule(f facts) decision {
 		return waitForServer(f.server.err)
 	}
 	return waitFor(radapp.ReasonGrantPending, "waiting for "+f.missingGrant)
+}
+
+// restoreRule keeps new clients from a database that has lost its data. One that runs already still gets new data, such as the password of
+// another database.
+func restoreRule(f facts) decision {
+	for _, v := range f.connections {
+		if advice := v.awaitedRestore(); advice != "" && !v.isClient {
+			return waitFor(radapp.ReasonWaitingForRestore, "connection "+v.Name+": "+advice)
+		}
+	}
+	return decision{}
 }
 
 // dataRule waits until every connection has data.

@@ -100,6 +100,15 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		helmFailed  = helmHasYetToWrite("failed", "parameters: {size: M}", time.Hour)
 		helmMoves   = helmHasYetToWrite("pending-upgrade", "parameters: {database: b}", time.Hour)
 	)
+	emptied := func(_ *facts, v *recipeView) {
+		v.live.abandoned = []arm.Abandonment{{Held: true, Message: "restore it"}}
+	}
+	wasEmptied := func(_ *facts, v *recipeView) {
+		waiting := metav1.Condition{Type: radapp.ConditionWaitingForRestore, Message: "restore it"}
+		v.recipe.Status.Conditions = append(v.recipe.Status.Conditions, waiting)
+	}
+	unanswered := func(_ *facts, v *recipeView) { v.live = delivery{} }
+	client := func(_ *facts, v *recipeView) { v.isClient = true }
 	gone := func(_ *facts, v *recipeView) {
 		v.recipe = nil
 		v.reason, v.cause = radapp.ReasonRecipeNotFound, "it is missing"
@@ -130,6 +139,13 @@ func TestDecisionFollowsTheManual(t *testing.T) {
 		{"an earlier change awaits approval", given{unapproved}, earlier, ""},
 		{"an earlier change runs", given{runs}, notReady, earlier},
 		{"an earlier change runs for long", given{runsLong}, earlier, ""},
+
+		{"its data is lost", given{emptied}, "wait WaitingForRestore", ""},
+		{"its data is lost, and the server is down", given{wasEmptied, unanswered, serverDown}, "wait WaitingForRestore", ""},
+		{"its data is lost, and its Recipe is unapproved", given{emptied, unapproved}, "wait WaitingForRestore", ""},
+		{"its data is lost under running pods", given{emptied, notHeld, client}, "release", ""},
+		{"its data is lost, and its connection is new", given{emptied, notHeld}, "wait WaitingForRestore", ""},
+		{"its data is back, before its Recipe says so", given{wasEmptied}, "release", ""},
 
 		{"its change is refused", given{together, refused}, notReady, earlier},
 		{"its change has just begun", given{together, starts}, notReady, ""},

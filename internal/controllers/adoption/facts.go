@@ -72,6 +72,8 @@ type dataFacts struct {
 	last, running delivery
 	// cameWithChange means that the held rollout was written together with a change that the Recipe has had since last.
 	cameWithChange bool
+	// isClient means that no rollout is held, and that the template has this connection. It is read only while a restore is awaited.
+	isClient bool
 }
 
 // cause is why a workload is not Ready.

@@ -16,11 +16,11 @@ type Acknowledger interface {
 	Acknowledge(context.Context, arm.Abandonment) error
 }
 
-// Abandoned acknowledges the moves of a resource that the annotations of its owner name, and returns the messages of the others. If
+// Abandoned acknowledges the moves of a resource that the annotations of its owner name, and returns the others. If
 // that fails, the move is still among them.
 func Abandoned(
 	ctx context.Context, api Acknowledger, live *arm.Resource, annotations map[string]string,
-) (messages []string, failure error) {
+) (open []arm.Abandonment, failure error) {
 	accepted := strings.Fields(strings.ReplaceAll(annotations[radapp.AnnotationAcknowledgeAbandoned], ",", " "))
 	for _, a := range client.AbandonedBy(live) {
 		if slices.Contains(accepted, a.Name) && client.State(live).Terminal() {
@@ -30,7 +30,7 @@ func Abandoned(
 			}
 			failure = err
 		}
-		messages = append(messages, a.Message)
+		open = append(open, a)
 	}
-	return messages, failure
+	return open, failure
 }

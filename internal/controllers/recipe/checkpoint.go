@@ -105,6 +105,9 @@ func (p *pass) expireCheckpoint(ctx context.Context) error {
 
 // saveCheckpoint runs once the resource and the Secret are up to date. A Recipe is Ready even if its namespace refuses the checkpoint.
 func (p *pass) saveCheckpoint(ctx context.Context) (err error) {
+	if p.waitsForRestore() { // Without the server, the next hook would be Ready and know of no hold.
+		return p.expireCheckpoint(ctx)
+	}
 	if !needsCheckpoint(p.recipe) {
 		if p.checkpoint == nil {
 			return nil

@@ -155,6 +155,13 @@ func (p *pass) applySecret(ctx context.Context) error {
 	if err != nil {
 		return invalidSecretKeys(err)
 	}
+	withheld, err := p.withholdsSecret(ctx)
+	if err != nil {
+		return err
+	}
+	if withheld {
+		return nil
+	}
 
 	var wrote *radapp.SecretStatus
 	p.r.secrets.Forget(kube.ObjectKeyFromObject(p.recipe))
@@ -189,6 +196,20 @@ func (p *pass) applySecret(ctx context.Context) error {
 		p.recipe.Status.Binding = &radapp.Binding{Name: name}
 	}
 	return nil
+}
+
+// withholdsSecret reports whether all Secrets stay as they are, because writing one would let new pods reach a database that waits for its
+// restore. A Secret that the Recipe has already filled is kept up to date, because running pods depend on it.
+func (p *pass) withholdsSecret(ctx context.Context) (bool, error) {
+	name := p.recipe.Spec.SecretName
+	if !p.waitsForRestore() {
+		return false, nil
+	}
+	if name == "" || name != secretName(p.recipe) {
+		return true, nil
+	}
+	s, err := p.getSecret(ctx, name)
+	return s == nil, err
 }
 
 func (p *pass) writeSecret(ctx context.Context, name string, data map[string][]byte) error {

@@ -114,6 +114,9 @@ func (p *pass) summary() string {
 	if p.recipe.Status.Resource == "" {
 		return "the previous hook was Ready with the same spec; this one takes its resource over when the Radial server is back"
 	}
+	if p.waitsForRestore() {
+		return p.recipe.Status.Resource + " is provisioned, but empty; new clients wait for its restore"
+	}
 	if name := secretName(p.recipe); name != "" {
 		return fmt.Sprintf("%s is provisioned; its values are in Secret %s", p.recipe.Status.Resource, name)
 	}

@@ -28,17 +28,28 @@ func (p *pass) reportDrift(ctx context.Context, live *arm.Resource) {
 	p.setWarning(ctx, radapp.ConditionDrifted, reason, message)
 }
 
-// reportAbandonment does the same for the condition DataAbandoned, after it has passed on the Recipe's acknowledgements.
+// reportAbandonment does the same for DataAbandoned and WaitingForRestore, after it has passed on the Recipe's acknowledgements.
 func (p *pass) reportAbandonment(ctx context.Context, live *arm.Resource) {
 	if live == nil {
 		return
 	}
-	messages, err := pairing.Abandoned(ctx, p.r.Server, live, p.recipe.Annotations)
+	moves, err := pairing.Abandoned(ctx, p.r.Server, live, p.recipe.Annotations)
 	if err != nil {
 		p.log.Warn("cannot acknowledge abandoned data; will retry", "error", err)
 		p.requeueAfter = p.r.FirstRetry
 	}
+
+	var messages []string
+	for _, a := range moves {
+		messages = append(messages, a.Message)
+	}
 	p.setWarning(ctx, radapp.ConditionDataAbandoned, radapp.ConditionDataAbandoned, strings.Join(messages, "; "))
+	p.setWarning(ctx, radapp.ConditionWaitingForRestore, radapp.ReasonWaitingForRestore, client.HoldAmong(moves).Message)
+}
+
+// waitsForRestore reports whether the database must get no new client.
+func (p *pass) waitsForRestore() bool {
+	return condition(p.recipe, radapp.ConditionWaitingForRestore) != nil
 }
 
 // reportNoVolume does the same for the condition NoVolume.

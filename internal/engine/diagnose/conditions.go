@@ -52,6 +52,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonWaitingForApproval:      "have somebody else approve the plan that the message names",
 	radapp.ReasonDataLossRefused:         "revert the change, or consent as the message says",
 	radapp.ConditionDataAbandoned:        "bring the data back as the message says, or accept the move",
+	radapp.ReasonWaitingForRestore:       "restore the database as the message says, or accept its empty start",
 	radapp.ReasonUndeletionRefused:       "remove the cause, or undelete or purge the entry: see radial recovery list",
 	radapp.ReasonPlanRejected:            "change the request, or delete the plan to ask again",
 	radapp.ReasonValuesUnavailable:       "create or correct the Secret that spec.valuesFrom or spec.parametersFrom names",

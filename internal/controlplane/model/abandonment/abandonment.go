@@ -31,6 +31,8 @@ type State struct {
 	// CopiedFrom is the resource whose data was last copied into the present stores.
 	CopiedFrom core.ID `json:"copiedFrom,omitzero"`
 	Moves      []Move  `json:"moves,omitempty"`
+	// Replaced is when the present data last took the place of other data. No earlier backup has it.
+	Replaced time.Time `json:"replaced,omitzero"`
 
 	// Since is when the resource first had data, and Release is as in [arm.Usage].
 	Since   time.Time `json:"since,omitzero"`
@@ -72,6 +74,8 @@ type Move struct {
 	// Lost means that the earlier data no longer exists. Displaced means that it has made way for data that has returned.
 	Lost      bool `json:"lost,omitempty"`
 	Displaced bool `json:"displaced,omitempty"`
+	// Held means that the clients of the resource wait until it is restored.
+	Held bool `json:"held,omitempty"`
 	// Approved means that the run which has made the move had an approved plan.
 	Approved bool `json:"approved,omitempty"`
 }
@@ -121,13 +125,18 @@ func MadeBy(stored, next core.Resource) (summaries []string) {
 	return summaries
 }
 
-// Shown returns the moves of r, which has this state, as the API shows them. A retained resource has none, because nobody requests it.
-func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
-	if r.Tags[radapp.TagRetained] != "" {
-		return nil
+// Reported returns the moves that r, which has this state, reports. Nobody requests a retained resource, so it reports only a hold, because
+// workloads still reach it while its deletion is pending.
+func (s State) Reported(r core.Resource) []Move {
+	if r.Tags[radapp.TagRetained] == "" {
+		return s.Moves
 	}
+	return slices.DeleteFunc(slices.Clone(s.Moves), func(m Move) bool { return !m.Held })
+}
 
-	for _, m := range s.Moves {
+// Shown returns the reported moves as the API shows them.
+func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
+	for _, m := range s.Reported(r) {
 		name := m.Name(r.ID)
 		accept := "run `radial recovery acknowledge " + name + "`"
 		if o := r.Owner; !o.IsZero() {
@@ -135,9 +144,13 @@ func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
 		}
 
 		happened := strings.Replace(m.Summary, "moves", "has moved", 1)
+		goal := "accept the move"
+		if m.Held {
+			goal = "start empty instead"
+		}
 		all = append(all, arm.Abandonment{
-			Name: name, ResourceID: r.ID.String(), Connection: m.Connection, From: m.From.String(), Time: m.Time, Lost: m.Lost,
-			Message: fmt.Sprintf("%s %s. %s. To accept the move, %s", r.ID.Name(), happened, m.wayBack(r), accept),
+			Name: name, ResourceID: r.ID.String(), Connection: m.Connection, From: m.From.String(), Time: m.Time, Lost: m.Lost, Held: m.Held,
+			Message: fmt.Sprintf("%s %s. %s. To %s, %s", r.ID.Name(), happened, m.wayBack(r), goal, accept),
 		})
 	}
 	return all
@@ -146,6 +159,8 @@ func (s State) Shown(r core.Resource) (all []arm.Abandonment) {
 func (m Move) wayBack(r core.Resource) string {
 	const undelete = "If `radial recovery list` then still has the earlier data, run `radial recovery undelete ENTRY`"
 	switch {
+	case m.Held:
+		return "Its earlier data is gone, so new clients wait until you run `radial backup restore --all -e " + r.Environment.Name() + "`"
 	case m.Lost && len(m.Left) > 0:
 		return "Its earlier data is gone: " + RestoreAdvice(r)
 	case m.Lost:

@@ -20,7 +20,7 @@ func TestACopyEndsOnlyTheMovesFromItsSource(t *testing.T) {
 		"from its own volumes":              {move: Move{Left: stores("data=a")}, external: true},
 	} {
 		s := State{Moves: []Move{c.move}}
-		s.ReceiveCopy(database("old"), c.external)
+		s.ReceiveCopy(database("old"), c.external, start)
 		if ended := len(s.Moves) == 0; ended != c.ends {
 			t.Errorf("%s: the move has ended: %t, want %t", name, ended, c.ends)
 		}
@@ -47,7 +47,7 @@ func TestAConnectionThatFollowsACopyAbandonsNothing(t *testing.T) {
 	early.FollowCopy(database("old"), database("new"), []core.Edge{edge("new")})
 	want("a switch before the copy", early, 0)
 
-	target.ReceiveCopy(database("old"), true)
+	target.ReceiveCopy(database("old"), true, start)
 	want("a switch after the copy", leave("old"), 0)
 	want("a switch from another resource", leave("other"), 1)
 	target.Observe(stores("data=b"), start)

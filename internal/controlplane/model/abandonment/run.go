@@ -96,8 +96,12 @@ func (m Move) isUndoneBy(stores []Store) bool {
 	return len(m.Left) > 0 && len(notIn(m.Left, stores)) == 0
 }
 
-// IsBackIn reports whether a resource that is requested has the data again which a move has left.
+// IsBackIn reports whether a resource that is requested has the data again which a move has left. A hold is stored while the resource
+// still lists the lost data.
 func (m Move) IsBackIn(r core.Resource) bool {
+	if m.Held {
+		return false
+	}
 	data := Of(r)
 	return m.isUndoneBy(data.Stores) || (m.From.Equal(r.ID) && (data.Reused || r.SystemData.CreatedAt.Before(m.Time)))
 }
@@ -112,6 +116,7 @@ func (s *State) observeDatabase(r Run, sameServer bool) {
 		return
 	}
 
+	s.Replaced = r.Time
 	if i := slices.IndexFunc(s.Moves, func(m Move) bool { return m.Database == r.Database }); i >= 0 {
 		s.Moves = append(s.Moves[:i], slices.DeleteFunc(s.Moves[i:], func(m Move) bool { return m.Database != "" })...)
 	} else if sameServer && !r.Unused {

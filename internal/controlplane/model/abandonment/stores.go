@@ -60,7 +60,7 @@ func (s *State) Observe(current []Store, now time.Time) {
 	})
 
 	if len(gone) > 0 {
-		s.CopiedFrom = core.ID{}
+		s.CopiedFrom, s.Replaced = core.ID{}, now
 	}
 
 	switch left := s.extendMoves(gone, namesOf(empty)); {

@@ -83,7 +83,7 @@ func (all Reports) add(r core.Resource) {
 		return
 	}
 	if resource.IsRetained(r) { // Nobody requests it, but its database still runs.
-		status.Data.Moves, status.Refused = nil, ""
+		status.Data.Moves, status.Refused = status.Data.Reported(r), ""
 	}
 	if len(status.Data.Moves) == 0 && status.Refused == "" && status.PVCTerminating == "" {
 		return
@@ -148,7 +148,14 @@ func (s *Service) List(ctx context.Context) ([]arm.Abandonment, error) {
 
 // Acknowledge ends the report of one move of a resource. It deletes nothing, and ends no recovery window.
 func (s *Service) Acknowledge(ctx context.Context, id core.ID, name string) error {
-	wasKept, err := s.endKeptMoves(ctx, func(o KeptMove) bool { return o.Move.Name(id) == name && s.mayReach(ctx, auth.Operate, o) })
+	stored, err := s.Records.Resource(ctx, id)
+	if err != nil {
+		return err
+	}
+	isOwn := slices.ContainsFunc(abandonment.Of(stored).Moves, func(m abandonment.Move) bool { return m.Name(id) == name })
+	wasKept, err := s.endKeptMoves(ctx, func(o KeptMove) bool {
+		return o.Move.Name(id) == name && (isOwn || s.mayReach(ctx, auth.Operate, o))
+	})
 	if err != nil {
 		return err
 	}
@@ -222,16 +229,20 @@ func (s *Service) hasOtherData(ctx context.Context, purged *record.Record) (bool
 
 // endMoves ends some moves of a resource. If an operation on it does not end soon, they stay until they are acknowledged.
 func (s *Service) endMoves(ctx context.Context, id core.ID, ends func(abandonment.Move) bool) error {
+	s.awaitOperation(ctx, id)
+	return record.IgnoreRace(s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
+		data.Moves = slices.DeleteFunc(data.Moves, ends)
+		return nil
+	}))
+}
+
+// awaitOperation gives the running operation of a resource, if there is one, a short time to end.
+func (s *Service) awaitOperation(ctx context.Context, id core.ID) {
 	if _, live, _ := s.Store.Get(ctx, id); live != nil {
 		waiting, cancel := context.WithTimeout(ctx, cluster.ReleaseWait)
 		defer cancel()
 		_, _ = s.Records.Await(waiting, live.ID)
 	}
-
-	return record.IgnoreRace(s.changeData(ctx, id, func(_ core.Resource, data *abandonment.State) error {
-		data.Moves = slices.DeleteFunc(data.Moves, ends)
-		return nil
-	}))
 }
 
 // RefusedIn returns the readable resources of an environment whose next run would lose data.

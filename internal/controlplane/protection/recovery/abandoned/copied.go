@@ -28,8 +28,12 @@ func (s *Service) RecordCopy(ctx context.Context, source, target core.ID) error 
 		return core.Errorf(core.CodeNotFound, "%s does not exist, or you may not read it", source).WithTarget("from")
 	}
 
+	if err := s.EndKeptHold(ctx, target); err != nil {
+		return err
+	}
+	s.awaitOperation(ctx, target) // A release that is repeated during a restore runs the recipe.
 	err = s.changeData(ctx, target, func(_ core.Resource, data *abandonment.State) error {
-		data.ReceiveCopy(source, s.Provider.IsExternal(from))
+		data.ReceiveCopy(source, s.Provider.IsExternal(from), s.Now().UTC())
 		return nil
 	})
 	if err != nil {

@@ -42,19 +42,30 @@ func (o KeptMove) holder() core.ID {
 
 // keepMoves stores the moves of a resource that is about to leave, and whose settings have been read.
 func (s *Service) keepMoves(ctx context.Context, p *protect.Data) error {
-	r := p.Resource
-	for _, m := range abandonment.Of(r).Moves {
+	for _, m := range abandonment.Of(p.Resource).Moves {
 		if !p.Settings.KeepsRemovedData() || (m.From.IsZero() && len(m.Left) == 0) {
 			continue
 		}
-		row := s.KeptTable.NewRow(m.Name(r.ID), store.RecordOwner{Resource: r.ID, Namespace: r.Owner.ClusterNamespace(), Time: m.Time})
-		row.ETag = "*"
-		o := KeptMove{r.ID, r.Application, record.IdentityOf(p.Environment), m, r.Owner.ClusterNamespace()}
-		if _, err := s.KeptTable.Put(admission.WithoutQuota(ctx), row, o); err != nil {
+		if err := s.keepMove(ctx, p, m); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// keepMove stores one move. A hold takes the place of an earlier one.
+func (s *Service) keepMove(ctx context.Context, p *protect.Data, m abandonment.Move) error {
+	r := p.Resource
+	name := m.Name(r.ID)
+	row := s.KeptTable.NewRow(name, store.RecordOwner{Resource: r.ID, Namespace: r.Owner.ClusterNamespace(), Time: m.Time})
+	row.ETag = "*"
+	o := KeptMove{r.ID, r.Application, record.IdentityOf(p.Environment), m, r.Owner.ClusterNamespace()}
+	if _, err := s.KeptTable.Put(admission.WithoutQuota(ctx), row, o); err != nil {
+		return err
+	}
+
+	_, err := s.endKeptMoves(ctx, func(other KeptMove) bool { return m.Held && other.holds(r.ID) && other.Move.Name(r.ID) != name })
+	return err
 }
 
 // openKeptMoves returns the kept moves whose data has not returned, by name, and the names of the others.
@@ -142,7 +153,7 @@ func (s *Service) mayReach(ctx context.Context, verb auth.Verb, o KeptMove) bool
 }
 
 func (o KeptMove) shown() arm.Abandonment {
-	a := abandonment.State{Moves: []abandonment.Move{o.Move}}.Shown(core.Resource{ID: o.Resource})[0]
+	a := abandonment.State{Moves: []abandonment.Move{o.Move}}.Shown(core.Resource{ID: o.Resource, Environment: o.Environment.ID})[0]
 	a.Application, a.Environment = o.Application.String(), o.Environment.ID.String()
 	return a
 }

@@ -65,24 +65,32 @@ func (r *run) observeStores(ctx context.Context, out worker.Outcome, known []*re
 	status.Data.Stores = append(status.Data.Stores, outsideStores(r.unobserved, before.Stale)...)
 
 	observed := abandonment.Run{Stores: current, Returned: len(r.undeletion.Returned) > 0 || outside.returned != ""}
+	earlier := status.Data.Stores
 	leftUnused, err := r.observeRun(ctx, observed, before, &status)
 	if err != nil {
 		return out, err
 	}
-
-	var warning string
-	switch name := r.data.Resource.ID.Name(); {
-	case undelete.NamedEntry(r.job) != "":
-		r.warnIfUnused(ctx)
-	case outside.returned != "":
-		warning = returnNotice(name, outside.returned)
-	case leftUnused:
-		warning = name + " starts empty, and leaves data that no workload has connected to: see `radial recovery list`"
+	if err := r.observeHold(ctx, &status, earlier, known); err != nil {
+		return out, err
 	}
+
 	if out.Resource.Status, err = status.Encode(); err != nil {
 		return out, err
 	}
-	return r.withWarning(out, warning)
+	return r.withWarning(out, r.warningOfStores(ctx, outside.returned, leftUnused))
+}
+
+// warningOfStores says that an entry outside the cluster has returned unasked, or that the run has left unused data. It may be empty.
+func (r *run) warningOfStores(ctx context.Context, returned string, leftUnused bool) string {
+	switch name := r.data.Resource.ID.Name(); {
+	case undelete.NamedEntry(r.job) != "":
+		r.warnIfUnused(ctx)
+	case returned != "":
+		return returnNotice(name, returned)
+	case leftUnused:
+		return name + " starts empty, and leaves data that no workload has connected to: see `radial recovery list`"
+	}
+	return ""
 }
 
 // observeRun completes the facts about a run, and shows them to package abandonment.
@@ -107,7 +115,7 @@ func (r *run) observeRun(
 	observed.Time = r.service.Now().UTC()
 	observed.First, observed.KeepsData = !before.IsProvisioned(), r.data.Settings.KeepsRemovedData()
 	undoesMove := observed.KeepsData && undelete.NamedEntry(r.job) != "" && len(status.Data.Moves) > 0 // What it displaces is reported.
-	observed.Unused = !observed.First && !undoesMove && status.Data.IsUnused(observed.Time)
+	observed.Unused = !observed.First && !undoesMove && !before.Backups.HasBackups() && status.Data.IsUnused(observed.Time)
 	if !before.Existing && status.Data.Origin == nil {
 		observed.EarlierDatabase = core.StringAt(before.ComputedValues, "database")
 	}

@@ -168,6 +168,9 @@ func (r *run) before(ctx context.Context) (err error) {
 		if err := r.undeletion.FollowRebuild(ctx); err != nil {
 			return err
 		}
+		if err := r.holdAfterRebuild(ctx); err != nil {
+			return err
+		}
 	}
 	recordIsIncomplete := len(r.data.Known) == 0 || r.data.Known[0].AwaitsClaims()
 	protectsFirst := mode == core.RecoveryProtectFirst || recordIsIncomplete

@@ -40,6 +40,7 @@ func (r *Operation) FollowRebuild(ctx context.Context) error {
 	}
 
 	if len(lost) > 0 {
+		r.LostAll = len(withData) == 0
 		r.LostInRebuild = fmt.Sprintf("cluster %q was rebuilt, and the data of PVC %s did not come back, so it starts empty: %s",
 			rebuilt[0].Cluster, core.Truncate(strings.Join(lost, ", "), 300), abandonment.RestoreAdvice(r.data.Resource))
 	}

@@ -62,8 +62,9 @@ type Operation struct {
 	RestoredSecrets []cluster.Object
 	// versioned lists the recorded StatefulSets whose data returns, if it is known which image wrote that.
 	versioned []record.StatefulSet
-	// LostInRebuild says which data a rebuilt cluster lacks.
+	// LostInRebuild says which data a rebuilt cluster lacks. LostAll means that none has come back.
 	LostInRebuild string
+	LostAll       bool
 }
 
 // warn logs a failure that must not fail the operation.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/internal/controlplane/change/deployment"
 	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/abandoned"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/cluster"
 	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
@@ -86,9 +87,26 @@ func (k *reconciler) observeClaimsOf(ctx context.Context, r *record.Record, uid 
 		return true, nil
 	}
 
-	data.Observe(current, k.service.Now().UTC())
 	remaining := slices.DeleteFunc(slices.Clone(volumes), func(v record.Volume) bool { return v.Reclaimed })
-	data.NoteLost(r.MembersOf(remaining))
-	err = k.service.Provider.SaveData(ctx, stored, data)
+	status.Data = data
+	err = k.saveStores(ctx, stored, status, current, r, r.MembersOf(remaining))
 	return err == nil, err
+}
+
+// saveStores stores the moves that the present stores of a resource make. remaining has the members of all volumes that still have data.
+func (k *reconciler) saveStores(
+	ctx context.Context, stored core.Resource, status resource.Status, current []abandonment.Store, r *record.Record, remaining []string,
+) error {
+	settings, err := k.service.Records.SettingsFor(ctx, r)
+	if err != nil {
+		return err
+	}
+
+	data, now := status.Data, k.service.Now().UTC()
+	data.Observe(current, now)
+	data.NoteLost(remaining)
+	if settings.KeepsRemovedData() && abandonment.MayBeRestored(stored, status.Backups) {
+		data.HoldIfLost(data.Emptied(status.Data.Stores), remaining, now)
+	}
+	return k.service.Provider.SaveData(ctx, stored, data)
 }

@@ -1,0 +1,77 @@
+package abandonment
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
+)
+
+func holds(s State) int {
+	return len(slices.DeleteFunc(slices.Clone(s.Moves), func(m Move) bool { return !m.Held }))
+}
+
+func TestWhichLossesHoldTheClients(t *testing.T) {
+	type status = arm.BackupStatus
+	const bucket = arm.BackupsInBucket
+	recipe := core.Resource{Owner: core.Owner{Kind: "Recipe"}}
+	for name, c := range map[string]struct {
+		backups            status
+		age                time.Duration
+		ofDisk, ofCluster  bool
+		requestedByNothing bool
+	}{
+		"backups in a bucket":           {backups: status{LastBackup: start, Location: bucket}, ofDisk: true, ofCluster: true},
+		"no backup since a restore":     {backups: status{HasEarlier: true, Location: bucket}, ofDisk: true, ofCluster: true},
+		"a status of 0.6.0":             {backups: status{LastBackup: start}, ofDisk: true, ofCluster: true},
+		"backups on a volume":           {backups: status{LastBackup: start, Location: arm.BackupsInCluster}},
+		"no backups":                    {age: 24 * time.Hour},
+		"a new schedule":                {backups: status{Scheduled: true, Location: bucket}},
+		"a schedule that may have run":  {backups: status{Scheduled: true, Location: bucket}, age: 24 * time.Hour, ofCluster: true},
+		"a database without any Recipe": {backups: status{LastBackup: start}, requestedByNothing: true},
+	} {
+		r := recipe
+		if c.requestedByNothing {
+			r = core.Resource{}
+		}
+		if got := MayBeRestored(r, c.backups); got != c.ofDisk {
+			t.Errorf("%s: a lost disk holds: %t, want %t", name, got, c.ofDisk)
+		}
+		if got := (State{Since: start}).MayBeRestoredAfterRebuild(r, c.backups, start.Add(c.age)); got != c.ofCluster {
+			t.Errorf("%s: a lost cluster holds: %t, want %t", name, got, c.ofCluster)
+		}
+	}
+}
+
+func TestOnlyEmptyVolumesInThePlaceOfLostOnesHold(t *testing.T) {
+	restored := stores("data=b")
+	restored[0].Filled = true
+	for name, c := range map[string]struct {
+		earlier   []Move
+		next      []Store
+		remaining []string
+		want      int
+	}{
+		"a lost volume":                 {next: stores("data=b"), want: 1},
+		"after an unaccepted rename":    {earlier: []Move{{From: database("old"), To: []string{"data"}}}, next: stores("data=b"), want: 1},
+		"a second loss during the hold": {earlier: []Move{NewHold(stores("data=z"), start)}, next: stores("data=b"), want: 1},
+		"a volume that is kept":         {next: stores("data=b"), remaining: []string{"a"}},
+		"a restored volume":             {next: restored},
+		"a volume of another name":      {next: stores("other=b")},
+		"the same volume":               {next: stores("data=a")},
+	} {
+		s := State{Stores: stores("data=a"), Moves: c.earlier}
+		s.Observe(c.next, start)
+		s.HoldIfLost(s.Emptied(stores("data=a")), c.remaining, start)
+		if holds(s) != c.want {
+			t.Errorf("%s: got the moves %+v, want %d holds", name, s.Moves, c.want)
+		}
+
+		s.ReceiveCopy(database("any"), false, start)
+		if holds(s) > 0 {
+			t.Errorf("%s: a copy leaves the hold", name)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package run
+
+import (
+	"context"
+	"slices"
+
+	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/controlplane/model/abandonment"
+	"github.com/radial-project/radial/internal/controlplane/model/resource"
+	"github.com/radial-project/radial/internal/controlplane/protection/recovery/record"
+)
+
+// This file makes the clients of a database wait for its restore, if a run finds that its data is lost.
+
+// holdAfterRebuild precedes the first run in a cluster that has replaced that of the data.
+func (r *run) holdAfterRebuild(ctx context.Context) error {
+	status, now := record.StatusOf(r.data.Resource), r.service.Now().UTC()
+	if !r.undeletion.LostAll || !status.Data.MayBeRestoredAfterRebuild(r.data.Resource, status.Backups, now) {
+		return nil
+	}
+	if err := r.data.ReadSettings(ctx); err != nil {
+		return err
+	}
+
+	stores := status.Data.Stores
+	if stores == nil {
+		var err error
+		if stores, err = r.recordedStores(ctx, r.data.Known, status); err != nil {
+			return err
+		}
+	}
+	lost := slices.DeleteFunc(stores, func(s abandonment.Store) bool { return s.Outside || len(s.Members) == 0 })
+	if len(lost) == 0 || !r.data.Settings.KeepsRemovedData() {
+		return nil
+	}
+	return r.service.Reports.KeepHold(ctx, r.data, abandonment.NewHold(lost, now))
+}
+
+// observeHold adds the hold to the status of a successful run. earlier and known are the stores and the records from before that run.
+func (r *run) observeHold(ctx context.Context, status *resource.Status, earlier []abandonment.Store, known []*record.Record) error {
+	if !r.data.Settings.KeepsRemovedData() {
+		return nil
+	}
+	kept, err := r.service.Reports.KeptHold(ctx, r.data)
+	if err != nil {
+		return err
+	}
+	if kept != nil && status.Backups.Location != arm.BackupsInCluster {
+		status.Data.Hold(*kept)
+		status.Backups.HasEarlier = true // The resource may be younger than its backups.
+		return nil
+	}
+
+	emptied := status.Data.Emptied(earlier)
+	if len(emptied) == 0 || !abandonment.MayBeRestored(r.data.Resource, status.Backups) {
+		return nil
+	}
+	var remaining []string
+	for _, from := range known {
+		volumes, err := r.data.Clusters.VolumesOf(ctx, from.Name, from.ClusterNames())
+		if err != nil {
+			r.warn("find out whether the earlier volumes still exist", err)
+			return nil
+		}
+		remaining = append(remaining, from.MembersOf(slices.DeleteFunc(volumes, func(v record.Volume) bool { return v.Reclaimed }))...)
+	}
+	status.Data.HoldIfLost(emptied, remaining, r.service.Now().UTC())
+	return nil
+}
