@@ -10,6 +10,14 @@
 - commit: "2bba977b"
   name: "0.6.0"
   notes:
+    - topic: data
+      text: >-
+        With `--keep-data`, the new clients of a database that has lost its volumes [wait for its restore](reference/recovery.md#clients-wait-for-a-restore)
+        if it has backups in a bucket. The earlier runbook still works. A loss that was reported before the upgrade holds nothing.
+    - topic: data
+      text: >-
+        After a restore, and while a move to an empty database is not acknowledged, `BackedUp` is unknown and the metric of the last backup is
+        absent. Alert on `radial_backup_problem`, as the chart's rules do.
     - topic: all
       text: >-
         The members of a team gain access to [everything that its namespace has requested](reference/roles.md#what-a-team-sees), including

@@ -3,6 +3,7 @@ package backupstate
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -57,8 +58,9 @@ func (d *decision) recorded(o Objects, annotation string) time.Time {
 	if o.Settings == nil {
 		return time.Time{}
 	}
-	t, err := time.Parse(time.RFC3339, o.Settings.Annotations[annotation])
-	if err != nil || t.After(d.now.Add(maxClockSkew)) {
+	text, _, _ := strings.Cut(o.Settings.Annotations[annotation], " ")
+	t, _ := time.Parse(time.RFC3339, text) // It is zero if the text is no time.
+	if t.After(d.now.Add(maxClockSkew)) {
 		return time.Time{}
 	}
 	return t.UTC()

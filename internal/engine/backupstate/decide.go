@@ -47,6 +47,8 @@ func Decide(o Objects, previous arm.BackupStatus, now time.Time) (status arm.Bac
 		d.judgeArchive(o.Parts, o.Archive, previous)
 	}
 	d.judgeRemoval(o.Parts, previous)
+	d.keepPresentData(o, previous)
+	d.locate(o, previous)
 	return d.status, d.recheck
 }
 

@@ -35,9 +35,11 @@ type Reader interface {
 // Objects is what a cluster has of some [Parts]. An object that does not exist is nil.
 type Objects struct {
 	Parts           Parts
-	Settings        *metav1.PartialObjectMetadata
+	Settings        *corev1.ConfigMap
 	Backups, Proofs Runs
 	Archive         Archive
+	// Data is for the caller to set.
+	Data Data
 }
 
 // Runs is a CronJob with its Jobs.
@@ -58,7 +60,7 @@ func Read(ctx context.Context, from Reader, p Parts) (o Objects, err error) {
 		return o, err
 	}
 
-	if o.Settings, err = get[metav1.PartialObjectMetadata](ctx, from, p.Settings); err != nil {
+	if o.Settings, err = get[corev1.ConfigMap](ctx, from, p.Settings); err != nil {
 		return o, err
 	}
 	if o.Backups, err = readRuns(ctx, from, p.Backups); err != nil {

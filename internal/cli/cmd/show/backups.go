@@ -33,6 +33,9 @@ func (s summary) backupTimes() (backup, proof string) {
 	}
 
 	backup = "none is known"
+	if s.Backups.HasEarlier {
+		backup = "none of the present data; radial backup list shows earlier ones"
+	}
 	if !s.Backups.LastBackup.IsZero() {
 		backup, proof = ui.FormatTime(s.Backups.LastBackup), "none"
 	}

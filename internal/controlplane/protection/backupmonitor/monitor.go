@@ -138,17 +138,26 @@ func (m *monitor) examine(ctx context.Context, text string) error {
 	parts := partsOf(r, status, outputs)
 	m.watches.follow(ctx, text, parts.IDs())
 
-	next, readErr := m.observe(ctx, text, parts, status.Backups)
+	next, readErr := m.observe(ctx, text, parts, status)
 	if next != status.Backups {
-		if err := m.o.Provider.SaveObserved(ctx, r, func(s *resource.Status) { s.Backups = next }); err != nil {
+		if err := m.o.Provider.SaveObserved(ctx, r, func(s *resource.Status) { setBackups(s, next) }); err != nil {
 			return err
 		}
 	}
 	return readErr
 }
 
+// setBackups also ends a hold for backups that turn out to be in the cluster. The store of an earlier release does not say where they are.
+func setBackups(s *resource.Status, next arm.BackupStatus) {
+	if s.Backups.Location == "" && next.Location == arm.BackupsInCluster {
+		s.Data.EndHold()
+	}
+	s.Backups = next
+}
+
 // observe returns the status to store, also with an error.
-func (m *monitor) observe(ctx context.Context, id string, parts backupstate.Parts, previous arm.BackupStatus) (arm.BackupStatus, error) {
+func (m *monitor) observe(ctx context.Context, id string, parts backupstate.Parts, stored resource.Status) (arm.BackupStatus, error) {
+	previous := stored.Backups
 	if len(parts.IDs()) == 0 {
 		status, _ := backupstate.Decide(backupstate.Objects{Parts: parts}, previous, m.o.Now())
 		return status, nil
@@ -162,6 +171,7 @@ func (m *monitor) observe(ctx context.Context, id string, parts backupstate.Part
 	}
 
 	now := m.o.Now()
+	objects.Data = backupstate.Data{Since: stored.Data.Replaced, IsReplacement: stored.Data.IsReplacement()}
 	status, recheck := backupstate.Decide(objects, previous, now)
 	delay := resyncInterval
 	if status == (arm.BackupStatus{}) {
