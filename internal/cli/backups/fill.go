@@ -36,6 +36,8 @@ type Filling struct {
 	Result  Result  `json:"result"`
 	Backup  *Backup `json:"backup,omitempty"`
 	Message string  `json:"message"`
+	// Whole means that the database is known to have all that it had at the time of a backup, which may be nothing.
+	Whole bool `json:"-"`
 }
 
 // MayHoldData reports whether a resource is a data service, or has created something that holds data.
@@ -89,7 +91,8 @@ type restores struct {
 func planFilling(present Origin, last restores, listed []Backup, prefix string) (Filling, error) {
 	all := slices.DeleteFunc(slices.Clone(listed), func(b Backup) bool { return b.Empty })
 	if len(all) == 0 {
-		return Filling{Result: Skipped, Message: "No backup with data was found."}, nil
+		wasEmpty := slices.ContainsFunc(listed, func(b Backup) bool { return b.Data != present.Data })
+		return Filling{Result: Skipped, Message: "No backup with data was found.", Whole: wasEmpty}, nil
 	}
 
 	if present.Empty {
@@ -98,7 +101,7 @@ func planFilling(present Origin, last restores, listed []Backup, prefix string) 
 			return Filling{}, core.Errorf(core.CodeNotFound, "no backup with data starts with %q (see radial backup list)", prefix)
 		}
 		b, err := newest(candidates, listed)
-		return Filling{Result: Restored, Backup: &b, Message: "It has the data of backup " + b.Name + "."}, err
+		return Filling{Result: Restored, Backup: &b, Message: "It has the data of backup " + b.Name + ".", Whole: true}, err
 	}
 
 	other, hasOther := newestOfOtherData(present, all)
@@ -107,7 +110,7 @@ func planFilling(present Origin, last restores, listed []Backup, prefix string) 
 	case last.begun > last.finished:
 		return Filling{}, fmt.Errorf("it is not empty, and its restore of %s has not finished: restore it with --in-place", last.begun)
 	case last.into == present.Data && last.finished >= timestamp(present.since):
-		return Filling{Result: HasData, Message: "It was restored at " + last.finished + ", and was left as it is."}, nil
+		return Filling{Result: HasData, Message: "It was restored at " + last.finished + ", and was left as it is.", Whole: true}, nil
 	case hasOther && last.into != present.Data:
 		return Filling{}, fmt.Errorf("it is not empty, but has other data than its earlier backups: if it lacks their rows, stop its "+
 			"clients, and restore it with --in-place --backup %s", other.Name)

@@ -79,7 +79,7 @@ func (s archiveState) plan(all []BaseBackup, p RecoveryPoint) (Filling, error) {
 		return Filling{}, fmt.Errorf("its archive has several earlier folders: repeat this command with --folder and one of these:%s",
 			describeFolders(found, ""))
 	}
-	return Filling{Result: Restored, Backup: &newest.Backup}, nil
+	return Filling{Result: Restored, Backup: &newest.Backup, Whole: true}, nil
 }
 
 // checkData fails for a database that is not empty, but may lack the rows of an earlier folder.
@@ -89,7 +89,7 @@ func (s archiveState) checkData(all []BaseBackup) (Filling, error) {
 		all = all[:first]
 	}
 	if s.filled || len(all) == 0 {
-		return Filling{Result: HasData, Message: "It is not empty, and was left as it is."}, nil
+		return Filling{Result: HasData, Message: "It is not empty, and was left as it is.", Whole: s.filled}, nil
 	}
 	return Filling{}, fmt.Errorf("it is not empty, but has other data than these earlier folders:%s\n"+
 		"If it lacks their rows, stop its clients, and replace its data:\n"+

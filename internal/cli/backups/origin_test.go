@@ -87,3 +87,26 @@ func TestOnlyAnEmptyDatabaseIsFilled(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADatabaseWithAllItsDataEndsItsHold(t *testing.T) {
+	for name, c := range map[string]struct {
+		present, log string
+		last         restores
+		want         bool
+	}{
+		"a restore":                        {present: otherEmpty, log: logOf(oldData), want: true},
+		"an interrupted command's restore": {present: otherData, log: logOf(oldData), last: restores{"1", "2", "22222222"}, want: true},
+		"lost data that was empty":         {present: otherEmpty, log: logOf(oldEmpty, otherEmpty), want: true},
+		"a mistyped prefix":                {present: otherEmpty},
+		"a mistyped prefix and a schedule": {present: otherEmpty, log: logOf(otherEmpty)},
+		"Redis with keys of a client":      {present: secondRun, log: logOf(firstRun)},
+	} {
+		f, err := planFilling(parseOrigin(c.present), c.last, Parse(c.log), "")
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if f.Whole != c.want {
+			t.Errorf("%s: got %+v, want the hold to end: %t", name, f, c.want)
+		}
+	}
+}

@@ -70,11 +70,10 @@ func (o *restoreOptions) fillFromArchive(ctx context.Context, cp *cmdutil.Contro
 	}
 	defer o.deleteTemporary(ctx, cp, *recovered)
 	if !copied {
-		return skipped("The database in folder " + f.Backup.Server + " is empty too.")
+		return backups.Filling{Result: backups.Skipped, Message: "The database in folder " + f.Backup.Server + " is empty too.", Whole: true}, nil
 	}
 
 	o.cluster.RecordFilled(ctx, r.Resource)
-	recordRestore(ctx, cp, r)
 	f.Message = fmt.Sprintf("It has the data of folder %s, up to %s.", f.Backup.Server, extent)
 	return f, nil
 }

@@ -63,7 +63,8 @@ The archive of CloudNativePG fills only a new resource, up to its end or to --ti
 For a resource that was deleted, name the place of its backups with --bucket or --claim.
 
 With --all, the command fills each empty database of an environment from its newest backup that has
-data, and names the others. It overwrites nothing, so it is safe to repeat.`,
+data, and names the others. It overwrites nothing, so it is safe to repeat. The clients that wait for
+a database start as soon as it is filled, and the command names the releases that have timed out.`,
 		Example: `  radial backup restore postgreSqlDatabases orders
   radial backup restore postgreSqlDatabases orders --backup 2026-05-04 --in-place
   radial backup restore postgreSqlDatabases orders --new orders-18 -p image=docker.io/library/postgres:18
@@ -158,7 +159,7 @@ func (o *restoreOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args
 		}
 		return err
 	}
-	if !b.Empty {
+	if !b.Empty || b.Time.Before(holdOf(target.Resource).Time) {
 		recordRestore(ctx, cp, *target)
 	}
 	what := nameOf(*target)

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,40 +54,81 @@ func (o *restoreOptions) checkAll(args []string) error {
 	return o.checkLocation()
 }
 
+// attempt is what the command has done with one database.
+type attempt struct {
+	resource arm.Resource
+	filling  backups.Filling
+	err      error
+}
+
 // restoreAll fills each empty database of an environment. The failure of one does not stop the others.
 func (o *restoreOptions) restoreAll(ctx context.Context, cp *cmdutil.ControlPlane) error {
 	if err := cp.Names.CheckEnvironment(ctx, o.filter); err != nil {
 		return err
 	}
-	all, err := cp.Names.ListMembers(ctx, o.filter)
+	all, members, err := o.fillAll(ctx, cp)
 	if err != nil {
 		return err
 	}
-	if o.point.Folder != "" && !slices.ContainsFunc(all, o.ownsFolder) {
-		return core.Errorf(core.CodeNotFound, "the folder %s belongs to no database of environment %s", o.point.Folder, o.filter.Environment)
-	}
 
-	all = slices.DeleteFunc(all, func(r arm.Resource) bool { return !backups.MayHoldData(&r) })
-	fillings, errs := make([]backups.Filling, len(all)), make([]error, len(all))
-	o.locations = map[string][]backups.Location{}
-	for i, r := range all {
-		if fillings[i], errs[i] = o.fill(ctx, cp, r); ctx.Err() != nil {
-			return ctx.Err()
+	for _, a := range all {
+		if errors.Is(a.err, errNoRecipe) {
+			a.filling, a.err = o.skipWithoutBackups(ctx, a.resource)
 		}
 	}
+	if all, err = o.failHeld(ctx, cp, all); err != nil {
+		return err
+	}
+	defer o.nameFailedReleases(ctx, cp, all, members)
+	return o.showAttempts(cp, all)
+}
 
+// fillAll returns the attempts and the members of the environment. A restore takes time, and lets releases go on, so after one it looks
+// again for the Recipes that were missing.
+func (o *restoreOptions) fillAll(ctx context.Context, cp *cmdutil.ControlPlane) (all []*attempt, members []arm.Resource, err error) {
+	o.locations = map[string][]backups.Location{}
+	byID := map[string]*attempt{}
+	for again := true; again; {
+		if members, err = cp.Names.ListMembers(ctx, o.filter); err != nil {
+			return nil, nil, err
+		}
+		if o.point.Folder != "" && !slices.ContainsFunc(members, o.ownsFolder) {
+			return nil, nil, core.Errorf(core.CodeNotFound, "the folder %s belongs to no database of environment %s",
+				o.point.Folder, o.filter.Environment)
+		}
+
+		again = false
+		isFirstRound := len(all) == 0
+		for _, r := range members {
+			a := byID[r.ID]
+			switch {
+			case a == nil && backups.MayHoldData(&r) && (isFirstRound || !isTemporary(r)):
+				a = &attempt{resource: r}
+				byID[r.ID], all = a, append(all, a)
+			case a == nil, !errors.Is(a.err, errNoRecipe):
+				continue
+			}
+
+			a.filling, a.err = o.fill(ctx, cp, r)
+			if ctx.Err() != nil {
+				return nil, nil, ctx.Err()
+			}
+			if a.err == nil {
+				again = again || a.filling.Result == backups.Restored
+			}
+		}
+	}
+	return all, members, nil
+}
+
+// showAttempts prints the table, and returns the failures.
+func (o *restoreOptions) showAttempts(cp *cmdutil.ControlPlane, all []*attempt) error {
 	var results []fillResult
 	var failed []string
 	t := ui.NewTable("RESOURCE", "TYPE", "GROUP", "RESULT", "MESSAGE")
-	for i, r := range all {
-		f, err := fillings[i], errs[i]
-		if errors.Is(err, errNoRecipe) {
-			f, err = o.skipWithoutBackups(ctx, r)
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-
+	for _, a := range all {
+		r := a.resource
+		f, err := a.filling, a.err
 		summary := f.Message
 		if err != nil {
 			f.Result, f.Message = backups.Failed, err.Error()
@@ -117,7 +159,7 @@ func skipped(reason string) (backups.Filling, error) {
 }
 
 func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, listed arm.Resource) (backups.Filling, error) {
-	if listed.Tags[radapp.TagRetained] != "" {
+	if listed.Tags[radapp.TagRetained] != "" && !holdOf(&listed).Held {
 		return skipped("It is retained, and nothing requests it.")
 	}
 	if isTemporary(listed) {
@@ -128,6 +170,20 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 		return backups.Filling{}, err
 	}
 
+	f, err := o.fillProvisioned(ctx, cp, r)
+	if err != nil {
+		return f, err
+	}
+	if f.Result == backups.Restored || (f.Whole && holdOf(r.Resource).Held) {
+		recordRestore(ctx, cp, r)
+	}
+	if f.Result == backups.Restored {
+		cp.Term.PrintLine(fmt.Sprintf("Restored %s in group %s.", r.Name, r.ParsedID.Group()))
+	}
+	return f, nil
+}
+
+func (o *restoreOptions) fillProvisioned(ctx context.Context, cp *cmdutil.ControlPlane, r resolve.Resource) (backups.Filling, error) {
 	switch {
 	case backups.HasArchive(r.Resource):
 		return o.fillFromArchive(ctx, cp, r)
@@ -150,12 +206,7 @@ func (o *restoreOptions) fill(ctx context.Context, cp *cmdutil.ControlPlane, lis
 		o.locations[server.Namespace()] = append(known, location)
 	}
 
-	f, err := o.cluster.Fill(ctx, server, location, o.backup)
-	if err == nil && f.Result == backups.Restored {
-		cp.Term.PrintLine(fmt.Sprintf("Restored %s in namespace %s.", r.Name, server.Namespace()))
-		recordRestore(ctx, cp, r)
-	}
-	return f, err
+	return o.cluster.Fill(ctx, server, location, o.backup)
 }
 
 // skipWithoutBackups skips a database whose Recipe does not exist, such as that of a trial restore, unless it has backups. Its own settings
@@ -169,7 +220,7 @@ func (o *restoreOptions) skipWithoutBackups(ctx context.Context, r arm.Resource)
 	if len(locations) == 0 && o.location.IsSet() {
 		locations = []backups.Location{o.location}
 	}
-	if !status.LastBackup.IsZero() || backups.HasArchive(&r) || (status.Scheduled && len(locations) == 0) {
+	if status.HasBackups() || backups.HasArchive(&r) || (status.Scheduled && len(locations) == 0) {
 		return backups.Filling{}, refusal
 	}
 
@@ -186,23 +237,38 @@ func (o *restoreOptions) skipWithoutBackups(ctx context.Context, r arm.Resource)
 }
 
 // awaitProvisioning returns a resource once its Recipe is ready. Until then, a restored store describes the objects of the lost cluster.
+// One whose clients wait for its restore has been provisioned in the new cluster, even if a failed release has since removed its Recipe.
 func (o *restoreOptions) awaitProvisioning(ctx context.Context, cp *cmdutil.ControlPlane, listed arm.Resource) (resolve.Resource, error) {
-	if owner := listed.Owner; owner != nil && owner.Kind == "Recipe" {
-		waiting, cancel := context.WithTimeout(ctx, recipePatience)
-		defer cancel()
-		inNamespace := o.kubernetes
-		inNamespace.Namespace = owner.Namespace
-		switch err := await.Recipe(waiting, o.factory, &inNamespace, owner.Name); {
-		case core.IsCode(err, core.CodeNotFound):
-			return resolve.Resource{}, errNoRecipe
-		case err != nil:
-			return resolve.Resource{}, fmt.Errorf("its Recipe %s/%s is not ready: %w", owner.Namespace, owner.Name, err)
-		}
-	}
-
+	notReady := o.awaitRecipe(ctx, listed.Owner)
 	r, err := cp.Names.Lookup(ctx, resolve.Filter{}, []string{listed.ID}, resolve.Member)
-	if err == nil && ui.State(*r.Resource) != string(core.StateSucceeded) {
-		err = fmt.Errorf("it is not provisioned, but %s (see radial why resource%s)", ui.State(*r.Resource), r.ID)
+	switch {
+	case err != nil:
+		return r, cmp.Or(notReady, err)
+	case holdOf(r.Resource).Held:
+		return r, nil
+	case notReady != nil:
+		return r, notReady
+	case ui.State(*r.Resource) != string(core.StateSucceeded):
+		return r, fmt.Errorf("it is not provisioned, but %s (see radial why resource%s)", ui.State(*r.Resource), r.ID)
 	}
-	return r, err
+	return r, nil
+}
+
+// awaitRecipe returns at once unless the owner of a resource is a Recipe.
+func (o *restoreOptions) awaitRecipe(ctx context.Context, owner *arm.Owner) error {
+	if owner == nil || owner.Kind != "Recipe" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, recipePatience)
+	defer cancel()
+
+	inNamespace := o.kubernetes
+	inNamespace.Namespace = owner.Namespace
+	switch err := await.Recipe(ctx, o.factory, &inNamespace, owner.Name); {
+	case core.IsCode(err, core.CodeNotFound):
+		return errNoRecipe
+	case err != nil:
+		return fmt.Errorf("its Recipe %s/%s is not ready: %w", owner.Namespace, owner.Name, err)
+	}
+	return nil
 }

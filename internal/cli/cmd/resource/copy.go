@@ -188,7 +188,7 @@ func finishDryRun(term *ui.Terminal, source, target copySide, outlook dbclient.O
 	return term.ShowResult(result, "The schema of %s loads into a server like %s. Nothing was changed.", source, target)
 }
 
-// finishCopy tells the server of a verified copy, and shows the result.
+// finishCopy tells the server of a copy, and shows the result.
 func finishCopy(ctx context.Context, cp *cmdutil.ControlPlane, source, target copySide, v dbclient.Verification) error {
 	result := copyResult{Source: source.ID, Target: target.ID, Verified: len(v.Differences) == 0, Verification: v}
 	product := source.server.Login.Product
@@ -197,9 +197,12 @@ func finishCopy(ctx context.Context, cp *cmdutil.ControlPlane, source, target co
 		cp.Term.PrintLine("Warning: " + difference + ".")
 	}
 
+	from := source.ParsedID
 	if !result.Verified {
 		summary += ", but not " + ui.Pluralize(len(v.Differences), product.Table) + " that writers may have changed"
-	} else if err := cp.API.RecordCopy(ctx, source.ParsedID, target.ParsedID); err != nil {
+		from = target.ParsedID // This ends the report of lost data, but no move from the source.
+	}
+	if err := cp.API.RecordCopy(ctx, from, target.ParsedID); err != nil {
 		cp.Term.PrintLine(fmt.Sprintf("Warning: the server has not recorded the copy, and may report a move to %s as abandoned data "+
 			"(see radial recovery abandoned): %v", target.Name, err))
 	}
