@@ -15,6 +15,10 @@ import (
 const (
 	// TemplateFile is the name of the ARM template in a recipe's folder.
 	TemplateFile = "template.json"
+	// SourceFile is the name of the Bicep file from which the template of a server is compiled.
+	SourceFile = "main.bicep"
+	// SharedDir holds the files that each [SourceFile] imports.
+	SharedDir = "shared"
 	// ModuleFile is the name of the only file of a recipe that the server runs as a Terraform module.
 	ModuleFile = "main.tf"
 	// LegacyDir holds the templates that earlier releases registered. They must not change, because a changed
@@ -56,7 +60,7 @@ type Recipe struct {
 
 //go:generate go run ../tools/recipegen
 
-//go:embed */*
+//go:embed */* job.sh
 var files embed.FS
 
 // JobScript is the shell script that runs each step of the Jobs that write, list and restore backups.
@@ -64,7 +68,7 @@ var files embed.FS
 //go:embed job.sh
 var JobScript string
 
-// Files returns the folders of all recipes.
+// Files returns the folders of all recipes, and the files that they share.
 func Files() fs.FS { return files }
 
 // Template returns the recipe's ARM template, or its [ModuleFile] if it has only that.

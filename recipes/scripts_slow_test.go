@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/testenv/podtest"
 	"github.com/radial-project/radial/recipes"
 )
@@ -34,11 +35,13 @@ func TestServersOfEveryReleaseKeepTheirScripts(t *testing.T) {
 			t.Run(dir+" "+release, func(t *testing.T) {
 				r := podtest.NewRecipe(t, dir, c.resourceType, "db")
 				r.Template = releasedTemplate(t, release, dir)
-				r.Deploy(c.properties, nil)
+				secrets := r.Deploy(c.properties, nil).Secrets
 				before := r.Pod
 
 				r.Template = changed
-				r.Deploy(c.properties, nil)
+				if !cmp.Equal(secrets, r.Deploy(c.properties, nil).Secrets) {
+					t.Error("the password has changed")
+				}
 				if diff := cmp.Diff(before, r.Pod); diff != "" {
 					t.Errorf("the pods restart:\n%s", diff)
 				}
@@ -48,6 +51,39 @@ func TestServersOfEveryReleaseKeepTheirScripts(t *testing.T) {
 					t.Error("updateScripts has changed nothing")
 				}
 			})
+		}
+	}
+}
+
+// The symbol of the PVC for backups was backupClaim up to 0.6.0.
+func TestANewDigestDestroysAndRestartsNothingOfAReleasedServer(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, arm, "redis", typeOf("redis"))
+	current := f.path
+	in := input{Parameters: map[string]any{"backupSchedule": "0 3 29 2 *"}}
+	f.path = filepath.Join(releasedRecipe(t, sixthRelease, "redis"), recipes.TemplateFile)
+	before := f.deployServer("redis", in)
+	objects := f.objectVersions()
+
+	f.path = current
+	preview, err := f.engine.Preview(f.Context(), f.request(in))
+	f.must(err)
+	if len(preview.Changes) != len(f.inventory) || preview.Result == nil {
+		t.Errorf("got the preview %+v, want a change for each object, and the result", preview)
+	}
+	for _, c := range preview.Changes {
+		if c.Action != change.None && (c.Action != change.Update || strings.Contains(c.Detail, "restart")) {
+			t.Errorf("%s: got %s %s, want at most an update without a restart", c.ID, c.Action, c.Detail)
+		}
+	}
+
+	after := f.deployServer("redis", in)
+	if after.password != before.password || after.set.Generation != before.set.Generation {
+		t.Error("the server has another password or another spec")
+	}
+	for name, now := range f.objectVersions() {
+		if earlier := objects[name]; earlier == nil || earlier[0] != now[0] {
+			t.Errorf("%s is a new object", name)
 		}
 	}
 }

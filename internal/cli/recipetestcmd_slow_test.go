@@ -80,7 +80,7 @@ func newModuleExample(t *testing.T) recipeExample {
 func TestRecipeTestPassesForTheBundledRedis(t *testing.T) {
 	t.Parallel()
 	for file, example := range map[string]func(*testing.T) recipeExample{
-		"redis.test.yaml": newRecipeExample, "redis-module.test.yaml": newModuleExample,
+		"redis/recipe.test.yaml": newRecipeExample, "redis-module.test.yaml": newModuleExample,
 	} {
 		t.Run(file, func(t *testing.T) {
 			e := example(t)

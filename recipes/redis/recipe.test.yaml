@@ -1,5 +1,5 @@
-# Run with: radial recipe test recipes/redis.test.yaml [--cluster]
-recipe: redis/template.json
+# Run with: radial recipe test FOLDER [--cluster]
+recipe: main.bicep
 type: Applications.Datastores/redisCaches
 cases:
   - name: one server with a volume by default
@@ -30,7 +30,7 @@ cases:
       objects:
         - {kind: CronJob, fields: {spec: {schedule: "0 3 * * *"}}}
     upgrade:
-      from: redis/template.json
+      from: main.bicep
       parameters: {image: "docker.io/library/redis:7.2"}
       seed:
         image: docker.io/library/redis:7.4

@@ -1,0 +1,44 @@
+// The parts of the Jobs that write and verify backups.
+import { Variable, Volume } from 'kubernetes.bicep'
+import { literal } from 'pods.bicep'
+import { problemIf } from 'text.bicep'
+
+@export()
+var jobCommand = ['sh', '-c', loadTextContent('../job.sh'), 'job']
+
+func hasHostAndBucket(parts string[]) bool =>
+  contains(['http:,', 'https:,'], join(take(parts, 2), ',')) && !empty(parts[?2]) && !empty(parts[?3])
+
+@export()
+func bucketProblems(url string, secretName string, ownHost string) string[] => [
+  problemIf(
+    !hasHostAndBucket(split(url, '/')) || contains(url, '@') || contains(url, '?'),
+    'The parameter backupBucket must have the form https://HOST/BUCKET or https://HOST/BUCKET/PREFIX, without keys.'
+  )
+  problemIf(empty(secretName), 'The parameter backupBucket needs backupSecret.')
+  problemIf(contains(url, '//${ownHost}'), 'A server cannot hold its own backups: set backupBucket to another bucket.')
+]
+
+@export()
+func bucketVariables(url string, secretName string) Variable[] => [
+  literal('BACKUP_BUCKET', url)
+  { name: 'BUCKET_ACCOUNT', valueFrom: { secretKeyRef: { name: secretName, key: 'accountName', optional: true } } }
+  { name: 'BUCKET_KEY', valueFrom: { secretKeyRef: { name: secretName, key: 'accountKey' } } }
+  { name: 'BUCKET_REGION', valueFrom: { secretKeyRef: { name: secretName, key: 'region', optional: true } } }
+]
+
+@export()
+@description('The variables from which a backup learns its origin.')
+func originVariables(name string, image string, resourceId string) Variable[] => [
+  { name: 'CLUSTER_CA', valueFrom: { configMapKeyRef: { name: 'kube-root-ca.crt', key: 'ca.crt', optional: true } } }
+  {
+    name: 'BACKUP_ANCESTRY'
+    valueFrom: { configMapKeyRef: { name: '${name}-ancestry', key: 'ancestry', optional: true } }
+  }
+  { name: 'BACKUP_IMAGE', value: image }
+  literal('BACKUP_RESOURCE', resourceId)
+]
+
+@export()
+func backupVolumeOf(claim string) Volume =>
+  empty(claim) ? { name: 'backup', emptyDir: {} } : { name: 'backup', persistentVolumeClaim: { claimName: claim } }

@@ -1,0 +1,101 @@
+// What a run learns from the existing StatefulSet (set), and from the ConfigMap that records the last complete run
+// (record). Both are null on the first run.
+//
+// An existing server keeps the scripts that it was created with, and the variables and volumes that go with them. No
+// new version of a recipe thus restarts it.
+import { Probe, Variable } from 'kubernetes.bicep'
+import { problemIf } from 'text.bicep'
+
+func containerOf(set object?) object => set.?spec.template.spec.containers[0] ?? {}
+
+func named(entries array?, name string) array => filter(entries ?? [], entry => entry.name == name)
+
+func variableOf(set object?, name string) array => named(containerOf(set).?env, name)
+
+func hasVolumes(set object?) bool => !empty(set.?spec.?volumeClaimTemplates)
+
+func isReady(set object?) bool => (set.?status.?readyReplicas ?? 0) > 0
+
+func isRolledOut(set object) bool =>
+  set.?status.?currentRevision == set.?status.?updateRevision && set.?status.?observedGeneration == set.metadata.?generation
+
+// A StatefulSet without the variable REPLICAS predates the record.
+func runsItsImage(set object) bool => isRolledOut(set) && (isReady(set) || empty(variableOf(set, 'REPLICAS')))
+
+func recordedImage(record object?) string => record.?data.?image ?? ''
+
+// During a rollout, the writer is the image that was ready last, so that a failed change can be undone.
+func writerOfSet(set object?, record object?) string =>
+  !hasVolumes(set) ? '' : runsItsImage(set!) ? containerOf(set).image : recordedImage(record)
+
+@export()
+@description('The image that wrote the volumes, or an empty text. Without a StatefulSet, only an undeleted record counts.')
+func writerOf(set object?, record object?) string =>
+  !hasVolumes(set) && !empty(record.?metadata.?annotations[?'radapp.io/recovered'])
+    ? recordedImage(record)
+    : writerOfSet(set, record)
+
+@export()
+func hasRun(image string, set object?, record object?) bool =>
+  contains([recordedImage(record), containerOf(set).?image], image)
+
+@export()
+func legacyProblem(set object?) string =>
+  problemIf(
+    set.?spec.?podManagementPolicy == 'OrderedReady',
+    'The existing StatefulSet is of a legacy template. Register this one under another name, and copy the data.'
+  )
+
+func neverStarted(set object?, record object?) bool =>
+  !empty(variableOf(set, 'ROLLOUT_SETTINGS')) && empty(record) && !isReady(set)
+
+@export()
+@description('Objects to new settings for a server without a volume, unless its first settings have never let it start.')
+func restartProblem(rolloutEnv array, set object?, record object?) string =>
+  problemIf(
+    !empty(set) && !hasVolumes(set) && variableOf(set, 'ROLLOUT_SETTINGS') != rolloutEnv && !neverStarted(set, record),
+    'Changed settings restart the server, which has no volume and would lose its data: take the change back, or create a new resource with these settings.'
+  )
+
+@export()
+@description('The container whose scripts are kept, or an empty object. The first settings restart a server anyway, so they replace scripts that would not read them.')
+func keptContainer(set object?, updateScripts bool, settings object) object =>
+  updateScripts || (!empty(settings) && empty(variableOf(set, 'SETTINGS'))) ? {} : containerOf(set)
+
+@export()
+@description('Leaves out the additions to a list of the kept container that the server was created without.')
+func onlyKept(kept object, list string, additions array) array =>
+  filter(additions, addition => empty(kept) || !empty(named(kept[?list], addition.name)))
+
+@export()
+func hasInitSql(env array) bool => !empty(named(env, 'INIT_SQL')[?0].?value)
+
+@export()
+@description('Keeps INIT_SQL once the volume has data, because a restart would not run it. Until then, a failing one can be corrected.')
+func keptEnv(kept object, env array, set object?, record object?) Variable[] =>
+  empty(named(kept.?env, 'INIT_SQL')) || empty(writerOfSet(set, record))
+    ? env
+    : map(env, v => v.name == 'INIT_SQL' ? { value: '', ...named(kept.env, 'INIT_SQL')[0] } : v)
+
+@export()
+@description('The readiness probe. It only tries the port if the server has no script, or was created without one.')
+func keptProbe(kept object, port int, script string) Probe =>
+  (empty(kept) ? empty(script) : empty(kept.?readinessProbe.?exec))
+    ? { tcpSocket: { port: port }, periodSeconds: 2 }
+    : { exec: kept.?readinessProbe.exec ?? { command: ['bash', '-c', script] }, periodSeconds: 3, timeoutSeconds: 15 }
+
+@export()
+func keptWarning(ignoresInitSql bool, ignoresReplicas bool) string =>
+  trim(join(
+    [
+      problemIf(
+        ignoresInitSql,
+        'The changed initSql has not run, because the database exists already: undo the change, and run the statements yourself (docs/reference/data-services.md#the-owner).'
+      )
+      problemIf(
+        ignoresReplicas,
+        'With the scripts of 0.2.0, a first pod that loses its volume may start empty beside its replicas: set updateScripts, which restarts the servers.'
+      )
+    ],
+    ' '
+  ))
