@@ -19,6 +19,7 @@ func serversHavePassword(data object, hash string) bool =>
 
 // radapp.io/password-version holds a keyed hash of a supplied or edited password, so that a new one restarts the servers,
 // which then apply it. The secret key prevents guessing from the hash.
+//radial:annotation on pod templates of the bundled servers; by the recipe
 func versionAnnotation(version string) object => empty(version) ? {} : { 'radapp.io/password-version': version }
 
 @export()
@@ -35,6 +36,7 @@ func generatedVersion(data object, record object?) object =>
 @export()
 func recordAnnotations(data object, record object?) object => {
   // radapp.io/password-hash holds a keyed hash of the password that the servers have.
+  //radial:annotation on a ConfigMap of the bundled servers; by the recipe
   'radapp.io/password-hash': passwordHash(data)
   ...generatedVersion(data, record)
 }

@@ -29,9 +29,6 @@ func main() {
 		}
 	}
 
-	if err := writeMerged(); err != nil {
-		log.Fatalf("cannot generate a recipe: %v", err)
-	}
 	if err := writeCloudNativePG(); err != nil {
 		log.Fatalf("cannot generate the recipe cloudnativepg: %v", err)
 	}

@@ -1,0 +1,400 @@
+metadata description = 'An S3 bucket, served by the Versity S3 Gateway.'
+
+import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
+import { keptContainer, keptProbe, onlyKept } from '../shared/earlier.bicep'
+import { claimSpec, containerSecurity, podSecurityOf, variablesOf } from '../shared/pods.bicep'
+import { Product } from '../shared/product.bicep'
+import { isPlainName, isQuantity, problemIf, refuseOr } from '../shared/text.bicep'
+
+extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kubeConfig: '' } as kubernetes
+
+@description('The recipe context, supplied by Radial.')
+param context object
+
+@description('Container image of the server. If empty, the official one is used.')
+param image string = ''
+
+@description('Number of servers.')
+@minValue(1)
+@maxValue(7)
+param replicas int = 1
+
+@description('Requests and limits of the server\'s container. If empty, the resource\'s size decides.')
+param resources object = {}
+
+@description('Size of each server\'s persistent volume. If empty, the data is lost with the pod.')
+param storage string = '8Gi'
+
+@description('Storage class of the volumes. If empty, the cluster\'s default is used.')
+param storageClass string = ''
+
+@description('Name of one more Service, for clients that need a host that is known in advance. If empty, there is none.')
+param serviceName string = ''
+
+@description('Whether the cluster assigns the user and group ids of the pods.')
+param openShift bool = false
+
+@description('Whether an existing server gets this version\'s start scripts, which restarts it if they differ.')
+param updateScripts bool = false
+
+@description('Cron schedule of backups, in UTC. If empty, there are none.')
+param backupSchedule string = ''
+
+@description('Number of backups to keep.')
+@minValue(1)
+param backupKeep int = 7
+
+@description('Existing PersistentVolumeClaim for the backups. If empty, the recipe creates one.')
+param backupClaim string = ''
+
+@description('Size of the backup volume that the recipe creates. With backupBucket, it may be empty.')
+param backupStorage string = '16Gi'
+
+@description('Disk of the node that a backup without a volume requests, and a restore besides the backup\'s size.')
+param backupDisk string = '4Gi'
+
+@description('URL of an S3 bucket for the backups, as https://HOST/BUCKET/PREFIX. If empty, they stay on the volume.')
+param backupBucket string = ''
+
+@description('Secret with the keys accountName, accountKey and region for backupBucket.')
+#disable-next-line secure-secrets-in-params // It is the name of a Secret.
+param backupSecret string = ''
+
+@description('Container image with rclone.')
+param backupImage string = 'docker.io/rclone/rclone:1.73'
+
+@description('Generated password of a new server. Leave it unset.')
+@secure()
+param generated string = '${newGuid()}${newGuid()}'
+
+@description('Generated key with which replicas authenticate. Leave it unset.')
+@secure()
+param generatedKey string = replace(newGuid(), '-', '')
+
+// ---- The product ----
+
+var product Product = {
+  name: 'objectstorage'
+  port: 7070
+  user: 999
+  shell: 'sh'
+  memory: { S: '64Mi' }
+  startedCommand: 'test -e /tmp/started'
+  fixedPrimary: false
+}
+
+var scripts = {
+  start: loadTextContent('start.sh')
+  ready: '' // The probe only tries the port.
+  backup: loadTextContent('backup.sh')
+  identify: loadTextContent('identify.sh')
+  restore: loadTextContent('restore.sh')
+}
+
+var bucket = properties.?containerName ?? 'data'
+
+// The scripts get these variables, besides NAME, HOST, DOMAIN and PASSWORD.
+var productEnv = { BUCKET: bucket, USERNAME: 'radial' }
+
+var serverImage = empty(image) ? 'docker.io/versity/versitygw:v1.8.0' : image
+var clientImage = backupImage // The gateway's image has no client for backup.sh and restore.sh.
+
+var productProblems = [
+  problemIf(replicated, 'The Versity S3 Gateway cannot replicate: set replicas to 1 and use a replicated storageClass.')
+  problemIf(
+    !isPlainName(bucket),
+    'The property containerName must have 3 to 63 lower-case letters, digits, dots or hyphens, and start with a letter or digit.'
+  )
+]
+
+var suppliedPassword = ''
+var suppliedSecrets = {}
+var rotation = {
+  unsupported: 'the gateway reads its key only when it starts: change the key password of Secret ${name}, and restart StatefulSet ${name}'
+}
+
+var password = base64ToString(secret.data.password)
+var values = {
+  endpoint: 'http://${host}:7070'
+  accountName: productEnv.USERNAME
+  containerName: bucket
+  region: 'us-east-1'
+}
+var secrets = {
+  accountKey: password
+  connectionString: 'http://${productEnv.USERNAME}:${uriComponent(password)}@${host}:7070/${bucket}'
+}
+
+// ---- The server ----
+//
+// A function's result is unknown or secret as a whole if one argument is. The objects are therefore written out, so
+// that validation and previews see each field.
+
+var properties = context.resource.?properties ?? {}
+var namespace = context.runtime.kubernetes.namespace
+var replicated = replicas > 1
+
+var problems = [
+  ...productProblems
+  problemIf(
+    !empty(storage) && !isQuantity(storage),
+    'The parameter storage is not a size: set it to one such as 8Gi or 500Mi.'
+  )
+  problemIf(
+    empty(storage) && (replicated || !empty(storageClass)),
+    'Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi.'
+  )
+]
+
+// Every object has this name in its own, so a run with problems changes none.
+var name = refuseOr(problems, '${product.name}-${uniqueString(toLower(context.resource.id))}')
+var host = '${name}.${namespace}.svc'
+var selector = { 'app.kubernetes.io/instance': name }
+var labels = {
+  'app.kubernetes.io/name': product.name
+  'app.kubernetes.io/instance': name
+  'app.kubernetes.io/managed-by': 'radial'
+}
+var podSecurity = podSecurityOf(product.user, openShift)
+var env = variablesOf(name, '${namespace}.svc', productEnv, suppliedSecrets)
+
+@nullIfNotFound()
+resource earlierServer 'apps/StatefulSet@v1' existing = {
+  metadata: { name: name }
+}
+
+resource secret 'core/Secret@v1' = {
+  metadata: {
+    name: name
+    labels: labels
+    annotations: {
+      'radapp.io/keep': empty(suppliedPassword) ? 'password,internalKey' : 'internalKey'
+      'radapp.io/rotation': string(rotation)
+    }
+  }
+  stringData: { internalKey: generatedKey, password: empty(suppliedPassword) ? generated : suppliedPassword }
+}
+
+// AKS Automatic refuses two Services with equal selectors, so these select the same pods by different labels.
+var ports = [{ name: product.name, port: product.port, targetPort: product.port }]
+var primary = product.fixedPrimary ? { 'apps.kubernetes.io/pod-index': '0' } : {}
+var hasReadService = product.fixedPrimary && replicated
+
+resource service 'core/Service@v1' = {
+  metadata: { name: name, labels: labels }
+  spec: { selector: { ...selector, ...primary }, ports: ports }
+}
+
+resource namedService 'core/Service@v1' = if (!empty(serviceName)) {
+  metadata: { name: serviceName, labels: labels }
+  spec: { selector: { ...labels, ...primary }, ports: ports }
+}
+
+resource readService 'core/Service@v1' = if (hasReadService) {
+  metadata: { name: '${name}-read', labels: labels }
+  spec: { selector: selector, ports: ports }
+}
+
+resource podsService 'core/Service@v1' = {
+  metadata: { name: '${name}-pods', labels: labels }
+  spec: {
+    clusterIP: 'None'
+    publishNotReadyAddresses: true
+    selector: { 'app.kubernetes.io/instance': name, 'app.kubernetes.io/name': product.name }
+    ports: ports
+  }
+}
+
+var kept = keptContainer(earlierServer, updateScripts, {})
+var serverEnv = env
+var podAnnotations = {}
+var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 'volumeMounts', [{ name: 'shm' }]))
+var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+
+resource server 'apps/StatefulSet@v1' = {
+  metadata: { name: name, labels: labels }
+  spec: {
+    replicas: replicas
+    serviceName: '${name}-pods'
+    podManagementPolicy: 'Parallel' // After a full stop, members of a cluster wait for each other.
+    selector: { matchLabels: selector }
+    persistentVolumeClaimRetentionPolicy: {
+      whenDeleted: 'Delete'
+      whenScaled: product.fixedPrimary ? 'Delete' : 'Retain'
+    }
+    volumeClaimTemplates: empty(storage)
+      ? []
+      : [{ metadata: { name: 'data', namespace: namespace }, spec: claimSpec(storage, storageClass) }]
+    template: {
+      metadata: { labels: labels, annotations: podAnnotations }
+      spec: {
+        automountServiceAccountToken: false
+        enableServiceLinks: false
+        securityContext: podSecurity
+        topologySpreadConstraints: [
+          {
+            maxSkew: 1
+            topologyKey: 'kubernetes.io/hostname'
+            whenUnsatisfiable: 'ScheduleAnyway'
+            labelSelector: { matchLabels: selector }
+          }
+        ]
+        containers: [
+          {
+            name: product.name
+            image: serverImage
+            command: kept.?command ?? [product.shell, '-c', scripts.start]
+            workingDir: '/data'
+            env: serverEnv
+            ports: [{ name: product.name, containerPort: product.port }]
+            resources: empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+            startupProbe: {
+              exec: { command: ['sh', '-c', product.startedCommand] }
+              periodSeconds: 1
+              failureThreshold: 86400 // Copying the data to a new replica may take up to a day.
+            }
+            readinessProbe: keptProbe(kept, product.port, scripts.ready)
+            securityContext: containerSecurity
+            volumeMounts: [
+              { name: 'data', mountPath: '/data' }
+              ...(hasSharedMemory ? [{ name: 'shm', mountPath: '/dev/shm' }] : [])
+            ]
+          }
+        ]
+        volumes: [
+          ...(empty(storage) ? [{ name: 'data', emptyDir: {} }] : [])
+          ...(hasSharedMemory ? [{ name: 'shm', emptyDir: { medium: 'Memory' } }] : [])
+        ]
+      }
+    }
+  }
+  dependsOn: [secret]
+}
+
+// ---- Backups ----
+
+var hasBucket = !empty(backupBucket)
+
+// With a bucket, the claim holds a backup during its upload. Setting a bucket thus deletes no earlier backups.
+var hasOwnClaim = !empty(backupSchedule) && empty(backupClaim) && !empty(backupStorage)
+var claim = hasOwnClaim ? '${name}-backup' : backupClaim
+
+var backupProblems = [
+  ...(hasBucket ? bucketProblems(backupBucket, backupSecret, host) : [])
+  problemIf(
+    !empty(backupSchedule) && !hasBucket && empty(claim),
+    'The parameter backupSchedule needs backupBucket, backupClaim or backupStorage.'
+  )
+]
+var backupName = refuseOr(backupProblems, '${name}-backup')
+
+resource backupVolume 'core/PersistentVolumeClaim@v1' = if (hasOwnClaim) {
+  metadata: { name: backupName, labels: labels }
+  spec: claimSpec(backupStorage, storageClass)
+}
+
+// radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
+resource backupSettings 'core/ConfigMap@v1' = {
+  metadata: { name: backupName, labels: labels }
+  data: {
+    server: name
+    image: clientImage
+    shell: product.shell
+    'backup.sh': scripts.backup
+    'identify.sh': scripts.identify
+    'restore.sh': scripts.restore
+    keep: string(backupKeep)
+    claim: claim
+    disk: backupDisk
+    bucket: backupBucket
+    bucketSecret: backupSecret
+    bucketImage: backupImage
+  }
+  dependsOn: [server, backupVolume]
+}
+
+var bucketEnv = hasBucket ? bucketVariables(backupBucket, backupSecret) : []
+var storeImage = hasBucket ? backupImage : clientImage
+var backupResources = {
+  requests: { cpu: '50m', memory: '64Mi', ...(empty(claim) ? { 'ephemeral-storage': backupDisk } : {}) }
+}
+var backupMounts = [{ name: 'backup', mountPath: '/backup', subPath: name }] // The subPath hides all other data in the claim.
+
+resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
+  metadata: { name: backupName, labels: labels }
+  spec: {
+    schedule: backupSchedule
+    timeZone: 'Etc/UTC'
+    concurrencyPolicy: 'Forbid'
+    jobTemplate: {
+      spec: {
+        backoffLimit: 2
+        activeDeadlineSeconds: 21600 // A backup that hangs must not block all later ones.
+        template: {
+          metadata: { labels: { 'app.kubernetes.io/instance': backupName } }
+          spec: {
+            restartPolicy: 'Never'
+            automountServiceAccountToken: false
+            enableServiceLinks: false
+            securityContext: podSecurity
+            initContainers: [
+              {
+                name: 'dump'
+                image: clientImage
+                command: jobCommand
+                args: ['dump', product.shell, scripts.backup, scripts.identify]
+                workingDir: '/backup'
+                env: [...originVariables(name, serverImage, context.resource.id), ...env]
+                resources: backupResources
+                securityContext: containerSecurity
+                volumeMounts: backupMounts
+              }
+            ]
+            containers: [
+              {
+                name: 'store'
+                image: storeImage
+                command: jobCommand
+                args: ['store']
+                workingDir: '/backup'
+                env: [
+                  { name: 'BACKUP_CLAIM', value: claim }
+                  { name: 'BACKUP_KEEP', value: string(backupKeep) }
+                  ...bucketEnv
+                ]
+                resources: backupResources
+                securityContext: containerSecurity
+                volumeMounts: backupMounts
+              }
+            ]
+            volumes: [backupVolumeOf(claim)]
+          }
+        }
+      }
+    }
+  }
+  dependsOn: [server, backupVolume]
+}
+
+// ---- The result ----
+
+// Containers read the secrets of Radius.* types from the Secret that properties.secrets.name names.
+var hasConnection = startsWith(context.resource.type, 'Radius.') && empty(suppliedSecrets)
+
+resource connection 'core/Secret@v1' = if (hasConnection) {
+  metadata: { name: '${name}-connection', labels: labels }
+  stringData: secrets
+  dependsOn: [server] // Clients must not get the values of a change that is refused.
+}
+
+// Previews find the names of the values through union, but not through a spread.
+@secure()
+output result object = {
+  values: union(
+    { host: host, port: product.port },
+    values,
+    hasConnection ? { secrets: { name: '${name}-connection' } } : {},
+    hasReadService ? { readHost: '${name}-read.${namespace}.svc' } : {}
+  )
+  secrets: secrets
+}
