@@ -241,7 +241,7 @@ backup:
   # Secret with the keys of that bucket (keys accountName, accountKey and, optionally, region).
   existingSecret: ""
   # Backup with which an empty store is filled before the server starts: newest, or the name of a file in the bucket. A store that has
-  # data is never changed.
+  # data is never changed, so the value can stay set after a recovery. A bucket without backups is an error.
   restore: ""
   # Existing PersistentVolumeClaim to write to without a bucket. If empty, the chart creates one and retains it on uninstall.
   existingClaim: ""

@@ -30,3 +30,13 @@ func TestDrillNeitherOpensProductionsStoreNorWritesToItsBucket(t *testing.T) {
 		t.Errorf("%d containers have the bucket's keys, want only that of the restore", mounts)
 	}
 }
+
+func TestARestoreWithTheValuesOfProductionIsARecovery(t *testing.T) {
+	out, errOut, err := helm(t.Context(), t, "template", chartDir, "-f", "../../examples/production/values.yaml", "--set=backup.restore=newest")
+	if err != nil {
+		t.Fatalf("%v\n%s", err, errOut)
+	}
+	if server := fmt.Sprint(find(t, parse(t, out), "Deployment", "radial-server").Object); !strings.Contains(server, "/ --recovery]") {
+		t.Errorf("the restore is no recovery: %s", server)
+	}
+}

@@ -153,7 +153,8 @@ spec:
       {{- $from := print ($root.Values.backup.bucket | default "" | trimSuffix "/") "/" (ternary "" . (eq . "newest")) }}
       initContainers:
         - name: restore
-          args: [server, restore, --if-empty, {{ print "--from=" $from | quote }}]
+          {{- /* An installation that takes over the schedule replaces the lost one. A drill has none. */}}
+          args: [server, restore, --if-empty, {{ print "--from=" $from | quote }}{{ if $root.Values.backup.schedule }}, --recovery{{ end }}]
           terminationMessagePolicy: FallbackToLogsOnError
           {{- include "radial.storeContainer" $ | nindent 10 }}
       {{- end }}

@@ -47,6 +47,8 @@ type Header struct {
 	Time    time.Time `json:"time"`
 	// Installation is missing up to release 0.5.0.
 	Installation Installation `json:"installation,omitempty"`
+	// Ancestors has the backups from which the store was recovered, the last one first.
+	Ancestors []Ancestor `json:"ancestors,omitempty"`
 	// Records is the number of records of each kind, for progress reporting.
 	Records map[store.Kind]int `json:"records"`
 }
@@ -124,6 +126,7 @@ func Write(ctx context.Context, from Source, to io.Writer, now time.Time, in Ins
 	w := &writer{sum: sha256.New()}
 	w.to = io.MultiWriter(out, w.sum)
 	s := Summary{Header: Header{Format: format, Version: versionFor(from), Release: core.Version, Time: now.UTC(), Installation: in}}
+	s.Ancestors = ancestorsOf(ctx, from)
 	done, total := 0, 0
 	err := from.Export(ctx, func(counts map[store.Kind]int) error {
 		s.Records = counts
@@ -168,12 +171,21 @@ func (w *writer) writeLine(v any) error {
 // Restore atomically loads a backup into an empty store. It returns Conflict if the store is not empty, and
 // InvalidRequestContent if the file is not a backup, is damaged, or has a newer format.
 func Restore(ctx context.Context, to Destination, from io.Reader, p Progress) (Summary, error) {
+	return restore(ctx, to, from, p, false)
+}
+
+// Recover is like [Restore], for a store that takes the place of a lost one. Its later backups name this one as an ancestor.
+func Recover(ctx context.Context, to Destination, from io.Reader, p Progress) (Summary, error) {
+	return restore(ctx, to, from, p, true)
+}
+
+func restore(ctx context.Context, to Destination, from io.Reader, p Progress, recovery bool) (Summary, error) {
 	r, err := newReader(from)
 	if err != nil {
 		return Summary{}, err
 	}
 	total := r.header.Total()
-	err = to.Import(ctx, func() (store.Record, error) {
+	next := func() (store.Record, error) {
 		if err := ctx.Err(); err != nil {
 			return store.Record{}, err
 		}
@@ -186,7 +198,11 @@ func Restore(ctx context.Context, to Destination, from io.Reader, p Progress) (S
 			row.Resource.Tags = map[string]string{store.TagRestored: "true"}
 		}
 		return rec, err
-	})
+	}
+	if recovery {
+		next = withAncestor(r.header, next)
+	}
+	err = to.Import(ctx, next)
 
 	// The checksum is at the end, so a destination meets a damaged record first, and may refuse it for what it seems to say.
 	if err != nil && ctx.Err() == nil && r.done > 0 {

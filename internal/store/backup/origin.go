@@ -41,16 +41,16 @@ type Origin struct {
 	Installation Installation
 }
 
-// ReadOrigin reads only the start of a backup.
-func ReadOrigin(from io.Reader) (Origin, error) {
+// ReadStart reads only the start of a backup, so its summary has no digest.
+func ReadStart(from io.Reader) (Summary, error) {
 	r, err := newReader(from)
 	if err != nil {
-		return Origin{}, err
+		return Summary{}, err
 	}
 	if _, err := r.readRecord(); err != nil && !errors.Is(err, io.EOF) {
-		return Origin{}, err
+		return Summary{}, err
 	}
-	return Origin{r.storeCreated, r.header.Installation}, nil
+	return Summary{Header: r.header, StoreCreated: r.storeCreated}, nil
 }
 
 // Same reports whether two backups are known to come from one store in one installation.

@@ -52,8 +52,8 @@ func openFolder(f *cmdutil.Factory, location, keysDir string) (_ folder, name st
 
 // entry is a backup in a folder.
 type entry struct {
-	name   string
-	origin backup.Origin
+	name string
+	backup.Summary
 }
 
 // listBackups returns the backups of a folder, newest first and at least one. One that cannot be read has no origin.
@@ -68,11 +68,11 @@ func listBackups(ctx context.Context, in folder) (entries []entry, _ error) {
 		if _, err := time.Parse(nameLayout, name); err != nil {
 			continue
 		}
-		origin, err := readOrigin(ctx, in, name)
+		start, err := readStart(ctx, in, name)
 		if core.IsCode(err, core.CodeUnavailable) {
 			return nil, err // An outage must not hide that there is a choice.
 		}
-		entries = append(entries, entry{name, origin})
+		entries = append(entries, entry{name, start})
 	}
 	if len(entries) == 0 {
 		return nil, core.Errorf(core.CodeNotFound, "there is no backup named radial-TIME.backup in %s: name a file", in.locate(""))
@@ -80,35 +80,43 @@ func listBackups(ctx context.Context, in folder) (entries []entry, _ error) {
 	return entries, nil
 }
 
-func readOrigin(ctx context.Context, in folder, name string) (backup.Origin, error) {
+func readStart(ctx context.Context, in folder, name string) (backup.Summary, error) {
 	file, err := in.open(ctx, name)
 	if err != nil {
-		return backup.Origin{}, err
+		return backup.Summary{}, err
 	}
 	defer file.Close()
 
 	stream := &transfer{from: file}
-	origin, err := backup.ReadOrigin(stream)
+	start, err := backup.ReadStart(stream)
 	if _, remote := in.(*bucket); remote && stream.failure != nil {
-		return origin, core.Errorf(core.CodeUnavailable, "cannot read %s: %w; try again", in.locate(name), stream.failure)
+		return start, core.Errorf(core.CodeUnavailable, "cannot read %s: %w; try again", in.locate(name), stream.failure)
 	}
-	return origin, err
+	return start, err
 }
 
-// newestBackup returns the name of a folder's newest backup, unless its backups are known to have different origins.
+// newestBackup returns the name of a folder's newest backup, unless its backups are known to have different origins. Those that
+// the newest continues do not count.
 func newestBackup(ctx context.Context, in folder) (string, error) {
 	entries, err := listBackups(ctx, in)
 	if err != nil {
 		return "", err
 	}
 
-	var choices []core.Error
+	var rivals []entry // It has the newest backup of each origin.
 	seen := map[backup.Origin]bool{}
 	for _, e := range entries {
-		if !seen[e.origin] && slices.ContainsFunc(entries, func(other entry) bool { return e.origin.Differs(other.origin) }) {
-			choices = append(choices, core.Error{Message: fmt.Sprintf("%s is the newest of %s", e.name, e.origin)})
+		if !seen[e.Origin()] && !entries[0].Continues(e.Summary) {
+			rivals = append(rivals, e)
 		}
-		seen[e.origin] = true
+		seen[e.Origin()] = true
+	}
+
+	var choices []core.Error
+	for _, e := range rivals {
+		if slices.ContainsFunc(rivals, func(other entry) bool { return e.Origin().Differs(other.Origin()) }) {
+			choices = append(choices, core.Error{Message: fmt.Sprintf("%s is the newest of %s", e.name, e.Origin())})
+		}
 	}
 	if len(choices) > 0 {
 		return "", core.Errorf(core.CodeConflict, "%s has backups of different stores or installations, and nothing was changed: "+
@@ -120,7 +128,7 @@ func newestBackup(ctx context.Context, in folder) (string, error) {
 // prune deletes the backups that are older than newest and have its origin, until keep are left. It returns how many it has spared
 // because they may have another origin.
 func prune(ctx context.Context, in folder, newest string, keep int) (spared int, failure error) {
-	own, err := readOrigin(ctx, in, newest)
+	own, err := readStart(ctx, in, newest)
 	if err != nil {
 		return 0, err
 	}
@@ -131,7 +139,7 @@ func prune(ctx context.Context, in folder, newest string, keep int) (spared int,
 
 	for _, e := range entries {
 		switch {
-		case e.name != newest && !e.origin.Same(own):
+		case e.name != newest && !e.Origin().Same(own.Origin()):
 			spared++
 		case keep > 0 || e.name >= newest:
 			keep--

@@ -20,7 +20,11 @@ import (
 )
 
 // input holds the flags that name a backup and its key.
-type input struct{ from, keyFile, bucketKeys string }
+type input struct {
+	from, keyFile, bucketKeys string
+	// recovery means that the store of the backup is lost.
+	recovery bool
+}
 
 func (in *input) addFlags(c *cobra.Command, fromUsage string) {
 	c.Flags().StringVar(&in.from, "from", "", fromUsage)
@@ -40,7 +44,9 @@ func serverRestore(f *cmdutil.Factory) *cobra.Command {
 either kind of store. The restore is atomic: a damaged backup changes nothing.
 
 Of a directory or a bucket, the newest backup is used. If the backups there are known to come from
-different stores or installations, you must name one.
+different stores or installations, you must name one. After a restore with --recovery, the backups
+of the new store continue those of the lost one, so the next restore need not ask. Never use that
+flag for a drill or a copy.
 
 Stop the old control plane before you start one on the restored store, or both will manage the same
 clusters. For the steps with the chart, see docs/operate/backup.md.`,
@@ -62,6 +68,7 @@ clusters. For the steps with the chart, see docs/operate/backup.md.`,
 	in.addFlags(c, "backup file, directory or bucket's URL whose newest backup to use, or - for standard input")
 	c.Flags().BoolVar(&replace, "replace", false, "take the place of an existing SQLite file, and keep that under another name")
 	c.Flags().BoolVar(&ifEmpty, "if-empty", false, "succeed without reading a backup if the store has data")
+	c.Flags().BoolVar(&in.recovery, "recovery", false, "record that this store takes the place of the backup's, which is lost")
 	cmdutil.RequireFlags(c, "from")
 	return c
 }
@@ -144,10 +151,12 @@ func (in input) restore(ctx context.Context, f *cmdutil.Factory, a address.Addre
 // backupFile is an open backup with the key that must fit it, if one was named.
 type backupFile struct {
 	io.ReadCloser
-	key seal.KEK
+	key      seal.KEK
+	recovery bool
 }
 
 func (in input) open(ctx context.Context, f *cmdutil.Factory, from folder, name string) (file backupFile, err error) {
+	file.recovery = in.recovery
 	if keyFile := cmp.Or(in.keyFile, f.Getenv("RADIAL_KEY_FILE")); keyFile != "" {
 		file.key, err = seal.NewTextKEK(ctx, keyFile, func(context.Context) (string, error) {
 			content, err := os.ReadFile(keyFile)
@@ -171,8 +180,13 @@ func (b backupFile) restoreInto(ctx context.Context, to backup.Destination, p ba
 		to = keyCheck{to, b.key}
 	}
 
+	restore := backup.Restore
+	if b.recovery {
+		restore = backup.Recover
+	}
+
 	stream := &transfer{from: b}
-	sum, err := backup.Restore(ctx, to, stream, p)
+	sum, err := restore(ctx, to, stream, p)
 	if err != nil && stream.failure != nil {
 		return sum, core.Errorf(core.CodeUnavailable, "cannot read the backup to its end, and nothing was changed: %w", stream.failure)
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"crypto/rand"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -229,6 +231,49 @@ func shareFolder(t *testing.T, location, dir string) {
 		if contents(t, path)[path] != content {
 			t.Error("the backup of the first store was changed")
 		}
+	}
+}
+
+func TestTheNextRecoveryFollowsTheRecoveredStore(t *testing.T) {
+	// A step "a" backs up the store a. "a>b" recovers the last backup of a into b, and "a+b" restores it as a drill does.
+	for name, c := range map[string]struct{ steps, want string }{
+		"a recovery":                     {"a a a>b b", "b"},
+		"two recoveries":                 {"a a>b b b>c c", "c"},
+		"a loss before the first backup": {"a a>b a>c c", "c"},
+		"a restore in one installation":  {"a a>b b b>b b b+b b b>c c", "c"},
+		"a drill":                        {"a a+b b", ""},
+		"a drill of a recovered store":   {"a a>b b b+c c", ""},
+		"a parent that has lived on":     {"a a>b a b", ""},
+		"a parent that is the newest":    {"a a>b b a", ""},
+		"two recoveries of one backup":   {"a a>b b a>c c", ""},
+		"a recovery of a drill":          {"a a+b b b>c c", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			must(t, openStore(t)())
+			must(t, os.Rename("radial.db", "a.db"))
+			must(t, os.Mkdir("backups", 0o700))
+			last := map[string]string{}
+			for i, step := range strings.Fields(c.steps) {
+				if len(step) == 1 {
+					last[step] = "backups/" + time.Unix(int64(i), 0).UTC().Format(nameLayout)
+					run(t, "", "backup --store "+step+".db --to "+last[step], "Backed up")
+					continue
+				}
+				run(t, "", fmt.Sprintf("restore --replace --recovery=%t --from %s --store %s.db", step[1] == '>', last[step[:1]], step[2:]), "Restored")
+			}
+
+			got, err := newestBackup(t.Context(), directory("backups"))
+			if c.want == "" {
+				if !strings.Contains(fmt.Sprint(err), "different stores or installations") {
+					t.Errorf("got %s and %v, want a request to choose", got, err)
+				}
+				return
+			}
+			must(t, err)
+			if "backups/"+got != last[c.want] {
+				t.Errorf("got %s, want %s", got, last[c.want])
+			}
+		})
 	}
 }
 
