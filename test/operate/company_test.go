@@ -25,6 +25,8 @@ type company struct {
 	// dir is the administrator's folder, which imitates a clone.
 	dir string
 	env []string
+	// cluster is nil in developer mode.
+	cluster *clustertest.Cluster
 	// hub is the address of the registry that mirrors the public ones, and registry that of the company's own.
 	hub, registry string
 	// examples replaces the addresses in the pages that cannot be used as they are.
@@ -113,9 +115,9 @@ func newOffice(t *testing.T) *company {
 func (c *company) withCluster(t *testing.T) *company {
 	c = new(*c)
 	c.T = t
-	cluster := clustertest.RealNode(t, c.mirrorFlags()...)
-	c.env = append(c.env, "KUBECONFIG="+cluster.Kubeconfig)
-	c.examples = strings.NewReplacer("sso.example.com", issuerAddress, "https://cluster.example.com", cluster.Config.Host)
+	c.cluster = clustertest.RealNode(t, c.mirrorFlags()...)
+	c.env = append(c.env, "KUBECONFIG="+c.cluster.Kubeconfig)
+	c.examples = strings.NewReplacer("sso.example.com", issuerAddress, "https://cluster.example.com", c.cluster.Config.Host)
 	c.run(routeServices)
 	c.startNginx(c.registry)
 

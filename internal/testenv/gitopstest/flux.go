@@ -91,20 +91,32 @@ func (r *Release) AwaitStalled(t *testing.T) {
 // waits turns on the health checks.
 func (r *Release) Sync(t *testing.T, manifests []string, waits bool) metav1.Condition {
 	t.Helper()
+	r.StartSync(t, manifests, waits)
+	return r.awaitResult(t)
+}
+
+// StartSync is [Release.Sync] without the wait.
+func (r *Release) StartSync(t *testing.T, manifests []string, waits bool) {
+	t.Helper()
 	name, all := fmt.Sprint("source-", r.requests), strings.Join(manifests, "---\n")
 	if r.object.GetKind() == "Kustomization" {
 		files := map[string]string{"all.yaml": all, "kustomization.yaml": "resources: [all.yaml]"}
 		r.publish(t, "GitRepository", name, fmt.Sprintf("main@sha1:%040d", r.requests), files)
-		return r.reconcile(t, fmt.Sprintf("sourceRef: {name: %s}, wait: %t", name, waits))
+		r.request(t, fmt.Sprintf("sourceRef: {name: %s}, wait: %t", name, waits))
+		return
 	}
 	version := fmt.Sprint("1.0.", r.requests)
 	chart := "{apiVersion: v2, name: app, version: " + version + "}"
 	r.publish(t, "HelmChart", name, version, map[string]string{"app/Chart.yaml": chart, "app/templates/all.yaml": all})
-	return r.reconcile(t, fmt.Sprintf("chartRef: {name: %s}, install: {disableWait: %t}, upgrade: {disableWait: %[2]t}", name, !waits))
+	r.request(t, fmt.Sprintf("chartRef: {name: %s}, install: {disableWait: %t}, upgrade: {disableWait: %[2]t}", name, !waits))
 }
 
 // Reconcile makes Flux process the same source again, and returns the Ready condition.
-func (r *Release) Reconcile(t *testing.T) metav1.Condition { return r.reconcile(t, "") }
+func (r *Release) Reconcile(t *testing.T) metav1.Condition {
+	t.Helper()
+	r.request(t, "")
+	return r.awaitResult(t)
+}
 
 func (r *Release) publish(t *testing.T, kind, name, revision string, files map[string]string) {
 	t.Helper()
@@ -117,10 +129,14 @@ func (r *Release) publish(t *testing.T, kind, name, revision string, files map[s
 		sourceGroup, kind, name, r.object.GetNamespace(), r.archiveURL+"/"+path, revision, sha256.Sum256(archive))
 }
 
-func (r *Release) reconcile(t *testing.T, spec string) metav1.Condition {
+func (r *Release) request(t *testing.T, spec string) {
 	t.Helper()
 	r.requests++
 	r.merge(t, r.object, `{metadata: {annotations: {reconcile.fluxcd.io/requestedAt: "%d"}}, spec: {suspend: false, %s}}`, r.requests, spec)
+}
+
+func (r *Release) awaitResult(t *testing.T) metav1.Condition {
+	t.Helper()
 	var ready *metav1.Condition
 	wait.For(t, "the result of the "+r.object.GetKind(), func() error {
 		var status struct {
