@@ -228,7 +228,7 @@ REAL_NODE_TESTS = -jobs=1 -tags=$(SLOW_TAGS) ./test/images ./test/operate ./inte
 
 # test/operate runs make push without a network, so its programs are compiled first.
 .PHONY: real-node-programs
-real-node-programs: programs realnode buildkit cloudnative-pg $(BIN)/registry $(BIN)/helm $(BIN)/mkimage $(BIN)/versitygw databases released browser
+real-node-programs: programs realnode buildkit cloudnative-pg flux $(BIN)/registry $(BIN)/helm $(BIN)/mkimage $(BIN)/versitygw databases released browser
 	@tools/install.sh nginx-light openssl curl locales
 
 .PHONY: test-realnode
