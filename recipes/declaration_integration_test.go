@@ -4,7 +4,6 @@ package recipes_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -30,18 +29,11 @@ const cacheType = "Radius.Data/redisCaches"
 
 // copyOfRedis returns the folder orders-db with the template of Redis, in which the pairs of texts are replaced.
 func copyOfRedis(t *testing.T, replacements ...string) string {
-	var template map[string]any
-	if err := json.Unmarshal(recipes.Recipe{Dir: "redis"}.Template(), &template); err != nil {
-		t.Fatal(err)
-	}
-	template["metadata"].(map[string]any)["radial"] = map[string]any{"product": "redis"}
-	text, _ := json.Marshal(template) // It has just been decoded.
-
 	dir := filepath.Join(t.TempDir(), "orders-db")
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	text = []byte(strings.NewReplacer(replacements...).Replace(string(text)))
+	text := []byte(strings.NewReplacer(replacements...).Replace(string(recipes.Recipe{Dir: "redis"}.Template())))
 	if err := os.WriteFile(filepath.Join(dir, recipes.TemplateFile), text, 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -117,7 +117,7 @@ var (
 	assignedFields = []string{
 		"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "status", "clusterIPs", "volumeName",
 		"pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller", kubernetes.OwnerKey, "radapp.io/keep",
-		"radapp.io/rotation", "radapp.io/password-hash",
+		"radapp.io/rotation", "radapp.io/password-hash", "radapp.io/product",
 		"volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner", "radapp.io/claim-size",
 	}
 	// explicitDefaults are values that the Terraform provider writes although they are Kubernetes' defaults.

@@ -1,6 +1,7 @@
 package recipes_test
 
 import (
+	"fmt"
 	"io/fs"
 	"path"
 	"regexp"
@@ -11,7 +12,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/radial-project/radial/internal/controlplane/model/biceptypes"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/bicep/workspace"
+	"github.com/radial-project/radial/internal/product"
+	"github.com/radial-project/radial/internal/testenv/podtest"
 	"github.com/radial-project/radial/recipes"
 )
 
@@ -33,6 +37,26 @@ func TestEveryBicepFileCompilesByItselfWithTheTypesOfKubernetes(t *testing.T) {
 		dir := path.Dir(file)
 		if dir != recipes.SharedDir && string(result.Template)+"\n" != string(recipes.Recipe{Dir: dir}.Template()) {
 			t.Errorf("the template of %s is not compiled from its source: run go generate ./recipes", dir)
+		}
+	}
+}
+
+func TestEveryServerDeclaresItsProductOutsideItsPods(t *testing.T) {
+	for _, f := range entryFiles(t) {
+		r := podtest.NewRecipe(t, f.dir, typeOf(f.dir), "db")
+		declared := r.Deploy(map[string]any{"secretName": "login"}, nil).Definition.Product
+
+		var labelled []string
+		for _, o := range slices.Concat(r.Objects("StatefulSet"), r.Objects("ConfigMap")) {
+			if core.StringAt(o, "metadata", "labels", product.Label) == f.dir {
+				labelled = append(labelled, core.StringAt(o, "metadata", "name"))
+			}
+		}
+		if declared != f.dir || !slices.Equal(labelled, []string{r.Name, product.Backup.NameFor(r.Name)}) {
+			t.Errorf("%s declares %q and labels %v, want itself, its StatefulSet and its backup settings", f.dir, declared, labelled)
+		}
+		if strings.Contains(fmt.Sprint(r.Objects("StatefulSet")[0]["spec"]), product.Label) {
+			t.Errorf("%s has the label in the spec of its StatefulSet", f.dir)
 		}
 	}
 }

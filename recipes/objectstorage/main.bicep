@@ -1,5 +1,8 @@
 metadata description = 'An S3 bucket, served by the Versity S3 Gateway.'
 
+// A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
+metadata radial = { product: 'objectstorage' }
+
 import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
 import { keptContainer, keptProbe, onlyKept } from '../shared/earlier.bicep'
 import { claimSpec, containerSecurity, podSecurityOf, variablesOf } from '../shared/pods.bicep'
@@ -155,6 +158,8 @@ var labels = {
   'app.kubernetes.io/instance': name
   'app.kubernetes.io/managed-by': 'radial'
 }
+// Commands find the product by this label. In a pod template or a selector, adding it would restart existing servers.
+var productLabels = { ...labels, 'radapp.io/product': product.name }
 var podSecurity = podSecurityOf(product.user, openShift)
 var env = variablesOf(name, '${namespace}.svc', productEnv, suppliedSecrets)
 
@@ -212,7 +217,7 @@ var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 
 var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
 
 resource server 'apps/StatefulSet@v1' = {
-  metadata: { name: name, labels: labels }
+  metadata: { name: name, labels: productLabels }
   spec: {
     replicas: replicas
     serviceName: '${name}-pods'
@@ -295,7 +300,7 @@ resource backupVolume 'core/PersistentVolumeClaim@v1' = if (hasOwnClaim) {
 
 // radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
 resource backupSettings 'core/ConfigMap@v1' = {
-  metadata: { name: backupName, labels: labels }
+  metadata: { name: backupName, labels: productLabels }
   data: {
     server: name
     image: clientImage
