@@ -206,6 +206,7 @@ database-servers:
 	@tools/conda-package.sh $(BIN)/databases/mongodb-7.0 mongodb 7.0.34
 	@tools/conda-package.sh $(BIN)/databases/mongo-tools mongo-tools 100.13.0
 	@tools/conda-package.sh $(BIN)/databases/redis-7.4 redis-server 7.4.7
+	@tools/conda-package.sh $(BIN)/databases/valkey-9.1 valkey-server 9.1.0
 	@tools/conda-package.sh $(BIN)/databases/rabbitmq-4.2 rabbitmq-server 4.2.5
 	@tools/conda-package.sh $(BIN)/databases/rclone rclone 1.73.3
 	@[ "$$(id -u)" != 0 ] || tools/install.sh iproute2

@@ -94,6 +94,12 @@ var restoreCases = map[string]restoreCase{
 		read:       `redis-cli -e -u "$1" set writable 1 >/dev/null; redis-cli -e -u "$1" mget a b`,
 		wantSeeded: "first", wantAfterChanges: "second second",
 	},
+	"valkey": {
+		image: "valkey:9.1", urlSecret: "url", file: "dump.rdb", replicas: 2,
+		seed: `valkey-cli -e -u "$1" set a first`, change: `valkey-cli -e -u "$1" mset a second b second`,
+		read:       `valkey-cli -e -u "$1" set writable 1 >/dev/null; valkey-cli -e -u "$1" mget a b`,
+		wantSeeded: "first", wantAfterChanges: "second second",
+	},
 	"rabbitmq": {
 		image: "rabbitmq:4.2", urlSecret: "uri", file: "definitions.json", replicas: 1,
 		seed: amqpClient + `"Declare(false)"`, change: amqpClient + `"Call({'queue.delete', 0, <<\"orders\">>, false, false, false})"`,
@@ -120,7 +126,7 @@ func startBackedUp(t testing.TB, c *podtest.Cluster, dir, name string, propertie
 // startTemplate is like startBackedUp, for any version of the recipe's template.
 func startTemplate(t testing.TB, c *podtest.Cluster, template []byte, dir, name string, properties, parameters map[string]any) backedUp {
 	t.Helper()
-	resourceType := serverCases[dir].resourceType
+	resourceType := typeOf(dir)
 	recipe := c.Recipe(dir, resourceType, name)
 	recipe.Template = template
 	result := recipe.Deploy(properties, parameters)

@@ -25,7 +25,7 @@ type running struct {
 func newRunning(t *testing.T, dir string) running {
 	t.Parallel()
 	c := podtest.New(t)
-	return running{t, c.Recipe(dir, serverCases[dir].resourceType, "db"), c, dir}
+	return running{t, c.Recipe(dir, typeOf(dir), "db"), c, dir}
 }
 
 func (r running) podName(index int) string   { return fmt.Sprint(r.Recipe.Name, "-", index) }

@@ -25,6 +25,10 @@ var programs = map[string]program{
 		write: `REDISCLI_AUTH=$PASSWORD redis-cli -e set text "$1"`,
 		read:  `REDISCLI_AUTH=$PASSWORD redis-cli -e get text`,
 	},
+	"valkey": {
+		write: `REDISCLI_AUTH=$PASSWORD valkey-cli -e set text "$1"`,
+		read:  `REDISCLI_AUTH=$PASSWORD valkey-cli -e get text`,
+	},
 	"postgresql": {
 		write: psql + `-c "CREATE TABLE IF NOT EXISTS texts (id serial, text text); INSERT INTO texts (text) VALUES ('$1')"`,
 		read:  psql + `-c "SELECT text FROM texts ORDER BY id DESC LIMIT 1"`,

@@ -55,7 +55,7 @@ func TestLegacyTemplatesNeverChange(t *testing.T) {
 
 func TestServerScriptsAreValidAsContainerCommands(t *testing.T) {
 	expanded := regexp.MustCompile(`\$\$|\$\([A-Z_]+\)`)
-	for _, r := range Local() {
+	for _, r := range append(Local(), Optional()...) {
 		if !r.Storage {
 			continue
 		}

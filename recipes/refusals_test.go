@@ -3,6 +3,7 @@ package recipes_test
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -146,7 +147,7 @@ func (c nameCase) input(dir string) (properties, parameters map[string]any) {
 
 // typeOf returns a type that the recipe in a folder provisions.
 func typeOf(dir string) (resourceType string) {
-	for _, r := range recipes.Local() {
+	for _, r := range slices.Concat(recipes.Local(), recipes.Optional()) {
 		if r.Dir == dir {
 			resourceType = r.Type
 		}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/radial-project/radial/internal/cli/rotate"
+	"github.com/radial-project/radial/internal/product"
 	"github.com/radial-project/radial/internal/testenv/podtest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
@@ -18,6 +19,7 @@ import (
 // logins holds for each server a script that logs in with PASSWORD.
 var logins = map[string]string{
 	"redis":      `REDISCLI_AUTH=$PASSWORD redis-cli -e ping`,
+	"valkey":     `REDISCLI_AUTH=$PASSWORD valkey-cli -e ping`,
 	"postgresql": psql + `-c SELECT`,
 	"mysql":      mysql + `-e 'DO 1'`,
 	"mongodb":    mongosh + `'admin.runCommand({ ping: 1 })'`,
@@ -25,11 +27,11 @@ var logins = map[string]string{
 }
 
 func TestRunningServersRotateTheirPasswords(t *testing.T) {
-	for dir, replicas := range map[string]int{"redis": 2, "postgresql": 2, "mysql": 2, "mongodb": 1, "rabbitmq": 1} {
+	for dir, replicas := range map[string]int{"redis": 2, "valkey": 2, "postgresql": 2, "mysql": 2, "mongodb": 1, "rabbitmq": 1} {
 		t.Run(dir, func(t *testing.T) {
 			r := newRunning(t, dir)
 			parameters := map[string]any{"replicas": replicas}
-			if dir != "redis" && dir != "rabbitmq" {
+			if product.Named(dir).UnprivilegedOwner {
 				parameters["unprivilegedOwner"] = true
 			}
 			r.Deploy(nil, parameters)
@@ -42,7 +44,7 @@ func TestRunningServersRotateTheirPasswords(t *testing.T) {
 			var secret corev1.Secret
 			r.c.Get("Secret", r.Recipe.Name, &secret)
 			d, err := rotate.DeclarationOf(&secret)
-			if err != nil || d.Overlap != (dir == "redis" || dir == "mysql") {
+			if err != nil || d.Overlap != (dir == "redis" || dir == "valkey" || dir == "mysql") {
 				t.Fatalf("got the declaration %+v and %v", d, err)
 			}
 			previous, next := secret.Data["password"], []byte("TheNextPassword")

@@ -25,6 +25,11 @@ var All = []Product{
 		Client: "redis", SpaceCheck: "redis/space.sh",
 	},
 	{
+		Name: "valkey", Title: "Valkey", Types: []string{"redisCaches"}, Images: []string{"valkey"},
+		Optional: []string{"Radius.Data/redisCaches"}, Cache: true, Eviction: maxmemory,
+		Client: "redis", SpaceCheck: "valkey/space.sh",
+	},
+	{
 		Name: "rabbitmq", Title: "RabbitMQ", Types: []string{"rabbitMQ", "rabbitMQQueues"}, Images: []string{"rabbitmq"},
 		BacksUpOnlyDefinitions: true,
 	},

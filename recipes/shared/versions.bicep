@@ -32,6 +32,10 @@ var distributions = split('alpine buster bullseye bookworm trixie forky focal ja
 
 func nameAndTag(image string) string[] => split(last(split(split(image, '@')[0], '/')), ':')
 
+@export()
+@description('Whether the last part of an image\'s repository contains a word.')
+func isNamed(image string, word string) bool => contains(nameAndTag(image)[0], word)
+
 func tagOf(image string) string => nameAndTag(image)[?1] ?? ''
 
 func distributionIn(tag string) string => filter(distributions, d => contains('-${tag}', '-${d}'))[?0] ?? ''

@@ -185,7 +185,7 @@ groups:
       - alert: RadialDiskAlmostFull
         expr: >-
           min by (namespace, persistentvolumeclaim) (kubelet_volume_stats_available_bytes{persistentvolumeclaim=~
-          "radial-store|radial-backups|(data-)?(mongodb|mysql|neo4j|objectstorage|pg|postgresql|rabbitmq|redis)-[a-z0-9]{13}-.+"}
+          "radial-store|radial-backups|(data-)?(mongodb|mysql|neo4j|objectstorage|pg|postgresql|rabbitmq|redis|valkey)-[a-z0-9]{13}-.+"}
           / kubelet_volume_stats_capacity_bytes) < 0.1
         for: 5m
         labels: {severity: critical}
@@ -197,7 +197,7 @@ groups:
       - alert: RadialDiskFillingUp
         expr: >-
           min by (namespace, persistentvolumeclaim) (kubelet_volume_stats_available_bytes{persistentvolumeclaim=~
-          "radial-store|radial-backups|(data-)?(mongodb|mysql|neo4j|objectstorage|pg|postgresql|rabbitmq|redis)-[a-z0-9]{13}-.+"}
+          "radial-store|radial-backups|(data-)?(mongodb|mysql|neo4j|objectstorage|pg|postgresql|rabbitmq|redis|valkey)-[a-z0-9]{13}-.+"}
           / kubelet_volume_stats_capacity_bytes < 0.3
           and predict_linear(kubelet_volume_stats_available_bytes[6h], 4 * 86400) < 0)
         for: 1h

@@ -48,7 +48,8 @@ var images = map[string]image{
 		installed: []string{"databases/mysql-8.4"}, tools: oracleLinux,
 		programs: "bin/mysql bin/mysqld bin/mysqladmin bin/mysqldump bin/mysql_tzinfo_to_sql bin/openssl",
 	},
-	"redis:7.4": {installed: []string{"databases/redis-7.4"}, programs: "bin/redis-*", tools: debian},
+	"redis:7.4":  {installed: []string{"databases/redis-7.4"}, programs: "bin/redis-*", tools: debian},
+	"valkey:9.1": {installed: []string{"databases/valkey-9.1"}, programs: "bin/valkey-*", tools: debian},
 	"mongo:7.0": {
 		installed: []string{"databases/mongodb-7.0", "databases/mongo-tools", "databases/mongosh"}, tools: debian,
 		programs: "bin/mongo?* bin/bsondump bin/openssl",

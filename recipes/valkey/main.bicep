@@ -1,0 +1,517 @@
+metadata description = 'A Valkey server with optional read replicas.'
+
+// A copy keeps the guards, alerts and commands of the product as long as it keeps this, and product.name below.
+metadata radial = { product: 'valkey' }
+
+import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
+import {
+  hasInitSql
+  hasRun
+  keptContainer
+  keptEnv
+  keptProbe
+  keptWarning
+  legacyProblem
+  onlyKept
+  restartProblem
+  writerOf
+} from '../shared/earlier.bicep'
+import { generatedVersion, recordAnnotations, rotationEnv, rotationPod, rotationRefusalOf, suppliedVersion } from '../shared/passwords.bicep'
+import { claimSpec, containerSecurity, memoryVariable, peersVariables, podSecurityOf, settingsVariable, variablesOf } from '../shared/pods.bicep'
+import { Product } from '../shared/product.bicep'
+import { Rules, settingProblems, settingWords } from '../shared/settings.bicep'
+import { isQuantity, problemIf, refuseOr } from '../shared/text.bicep'
+import { Compatibility, imageProblem, isNamed, lastPatchOf, versionOf } from '../shared/versions.bicep'
+
+extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kubeConfig: '' } as kubernetes
+
+@description('The recipe context, supplied by Radial.')
+param context object
+
+@description('Container image of the server. If empty, the official one is used.')
+param image string = ''
+
+@description('Number of servers.')
+@minValue(1)
+@maxValue(7)
+param replicas int = 1
+
+@description('Requests and limits of the server\'s container. If empty, the resource\'s size decides.')
+param resources object = {}
+
+@description('Size of each server\'s persistent volume. If empty, the data is lost with the pod.')
+param storage string = '8Gi'
+
+@description('Storage class of the volumes. If empty, the cluster\'s default is used.')
+param storageClass string = ''
+
+@description('Name of one more Service, for clients that need a host that is known in advance. If empty, there is none.')
+param serviceName string = ''
+
+@description('Whether the cluster assigns the user and group ids of the pods.')
+param openShift bool = false
+
+@description('Whether an existing server gets this version\'s start scripts, which restarts it if they differ.')
+param updateScripts bool = false
+
+@description('Cron schedule of backups, in UTC. If empty, there are none.')
+param backupSchedule string = ''
+
+@description('Number of backups to keep.')
+@minValue(1)
+param backupKeep int = 7
+
+@description('Existing PersistentVolumeClaim for the backups. If empty, the recipe creates one.')
+param backupClaim string = ''
+
+@description('Size of the backup volume that the recipe creates. With backupBucket, it may be empty.')
+param backupStorage string = '16Gi'
+
+@description('Disk of the node that a backup without a volume requests, and a restore besides the backup\'s size.')
+param backupDisk string = '4Gi'
+
+@description('URL of an S3 bucket for the backups, as https://HOST/BUCKET/PREFIX. If empty, they stay on the volume.')
+param backupBucket string = ''
+
+@description('Secret with the keys accountName, accountKey and region for backupBucket.')
+#disable-next-line secure-secrets-in-params // It is the name of a Secret.
+param backupSecret string = ''
+
+@description('Container image with rclone.')
+param backupImage string = 'docker.io/rclone/rclone:1.73'
+
+@description('Generated password of a new server. Leave it unset.')
+@secure()
+param generated string = '${newGuid()}${newGuid()}'
+
+@description('Generated key with which replicas authenticate. Leave it unset.')
+@secure()
+param generatedKey string = replace(newGuid(), '-', '')
+
+// ---- The product ----
+
+@description('Values for maxclients, maxmemory and maxmemory-policy.')
+param settings object = {}
+
+var product Product = {
+  name: 'valkey'
+  port: 6379
+  user: 999
+  shell: 'bash'
+  memory: { S: '64Mi', M: '512Mi', L: '1Gi' }
+  startedCommand: 'test -e /tmp/started'
+  fixedPrimary: true
+}
+
+var scripts = {
+  start: '${loadTextContent('peers.sh')}${loadTextContent('start.sh')}'
+  ready: loadTextContent('ready.sh')
+  backup: loadTextContent('backup.sh')
+  identify: loadTextContent('identify.sh')
+  restore: loadTextContent('restore.sh')
+  rotate: loadTextContent('rotate.sh')
+}
+
+// The scripts get these variables, besides NAME, HOST, DOMAIN and PASSWORD.
+var productEnv = {}
+
+var officialImage = 'docker.io/valkey/valkey:9.1'
+var wantedImage = empty(image) ? officialImage : image
+var numbering = { firstMajor: 7, lastMinor: { '7': 2, '8': 1 } }
+var version = versionOf(wantedImage, numbering)
+var volumeProblem = imageProblem(wantedImage, writer, compatibility)
+var compatibility Compatibility = {
+  numbering: numbering
+  oldest: 0
+  newest: lastPatchOf(version)
+  rule: 'Valkey cannot read the files of a newer version'
+  alpineProblem: 'The Alpine images of Valkey have no bash, which this recipe needs: set image to a Debian variant.'
+}
+
+var settingRules Rules = {
+  maxclients: { kind: 'count', min: 20, max: 100000 }
+  maxmemory: { kind: 'size', min: 4, max: 1048576 }
+  'maxmemory-policy': {
+    kind: 'choice'
+    of: [
+      'noeviction'
+      'allkeys-lru'
+      'allkeys-lfu'
+      'allkeys-random'
+      'volatile-lru'
+      'volatile-lfu'
+      'volatile-random'
+      'volatile-ttl'
+    ]
+  }
+}
+
+var productProblems = [
+  // The scripts set rdb-version-check. In an image with another name, a low tag may count its owner's builds.
+  problemIf(
+    version > 0 && version < 80100 && isNamed(wantedImage, 'valkey'),
+    'This recipe needs Valkey 8.1 or newer: set image to such a version.'
+  )
+  problemIf(
+    !contains(settings, 'maxmemory') && (settings[?'maxmemory-policy'] ?? 'noeviction') != 'noeviction',
+    'The setting maxmemory-policy evicts nothing without maxmemory: set that too.'
+  )
+]
+
+var unprivileged = false
+var suppliedPassword = ''
+var suppliedSecrets = {}
+
+// A rotation can add the new password beside the old one. The replicas restart before the old one ends, because their
+// readiness probe logs in with the password with which the pod has started.
+var twoPasswords = true
+var rotationRestarts = 'app.kubernetes.io/instance=${name},apps.kubernetes.io/pod-index!=0'
+
+var password = base64ToString(secret.data.password)
+var values = { username: 'default', tls: false }
+var secrets = {
+  connectionString: '${host}:6379,password=${password},ssl=False,abortConnect=False'
+  password: password
+  url: 'redis://default:${uriComponent(password)}@${host}:6379/0'
+}
+
+// ---- The server ----
+//
+// A function's result is unknown or secret as a whole if one argument is. The objects are therefore written out, so
+// that validation and previews see each field.
+
+var properties = context.resource.?properties ?? {}
+var namespace = context.runtime.kubernetes.namespace
+var replicated = replicas > 1
+
+var problems = [
+  ...productProblems
+  problemIf(
+    !empty(storage) && !isQuantity(storage),
+    'The parameter storage is not a size: set it to one such as 8Gi or 500Mi.'
+  )
+  problemIf(
+    empty(storage) && (replicated || !empty(storageClass)),
+    'Several replicas and storageClass need a persistent volume: set storage to a size such as 8Gi.'
+  )
+  ...settingProblems(settings, settingRules)
+]
+
+// Every object has this name in its own, so a run with problems changes none.
+var name = refuseOr(problems, '${product.name}-${uniqueString(toLower(context.resource.id))}')
+var host = '${name}.${namespace}.svc'
+var selector = { 'app.kubernetes.io/instance': name }
+var labels = {
+  'app.kubernetes.io/name': product.name
+  'app.kubernetes.io/instance': name
+  'app.kubernetes.io/managed-by': 'radial'
+}
+// Commands find the product by this label. In a pod template or a selector, adding it would restart existing servers.
+var productLabels = { ...labels, 'radapp.io/product': product.name }
+var podSecurity = podSecurityOf(product.user, openShift)
+var env = variablesOf(name, '${namespace}.svc', productEnv, suppliedSecrets)
+
+@nullIfNotFound()
+resource earlierServer 'apps/StatefulSet@v1' existing = {
+  metadata: { name: name }
+}
+
+@nullIfNotFound()
+resource earlierRecord 'core/ConfigMap@v1' existing = {
+  metadata: { name: '${name}-version' }
+}
+
+var writer = writerOf(earlierServer, earlierRecord)
+
+// ROLLOUT_SETTINGS only makes Kubernetes replace the pods. The script reads the ConfigMap, so that a corrected value
+// also reaches a primary that keeps crashing, which Kubernetes would replace only after its replicas are ready.
+var checkedSettings = settingWords(settings, settingRules)
+var rolloutEnv = empty(settings) ? [] : [{ name: 'ROLLOUT_SETTINGS', value: checkedSettings }]
+
+// All other objects depend on this one, so that a run which the existing server rules out changes none.
+resource peers 'core/ConfigMap@v1' = {
+  metadata: { name: '${name}-peers', labels: labels }
+  data: {
+    // A server that began without a distribution in its tag keeps that image, because nobody knows which one it was.
+    image: refuseOr(
+      [legacyProblem(earlierServer)],
+      empty(image) && hasRun(officialImage, earlierServer, earlierRecord) ? officialImage : wantedImage
+    )
+    replicas: refuseOr([volumeProblem], string(replicas))
+    settings: refuseOr([restartProblem(rolloutEnv, earlierServer, earlierRecord)], checkedSettings)
+    unprivileged: unprivileged ? 'true' : 'false'
+  }
+}
+
+var serverImage = peers.data.image
+var clientImage = serverImage
+
+var rotationRefusal = rotationRefusalOf(suppliedSecrets, suppliedPassword)
+var rotation = empty(rotationRefusal)
+  ? {
+      key: 'password'
+      overlap: twoPasswords
+      pod: rotationPod(wantedImage, scripts.rotate, rotationEnv(env, replicas, twoPasswords), podSecurity)
+      restart: rotationRestarts
+    }
+  : { unsupported: rotationRefusal }
+
+resource secret 'core/Secret@v1' = {
+  metadata: {
+    name: name
+    labels: labels
+    annotations: {
+      'radapp.io/keep': empty(suppliedPassword) ? 'password,internalKey' : 'internalKey'
+      'radapp.io/rotation': string(rotation)
+    }
+  }
+  stringData: { internalKey: generatedKey, password: empty(suppliedPassword) ? generated : suppliedPassword }
+  dependsOn: [peers]
+}
+
+// AKS Automatic refuses two Services with equal selectors, so these select the same pods by different labels.
+var ports = [{ name: product.name, port: product.port, targetPort: product.port }]
+var primary = product.fixedPrimary ? { 'apps.kubernetes.io/pod-index': '0' } : {}
+var hasReadService = product.fixedPrimary && replicated
+
+resource service 'core/Service@v1' = {
+  metadata: { name: name, labels: labels }
+  spec: { selector: { ...selector, ...primary }, ports: ports }
+  dependsOn: [peers]
+}
+
+resource namedService 'core/Service@v1' = if (!empty(serviceName)) {
+  metadata: { name: serviceName, labels: labels }
+  spec: { selector: { ...labels, ...primary }, ports: ports }
+  dependsOn: [peers]
+}
+
+resource readService 'core/Service@v1' = if (hasReadService) {
+  metadata: { name: '${name}-read', labels: labels }
+  spec: { selector: selector, ports: ports }
+  dependsOn: [peers]
+}
+
+resource podsService 'core/Service@v1' = {
+  metadata: { name: '${name}-pods', labels: labels }
+  spec: {
+    clusterIP: 'None'
+    publishNotReadyAddresses: true
+    selector: { 'app.kubernetes.io/instance': name, 'app.kubernetes.io/name': product.name }
+    ports: ports
+  }
+  dependsOn: [peers]
+}
+
+var kept = keptContainer(earlierServer, updateScripts, settings)
+var peersEnv = peersVariables(name)
+var startEnv = [
+  ...peersEnv
+  ...(empty(settingRules) ? [] : [settingsVariable(name)])
+  ...((product.?sizesCache ?? false) ? [memoryVariable] : [])
+]
+var serverEnv = [...keptEnv(kept, env, earlierServer, earlierRecord), ...onlyKept(kept, 'env', startEnv), ...rolloutEnv]
+var podAnnotations = empty(suppliedPassword)
+  ? generatedVersion(secret.data, earlierRecord)
+  : suppliedVersion(secret.data)
+var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 'volumeMounts', [{ name: 'shm' }]))
+var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
+
+resource server 'apps/StatefulSet@v1' = {
+  metadata: { name: name, labels: productLabels }
+  spec: {
+    replicas: replicas
+    serviceName: '${name}-pods'
+    podManagementPolicy: 'Parallel' // After a full stop, members of a cluster wait for each other.
+    selector: { matchLabels: selector }
+    persistentVolumeClaimRetentionPolicy: {
+      whenDeleted: 'Delete'
+      whenScaled: product.fixedPrimary ? 'Delete' : 'Retain'
+    }
+    volumeClaimTemplates: empty(storage)
+      ? []
+      : [{ metadata: { name: 'data', namespace: namespace }, spec: claimSpec(storage, storageClass) }]
+    template: {
+      metadata: { labels: labels, annotations: podAnnotations }
+      spec: {
+        automountServiceAccountToken: false
+        enableServiceLinks: false
+        securityContext: podSecurity
+        topologySpreadConstraints: [
+          {
+            maxSkew: 1
+            topologyKey: 'kubernetes.io/hostname'
+            whenUnsatisfiable: 'ScheduleAnyway'
+            labelSelector: { matchLabels: selector }
+          }
+        ]
+        containers: [
+          {
+            name: product.name
+            image: serverImage
+            command: kept.?command ?? [product.shell, '-c', scripts.start]
+            workingDir: '/data'
+            env: serverEnv
+            ports: [{ name: product.name, containerPort: product.port }]
+            resources: empty(resources) ? { requests: { cpu: '50m', memory: memory } } : resources
+            startupProbe: {
+              exec: { command: ['sh', '-c', product.startedCommand] }
+              periodSeconds: 1
+              failureThreshold: 86400 // Copying the data to a new replica may take up to a day.
+            }
+            readinessProbe: keptProbe(kept, product.port, scripts.ready)
+            securityContext: containerSecurity
+            volumeMounts: [
+              { name: 'data', mountPath: '/data' }
+              ...(hasSharedMemory ? [{ name: 'shm', mountPath: '/dev/shm' }] : [])
+            ]
+          }
+        ]
+        volumes: [
+          ...(empty(storage) ? [{ name: 'data', emptyDir: {} }] : [])
+          ...(hasSharedMemory ? [{ name: 'shm', emptyDir: { medium: 'Memory' } }] : [])
+        ]
+      }
+    }
+  }
+}
+
+resource record 'core/ConfigMap@v1' = {
+  metadata: { name: '${name}-version', labels: labels, annotations: recordAnnotations(secret.data, earlierRecord) }
+  data: { image: serverImage }
+  dependsOn: [server]
+}
+
+// ---- Backups ----
+
+var hasBucket = !empty(backupBucket)
+
+// With a bucket, the claim holds a backup during its upload. Setting a bucket thus deletes no earlier backups.
+var hasOwnClaim = !empty(backupSchedule) && empty(backupClaim) && !empty(backupStorage)
+var claim = hasOwnClaim ? '${name}-backup' : backupClaim
+
+var backupProblems = [
+  ...(hasBucket ? bucketProblems(backupBucket, backupSecret, host) : [])
+  problemIf(
+    !empty(backupSchedule) && !hasBucket && empty(claim),
+    'The parameter backupSchedule needs backupBucket, backupClaim or backupStorage.'
+  )
+]
+var backupName = refuseOr(backupProblems, '${name}-backup')
+
+resource backupVolume 'core/PersistentVolumeClaim@v1' = if (hasOwnClaim) {
+  metadata: { name: backupName, labels: labels }
+  spec: claimSpec(backupStorage, storageClass)
+  dependsOn: [peers]
+}
+
+// radial backup builds its Jobs from this ConfigMap and the StatefulSet. Its backup Job equals that of the CronJob.
+resource backupSettings 'core/ConfigMap@v1' = {
+  metadata: { name: backupName, labels: productLabels }
+  data: {
+    server: name
+    image: clientImage
+    shell: product.shell
+    'backup.sh': scripts.backup
+    'identify.sh': scripts.identify
+    'restore.sh': scripts.restore
+    keep: string(backupKeep)
+    claim: claim
+    disk: backupDisk
+    bucket: backupBucket
+    bucketSecret: backupSecret
+    bucketImage: backupImage
+  }
+  dependsOn: [server, backupVolume]
+}
+
+var bucketEnv = hasBucket ? bucketVariables(backupBucket, backupSecret) : []
+var storeImage = hasBucket ? backupImage : clientImage
+var backupResources = {
+  requests: { cpu: '50m', memory: '64Mi', ...(empty(claim) ? { 'ephemeral-storage': backupDisk } : {}) }
+}
+var backupMounts = [{ name: 'backup', mountPath: '/backup', subPath: name }] // The subPath hides all other data in the claim.
+
+resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
+  metadata: { name: backupName, labels: labels }
+  spec: {
+    schedule: backupSchedule
+    timeZone: 'Etc/UTC'
+    concurrencyPolicy: 'Forbid'
+    jobTemplate: {
+      spec: {
+        backoffLimit: 2
+        activeDeadlineSeconds: 21600 // A backup that hangs must not block all later ones.
+        template: {
+          metadata: { labels: { 'app.kubernetes.io/instance': backupName } }
+          spec: {
+            restartPolicy: 'Never'
+            automountServiceAccountToken: false
+            enableServiceLinks: false
+            securityContext: podSecurity
+            initContainers: [
+              {
+                name: 'dump'
+                image: clientImage
+                command: jobCommand
+                args: ['dump', product.shell, scripts.backup, scripts.identify]
+                workingDir: '/backup'
+                env: [...originVariables(name, serverImage, context.resource.id), ...env]
+                resources: backupResources
+                securityContext: containerSecurity
+                volumeMounts: backupMounts
+              }
+            ]
+            containers: [
+              {
+                name: 'store'
+                image: storeImage
+                command: jobCommand
+                args: ['store']
+                workingDir: '/backup'
+                env: [
+                  { name: 'BACKUP_CLAIM', value: claim }
+                  { name: 'BACKUP_KEEP', value: string(backupKeep) }
+                  ...bucketEnv
+                ]
+                resources: backupResources
+                securityContext: containerSecurity
+                volumeMounts: backupMounts
+              }
+            ]
+            volumes: [backupVolumeOf(claim)]
+          }
+        }
+      }
+    }
+  }
+  dependsOn: [server, backupVolume]
+}
+
+// ---- The result ----
+
+// Containers read the secrets of Radius.* types from the Secret that properties.secrets.name names.
+var hasConnection = startsWith(context.resource.type, 'Radius.') && empty(suppliedSecrets)
+
+resource connection 'core/Secret@v1' = if (hasConnection) {
+  metadata: { name: '${name}-connection', labels: labels }
+  stringData: secrets
+  dependsOn: [server] // Clients must not get the values of a change that is refused.
+}
+
+output recipeWarning string = keptWarning(
+  hasInitSql(env) && keptEnv(kept, env, earlierServer, earlierRecord) != env,
+  replicated && empty(onlyKept(kept, 'env', peersEnv))
+)
+
+// Previews find the names of the values through union, but not through a spread.
+@secure()
+output result object = {
+  values: union(
+    { host: host, port: product.port },
+    values,
+    hasConnection ? { secrets: { name: '${name}-connection' } } : {},
+    hasReadService ? { readHost: '${name}-read.${namespace}.svc' } : {}
+  )
+  secrets: secrets
+}
