@@ -18,7 +18,10 @@ import (
 	"github.com/radial-project/radial/internal/core"
 )
 
-const cacheType = "Applications.Datastores/redisCaches"
+const (
+	cacheType = "Applications.Datastores/redisCaches"
+	nextImage = "registry.example.com/redis:next"
+)
 
 // preview provisions caches without volumes with the bundled recipe, 1,000 by default, and measures the preview of a new
 // image. It then rolls the image out and counts the objects that did not change as previewed.
@@ -55,20 +58,12 @@ func (b *bench) preview() error {
 	if err != nil {
 		return err
 	}
-	const image = "registry.example.com/redis:next"
-	start := time.Now()
-	resources, err := api.PreviewRecipe(b.ctx, environment, setup.CoreVersion, arm.RecipeWhatIf{
-		RecipeChange: arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: cacheType}, Parameters: map[string]any{"image": image}},
-	})
+	resources, err := b.previewImage(cs, api, environment, count)
 	if err != nil {
 		return err
 	}
-	b.add(result{Name: fmt.Sprintf("preview of a new image for %d Redis caches", count), Value: time.Since(start).Seconds(), Unit: "s"})
-	if len(resources) != count || slices.ContainsFunc(resources, func(r arm.ResourceForecast) bool { return r.Effect != arm.EffectUpdate }) {
-		return fmt.Errorf("the preview does not update all %d caches: %.500s", count, fmt.Sprint(resources))
-	}
 	err = b.radialWithin(20*time.Minute, "recipe", "rollout", "default", "--resource-type", cacheType, "-p",
-		"image="+image, "--stages=1,200")
+		"image="+nextImage, "--stages=1,200")
 	if err != nil {
 		return err
 	}
@@ -84,6 +79,32 @@ func (b *bench) preview() error {
 	after, err := b.objectVersions(cs)
 	b.add(result{Name: "objects that the rollout changed otherwise than previewed", Value: mispredicted(resources, before, after)}.atMost(0))
 	return err
+}
+
+// previewImage measures the preview of a new image for all caches of an environment.
+func (b *bench) previewImage(cs cluster, api *client.Client, environment core.ID, count int) ([]arm.ResourceForecast, error) {
+	before, err := b.usage(cs)
+	if err != nil {
+		return nil, err
+	}
+
+	start := time.Now()
+	resources, err := api.PreviewRecipe(b.ctx, environment, setup.CoreVersion, arm.RecipeWhatIf{
+		RecipeChange: arm.RecipeChange{RecipeRef: arm.RecipeRef{ResourceType: cacheType}, Parameters: map[string]any{"image": nextImage}},
+	})
+	if err != nil {
+		return nil, err
+	}
+	b.add(result{Name: fmt.Sprintf("preview of a new image for %d Redis caches", count), Value: time.Since(start).Seconds(), Unit: "s"})
+	if len(resources) != count || slices.ContainsFunc(resources, func(r arm.ResourceForecast) bool { return r.Effect != arm.EffectUpdate }) {
+		return nil, fmt.Errorf("the preview does not update all %d caches: %.500s", count, fmt.Sprint(resources))
+	}
+
+	after, err := b.usage(cs)
+	each := after.since(before, float64(count)).cpu
+	b.add(result{Name: "the server's CPU time to preview a cache", Value: each["radial-server"], Unit: "ms",
+		Baseline: each["devcluster kube-apiserver"], BaselineName: "the API server's"})
+	return resources, err
 }
 
 // mispredicted counts the objects that changed although the preview did not say so, or the reverse.
