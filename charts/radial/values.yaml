@@ -108,7 +108,8 @@ server:
   aggregation:
     enabled: false
   resources:
-    requests: {cpu: 100m, memory: 128Mi}
+    # auto is 128Mi, or 1Gi if Terraform is enabled and the limit is auto too.
+    requests: {cpu: 100m, memory: auto}
     # auto is 1Gi, plus 1Gi for each of terraform.concurrency if Terraform is enabled.
     limits: {memory: auto}
   podDisruptionBudget:
@@ -169,7 +170,8 @@ workers:
     required: true
   replicas: 2
   resources:
-    requests: {cpu: 100m, memory: 128Mi}
+    # auto is 128Mi, or 1Gi if Terraform is enabled and the limit is auto too.
+    requests: {cpu: 100m, memory: auto}
     # auto is 1Gi, plus 1Gi for each of terraform.concurrency if Terraform is enabled.
     limits: {memory: auto}
   podDisruptionBudget:
@@ -188,8 +190,8 @@ terraform:
   # Maximum number of concurrent runs per pod. They use the memory of the server's container.
   concurrency: 2
   # Size limit of the volume for downloaded providers and working directories. Providers are cached in half of it. The pods
-  # request this much ephemeral-storage, unless their resources name an amount.
-  cacheSize: 10Gi
+  # request this much ephemeral-storage, unless their resources name an amount. A node with a disk of 20 GiB has room for two.
+  cacheSize: 6Gi
   mirror:
     # Existing PersistentVolumeClaim with a filesystem mirror of providers, as `tofu providers mirror` writes it.
     existingClaim: ""

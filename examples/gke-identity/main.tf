@@ -23,6 +23,11 @@ locals {
   buckets   = "//storage.googleapis.com/projects/_/buckets/"
 }
 
+data "google_storage_bucket" "granted" {
+  for_each = toset([for grant in local.account.grants : grant.scope if startswith(grant.scope, local.buckets)])
+  name     = trimprefix(each.value, local.buckets)
+}
+
 resource "google_storage_bucket_iam_member" "grant" {
   for_each = { for grant in local.account.grants : "${grant.role} on ${grant.scope}" => grant }
 
@@ -34,6 +39,11 @@ resource "google_storage_bucket_iam_member" "grant" {
     precondition {
       condition     = startswith(each.value.scope, local.buckets)
       error_message = "This recipe grants roles only on buckets."
+    }
+    # Google Cloud would accept the binding, and refuse the pod's requests.
+    precondition {
+      condition     = try(data.google_storage_bucket.granted[each.value.scope].uniform_bucket_level_access, true)
+      error_message = "A pod can use ${each.value.scope} only with uniform bucket-level access: set uniform_bucket_level_access = true."
     }
   }
 }

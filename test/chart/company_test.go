@@ -4,7 +4,9 @@ package chart
 
 import (
 	"fmt"
+	"net/netip"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -101,8 +103,8 @@ func TestDiskOfTerraformIsRequestedUnlessAnAmountIsSet(t *testing.T) {
 	t.Parallel()
 	for values, want := range map[string]string{
 		``:                             "0",
-		`{terraform: {enabled: true}}`: "10Gi", // GKE Autopilot allows no more.
-		`{terraform: {enabled: true, cacheSize: 6Gi}, server: {resources: {requests: null}}}`:     "6Gi",
+		`{terraform: {enabled: true}}`: "6Gi", // A default node of EKS has room for two servers, as a rollout needs.
+		`{terraform: {enabled: true, cacheSize: 8Gi}, server: {resources: {requests: null}}}`:     "8Gi",
 		`{terraform: {enabled: true}, server: {resources: {requests: {ephemeral-storage: 1Gi}}}}`: "1Gi",
 		`{terraform: {enabled: true}, server: {resources: {limits: {ephemeral-storage: 5Gi}}}}`:   "0",
 	} {
@@ -110,6 +112,42 @@ func TestDiskOfTerraformIsRequestedUnlessAnAmountIsSet(t *testing.T) {
 		if got := requests.StorageEphemeral().String(); got != want {
 			t.Errorf("%s: the request is %s, want %s", values, got, want)
 		}
+	}
+}
+
+func TestMemoryOfATerraformRunIsRequestedUnlessAnAmountIsSet(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]string{
+		``:                             "128Mi",
+		`{terraform: {enabled: true}}`: "1Gi",
+		`{terraform: {enabled: true}, server: {resources: {requests: {memory: 200Mi}}}}`: "200Mi",
+		`{terraform: {enabled: true}, server: {resources: {limits: {memory: 900Mi}}}}`:   "128Mi",
+	} {
+		requests := renderedPod(t, render(t, "radial", values), "radial-server").Spec.Containers[0].Resources.Requests
+		if got := requests.Memory().String(); got != want {
+			t.Errorf("%s: the request is %s, want %s", values, got, want)
+		}
+	}
+}
+
+func TestNetworkAgentOfEKSCanStoreTheExceptionsForMetadata(t *testing.T) {
+	t.Parallel()
+	out, message, err := helm(t.Context(), t, "template", "radial", chartDir, "--set", "networkPolicy.blockMetadata=true",
+		"--kube-version", "1.34.0", "--show-only", "templates/network.yaml")
+	if err != nil {
+		t.Fatal(err, message)
+	}
+
+	blocksGoogle := false
+	for _, text := range regexp.MustCompile(`[0-9a-f.:]+/\d+`).FindAllString(out, -1) {
+		prefix := netip.MustParsePrefix(text)
+		if prefix.Bits() > 32 {
+			t.Errorf("the exception %s has more than 32 bits", prefix)
+		}
+		blocksGoogle = blocksGoogle || (prefix.Bits() > 0 && prefix.Contains(netip.MustParseAddr("fd20:ce::254")))
+	}
+	if !blocksGoogle {
+		t.Error("the metadata service of Google Cloud is not blocked for IPv6")
 	}
 }
 

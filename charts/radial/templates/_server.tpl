@@ -67,12 +67,17 @@
 {{- end -}}
 
 {{- /*
-radial.serverResources renders the resources of a server container, with the memory limit "auto" replaced. It requests the disk of
-Terraform's volume unless the values name an amount, because GKE Autopilot evicts a pod that uses more than it has requested.
+radial.serverResources renders the resources of a server container, with the memory "auto" replaced. With Terraform, it requests the
+memory of one run, unless a limit of the user's may be lower. It requests the disk of Terraform's volume unless the values name an amount,
+because GKE Autopilot evicts a pod that uses more than it has requested.
 */ -}}
 {{- define "radial.serverResources" -}}
 {{- $resources := deepCopy (.resources | default dict) -}}
-{{- if eq (toString ($resources.limits).memory) "auto" -}}
+{{- $autoLimit := eq (toString ($resources.limits).memory) "auto" -}}
+{{- if eq (toString ($resources.requests).memory) "auto" -}}
+{{- $_ := set $resources.requests "memory" (and $autoLimit (.root.Values.terraform).enabled | empty | ternary "128Mi" "1Gi") -}}
+{{- end -}}
+{{- if $autoLimit -}}
 {{- $_ := set $resources.limits "memory" (print (include "radial.neededMemory" .root) "Mi") -}}
 {{- end -}}
 {{- $requests := $resources.requests | default dict -}}
