@@ -160,6 +160,9 @@ func (c *Cluster) await(ctx context.Context, job *batchv1.Job, p *progress) (res
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
+	if outlived, ok := errors.AsType[outlivedError](err); ok {
+		return &outlived.result, nil
+	}
 	return result, err
 }
 
@@ -201,8 +204,8 @@ func podsOf(job *batchv1.Job) metav1.ListOptions {
 	return metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + string(job.UID)}
 }
 
-// watchStart returns an error when a container of the Job cannot start, which Kubernetes would retry forever. Until then, it
-// passes each state of the Job's pod to seen.
+// watchStart returns an error when a container of the Job cannot start, which Kubernetes would retry forever, or when only a
+// sidecar remains. Until then, it passes each state of the Job's pod to seen.
 func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(pod *corev1.Pod, gone bool)) error {
 	slow := time.AfterFunc(patience, func() {
 		c.term.PrintLine(fmt.Sprintf("Waiting: the pod has not started; see kubectl describe -n %[1]s job/%[2]s, "+
@@ -221,11 +224,12 @@ func (c *Cluster) watchStart(ctx context.Context, job *batchv1.Job, seen func(po
 					return fmt.Errorf("%w: %s", errCannotStart, cmp.Or(waiting.Message, waiting.Reason))
 				}
 			}
-			seen(pod, gone)
-			return nil
+			outlived := checkOutlived(job, pod)
+			seen(pod, gone || errors.As(outlived, new(outlivedError)))
+			return outlived
 		},
 		Failed: func(f listwatch.Failure) error {
-			if errors.Is(f.Err, errCannotStart) {
+			if errors.Is(f.Err, errCannotStart) || errors.As(f.Err, new(outlivedError)) {
 				return f.Err
 			}
 			return nil
@@ -254,12 +258,16 @@ func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, p *progress) (
 		if ended == nil || !complete && ended.ExitCode == 0 {
 			continue
 		}
+		if complete && !isStep(job, status.Name) {
+			continue
+		}
 		text, err := pods.GetLogs(pod.Name, &corev1.PodLogOptions{Container: status.Name}).DoRaw(ctx)
 		if err != nil {
 			return "", err
 		}
 		if log = string(text); !complete {
-			return fmt.Sprintf("%s\nThe step %s ended with code %d (%s).", lastMessages(log), status.Name, ended.ExitCode, ended.Reason), nil
+			return fmt.Sprintf("%s\nThe step %s ended with code %d (%s).%s",
+				lastMessages(log), status.Name, ended.ExitCode, ended.Reason, sidecarAdvice(job, &pod, status.Name)), nil
 		}
 		for line := range strings.Lines(log) {
 			p.showNote(line)

@@ -143,9 +143,8 @@ func (c *Cluster) watchProgress(ctx context.Context, job *batchv1.Job, p *progre
 
 // runningStep returns the name of the Job's container that is running, or "". It ignores the sidecars that a webhook has added.
 func runningStep(job *batchv1.Job, pod *corev1.Pod) string {
-	steps := slices.Concat(job.Spec.Template.Spec.InitContainers, job.Spec.Template.Spec.Containers)
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		if status.State.Running != nil && slices.ContainsFunc(steps, func(c corev1.Container) bool { return c.Name == status.Name }) {
+		if status.State.Running != nil && isStep(job, status.Name) {
 			return status.Name
 		}
 	}
