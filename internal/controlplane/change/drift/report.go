@@ -154,6 +154,22 @@ func storedReport(r core.Resource, state baseline.State) arm.DriftReport {
 	return report
 }
 
+// withReadableValues returns a report with the values of only those objects that a caller may read. mayRead answers for all objects of a
+// report, which usually takes one question.
+func withReadableValues(r arm.DriftReport, mayRead func(arm.DriftReport) bool) arm.DriftReport {
+	if mayRead(r) {
+		return r
+	}
+
+	limited := WithoutValues(r)
+	for i, o := range r.Objects {
+		if len(r.Objects) > 1 && mayRead(arm.DriftReport{Objects: []arm.DriftedObject{o}}) {
+			limited.Objects[i] = o
+		}
+	}
+	return limited
+}
+
 // WithoutValues returns a report for a caller who may not see the content of objects.
 func WithoutValues(r arm.DriftReport) arm.DriftReport {
 	r.Objects = slices.Clone(r.Objects)

@@ -51,10 +51,10 @@ func (s API) driftShower(ctx context.Context) func(core.ID, wire.DriftReport) (w
 		if !reads(id) {
 			return wire.DriftReport{}, false
 		}
-		if !inspects(id) || !rights.MayReadValues(ctx, id, r) {
-			r = WithoutValues(r)
+		if !inspects(id) {
+			return WithoutValues(r), true
 		}
-		return r, true
+		return withReadableValues(r, func(part wire.DriftReport) bool { return rights.MayReadValues(ctx, id, part) }), true
 	}
 }
 
