@@ -17,6 +17,7 @@ var knowsProducts = []string{
 	"internal/product",                       // the table
 	"internal/cli/dbclient",                  // the client programs of each protocol
 	"internal/core/cloudnativepg",            // one operator
+	"internal/core/connection/settings.go",   // the schemes of URLs
 	"internal/engine/recipe/shareddb",        // the driver of one recipe
 	"internal/store",                         // Radial's own database
 	"internal/core/address",                  // the words of other people's applications
