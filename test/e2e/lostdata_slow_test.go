@@ -93,7 +93,12 @@ func (s lossSite) keepRunningClients() {
 	s.awaitBackups(radapp.ReasonBackupPending)
 	s.recordBackup()
 	s.awaitReady("deployment/web")
-	s.mustSay("why recipe/db", "radial backup restore --all -e running")
+	for _, command := range []string{"why recipe/db", "show recipe/db"} {
+		s.mustSay(command, "radial backup restore --all -e running")
+	}
+	if listed := s.radial("recovery", "abandoned"); !strings.Contains(listed, "its clients wait") {
+		s.Errorf("the list does not show the hold:\n%s", listed)
+	}
 
 	s.kubectl("set", "image", "deployment/web", "web=example.test/next")
 	s.apply(`{apiVersion: batch/v1, kind: Job, metadata: {name: migrate,

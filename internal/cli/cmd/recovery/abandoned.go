@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -45,6 +46,9 @@ A move stays in the list until it is undone or acknowledged.`,
 				return err
 			}
 
+			if hold := client.HoldAmong(all); hold.Held && !f.Term.PrintsData() {
+				f.Term.PrintLine("Clients wait until you run radial backup restore --all -e " + ui.NameFromID(hold.Environment) + ".")
+			}
 			if len(all) > 0 && !f.Term.PrintsData() {
 				f.Term.PrintLine("radial why RESOURCE names the way back. Accept a move with radial recovery acknowledge MOVE.")
 			}
@@ -58,6 +62,9 @@ A move stays in the list until it is undone or acknowledged.`,
 // summaryOf returns the sentence of a move's message that precedes the advice.
 func summaryOf(a arm.Abandonment) string {
 	summary, _, _ := strings.Cut(a.Message, ". ")
+	if a.Held {
+		summary += "; its clients wait"
+	}
 	return summary
 }
 

@@ -18,6 +18,8 @@ func (s *summary) addBackups(ctx context.Context, api *client.Client, r *arm.Res
 		return err
 	}
 
+	s.AwaitedRestore = client.HoldAmong(client.AbandonedBy(r)).Message
+
 	// A database without any backups has no status, which is worth saying too.
 	status, parts := arm.BackupStatusOf(r), backupstate.Find(backupstate.OutputsOf(r))
 	if status != (arm.BackupStatus{}) || (len(parts.IDs()) > 0 && !parts.IsScheduled()) {
@@ -46,6 +48,13 @@ func (s summary) backupTimes() (backup, proof string) {
 		backup += " (no schedule)"
 	}
 	return backup, proof
+}
+
+func (s summary) restoreText() string {
+	if s.AwaitedRestore == "" {
+		return ""
+	}
+	return "\nWarning: " + s.AwaitedRestore + "\n"
 }
 
 func (s summary) backupsText() string {

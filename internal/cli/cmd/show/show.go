@@ -45,7 +45,9 @@ type summary struct {
 	// Backups is set for a database, and MemberBackups for an application or an environment.
 	Backups       *arm.BackupStatus     `json:"backups,omitempty"`
 	MemberBackups []arm.ResourceBackups `json:"memberBackups,omitempty"`
-	Database      *database             `json:"database,omitempty"`
+	// AwaitedRestore says how a database whose clients wait gets its lost data back.
+	AwaitedRestore string    `json:"awaitedRestore,omitempty"`
+	Database       *database `json:"database,omitempty"`
 	// Databases is set for an application, and Revisions for an adopted Deployment.
 	Databases []memberDatabase `json:"databases,omitempty"`
 	Revisions []arm.Revision   `json:"revisions,omitempty"`
@@ -219,7 +221,7 @@ func (s summary) text(wide bool) string {
 	)
 	brief := s.isOverview && !wide
 	fields = slices.Concat(fields, s.overviewFields(), s.contentFields(), s.databaseFields(), s.clientFields())
-	return ui.Fields(fields...) + s.backupsText() + s.tablesText(brief) + s.revisionsText() + s.gapsText() +
+	return ui.Fields(fields...) + s.restoreText() + s.backupsText() + s.tablesText(brief) + s.revisionsText() + s.gapsText() +
 		bullets("Not registered yet", s.Pending) + bullets("Not checked", s.Skipped)
 }
 
