@@ -69,6 +69,11 @@ var versionCases = map[string][]versionCase{
 		{"redis:7", "redis:7.4.1", false},
 		{"redis:6.2", "redis:8", false},
 		{"redis:8", "redis:8.2", false},
+		{"redis:7.4-bookworm", "valkey:8.1", true},
+		{"redis:7", "docker.io/valkey/valkey", true},
+		{"redis:latest", "valkey/valkey:9.1", true},
+		{"redis:7.2", "valkey:8.1", false},
+		{"redis.test:5000/valkey:8.1", "valkey:9.1", false},
 	},
 	"rabbitmq": {
 		{"rabbitmq:4.2", "rabbitmq:4.1", true},

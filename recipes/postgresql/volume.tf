@@ -70,6 +70,10 @@ resource "kubernetes_config_map_v1" "record" {
   data = { image = local.image }
   lifecycle {
     precondition {
+      condition     = try(local.opened.problem, "") == ""
+      error_message = try(local.opened.problem, "")
+    }
+    precondition {
       condition = (
         local.versions.writer == 0 || local.version == 0 ||
         local.opened.oldest <= local.versions.writer && local.versions.writer <= try(local.opened.newest, local.series * 100 + 99) ||

@@ -21,7 +21,7 @@ import { claimSpec, containerSecurity, memoryVariable, peersVariables, podSecuri
 import { Product } from '../shared/product.bicep'
 import { Rules, settingProblems, settingWords } from '../shared/settings.bicep'
 import { isQuantity, problemIf, refuseOr } from '../shared/text.bicep'
-import { Compatibility, imageProblem, lastPatchOf, versionOf } from '../shared/versions.bicep'
+import { Compatibility, imageProblem, isNamed, lastPatchOf, versionOf } from '../shared/versions.bicep'
 
 extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kubeConfig: '' } as kubernetes
 
@@ -118,7 +118,6 @@ var productEnv = {}
 var officialImage = 'docker.io/library/redis:7.4'
 var wantedImage = empty(image) ? '${officialImage}-bookworm' : image
 var numbering = { firstMajor: 5, lastMinor: { '5': 0, '6': 2, '7': 4 } }
-var volumeProblem = imageProblem(wantedImage, writer, compatibility)
 var compatibility Compatibility = {
   numbering: numbering
   oldest: 0
@@ -126,6 +125,12 @@ var compatibility Compatibility = {
   rule: 'Redis cannot read the files of a newer version'
   alpineProblem: 'The Alpine images of Redis have no bash, which this recipe needs: set image to a Debian variant.'
 }
+
+// The files of Valkey and Redis differ since Redis 7.4. An image of Redis without a version is the newest.
+var writtenBeforeFork = versionOf(writer, numbering) > 0 && versionOf(writer, numbering) < 70400
+var volumeProblem = isNamed(wantedImage, 'valkey') && isNamed(writer, 'redis') && !writtenBeforeFork
+  ? 'Valkey cannot open the volumes of the existing StatefulSet, which ${writer} wrote: it reads only the files of Redis up to 7.2. Keep the present image, or create a new resource with the recipe builtin:valkey, and move the data with `radial resource copy`.'
+  : imageProblem(wantedImage, writer, compatibility)
 
 var settingRules Rules = {
   maxclients: { kind: 'count', min: 20, max: 100000 }

@@ -53,5 +53,16 @@ locals {
     pin            = "-bookworm"
     alpine_problem = "The Alpine images of Redis have no bash, which this recipe needs: set image to a Debian variant."
   }
-  opened = { oldest = 0, rule = "Redis cannot read the files of a newer version" }
+  opened = {
+    oldest = 0
+    rule   = "Redis cannot read the files of a newer version"
+    problem = !local.moves_to_valkey || local.written_before_fork ? "" : join(" ", [
+      "Valkey cannot open the volumes of the existing StatefulSet, which ${local.writer} wrote: it reads only the files of Redis up to 7.2.",
+      "Keep the present image, or create a new resource with the recipe builtin:valkey, and move the data with `radial resource copy`.",
+    ])
+  }
+
+  # The files of Valkey and Redis differ since Redis 7.4. An image of Redis without a version is the newest.
+  moves_to_valkey     = can(regex("(^|/)[^/:]*valkey[^/]*$", local.image)) && can(regex("(^|/)[^/:]*redis[^/]*$", local.writer))
+  written_before_fork = local.versions.writer > 0 && local.versions.writer < 70400
 }
