@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/internal/cli"
+	"github.com/radial-project/radial/internal/cli/scaffold"
 )
 
 // radial runs a command that needs no server, and checks its exit code and output.
@@ -54,6 +55,23 @@ func TestInitWritesAWorkingTypeAndOverwritesNothing(t *testing.T) {
 		"terraform or helm":      {"Acme.Messaging/topics", "--template-kind", "pulumi"},
 	} {
 		e.radial(2, want, append([]string{"resource-type", "init", "--folder", t.TempDir()}, args...)...)
+	}
+}
+
+func TestInitCopiesABundledRecipeThatPassesItsTests(t *testing.T) {
+	for _, name := range scaffold.BundledNames() {
+		e := newScaffoldFolder(t)
+		e.radial(0, "rollout default --resource-type Radius.", "resource-type", "init", "--from", name, "--folder", e.dir)
+		e.radial(0, "", "bicep", "lint", "--strict", filepath.Join(e.dir, "main.bicep"))
+		e.run(0, "failed: 0")
+	}
+
+	for want, args := range map[string][]string{
+		"use one of mongodb, mysql": {"--from", "containers"},
+		"omit the type":             {"--from", "builtin:redis", "Acme.Data/caches"},
+		"omit --template-kind":      {"--from", "redis", "--template-kind", "terraform"},
+	} {
+		newScaffoldFolder(t).radial(2, want, append([]string{"resource-type", "init", "--folder", t.TempDir()}, args...)...)
 	}
 }
 

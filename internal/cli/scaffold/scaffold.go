@@ -1,5 +1,5 @@
 // Package scaffold produces the files of a new resource type: its manifest, a recipe and a test. They are either a plain
-// starting point or derived from a CustomResourceDefinition.
+// starting point or derived from a CustomResourceDefinition. It also copies a bundled recipe.
 package scaffold
 
 import (

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/input"
 	"github.com/radial-project/radial/internal/cli/scaffold"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/recipes"
 )
 
 // scaffoldFlags are the flags of the commands that write the files of a type.
@@ -46,6 +48,44 @@ func (s *scaffoldFlags) options(resourceType string) (scaffold.Options, error) {
 func (s *scaffoldFlags) write(f *cmdutil.Factory, o scaffold.Options, files scaffold.Scaffold) error {
 	_, name, _ := strings.Cut(o.Type, "/")
 	dir := cmp.Or(s.folder, name)
+	path := func(name string) string { return shellWord(filepath.Join(dir, name)) }
+	return writeFiles(f, dir, files, fmt.Sprintf("Edit the recipe, and then offer the type:\n  radial recipe test %s\n"+
+		"  radial resource-type create -f %s\n  radial recipe register default --resource-type %s --template-path %s\n"+
+		"Outside developer mode, add --publish HOST/REPOSITORY:TAG to the last command.\n",
+		path(""), path(scaffold.ManifestFile), o.Type, path(o.Recipe())))
+}
+
+// copyBundled copies a bundled recipe, and prints the commands that put the copy in its place. resourceType may be empty.
+func (s *scaffoldFlags) copyBundled(f *cmdutil.Factory, name, resourceType string) error {
+	if s.kind != "bicep" {
+		return exit.Usagef("--from copies a recipe in Bicep: omit --template-kind")
+	}
+	files, err := scaffold.FromBundled(name)
+	if err != nil {
+		return exit.Usagef("%w", err)
+	}
+
+	var types []string
+	for _, r := range slices.Concat(recipes.Local(), recipes.Optional()) {
+		if r.Dir == name {
+			types = append(types, r.Type)
+		}
+	}
+	if resourceType != "" && !slices.ContainsFunc(types, func(t string) bool { return strings.EqualFold(t, resourceType) }) {
+		return exit.Usagef("a copy of %s provisions %s: omit the type", name, strings.Join(types, " or "))
+	}
+
+	dir := cmp.Or(s.folder, name)
+	current := types[max(0, slices.IndexFunc(types, func(t string) bool { return strings.HasPrefix(t, "Radius.") }))]
+	return writeFiles(f, dir, files, fmt.Sprintf("Edit %[2]s, and then put it in the place of the registered recipe:\n"+
+		"  radial recipe test %[1]s\n  radial recipe publish --file %[2]s --target HOST/REPOSITORY:TAG\n"+
+		"  radial recipe rollout default --resource-type %[3]s --template-path HOST/REPOSITORY:TAG\n"+
+		"In developer mode, you can roll out the file itself. See docs/guides/adapt-a-recipe.md.\n",
+		shellWord(dir), shellWord(filepath.Join(dir, recipes.SourceFile)), cmp.Or(resourceType, current)))
+}
+
+// writeFiles creates the files, and prints them with the next steps.
+func writeFiles(f *cmdutil.Factory, dir string, files scaffold.Scaffold, next string) error {
 	written, err := files.Write(dir)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w, so nothing was written: choose another directory with --folder", err)
@@ -57,12 +97,7 @@ func (s *scaffoldFlags) write(f *cmdutil.Factory, o scaffold.Options, files scaf
 	for _, note := range files.Notes {
 		text += "Note: " + note + "\n"
 	}
-	path := func(name string) string { return shellWord(filepath.Join(dir, name)) }
-	text += fmt.Sprintf("\nEdit the recipe, and then offer the type:\n  radial recipe test %s\n  radial resource-type create -f %s\n"+
-		"  radial recipe register default --resource-type %s --template-path %s\n"+
-		"Outside developer mode, add --publish HOST/REPOSITORY:TAG to the last command.\n",
-		path(""), path(scaffold.ManifestFile), o.Type, path(o.Recipe()))
-	return f.Term.Show(ui.View{Data: map[string]any{"files": written, "notes": ui.OrEmpty(files.Notes)}, Text: text})
+	return f.Term.Show(ui.View{Data: map[string]any{"files": written, "notes": ui.OrEmpty(files.Notes)}, Text: text + "\n" + next})
 }
 
 // shellWord returns a path as one argument of a command.
@@ -79,14 +114,29 @@ func shellWord(path string) string {
 func typeInit(f *cmdutil.Factory) *cobra.Command {
 	var flags scaffoldFlags
 	var declared []string
+	var from string
 	c := &cobra.Command{
-		Use: "init NAMESPACE/TYPE", Short: "Write a new type with a recipe and a test", Args: cobra.ExactArgs(1),
+		Use: "init NAMESPACE/TYPE", Short: "Write a new type with a recipe and a test, or copy a bundled recipe",
+		Args: func(c *cobra.Command, args []string) error {
+			if from != "" && len(args) == 0 {
+				return nil
+			}
+			return cobra.ExactArgs(1)(c, args)
+		},
 		Long: `Write the manifest of a new type, a recipe and a test into a folder. They work as they are: the recipe
 stores the properties in a ConfigMap and generates a token. No file is overwritten, and no server is
-needed.`,
+needed.
+
+With --from, write a copy of a bundled recipe with its test instead. The copy provisions the same type,
+so you can omit that.`,
 		Example: `  radial resource-type init Acme.Messaging/topics --property retentionDays=7 --property owner
-  radial resource-type init Acme.Storage/buckets --template-kind terraform`,
+  radial resource-type init Acme.Storage/buckets --template-kind terraform
+  radial resource-type init --from redis --folder acme-cache`,
 		RunE: func(_ *cobra.Command, args []string) error {
+			if from != "" {
+				return flags.copyBundled(f, strings.TrimPrefix(from, recipes.BuiltinPrefix), cmp.Or(args...))
+			}
+
 			o, err := flags.options(args[0])
 			if err != nil {
 				return err
@@ -113,6 +163,9 @@ needed.`,
 	c.Flags().StringArrayVar(&declared, "property", []string{"size=small"},
 		"a property as name=default, or a required string as name (may be repeated)")
 	f.CompleteFlag(c, "property", nil)
+	c.Flags().StringVar(&from, "from", "", "copy the bundled recipe with this `name`, such as redis or postgresql")
+	f.CompleteFlag(c, "from", cmdutil.OneOf(scaffold.BundledNames()...))
+	c.MarkFlagsMutuallyExclusive("from", "property")
 	return c
 }
 
