@@ -44,8 +44,11 @@ func TestRunningServersRotateTheirPasswords(t *testing.T) {
 			var secret corev1.Secret
 			r.c.Get("Secret", r.Recipe.Name, &secret)
 			d, err := rotate.DeclarationOf(&secret)
-			if err != nil || d.Overlap != (dir == "redis" || dir == "valkey" || dir == "mysql") {
-				t.Fatalf("got the declaration %+v and %v", d, err)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if d.Overlap != (dir == "redis" || dir == "valkey" || dir == "mysql") {
+				t.Fatalf("got the declaration %+v", d)
 			}
 			previous, next := secret.Data["password"], []byte("TheNextPassword")
 
