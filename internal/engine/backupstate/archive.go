@@ -84,10 +84,16 @@ func (c *cluster) destination() (store, folder string) {
 	return "", ""
 }
 
-// lastBackupIs looks at the reason of the condition LastBackupSucceeded, whose status is also false while a backup runs.
-func (c *cluster) lastBackupIs(reason string) bool {
-	condition := meta.FindStatusCondition(c.Status.Conditions, "LastBackupSucceeded")
-	return condition != nil && condition.Reason == reason
+// lastBackupCondition is false after a failure, but also while a backup runs.
+const lastBackupCondition = "LastBackupSucceeded"
+
+func (c *cluster) isBackingUp() bool {
+	condition := meta.FindStatusCondition(c.Status.Conditions, lastBackupCondition)
+	return condition != nil && condition.Reason == "BackupStarted"
+}
+
+func (c *cluster) hasFailedBackup() bool {
+	return meta.IsStatusConditionFalse(c.Status.Conditions, lastBackupCondition) && !c.isBackingUp()
 }
 
 // judgeArchive decides the status of a database of CloudNativePG. Only the backups in its present folder count, because its log
@@ -118,7 +124,7 @@ func (d *decision) judgeArchive(p Parts, a Archive, previous arm.BackupStatus) {
 		d.report(radapp.ReasonArchivingFailed, "archiving the write-ahead log fails, so no backup has the newest changes, and the disk fills",
 			"check the bucket and its Secret, and read the condition ContinuousArchiving: "+kubectl("describe", p.Cluster))
 	}
-	if a.Cluster.lastBackupIs("LastBackupFailed") || window.LastFailure.After(window.LastSuccess.Time) {
+	if a.Cluster.hasFailedBackup() || window.LastFailure.After(window.LastSuccess.Time) {
 		d.report(backingUp.failed, "the last backup has failed",
 			"read the error: kubectl -n "+a.Cluster.Namespace+" get backups.postgresql.cnpg.io; then run radial backup create")
 	}
@@ -142,7 +148,7 @@ func (d *decision) judgeScheduledBackup(p Parts, a Archive) {
 	default:
 		d.judgeTimetable(backingUp, timetable{
 			id: p.ScheduledBackup, parser: operatorParser, schedule: s.Spec.Schedule,
-			since: cmp.Or(d.status.LastBackup, s.CreationTimestamp.Time), running: a.Cluster.lastBackupIs("BackupStarted"),
+			since: cmp.Or(d.status.LastBackup, s.CreationTimestamp.Time), running: a.Cluster.isBackingUp(),
 		})
 	}
 }

@@ -198,7 +198,12 @@ func TestArchivesOfCloudNativePG(t *testing.T) {
 	failed := clusterWith("type: LastBackupSucceeded, reason: LastBackupFailed")
 
 	const cluster = "postgresql.cnpg.io/Cluster/pg"
-	check(t, cluster, []scenario{{"without an archive", manifests{plain}, "9T00:00", "", ""}})
+	const failedElsewhere = `{kind: Cluster, metadata: {name: pg},
+  status: {conditions: [{type: LastBackupSucceeded, status: "False", reason: Failing, message: hunter2}]}}`
+	check(t, cluster, []scenario{
+		{"without an archive", manifests{plain}, "9T00:00", "", ""},
+		{"with backups that somebody else has configured", manifests{failedElsewhere}, "9T00:00", "BackupFailed", ""},
+	})
 	check(t, cluster+" postgresql.cnpg.io/ScheduledBackup/pg barmancloud.cnpg.io/ObjectStore/pg", []scenario{
 		{"current", manifests{idle, store, schedule}, "3T03:30", "", "2T03:05"},
 		{"running", manifests{busy, store, schedule}, "3T05:00", "", "2T03:05"},
