@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 // history returns the manifests of daily backups from 1 February 2026 on. Each step has a digit for the data, and k or z as in a lineage.
@@ -99,5 +100,41 @@ func TestARecoveredDatabaseHasItsData(t *testing.T) {
 	}
 	if f.Result != HasData {
 		t.Errorf("got %v, want %s", f, HasData)
+	}
+}
+
+func TestTheNextRecoveryOfAnArchiveFollowsTheRecoveredFolder(t *testing.T) {
+	day := func(n int) time.Time { return time.Date(2026, 5, n, 3, 0, 0, 0, time.UTC) }
+	// A step is one day. "a" is a base backup of the folder a, and "a>b" recovers the last one of a into b.
+	for steps, want := range map[string]string{
+		"a a b a>b b":         "b",
+		"a a>b b b>c c":       "c",
+		"a b a>b":             "several earlier folders",
+		"a b":                 "several earlier folders",
+		"a a>b a b":           "several earlier folders",
+		"a a>b b a>c c":       "several earlier folders",
+		"a a>b b b>c b c c c": "several earlier folders",
+	} {
+		var all []BaseBackup
+		var log string
+		last := map[string]int{}
+		for i, step := range strings.Fields(steps) {
+			if from, to, ok := strings.Cut(step, ">"); ok {
+				log += ancestryRecord(dataOf(to), day(i+1), Server{lostData: true}.ancestryAfter(all[last[from]].asDump())) + "\n"
+				continue
+			}
+			last[step] = len(all)
+			all = append(all, BaseBackup{Backup{Server: step, Time: day(i + 1), Origin: Origin{Data: dataOf(step)}}})
+			addAncestries(all, log)
+		}
+
+		f, err := archiveState{Origin: Origin{Data: "new", Empty: true}, folder: "new"}.plan(all, RecoveryPoint{})
+		if err == nil {
+			if f.Backup.Server != want {
+				t.Errorf("%s: got the folder %s, want %s", steps, f.Backup.Server, want)
+			}
+		} else if len(want) == 1 || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", steps, err, want)
+		}
 	}
 }

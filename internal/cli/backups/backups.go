@@ -40,7 +40,11 @@ func (b Backup) Path() string { return b.Server + "/" + b.Name }
 // Argument implements [ui.Named].
 func (b Backup) Argument() string { return b.Path() }
 
-const serverPattern = `[a-z0-9][a-z0-9-]*`
+const (
+	serverPattern = `[a-z0-9][a-z0-9-]*`
+	// nameLayout is that of the time with which the name of a backup begins.
+	nameLayout = "2006-01-02T15-04-05Z"
+)
 
 var (
 	serverName = lazyregexp.New(`^` + serverPattern + `$`)
@@ -90,7 +94,7 @@ func parseName(name string) (Backup, bool) {
 	}
 
 	b := Backup{Name: name, Manual: strings.HasSuffix(name, "manual"), Origin: parseOrigin(m[2])}
-	b.Time, _ = time.Parse("2006-01-02T15-04-05Z", m[1]) // A folder with an impossible time sorts first.
+	b.Time, _ = time.Parse(nameLayout, m[1]) // A folder with an impossible time sorts first.
 	return b, true
 }
 

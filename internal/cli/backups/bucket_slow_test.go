@@ -53,3 +53,29 @@ func TestBackupsReachBucketsWithKMSAndGoogles(t *testing.T) {
 		t.Errorf("the bucket has %q, want a complete backup: %v: %s", stored, err, out)
 	}
 }
+
+func TestTheListOfAnArchiveHasTheRecordedAncestry(t *testing.T) {
+	rclone, err := proctest.FindProgram("databases/rclone")
+	if err != nil {
+		t.Skip("databases/rclone is not installed: run `make slow-programs`, which needs micromamba")
+	}
+	const folder, ancestry = "g.db.shop.app.17.new", "2026-05-01T03-00-00Z-0-11111111k"
+	const baseBackup = `mkdir "$bucket/$FOLDER/base" "$bucket/$FOLDER/base/20260503T030000" && cd "$bucket/$FOLDER/base/"* &&
+		printf 'status=DONE\nend_time=2026-05-03 03:00:00+00:00\nsystemid=2\n' >backup.info`
+	env := []string{
+		"HOSTNAME=job", "HOME=" + t.TempDir(), "PATH=" + rclone + "/bin:" + os.Getenv("PATH"), "bucket=" + t.TempDir(), "FOLDER=" + folder,
+		"ANCESTRY=" + ancestryRecord(dataOf("2"), time.Date(2026, 5, 2, 0, 0, 0, 0, time.UTC), ancestry),
+	}
+
+	var out []byte
+	for _, script := range []string{writeAncestry, baseBackup, listFolders} {
+		job := exec.Command("sh", "-c", recipes.JobScript, "job", "eval", script)
+		job.Dir, job.Env = t.TempDir(), env
+		if out, err = job.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	if all := parseBaseBackups(string(out)); len(all) != 1 || all[0].Ancestors != ancestry {
+		t.Errorf("got %v, want one base backup with the ancestry:\n%s", all, out)
+	}
+}

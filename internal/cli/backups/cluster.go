@@ -188,12 +188,12 @@ func (c *Cluster) Create(ctx context.Context, s Server, to Location) (Backup, er
 
 // List returns the backups of a server, or all backups if server is empty, from the oldest to the newest.
 func (c *Cluster) List(ctx context.Context, namespace string, in Location, server string) ([]Backup, error) {
-	log, err := c.runList(ctx, namespace, in, in.ListPod(server))
+	log, err := c.runAtLocation(ctx, namespace, in.ListPod(server), "listing the backups in "+in.String())
 	return Parse(log), err
 }
 
-// runList returns the log of a pod that lists backups.
-func (c *Cluster) runList(ctx context.Context, namespace string, in Location, pod corev1.PodTemplateSpec) (string, error) {
+// runAtLocation returns the log of a pod that needs a location, but no server.
+func (c *Cluster) runAtLocation(ctx context.Context, namespace string, pod corev1.PodTemplateSpec, what string) (string, error) {
 	if err := c.checkRights(ctx, namespace); err != nil {
 		return "", err
 	}
@@ -201,7 +201,7 @@ func (c *Cluster) runList(ctx context.Context, namespace string, in Location, po
 	job := newJob(namespace, pod)
 	job.GenerateName, job.Spec.ActiveDeadlineSeconds = "radial-backup-list-", new(int64(deadlineSeconds))
 	job.Spec.TTLSecondsAfterFinished = new(int32(60)) // Only this command needs its log, and its pod keeps a claim in use.
-	return c.run(ctx, job, "listing the backups in "+in.String())
+	return c.run(ctx, job, what)
 }
 
 // suitOpenShift removes the ids from a pod if the cluster is OpenShift, which refuses those that it has not assigned.

@@ -53,7 +53,7 @@ func (c *Cluster) PlanArchiveFilling(ctx context.Context, a *Archive, s Server, 
 
 func (s archiveState) isOther(b BaseBackup) bool { return b.Server != s.folder && b.Data != s.Data }
 
-// plan never guesses among folders, because a bucket does not show which of them are empty, or those of a drill.
+// plan takes the newest folder only if that continues all others, because a bucket does not show which are empty, or those of a drill.
 func (s archiveState) plan(all []BaseBackup, p RecoveryPoint) (Filling, error) {
 	if !s.Empty {
 		return s.checkData(all)
@@ -75,7 +75,7 @@ func (s archiveState) plan(all []BaseBackup, p RecoveryPoint) (Filling, error) {
 	case s.filled && p.Folder == "":
 		return Filling{}, fmt.Errorf("it was restored before, and is empty again: recover its latest rows with radial backup restore "+
 			"--time, or repeat this command with --folder and one of these:%s", describeFolders(found, ""))
-	case slices.ContainsFunc(found, func(b BaseBackup) bool { return b.Server != newest.Server }):
+	case slices.ContainsFunc(found, func(b BaseBackup) bool { return b.Server != newest.Server && !newest.continues(b, all) }):
 		return Filling{}, fmt.Errorf("its archive has several earlier folders: repeat this command with --folder and one of these:%s",
 			describeFolders(found, ""))
 	}

@@ -60,7 +60,8 @@ func (b BaseBackup) Folder() Folder { return Folder(b.Server) }
 const listFolders = `backups='/*.*.*.*.*.*/base/*'
 rclone lsf -R --files-only --max-depth 4 --format ps --separator :bytes= --include "$backups/*" "$bucket/"
 rclone copy --max-depth 4 --include "$backups/backup.info" "$bucket/" .
-find . -name backup.info -exec grep -HE '^(status|end_time|systemid)=' {} + || true`
+find . -name backup.info -exec grep -HE '^(status|end_time|systemid)=' {} + || true
+` + readAncestry
 
 var baseBackupLine = lazyregexp.New(`^(?:\./)?((?:[^./\s]+\.){5}\w+)/base/(\d{8}T\d{6})/[^/:]+:(\w+)=(.*)$`)
 
@@ -68,7 +69,7 @@ var baseBackupLine = lazyregexp.New(`^(?:\./)?((?:[^./\s]+\.){5}\w+)/base/(\d{8}
 func (c *Cluster) ListBaseBackups(ctx context.Context, namespace string, in Location) ([]BaseBackup, error) {
 	pod := in.ListPod("")
 	pod.Spec.Containers[0].Args = []string{"eval", listFolders}
-	log, err := c.runList(ctx, namespace, in, pod)
+	log, err := c.runAtLocation(ctx, namespace, pod, "listing the backups in "+in.String())
 	return parseBaseBackups(log), err
 }
 
@@ -99,6 +100,7 @@ func parseBaseBackups(log string) (all []BaseBackup) {
 		end, _ := time.Parse(time.DateTime+"Z07:00", facts[b.Path()+"end_time"])
 		b.Time = end.Add(time.Second - 1).Truncate(time.Second).UTC()
 	}
+	addAncestries(all, log)
 	slices.SortFunc(all, func(a, b BaseBackup) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Path(), b.Path())) })
 	return all
 }

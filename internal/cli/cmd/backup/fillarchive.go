@@ -74,6 +74,7 @@ func (o *restoreOptions) fillFromArchive(ctx context.Context, cp *cmdutil.Contro
 	}
 
 	o.cluster.RecordFilled(ctx, r.Resource)
+	o.cluster.RecordArchiveAncestry(ctx, from.archive, target, backups.BaseBackup{Backup: *f.Backup})
 	f.Message = fmt.Sprintf("It has the data of folder %s, up to %s.", f.Backup.Server, extent)
 	return f, nil
 }
