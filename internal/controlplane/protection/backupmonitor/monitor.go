@@ -139,6 +139,9 @@ func (m *monitor) examine(ctx context.Context, text string) error {
 	m.watches.follow(ctx, text, parts.IDs())
 
 	next, readErr := m.observe(ctx, text, parts, status)
+	if next.HasProblem() && m.isLeftover(ctx, r.Owner, parts, next) {
+		next.Problem = arm.BackupProblem{}
+	}
 	if next != status.Backups {
 		if err := m.o.Provider.SaveObserved(ctx, r, func(s *resource.Status) { setBackups(s, next) }); err != nil {
 			return err
@@ -195,6 +198,20 @@ func (m *monitor) read(ctx context.Context, parts backupstate.Parts) (backupstat
 		return backupstate.Objects{}, err
 	}
 	return backupstate.Read(ctx, cluster, parts)
+}
+
+func (m *monitor) isLeftover(ctx context.Context, owner core.Owner, parts backupstate.Parts, status arm.BackupStatus) bool {
+	if owner.IsZero() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(share.WithTenant(ctx, share.Namespace(owner.ClusterNamespace())), readTimeout)
+	defer cancel()
+
+	cluster, err := m.o.Connect(ctx, owner.Cluster)
+	if err != nil {
+		return false
+	}
+	return backupstate.IsLeftover(ctx, cluster, parts, owner, status)
 }
 
 // partsOf looks only at the objects that Radial has created for a resource, because one that a recipe merely lists may be another
