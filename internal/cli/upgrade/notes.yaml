@@ -61,6 +61,22 @@
         warns of until there is a schedule or a backup by hand. The new flags of `radial recipe rollout` need all replicas upgraded.
     - topic: data
       text: >-
+        [Roll out the bundled recipes](reference/data-services.md#new-versions-of-a-recipe), which restarts no server. Until then, scheduled
+        backups displace manual ones and name no [ancestors](guides/database-backups.md#after-a-recovery), and deleting the pod of a restore
+        stops it even while it overwrites.
+    - topic: data
+      text: >-
+        Manual and scheduled backups are [counted separately](guides/database-backups.md#which-backups-are-kept), so leave room for twice
+        `backupKeep`. Earlier manual backups count as scheduled. `radial backup list` has the new reason `ancestor`.
+    - topic: data
+      text: >-
+        The time of a bundled server's last backup, also in `radial_backup_last_success_timestamp_seconds`, is now the start of its Job. A
+        restore that is overwriting data holds up the drain of its node until it ends, for at most six hours.
+    - topic: data
+      text: >-
+        `radial why` and `radial doctor` run `df` in the pods of databases if you may create `pods/exec`. A full disk fails `doctor --strict`.
+    - topic: data
+      text: >-
         With `--keep-data`, `RadialDataExpiring` also fires on the last day of used volumes that were deleted on purpose, and `doctor
         --strict` then fails. Purge them to end it. Removing a release can raise `RadialDataAbandoned` if another with the same type of
         database was installed in its namespace in the hour before. `RadialPVCTerminating` is a new critical alert.
