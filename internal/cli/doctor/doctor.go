@@ -78,6 +78,7 @@ type Skipped struct {
 // examination is the state of one run.
 type examination struct {
 	Options
+	clients  *kube.Clients
 	kube     kubernetes.Interface
 	dynamic  dynamic.Interface
 	metadata metadata.Interface
@@ -144,6 +145,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	}
 	if e.serverUsable && clusterUsable {
 		e.recordError("teams", e.checkTeams(ctx))
+		e.checkDisks(ctx)
 	}
 	if e.Production && e.layout.namespace != "" {
 		e.checkProduction(ctx)
@@ -222,6 +224,7 @@ func (e *examination) connect(ctx context.Context) (info version.Info, err error
 	cfg.Wrap(e.clock.Wrap)
 	e.report.Cluster = diagnose.Clean(cfg.Host)
 	clients := kube.NewClients(cfg).WithoutWarnings()
+	e.clients = clients
 	if e.kube, err = clients.Typed(); err != nil {
 		return info, err
 	}

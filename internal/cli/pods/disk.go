@@ -10,8 +10,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/remotecommand"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/kube"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
@@ -23,6 +25,26 @@ var dfLine = lazyregexp.New(`\s\d+\s+(\d{1,15})\s+(\d{1,15})\s+\d+%\s+/`)
 type DiskUsage struct {
 	UsedBytes      int64 `json:"usedBytes"`
 	AvailableBytes int64 `json:"availableBytes"`
+}
+
+// MeasureClaim measures a disk of a database in the pod that mounts it.
+func MeasureClaim(ctx context.Context, clients *kube.Clients, disk arm.Disk) (DiskUsage, error) {
+	typed, err := clients.Typed()
+	if err != nil {
+		return DiskUsage{}, err
+	}
+
+	pod, err := typed.CoreV1().Pods(disk.Namespace).Get(ctx, disk.Pod, metav1.GetOptions{})
+	elsewhere := errors.New("the cluster of your kubeconfig does not have its pod: select another with --kube-context")
+	switch {
+	case apierrors.IsNotFound(err):
+		return DiskUsage{}, elsewhere
+	case err != nil:
+		return DiskUsage{}, Explain(err, "get", "pods", disk.Namespace)
+	case string(pod.UID) != disk.PodUID:
+		return DiskUsage{}, elsewhere
+	}
+	return MeasureDisk(ctx, clients, pod, disk.Container, disk.MountPath)
 }
 
 // MeasureDisk runs df for a path in a container.

@@ -42,6 +42,7 @@ Each root cause is shown with the next step and with the problems that follow fr
 The command changes nothing and reads no Secret of the cluster. To find secrets in plain text, it
 calls listSecrets for the connections of containers. It lists the checks that you have no permission
 for. In developer mode, it examines the development cluster unless you select another one.
+To find a full disk, it runs df in the pods of databases, if you may do that.
 
 --production also checks each row of docs/operate/production.md. It implies --strict and, without
 --namespace, all namespaces. It reads the Secrets of backups, to find a team that has the store's key.

@@ -2,13 +2,9 @@ package show
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
@@ -42,19 +38,7 @@ func measure(ctx context.Context, k *cmdutil.KubernetesFlags, disk arm.Disk) (po
 	if err != nil {
 		return pods.DiskUsage{}, err
 	}
-	typed, err := clients.Typed()
-	if err != nil {
-		return pods.DiskUsage{}, err
-	}
-
-	pod, err := typed.CoreV1().Pods(disk.Namespace).Get(ctx, disk.Pod, metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err), err == nil && string(pod.UID) != disk.PodUID:
-		return pods.DiskUsage{}, errors.New("the cluster of your kubeconfig does not have its pod: select another with --kube-context")
-	case err != nil:
-		return pods.DiskUsage{}, pods.Explain(err, "get", "pods", disk.Namespace)
-	}
-	return pods.MeasureDisk(ctx, clients, pod, disk.Container, disk.MountPath)
+	return pods.MeasureClaim(ctx, clients, disk)
 }
 
 // usageText describes the use of a claim with a capacity. A volume that is only a folder reports the numbers of the whole file system.

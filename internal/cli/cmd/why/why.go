@@ -27,7 +27,8 @@ objects, pods and events to the root cause of its problem, and show the next ste
 ` + subject.Help + "\n\n" + subject.GuessHelp + `
 
 The command changes nothing and reads no Secrets or logs. It lists what it could not check. In
-developer mode, it uses the development cluster unless you select another one.
+developer mode, it uses the development cluster unless you select another one. To find a full disk,
+it runs df in the pods of databases, if you may do that.
 
 The exit code is 0 if the subject is ready, 1 if it is not, and 4 if it does not exist.`,
 		Example: `  radial why app/shop -e production
@@ -55,6 +56,7 @@ func runWhy(ctx context.Context, f *cmdutil.Factory, o *subject.Selector, args [
 	explanation, err := explain.Subject(ctx, f, &o.Cluster, id)
 	if err == nil {
 		explanation.Warnings = append(explanation.Warnings, explain.WebhookWarnings(ctx, &o.Cluster, id, explanation.Chain[0])...)
+		explanation.Warnings = append(explanation.Warnings, explain.DiskWarnings(ctx, f, &o.Cluster, id, explanation.Chain[0])...)
 	}
 	stop()
 	if err != nil {
