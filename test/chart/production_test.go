@@ -32,7 +32,8 @@ func TestDrillNeitherOpensProductionsStoreNorWritesToItsBucket(t *testing.T) {
 }
 
 func TestARestoreWithTheValuesOfProductionIsARecovery(t *testing.T) {
-	out, errOut, err := helm(t.Context(), t, "template", chartDir, "-f", "../../examples/production/values.yaml", "--set=backup.restore=newest")
+	const values = "../../examples/production/values.yaml"
+	out, errOut, err := helm(t.Context(), t, "template", chartDir, "-f", values, "--set=backup.restore=newest")
 	if err != nil {
 		t.Fatalf("%v\n%s", err, errOut)
 	}
