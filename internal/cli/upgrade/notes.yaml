@@ -10,6 +10,14 @@
 - commit: "2bba977b"
   name: "0.6.0"
   notes:
+    - topic: terraform
+      text: >-
+        With Terraform, the chart now requests 6Gi of disk instead of 10Gi, and 1Gi of memory. `helm upgrade --reuse-values` keeps the earlier
+        values.
+    - topic: data
+      text: >-
+        An existing archive of CloudNativePG sends no checksums, which a bucket with Object Lock refuses. Set `backupChecksums: true` for such a
+        bucket. That restarts the database's pods.
     - topic: data
       text: >-
         With `--keep-data`, the new clients of a database that has lost its volumes [wait for its restore](reference/recovery.md#clients-wait-for-a-restore)
