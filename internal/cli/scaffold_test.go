@@ -75,6 +75,24 @@ func TestInitCopiesABundledRecipeThatPassesItsTests(t *testing.T) {
 	}
 }
 
+func TestACopyWhoseScriptsAreSavedWithCRLFHasTheSameObjects(t *testing.T) {
+	e := newScaffoldFolder(t)
+	e.radial(0, "", "resource-type", "init", "--from", "redis", "--folder", e.dir)
+	e.write(e.file, "{recipe: main.bicep, type: Radius.Data/redisCaches, "+
+		"cases: [{name: all, snapshot: true, parameters: {replicas: 2, backupSchedule: '@daily'}}]}")
+	e.run(0, "failed: 0", "--update")
+
+	scripts, _ := filepath.Glob(filepath.Join(e.dir, "*.sh"))
+	for _, path := range scripts {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.write(filepath.Base(path), "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n"))
+	}
+	e.run(0, "passed: 1, failed: 0")
+}
+
 const widgetCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -7,7 +7,7 @@ import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVari
 import { keptContainer, keptProbe, onlyKept } from '../shared/earlier.bicep'
 import { claimSpec, containerSecurity, podSecurityOf, variablesOf } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
-import { isPlainName, isQuantity, problemIf, refuseOr } from '../shared/text.bicep'
+import { isPlainName, isQuantity, problemIf, refuseOr, script } from '../shared/text.bicep'
 
 extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kubeConfig: '' } as kubernetes
 
@@ -87,11 +87,11 @@ var product Product = {
 }
 
 var scripts = {
-  start: loadTextContent('start.sh')
+  start: script(loadTextContent('start.sh'))
   ready: '' // The probe only tries the port.
-  backup: loadTextContent('backup.sh')
-  identify: loadTextContent('identify.sh')
-  restore: loadTextContent('restore.sh')
+  backup: script(loadTextContent('backup.sh'))
+  identify: script(loadTextContent('identify.sh'))
+  restore: script(loadTextContent('restore.sh'))
 }
 
 var bucket = properties.?containerName ?? 'data'

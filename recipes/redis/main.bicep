@@ -20,7 +20,7 @@ import { generatedVersion, recordAnnotations, rotationEnv, rotationPod, rotation
 import { claimSpec, containerSecurity, memoryVariable, peersVariables, podSecurityOf, settingsVariable, variablesOf } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
 import { Rules, settingProblems, settingWords } from '../shared/settings.bicep'
-import { isQuantity, problemIf, refuseOr } from '../shared/text.bicep'
+import { isQuantity, problemIf, refuseOr, script } from '../shared/text.bicep'
 import { Compatibility, imageProblem, isNamed, lastPatchOf, versionOf } from '../shared/versions.bicep'
 
 extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kubeConfig: '' } as kubernetes
@@ -104,12 +104,12 @@ var product Product = {
 }
 
 var scripts = {
-  start: '${loadTextContent('peers.sh')}${loadTextContent('start.sh')}'
-  ready: loadTextContent('ready.sh')
-  backup: loadTextContent('backup.sh')
-  identify: loadTextContent('identify.sh')
-  restore: loadTextContent('restore.sh')
-  rotate: loadTextContent('rotate.sh')
+  start: script('${loadTextContent('peers.sh')}${loadTextContent('start.sh')}')
+  ready: script(loadTextContent('ready.sh'))
+  backup: script(loadTextContent('backup.sh'))
+  identify: script(loadTextContent('identify.sh'))
+  restore: script(loadTextContent('restore.sh'))
+  rotate: script(loadTextContent('rotate.sh'))
 }
 
 // The scripts get these variables, besides NAME, HOST, DOMAIN and PASSWORD.
@@ -129,7 +129,7 @@ var compatibility Compatibility = {
 // The files of Valkey and Redis differ since Redis 7.4. An image of Redis without a version is the newest.
 var writtenBeforeFork = versionOf(writer, numbering) > 0 && versionOf(writer, numbering) < 70400
 var volumeProblem = isNamed(wantedImage, 'valkey') && isNamed(writer, 'redis') && !writtenBeforeFork
-  ? 'Valkey cannot open the volumes of the existing StatefulSet, which ${writer} wrote: it reads only the files of Redis up to 7.2. Keep the present image, or create a new resource with the recipe builtin:valkey, and move the data with `radial resource copy`.'
+  ? 'Valkey cannot open the volumes of the existing StatefulSet, which ${writer} wrote: it reads only the files of Redis up to 7.2. Keep the present image, or have the Owner register builtin:valkey, request a new resource with that recipe, and move the data with `radial resource copy`.'
   : imageProblem(wantedImage, writer, compatibility)
 
 var settingRules Rules = {

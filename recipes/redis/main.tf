@@ -58,7 +58,7 @@ locals {
     rule   = "Redis cannot read the files of a newer version"
     problem = !local.moves_to_valkey || local.written_before_fork ? "" : join(" ", [
       "Valkey cannot open the volumes of the existing StatefulSet, which ${local.writer} wrote: it reads only the files of Redis up to 7.2.",
-      "Keep the present image, or create a new resource with the recipe builtin:valkey, and move the data with `radial resource copy`.",
+      "Keep the present image, or have the Owner register builtin:valkey, request a new resource with that recipe, and move the data with `radial resource copy`.",
     ])
   }
 

@@ -1,10 +1,10 @@
 // The parts of the Jobs that write and verify backups.
 import { Variable, Volume } from 'kubernetes.bicep'
 import { literal } from 'pods.bicep'
-import { problemIf } from 'text.bicep'
+import { problemIf, script } from 'text.bicep'
 
 @export()
-var jobCommand = ['sh', '-c', loadTextContent('../job.sh'), 'job']
+var jobCommand = ['sh', '-c', script(loadTextContent('../job.sh')), 'job']
 
 func hasHostAndBucket(parts string[]) bool =>
   contains(['http:,', 'https:,'], join(take(parts, 2), ',')) && !empty(parts[?2]) && !empty(parts[?3])

@@ -1,4 +1,8 @@
-// Reads numbers and names, and refuses a run.
+// Reads scripts, numbers and names, and refuses a run.
+
+@export()
+@description('A script as a shell can read it, also if its file was saved with CRLF.')
+func script(text string) string => replace(text, '\r\n', '\n')
 
 var digits = ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9']
 

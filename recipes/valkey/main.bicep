@@ -20,7 +20,7 @@ import { generatedVersion, recordAnnotations, rotationEnv, rotationPod, rotation
 import { claimSpec, containerSecurity, memoryVariable, peersVariables, podSecurityOf, settingsVariable, variablesOf } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
 import { Rules, settingProblems, settingWords } from '../shared/settings.bicep'
-import { isQuantity, problemIf, refuseOr } from '../shared/text.bicep'
+import { isQuantity, problemIf, refuseOr, script } from '../shared/text.bicep'
 import { Compatibility, imageProblem, isNamed, lastPatchOf, versionOf } from '../shared/versions.bicep'
 
 extension kubernetes with { namespace: context.runtime.kubernetes.namespace, kubeConfig: '' } as kubernetes
@@ -104,12 +104,12 @@ var product Product = {
 }
 
 var scripts = {
-  start: '${loadTextContent('peers.sh')}${loadTextContent('start.sh')}'
-  ready: loadTextContent('ready.sh')
-  backup: loadTextContent('backup.sh')
-  identify: loadTextContent('identify.sh')
-  restore: loadTextContent('restore.sh')
-  rotate: loadTextContent('rotate.sh')
+  start: script('${loadTextContent('peers.sh')}${loadTextContent('start.sh')}')
+  ready: script(loadTextContent('ready.sh'))
+  backup: script(loadTextContent('backup.sh'))
+  identify: script(loadTextContent('identify.sh'))
+  restore: script(loadTextContent('restore.sh'))
+  rotate: script(loadTextContent('rotate.sh'))
 }
 
 // The scripts get these variables, besides NAME, HOST, DOMAIN and PASSWORD.
