@@ -9,6 +9,7 @@ new=()
 while IFS= read -r -d '' script; do
   [ -f "$script" ] || continue
   bash -O extglob -n "$script"
+  ! grep -q '^# Code generated .* DO NOT EDIT\.$' "$script" || continue # Its source is checked.
   git cat-file -e "$base:$script" 2>/dev/null || new+=("$script")
 done < <(git ls-files -z --cached --others --exclude-standard -- '*.sh' '.ci/*')
 
