@@ -48,7 +48,8 @@ const (
 
 type object = map[string]any
 
-// fixture is a control plane with the applications shop and bank, each in a group of the same name.
+// fixture is a control plane with the applications shop and bank, each in a group of the same name. The tests share a cluster, so each
+// control plane also finds the unregistered workloads of other tests. Those are members of shop, so only bank has a predictable health.
 type fixture struct {
 	*servertest.Plane
 	t        *testing.T

@@ -115,7 +115,7 @@ func TestHistoryOfADeploymentHasItsVariablesAndNoVerdict(t *testing.T) {
 
 func TestDatabaseThatIsScaledToZeroIsStoppedAndReady(t *testing.T) {
 	f, c := startWithCluster(t)
-	const db = shop + "/providers/Applications.Datastores/redisCaches/db"
+	const db = bank + "/providers/Applications.Datastores/redisCaches/db"
 	c.kubectl(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: redis}, spec: {selector: {matchLabels: {app: redis}},
   template: {metadata: {labels: {app: redis}}, spec: {containers: [{name: redis, image: "redis:7.4",
     volumeMounts: [{name: data, mountPath: /data}]}]}},
@@ -126,15 +126,15 @@ func TestDatabaseThatIsScaledToZeroIsStoppedAndReady(t *testing.T) {
 	result.Values = object{"host": "redis", "port": 6379}
 	f.provision(db, result)
 	v := f.watch("")
-	f.prints("show "+shopApp, `Databases: +db: Redis 7.4, 1Gi, Ready\n`)
+	f.prints("show "+bankApp, `Databases: +db: Redis 7.4, 1Gi, Ready\n`)
 
 	c.kubectl("", "scale", "statefulset/redis", "--replicas=0")
 	v.await("the database to stop", func() bool { return v.node(db).Stopped && v.node(db).Detail == "stopped" })
 	v.awaitHealth(db, arm.HealthReady, "")
-	f.prints("show "+shopApp, `Health: +Ready\n`, `Databases: +db: Redis 7.4, 1Gi, Ready \(stopped`)
+	f.prints("show "+bankApp, `Health: +Ready\n`, `Databases: +db: Redis 7.4, 1Gi, Ready \(stopped`)
 	f.prints("show "+db, `Health: +Ready \(stopped`, `Product: +Redis 7.4`)
 	f.prints("why "+db, `is ready: it is stopped`)
-	f.prints("graph -o json "+shopApp, `"stopped": true`)
+	f.prints("graph -o json "+bankApp, `"stopped": true`)
 
 	c.kubectl("", "delete", "pvc", "data-redis-0")
 	f.prints("show "+db, `Disk: +unknown`, `PVC data-redis-0 does not exist`)
