@@ -3,16 +3,19 @@ package resource
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/dbclient"
 	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/cli/ui"
+	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
 
@@ -197,14 +200,26 @@ func finishCopy(ctx context.Context, cp *cmdutil.ControlPlane, source, target co
 		cp.Term.PrintLine("Warning: " + difference + ".")
 	}
 
-	from := source.ParsedID
 	if !result.Verified {
 		summary += ", but not " + ui.Pluralize(len(v.Differences), product.Table) + " that writers may have changed"
-		from = target.ParsedID // This ends the report of lost data, but no move from the source.
 	}
-	if err := cp.API.RecordCopy(ctx, from, target.ParsedID); err != nil {
-		cp.Term.PrintLine(fmt.Sprintf("Warning: the server has not recorded the copy, and may report a move to %s as abandoned data "+
-			"(see radial recovery abandoned): %v", target.Name, err))
+	if from := recordedSource(source.Resource, target.Resource, result.Verified); !from.IsZero() {
+		if err := cp.API.RecordCopy(ctx, from, target.ParsedID); err != nil {
+			cp.Term.PrintLine(fmt.Sprintf("Warning: the server has not recorded the copy, and may report a move to %s as abandoned data "+
+				"(see radial recovery abandoned): %v", target.Name, err))
+		}
 	}
 	return cp.Term.ShowResult(result, "Copied %s into %s: %s.", source, target, summary)
+}
+
+// recordedSource returns the source that the server records for a copy, or a zero id if it records nothing. A copy with differences ends
+// no move from its source. It only counts as a restore of a target that has lost its data.
+func recordedSource(source, target resolve.Resource, verified bool) core.ID {
+	switch {
+	case verified:
+		return source.ParsedID
+	case slices.ContainsFunc(client.AbandonedBy(target.Resource), func(a arm.Abandonment) bool { return a.Lost }):
+		return target.ParsedID
+	}
+	return core.ID{}
 }
