@@ -27,7 +27,7 @@ type Product struct {
 
 	// Cache means that its applications expect it to start empty at times.
 	Cache bool
-	// Eviction is set if it can be told to delete keys when its memory is full.
+	// Eviction is set if it has a setting to delete keys when its memory is full.
 	Eviction Eviction
 	// UnprivilegedOwner means that its recipe has the parameter of that name, which a new registration sets.
 	UnprivilegedOwner bool

@@ -21,6 +21,9 @@ func (r *run) holdAfterRebuild(ctx context.Context) error {
 	if err := r.data.ReadSettings(ctx); err != nil {
 		return err
 	}
+	if !r.data.Settings.KeepsRemovedData() {
+		return nil
+	}
 
 	stores := status.Data.Stores
 	if stores == nil {
@@ -30,7 +33,7 @@ func (r *run) holdAfterRebuild(ctx context.Context) error {
 		}
 	}
 	lost := slices.DeleteFunc(stores, func(s abandonment.Store) bool { return s.Outside || len(s.Members) == 0 })
-	if len(lost) == 0 || !r.data.Settings.KeepsRemovedData() {
+	if len(lost) == 0 {
 		return nil
 	}
 	return r.service.Reports.KeepHold(ctx, r.data, abandonment.NewHold(lost, now))
