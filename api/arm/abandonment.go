@@ -44,6 +44,8 @@ type Abandonment struct {
 	// Application and Environment are set in an [AbandonmentList].
 	Application string `json:"application,omitempty"`
 	Environment string `json:"environment,omitempty"`
+	// Namespace is that of the resource's owner. It is set for a move that has outlasted its resource.
+	Namespace string `json:"namespace,omitempty"`
 	// Connection is the name of the connection that has moved. It is empty if the resource itself has.
 	Connection string `json:"connection,omitempty"`
 	// From is the id of the resource that had the data, if that is another one.

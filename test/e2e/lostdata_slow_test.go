@@ -125,6 +125,7 @@ func (s lossSite) recreateRecipe() {
 	s.awaitHeld("recipe/db")
 	s.kubectl("delete", "recipe", "db")
 	s.i.mustFail(s.T, s.backupArgs("restore", "--all"), "it was deleted before its restore", "radial recovery acknowledge")
+	s.i.mustFail(s.T, s.backupArgs("restore", "--all", "-n", s.name), "it was deleted before its restore")
 
 	s.connect("db")
 	s.request(inBucket)
@@ -147,7 +148,7 @@ func (s lossSite) recreateRecipe() {
 	s.awaitMoves(0, "recipe/db")
 }
 
-// restoreWithoutRecipe has a deletion that waits for approval, during which the record of the Recipe stands in for it.
+// restoreWithoutRecipe has a deletion that waits for approval, during which the Recipe exists only as a record.
 func (s lossSite) restoreWithoutRecipe() {
 	s.i.mustRun(s.T, "env", "update", s.name, "--approval", "Destructive")
 	s.backUp(inBucket)

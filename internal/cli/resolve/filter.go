@@ -53,6 +53,14 @@ func (f Filter) Allows(r Resource) bool {
 	return f.allowsGroup(r.ParsedID) && hasNamed(r.Environments, f.Environment) && hasNamed(r.applications, f.Application)
 }
 
+// AllowsMove reports whether the deleted resource of a move was in the group, the environment, the application and the namespace of the
+// filter.
+func (f Filter) AllowsMove(move arm.Abandonment) bool {
+	id, _ := core.ParseID(move.ResourceID) // The server has written it.
+	r := Resource{ParsedID: id, Environments: nonEmpty(move.Environment), applications: nonEmpty(move.Application)}
+	return f.Allows(r) && (f.Namespace == "" || f.Namespace == move.Namespace)
+}
+
 func (f Filter) allowsGroup(id core.ID) bool {
 	return f.Group == AnyGroup || strings.EqualFold(id.Group(), f.Group)
 }

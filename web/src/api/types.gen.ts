@@ -10,6 +10,7 @@ export interface Abandonment {
   resourceId: string;
   application?: string;
   environment?: string;
+  namespace?: string;
   connection?: string;
   from?: string;
   time: string;

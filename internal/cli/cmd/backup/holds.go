@@ -11,7 +11,6 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
-	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -37,7 +36,7 @@ func (o *restoreOptions) failHeld(ctx context.Context, cp *cmdutil.ControlPlane,
 		startEmpty := "to accept the loss instead, run radial recovery acknowledge " + move.Name
 		i := slices.IndexFunc(all, func(a *attempt) bool { return strings.EqualFold(a.resource.ID, move.ResourceID) })
 		switch {
-		case i < 0 && o.wouldList(move):
+		case i < 0 && o.filter.AllowsMove(move):
 			id, _ := core.ParseID(move.ResourceID) // The server has written it.
 			all = append(all, &attempt{
 				resource: arm.Resource{ID: move.ResourceID, Name: id.Name(), Type: id.Type()},
@@ -56,12 +55,6 @@ func (o *restoreOptions) failHeld(ctx context.Context, cp *cmdutil.ControlPlane,
 		}
 	}
 	return all, nil
-}
-
-// wouldList reports whether the filter is known to select the deleted resource of a move.
-func (o *restoreOptions) wouldList(move arm.Abandonment) bool {
-	isNarrowed := o.filter.Namespace != "" || o.filter.Group != "" || o.filter.Application != ""
-	return !isNarrowed && strings.EqualFold(ui.NameFromID(move.Environment), ui.NameFromID(o.filter.Environment))
 }
 
 // nameFailedReleases names the releases that have timed out beside the restored databases, and beside the members that connect to them.

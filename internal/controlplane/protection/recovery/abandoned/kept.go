@@ -64,7 +64,10 @@ func (s *Service) keepMove(ctx context.Context, p *protect.Data, m abandonment.M
 		return err
 	}
 
-	_, err := s.endKeptMoves(ctx, func(other KeptMove) bool { return m.Held && other.holds(r.ID) && other.Move.Name(r.ID) != name })
+	if !m.Held {
+		return nil
+	}
+	_, err := s.endKeptMoves(ctx, func(other KeptMove) bool { return other.holds(r.ID) && other.Move.Name(r.ID) != name })
 	return err
 }
 
@@ -154,6 +157,6 @@ func (s *Service) mayReach(ctx context.Context, verb auth.Verb, o KeptMove) bool
 
 func (o KeptMove) shown() arm.Abandonment {
 	a := abandonment.State{Moves: []abandonment.Move{o.Move}}.Shown(core.Resource{ID: o.Resource, Environment: o.Environment.ID})[0]
-	a.Application, a.Environment = o.Application.String(), o.Environment.ID.String()
+	a.Application, a.Environment, a.Namespace = o.Application.String(), o.Environment.ID.String(), o.Namespace.Name
 	return a
 }
