@@ -169,7 +169,7 @@ func restore(c *company) {
 	c.follow(backupPage, "Restore")
 	c.expect("radial store diff -o json", `"paused": true`, "newer")
 	c.checkClients()
-	c.follow(backupPage, "The control plane is empty or restored")
+	c.follow(backupPage, "Resume after a restore")
 	c.checkServer("dev")
 	c.run("radial wait recipe/newer -n billing")
 	c.expect("radial resource list -e production", "newer")
@@ -227,7 +227,7 @@ func upgradeFromLastRelease(c *company) {
 	c.run("rm bin/radial")
 	c.env = append(c.env, "TAG=dev")
 	c.follow(upgradePage, "Prepare")
-	c.follow(upgradePage, "From 0.4.0 or earlier")
+	c.follow("reference/upgrade-notes", "Upgrade from 0.4.0 or earlier")
 	c.checkServer("dev")
 	c.run(createTeam) // The upgrade notes ask for this.
 	c.expect("radial team show billing", "group:corp:billing")
