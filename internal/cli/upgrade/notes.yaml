@@ -21,7 +21,8 @@
     - topic: data
       text: >-
         With `--keep-data`, the new clients of a database that has lost its volumes [wait for its restore](reference/recovery.md#clients-wait-for-a-restore)
-        if it has backups in a bucket. The earlier runbook still works. A loss that was reported before the upgrade holds nothing.
+        if it has backups in a bucket. The earlier runbook still works. A loss that was reported before the upgrade holds nothing. A store of
+        0.6.0 does not say where backups are, so a database whose backups were on a volume is held until the server has read its settings.
     - topic: data
       text: >-
         After a restore, and while a move to an empty database is not acknowledged, `BackedUp` is unknown and the metric of the last backup is
@@ -93,8 +94,8 @@
         With `--keep-data`, a deleted Recipe goes at once, also one that is waiting at the upgrade. Its database and its plan stay, and
         the server deletes the database once the plan is approved. The Recipe's Secret loses its owner reference and goes with the
         database. Patching `deletionPolicy` before a rollback still works, but is needed only for DeploymentTemplates, without
-        `--keep-data`, and in member clusters whose controller is not upgraded. After a downgrade, a waiting database is an ordinary
-        retained resource.
+        `--keep-data`, and in member clusters whose controller is not upgraded. There, the object stays `Terminating` until the plan is
+        approved. After a downgrade, a waiting database is an ordinary retained resource.
     - topic: approval
       text: >-
         With `--keep-data`, a new Recipe needs approval while a used database of its type in its namespace waits for deletion or is
@@ -293,8 +294,8 @@
     - topic: all
       critical: true
       text: >-
-        Push the image `radial`, and back up [as described for 0.4.0](operate/upgrade.md#from-040-or-earlier). The chart refuses to switch
-        stores outside maintenance, and the SQLite store's volume outlives its PVC.
+        Push the image `radial`, and back up [as described for 0.4.0](reference/upgrade-notes.md#upgrade-from-040-or-earlier). The chart
+        refuses to switch stores outside maintenance, and the SQLite store's volume outlives its PVC.
     - topic: helm
       text: >-
         Registering a chart again keeps its results; remove one with `--unset-result`. `{{values.PATH}}` in a result is now expanded.
@@ -380,7 +381,8 @@
       critical: true
       text: >-
         Finish the upgrade, including `radial`, before you edit or copy an environment or a pack. A GET shows encrypted fields as
-        `"[secret]"`, which an old replica would store literally. Old replicas also cannot decrypt `outputs.secrets`.
+        `"[secret]"`, which an old replica would store literally. Old replicas also cannot decrypt `outputs.secrets`. If one writes an
+        environment or a pack, all of its recipes get the secret values of connections.
     - topic: all
       text: >-
         After `radial env switch`, changing another environment's stack, application or resource needs `-e`, `-g` or an id. `adopt`,
@@ -754,7 +756,8 @@
     - topic: replicas
       text: >-
         A killed worker's apply, destroy or build resumes [when its program has certainly
-        ended](reference/limits.md#failure-handling), not after 2 s.
+        ended](reference/limits.md#failure-handling), not after 2 s. Old replicas do not mark their programs, and give a worker no time to
+        store its state after a long outage.
     - topic: replicas
       text: >-
         While a long transaction stalls PostgreSQL's feed, `/watch/changes` sends no `reset`. Waiting changes arrive with one shared
