@@ -72,7 +72,7 @@
       text: >-
         [Roll out the bundled recipes](reference/data-services.md#new-versions-of-a-recipe), which restarts no server. Until then, scheduled
         backups displace manual ones and name no [ancestors](guides/database-backups.md#after-a-recovery), and deleting the pod of a restore
-        stops it even while it overwrites.
+        stops it even while it overwrites. A restore by 0.6.0 records no ancestry, so the next recovery asks for `--backup`.
     - topic: data
       text: >-
         Manual and scheduled backups are [counted separately](guides/database-backups.md#which-backups-are-kept), so leave room for twice
@@ -116,8 +116,15 @@
   notes:
     - topic: all
       text: >-
-        New databases of [CloudNativePG](guides/cloudnativepg.md) get the locale `en_US.utf8`, so set `locale` for an image without it. The
-        server may write that operator's `ScheduledBackup` and `ObjectStore`, and Kubernetes' role `edit` may create its `Backup`.
+        New databases of [CloudNativePG](guides/cloudnativepg.md) get the locale `en_US.utf8`, so set `locale` for an image without it.
+        Existing databases keep the locale `C`. The server may write that operator's `ScheduledBackup` and `ObjectStore`, and Kubernetes'
+        role `edit` may create its `Backup`.
+    - topic: data
+      text: >-
+        On a [shared server](guides/shared-postgresql.md) in Azure, the owner of an existing database cannot create tables in the schema
+        `public` until the administrator runs `GRANT ALL ON SCHEMA public TO OWNER`. On any shared server, the role of a database whose
+        recipe last ran under 0.5.0 does not identify its resource group, so drop such a database before you reuse the name of a deleted
+        team.
     - topic: all
       text: >-
         In a team's namespace [without annotations](reference/roles.md#a-namespace-without-annotations), a new Recipe must name its
