@@ -61,7 +61,7 @@ func TestGuideToStagingAndProduction(t *testing.T) {
 	i.mustRun(t, "wait", "recipe/extra", "-n", "production", "--kubeconfig", i.dir+"/kubeconfig")
 
 	if got := run(blocks[1]...); !strings.Contains(got, "parameter image") || !strings.Contains(got, "2 differences") {
-		t.Errorf("env diff printed %s, want the parameter and the deletion policy", got)
+		t.Errorf("env diff printed %s, want the parameter and the recovery window", got)
 	}
 
 	i.kubectl(t, "", "annotate", "pods", "--all", "-n", "staging", "fakenode/fate=crash")
