@@ -157,6 +157,7 @@ func (s *Service) mayReach(ctx context.Context, verb auth.Verb, o KeptMove) bool
 
 func (o KeptMove) shown() arm.Abandonment {
 	a := abandonment.State{Moves: []abandonment.Move{o.Move}}.Shown(core.Resource{ID: o.Resource, Environment: o.Environment.ID})[0]
-	a.Application, a.Environment, a.Namespace = o.Application.String(), o.Environment.ID.String(), o.Namespace.Name
+	a.Application, a.Environment = o.Application.String(), o.Environment.ID.String()
+	a.Namespace = o.Namespace.Name
 	return a
 }
