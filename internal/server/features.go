@@ -148,7 +148,8 @@ func (s *Server) rolloutAPI() rollout.API {
 	o := s.o
 	registrations := registration.New(s.provider)
 	rollouts := &rollout.Service{
-		Registrations: registrations, Resources: refresh.New(s.resources), Store: o.Store, Feed: o.Feed, Types: o.Types, Log: o.Log,
+		Registrations: registrations, Resources: refresh.New(s.resources).ForRollouts(o.Store),
+		Store: o.Store, Feed: o.Feed, Types: o.Types, Log: o.Log,
 	}
 
 	return rollout.API{

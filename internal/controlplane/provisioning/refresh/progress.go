@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/provision"
+	"github.com/radial-project/radial/internal/controlplane/request/worker"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/store"
@@ -48,6 +49,7 @@ func (s *Service) CatchUp(ctx context.Context, id core.ID, recipeName string) (P
 	stored, live, err := s.provider.Store.Get(ctx, id)
 	if live != nil {
 		progress = Progress{State: ProgressPending, Running: true}
+		s.supersedeOutdated(ctx, stored, *live)
 	} else if err == nil && stored.Tags[radapp.TagRetained] == "" && registration.New(s.provider).UsesRecipe(stored, recipeName) {
 		progress, err = s.catchUpIdle(ctx, stored)
 	}
@@ -63,6 +65,30 @@ func (s *Service) CatchUp(ctx context.Context, id core.ID, recipeName string) (P
 		return Progress{State: ProgressSkipped}, nil
 	}
 	return progress, nil
+}
+
+// supersedeOutdated cancels a refresh that only waits for the readiness of objects with settings that no longer apply. The undo of a
+// change whose pods cannot start would otherwise leave them down until that wait has timed out.
+func (s *Service) supersedeOutdated(ctx context.Context, stored core.Resource, op core.Operation) {
+	if op.Kind != core.KindRefresh && op.Kind != core.KindRetry {
+		return
+	}
+	if waits, _ := worker.OnlyWaits(ctx, s.history, op); !waits { // After any error here, the operation ends by itself.
+		return
+	}
+	r, _ := s.provider.Open(ctx, stored)
+	if r == nil || r.Decoded.Inputs == nil {
+		return
+	}
+
+	inputs, _, err := s.currentInputs(ctx, r)
+	if err != nil {
+		return
+	}
+	if inputs.Hashes[provision.InputSettings] != r.Decoded.Inputs.Hashes[provision.InputSettings] {
+		reason := core.Errorf(core.CodeCanceled, "the operation only waited for readiness, and its recipe has changed again")
+		s.provider.Admitter.Cancel(ctx, op.ID, reason)
+	}
 }
 
 func (s *Service) catchUpIdle(ctx context.Context, stored core.Resource) (Progress, error) {

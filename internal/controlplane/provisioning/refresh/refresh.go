@@ -31,10 +31,17 @@ type Service struct {
 	controller *provision.Controller
 	// author and step are set by ForRotation.
 	author, step string
+	// history is set by ForRollouts.
+	history store.History
 }
 
 // New returns the service for the resources of a controller.
 func New(c *provision.Controller) *Service { return &Service{provider: c.Provider(), controller: c} }
+
+// ForRollouts returns a service that can serve [Service.CatchUp], which reads the logs of operations.
+func (s *Service) ForRollouts(history store.History) *Service {
+	return &Service{provider: s.provider, controller: s.controller, history: history}
+}
 
 // ForRotation returns a service whose refreshes appear in the history as a step of somebody's rotation, unless step is empty.
 func (s *Service) ForRotation(step, author string) *Service {

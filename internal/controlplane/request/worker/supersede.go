@@ -29,10 +29,10 @@ type readiness struct {
 	timer        *time.Timer
 }
 
-// logReadiness makes a job log when it has nothing to do but to wait for readiness. It does so only for a nested operation or a resource
-// with an owner, because only controllers supersede operations, and people need no such lines.
+// logReadiness makes a job log when it has nothing to do but to wait for readiness. It does so only for a nested operation, a refresh or a
+// resource with an owner, because only controllers and rollouts supersede operations, and people need no such lines.
 func (j *Job) logReadiness() {
-	if j.Operation.Parent != "" || !j.Resource.Owner.IsZero() {
+	if j.Operation.Parent != "" || !j.Resource.Owner.IsZero() || j.Operation.Kind == core.KindRefresh {
 		j.activity.readiness.log = j.Log
 	}
 }
@@ -70,8 +70,8 @@ func (r *readiness) announce() {
 }
 
 // OnlyWaits reports whether a live operation and all its descendants have nothing to do but to wait for readiness. It is false for an
-// operation that no controller has asked for, unless that is parked.
-func OnlyWaits(ctx context.Context, s store.Store, op core.Operation) (bool, error) {
+// operation that neither a controller nor a change of its inputs has started, unless that is parked.
+func OnlyWaits(ctx context.Context, s store.History, op core.Operation) (bool, error) {
 	children, err := s.Operations(ctx, store.OperationQuery{Parent: op.ID, Live: true})
 	if err != nil {
 		return false, err
