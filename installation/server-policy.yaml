@@ -15,14 +15,14 @@ spec:
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
-      - apiGroups: ["", apps, batch, autoscaling, gateway.networking.k8s.io, dapr.io, postgresql.cnpg.io, barmancloud.cnpg.io]
+      - apiGroups: ["", apps, batch, autoscaling, policy, gateway.networking.k8s.io, dapr.io, postgresql.cnpg.io, barmancloud.cnpg.io]
         apiVersions: ["*"]
         resources: ["*"]
         operations: [CREATE, UPDATE, DELETE]
         scope: "*"
       - apiGroups: [""]
         apiVersions: ["*"]
-        resources: [serviceaccounts/token]
+        resources: [serviceaccounts/token, pods/eviction]
         operations: [CREATE]
         scope: "*"
   matchConditions:

@@ -89,8 +89,12 @@ func newFixture(t *testing.T, language, dir, resourceType string) *fixture {
 	if language == arm {
 		f.path = filepath.Join(f.path, recipes.TemplateFile)
 	}
-	f.engine = recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{language: f.driver()}})
+	f.engine = f.newEngine()
 	return f
+}
+
+func (f *fixture) newEngine() *recipe.Engine {
+	return recipe.NewEngine(authority.Unconfined, recipe.Options{Drivers: map[string]recipe.Driver{f.language: f.driver()}})
 }
 
 func (f *fixture) driver() recipe.Driver {

@@ -40,12 +40,13 @@ type EffectiveRecipe struct {
 	Parameters            map[string]any `json:"parameters,omitempty"`
 	EnvironmentParameters []string       `json:"environmentParameters,omitempty"`
 
-	PlainHTTP         bool     `json:"plainHttp,omitempty"`
-	DeletionPolicy    string   `json:"deletionPolicy,omitempty"`
-	ConnectionSecrets bool     `json:"connectionSecrets,omitempty"`
-	LockedParameters  []string `json:"lockedParameters,omitempty"`
-	Rules             []any    `json:"rules,omitempty"`
-	SecretParameters  []string `json:"secretParameters,omitempty"`
-	PublicParameters  []string `json:"publicParameters,omitempty"`
-	Outputs           any      `json:"outputs,omitempty"`
+	PlainHTTP          bool     `json:"plainHttp,omitempty"`
+	DeletionPolicy     string   `json:"deletionPolicy,omitempty"`
+	ConnectionSecrets  bool     `json:"connectionSecrets,omitempty"`
+	LockedParameters   []string `json:"lockedParameters,omitempty"`
+	UnlockedParameters []string `json:"unlockedParameters,omitempty"`
+	Rules              []any    `json:"rules,omitempty"`
+	SecretParameters   []string `json:"secretParameters,omitempty"`
+	PublicParameters   []string `json:"publicParameters,omitempty"`
+	Outputs            any      `json:"outputs,omitempty"`
 }

@@ -32,6 +32,9 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch, create, patch, delete]
@@ -51,6 +54,10 @@ rules:
   - apiGroups: [""]
     resources: [limitranges, resourcequotas]
     verbs: [list]
+  # Required to replace a database's pod that has never started, after its placement was corrected.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
   # Required to explain why a workload is not ready.
   - apiGroups: [""]
     resources: [pods]
@@ -98,6 +105,10 @@ rules:
   # Required to recognize a claim that is bound only when a pod uses it.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
+    verbs: [get]
+  # Required to refuse the change of a database to a priority class that does not exist.
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses]
     verbs: [get]
   # Terraform's kubernetes_manifest reads the schemas of custom resources.
   - apiGroups: [apiextensions.k8s.io]

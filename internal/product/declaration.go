@@ -38,6 +38,11 @@ const (
 	ParameterStorage = "storage"
 	// ParameterSettings is an object with settings of the server.
 	ParameterSettings = "settings"
+	// ParameterPod places the pods of the server. Its declaration locks it.
+	ParameterPod = "pod"
+	// ParameterReplicas is the number of servers. If it is not 1, they get a PodDisruptionBudget unless ParameterBudget is false.
+	ParameterReplicas = "replicas"
+	ParameterBudget   = "disruptionBudget"
 )
 
 // SettingsVariable repeats [ParameterSettings] in the first container of the server, as words of the form NAME=VALUE.

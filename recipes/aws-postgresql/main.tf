@@ -170,6 +170,16 @@ variable "openShift" {
   default     = null
 }
 
+variable "disruptionBudget" {
+  description = "It has no effect on AWS."
+  default     = null
+}
+
+variable "pod" {
+  description = "It has no effect on AWS."
+  default     = null
+}
+
 variable "resources" {
   description = "It has no effect on AWS."
   default     = null
@@ -209,6 +219,7 @@ locals {
     backupVerifySchedule = var.backupVerifySchedule
     image                = var.image
     openShift            = var.openShift
+    pod                  = var.pod
     resources            = var.resources
     settings             = var.settings
     storageClass         = var.storageClass

@@ -107,6 +107,16 @@ variable "openShift" {
   default     = null
 }
 
+variable "disruptionBudget" {
+  description = "It has no effect on AWS."
+  default     = null
+}
+
+variable "pod" {
+  description = "It has no effect on AWS."
+  default     = null
+}
+
 variable "resources" {
   description = "It has no effect on AWS."
   default     = null
@@ -133,6 +143,7 @@ locals {
     backupStorage  = var.backupStorage
     image          = var.image
     openShift      = var.openShift
+    pod            = var.pod
     resources      = var.resources
     storageClass   = var.storageClass
     updateScripts  = var.updateScripts

@@ -17,6 +17,7 @@ import {
   writerOf
 } from '../shared/earlier.bicep'
 import { generatedVersion, recordAnnotations, rotationEnv, rotationPod, rotationRefusalOf, suppliedVersion } from '../shared/passwords.bicep'
+import { Pod, jobPlacementOf, moveProblem, placementOf, placementProblems, placementRecord } from '../shared/placement.bicep'
 import { claimSpec, containerSecurity, memoryVariable, peersVariables, podSecurityOf, settingsVariable, variablesOf } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
 import { Rules, settingProblems, settingWords } from '../shared/settings.bicep'
@@ -47,6 +48,13 @@ param storageClass string = ''
 
 @description('Name of one more Service, for clients that need a host that is known in advance. If empty, there is none.')
 param serviceName string = ''
+
+@description('Labels, annotations, nodeSelector, tolerations, affinity, priorityClassName and imagePullSecrets of the pods. A change restarts the servers.')
+@metadata({ locked: true })
+param pod Pod = {}
+
+@description('Whether several replicas get a PodDisruptionBudget.')
+param disruptionBudget bool = true
 
 @description('Whether the cluster assigns the user and group ids of the pods.')
 param openShift bool = false
@@ -178,9 +186,12 @@ var secrets = {
 var properties = context.resource.?properties ?? {}
 var namespace = context.runtime.kubernetes.namespace
 var replicated = replicas > 1
+var placement = placementOf(pod)
+var jobPlacement = jobPlacementOf(placement)
 
 var problems = [
   ...productProblems
+  ...placementProblems(placement)
   problemIf(
     !empty(storage) && !isQuantity(storage),
     'The parameter storage is not a size: set it to one such as 8Gi or 500Mi.'
@@ -212,6 +223,13 @@ resource earlierServer 'apps/StatefulSet@v1' existing = {
 }
 
 @nullIfNotFound()
+resource earlierPod 'core/Pod@v1' existing = if (empty(storage)) {
+  metadata: { name: '${name}-0' }
+}
+
+var placementProblem = empty(storage) ? moveProblem(placement, earlierServer, earlierPod) : ''
+
+@nullIfNotFound()
 resource earlierRecord 'core/ConfigMap@v1' existing = {
   metadata: { name: '${name}-version' }
 }
@@ -232,7 +250,7 @@ resource peers 'core/ConfigMap@v1' = {
       [legacyProblem(earlierServer)],
       empty(image) && hasRun(officialImage, earlierServer, earlierRecord) ? officialImage : wantedImage
     )
-    replicas: refuseOr([volumeProblem], string(replicas))
+    replicas: refuseOr([volumeProblem, placementProblem], string(replicas))
     settings: refuseOr([restartProblem(rolloutEnv, earlierServer, earlierRecord)], checkedSettings)
     unprivileged: unprivileged ? 'true' : 'false'
   }
@@ -313,7 +331,7 @@ var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 
 var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
 
 resource server 'apps/StatefulSet@v1' = {
-  metadata: { name: name, labels: productLabels }
+  metadata: { name: name, labels: productLabels, annotations: placementRecord(placement) }
   spec: {
     replicas: replicas
     serviceName: '${name}-pods'
@@ -327,8 +345,16 @@ resource server 'apps/StatefulSet@v1' = {
       ? []
       : [{ metadata: { name: 'data', namespace: namespace }, spec: claimSpec(storage, storageClass) }]
     template: {
-      metadata: { labels: labels, annotations: podAnnotations }
+      metadata: {
+        labels: { ...(placement.?labels ?? {}), ...labels }
+        annotations: { ...(placement.?annotations ?? {}), ...podAnnotations }
+      }
       spec: {
+        nodeSelector: placement.?nodeSelector
+        tolerations: placement.?tolerations
+        affinity: placement.?affinity
+        priorityClassName: placement.?priorityClassName
+        imagePullSecrets: placement.?imagePullSecrets
         automountServiceAccountToken: false
         enableServiceLinks: false
         securityContext: podSecurity
@@ -377,6 +403,12 @@ resource record 'core/ConfigMap@v1' = {
   dependsOn: [server]
 }
 
+resource budget 'policy/PodDisruptionBudget@v1' = if (replicated && disruptionBudget) {
+  metadata: { name: name, labels: labels }
+  spec: { selector: { matchLabels: selector }, maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow' }
+  dependsOn: [server]
+}
+
 // ---- Backups ----
 
 var hasBucket = !empty(backupBucket)
@@ -420,6 +452,7 @@ resource backupSettings 'core/ConfigMap@v1' = {
     bucket: backupBucket
     bucketSecret: backupSecret
     bucketImage: backupImage
+    placement: any(empty(jobPlacement) ? null : string(jobPlacement))
     verifyDisk: backupVerifyDisk
     verifyMemory: backupVerifyMemory
   }
@@ -444,8 +477,16 @@ resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
         backoffLimit: 2
         activeDeadlineSeconds: 21600 // A backup that hangs must not block all later ones.
         template: {
-          metadata: { labels: { 'app.kubernetes.io/instance': backupName } }
+          metadata: {
+            labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
+            annotations: jobPlacement.?annotations
+          }
           spec: {
+            nodeSelector: jobPlacement.?nodeSelector
+            tolerations: jobPlacement.?tolerations
+            affinity: jobPlacement.?affinity
+            priorityClassName: jobPlacement.?priorityClassName
+            imagePullSecrets: jobPlacement.?imagePullSecrets
             restartPolicy: 'Never'
             automountServiceAccountToken: false
             enableServiceLinks: false
@@ -497,7 +538,7 @@ var fetchMount = hasBucket
   : { name: 'backup', mountPath: '/backup/${name}', subPath: name, readOnly: true }
 
 // Its pod equals that of radial backup verify. The container that runs the backup's code gets no Secret, and cannot see
-// other backups.
+// other backups. It inherits no labels or annotations, which could admit it to a network or give it an identity.
 resource verify 'batch/CronJob@v1' = if (!empty(backupVerifySchedule)) {
   metadata: { name: '${name}-verify', labels: labels }
   spec: {
@@ -511,6 +552,11 @@ resource verify 'batch/CronJob@v1' = if (!empty(backupVerifySchedule)) {
         template: {
           metadata: { labels: { 'app.kubernetes.io/instance': '${name}-verify' } }
           spec: {
+            nodeSelector: jobPlacement.?nodeSelector
+            tolerations: jobPlacement.?tolerations
+            affinity: jobPlacement.?affinity
+            priorityClassName: jobPlacement.?priorityClassName
+            imagePullSecrets: jobPlacement.?imagePullSecrets
             restartPolicy: 'Never'
             automountServiceAccountToken: false
             enableServiceLinks: false

@@ -5,6 +5,7 @@ metadata radial = { product: 'neo4j' }
 
 import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
 import { keptContainer, keptProbe, onlyKept } from '../shared/earlier.bicep'
+import { Pod, jobPlacementOf, moveProblem, placementOf, placementProblems, placementRecord } from '../shared/placement.bicep'
 import { claimSpec, containerSecurity, podSecurityOf, variablesOf } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
 import { isPlainName, isQuantity, problemIf, refuseOr, script } from '../shared/text.bicep'
@@ -33,6 +34,13 @@ param storageClass string = ''
 
 @description('Name of one more Service, for clients that need a host that is known in advance. If empty, there is none.')
 param serviceName string = ''
+
+@description('Labels, annotations, nodeSelector, tolerations, affinity, priorityClassName and imagePullSecrets of the pods. A change restarts the servers.')
+@metadata({ locked: true })
+param pod Pod = {}
+
+@description('Whether several replicas get a PodDisruptionBudget.')
+param disruptionBudget bool = true
 
 @description('Whether the cluster assigns the user and group ids of the pods.')
 param openShift bool = false
@@ -130,9 +138,12 @@ var secrets = {}
 var properties = context.resource.?properties ?? {}
 var namespace = context.runtime.kubernetes.namespace
 var replicated = replicas > 1
+var placement = placementOf(pod)
+var jobPlacement = jobPlacementOf(placement)
 
 var problems = [
   ...productProblems
+  ...placementProblems(placement)
   problemIf(
     !empty(storage) && !isQuantity(storage),
     'The parameter storage is not a size: set it to one such as 8Gi or 500Mi.'
@@ -161,6 +172,13 @@ var env = variablesOf(name, '${namespace}.svc', productEnv, suppliedSecrets)
 resource earlierServer 'apps/StatefulSet@v1' existing = {
   metadata: { name: name }
 }
+
+@nullIfNotFound()
+resource earlierPod 'core/Pod@v1' existing = if (empty(storage)) {
+  metadata: { name: '${name}-0' }
+}
+
+var placementProblem = empty(storage) ? moveProblem(placement, earlierServer, earlierPod) : ''
 
 resource secret 'core/Secret@v1' = {
   metadata: {
@@ -206,12 +224,12 @@ resource podsService 'core/Service@v1' = {
 
 var kept = keptContainer(earlierServer, updateScripts, {})
 var serverEnv = env
-var podAnnotations = {}
+var podAnnotations = json(refuseOr([placementProblem], '{}'))
 var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 'volumeMounts', [{ name: 'shm' }]))
 var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
 
 resource server 'apps/StatefulSet@v1' = {
-  metadata: { name: name, labels: productLabels }
+  metadata: { name: name, labels: productLabels, annotations: placementRecord(placement) }
   spec: {
     replicas: replicas
     serviceName: '${name}-pods'
@@ -225,8 +243,16 @@ resource server 'apps/StatefulSet@v1' = {
       ? []
       : [{ metadata: { name: 'data', namespace: namespace }, spec: claimSpec(storage, storageClass) }]
     template: {
-      metadata: { labels: labels, annotations: podAnnotations }
+      metadata: {
+        labels: { ...(placement.?labels ?? {}), ...labels }
+        annotations: { ...(placement.?annotations ?? {}), ...podAnnotations }
+      }
       spec: {
+        nodeSelector: placement.?nodeSelector
+        tolerations: placement.?tolerations
+        affinity: placement.?affinity
+        priorityClassName: placement.?priorityClassName
+        imagePullSecrets: placement.?imagePullSecrets
         automountServiceAccountToken: false
         enableServiceLinks: false
         securityContext: podSecurity
@@ -270,6 +296,12 @@ resource server 'apps/StatefulSet@v1' = {
   dependsOn: [secret]
 }
 
+resource budget 'policy/PodDisruptionBudget@v1' = if (replicated && disruptionBudget) {
+  metadata: { name: name, labels: labels }
+  spec: { selector: { matchLabels: selector }, maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow' }
+  dependsOn: [server]
+}
+
 // ---- Backups ----
 
 var hasBucket = !empty(backupBucket)
@@ -308,6 +340,7 @@ resource backupSettings 'core/ConfigMap@v1' = {
     bucket: backupBucket
     bucketSecret: backupSecret
     bucketImage: backupImage
+    placement: any(empty(jobPlacement) ? null : string(jobPlacement))
   }
   dependsOn: [server, backupVolume]
 }
@@ -330,8 +363,16 @@ resource backup 'batch/CronJob@v1' = if (!empty(backupSchedule)) {
         backoffLimit: 2
         activeDeadlineSeconds: 21600 // A backup that hangs must not block all later ones.
         template: {
-          metadata: { labels: { 'app.kubernetes.io/instance': backupName } }
+          metadata: {
+            labels: { ...(jobPlacement.?labels ?? {}), 'app.kubernetes.io/instance': backupName }
+            annotations: jobPlacement.?annotations
+          }
           spec: {
+            nodeSelector: jobPlacement.?nodeSelector
+            tolerations: jobPlacement.?tolerations
+            affinity: jobPlacement.?affinity
+            priorityClassName: jobPlacement.?priorityClassName
+            imagePullSecrets: jobPlacement.?imagePullSecrets
             restartPolicy: 'Never'
             automountServiceAccountToken: false
             enableServiceLinks: false

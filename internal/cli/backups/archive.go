@@ -75,6 +75,9 @@ func (c *Cluster) Archive(ctx context.Context, r *arm.Resource) (*Archive, error
 		return nil, fmt.Errorf("cannot read the archive of %s: %w", r.Name, err)
 	}
 	a.Location.Bucket, a.Location.Secret = backupstate.BucketOf(store.Object)
+	if a.Location.placement, err = c.Placement(ctx, r); err != nil {
+		return nil, err
+	}
 
 	a.cluster, err = c.dynamic.Resource(clusters).Namespace(a.Namespace).Get(ctx, clusterOf(r).Name(), metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {

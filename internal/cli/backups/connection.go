@@ -136,6 +136,9 @@ func (c *Cluster) Client(ctx context.Context, cp *cmdutil.ControlPlane, r resolv
 	s := found.server
 	if !s.IsBundled() {
 		c.suitOpenShift(s.security)
+		if s.placement, err = c.Placement(ctx, r.Resource); err != nil {
+			return Server{}, err
+		}
 	}
 	return s.WithLogin(login, c.ClientImage), c.checkRights(ctx, s.namespace)
 }

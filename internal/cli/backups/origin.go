@@ -123,9 +123,7 @@ func (s Server) IdentifyPod() corev1.PodTemplateSpec {
 	identify := step("identify", s.settings["image"], s.settings["shell"], s.script("identify.sh"))
 	identify.Env, identify.WorkingDir = slices.Concat(s.originEnv(), s.container.Env), "/tmp"
 	volumes := s.mountLogin(&identify)
-	pod := newPod(s.security, identify, volumes...)
-	pod.Labels = s.labels()
-	return pod
+	return s.newPod(identify, volumes...)
 }
 
 // identify returns the origin of a server's present data.

@@ -39,6 +39,9 @@ type Location struct {
 	Bucket, Secret string
 	// Image has a shell and, for a bucket, rclone.
 	Image string
+
+	// placement is that of the server whose backups these are, if it is known.
+	placement *Placement
 }
 
 // IsSet reports whether the location has a bucket or a claim.
@@ -70,6 +73,7 @@ type Server struct {
 	// container has the image, the variables and the resources of the server, and security the ids of its pods.
 	container corev1.Container
 	security  *corev1.PodSecurityContext
+	placement *Placement
 }
 
 // NewServer returns the server of a resource from its ConfigMap and the StatefulSet that this names.
@@ -77,7 +81,7 @@ func NewServer(id core.ID, settings *corev1.ConfigMap, set *appsv1.StatefulSet) 
 	pod := set.Spec.Template.Spec
 	s := Server{
 		Resource: id, name: set.Name, namespace: set.Namespace, settings: settings.Data, security: pod.SecurityContext,
-		product: product.OfLabels(set.Labels), replicas: ptr.Deref(set.Spec.Replicas, 1),
+		product: product.OfLabels(set.Labels), replicas: ptr.Deref(set.Spec.Replicas, 1), placement: parsePlacement(settings.Data[placementKey]),
 		owners: []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: settings.Name, UID: settings.UID}},
 	}
 	s.restores.begun = settings.Annotations[radapp.AnnotationRestoreBegun]
@@ -106,7 +110,7 @@ func (s Server) Location(chosen Location) Location {
 	if l.Bucket != "" {
 		l.Image = cmp.Or(l.Image, data["bucketImage"])
 	}
-	l.Image = cmp.Or(l.Image, data["image"])
+	l.Image, l.placement = cmp.Or(l.Image, data["image"]), s.placement
 	return l
 }
 
@@ -220,9 +224,7 @@ func (l Location) fetcher(b Backup) (corev1.Container, []corev1.Volume) {
 func (s Server) DeletePod(from Location, b Backup) corev1.PodTemplateSpec {
 	remove, source := from.reader(step("delete", from.Image, b.Path()), b.Server)
 	remove.VolumeMounts[0].ReadOnly = false
-	pod := newPod(s.security, remove, source)
-	pod.Labels = s.labels()
-	return pod
+	return s.newPod(remove, source)
 }
 
 // disk returns the recipe's parameter backupDisk in bytes.
@@ -251,7 +253,7 @@ func requestDisk(bytes int64, containers ...*corev1.Container) {
 // ListPod returns the pod that prints the manifests of a server's backups, or of all backups if server is empty.
 func (l Location) ListPod(server string) corev1.PodTemplateSpec {
 	list, source := l.reader(step("list", cmp.Or(l.Image, DefaultImage), cmp.Or(server, "*")), server)
-	return newPod(defaultSecurity(), list, source)
+	return l.placement.Apply(newPod(defaultSecurity(), list, source))
 }
 
 func defaultSecurity() *corev1.PodSecurityContext {
@@ -290,19 +292,19 @@ func (l Location) bucketEnv() []corev1.EnvVar {
 }
 
 func (s Server) pod(first, second corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {
-	pod := newPod(s.security, second, volumes...)
-	pod.Labels = s.labels()
+	pod := s.newPod(second, volumes...)
 	pod.Spec.InitContainers = []corev1.Container{first}
 	return pod
 }
 
-// labels returns those by which a network policy can admit the server's Jobs.
-func (s Server) labels() map[string]string {
-	labels := map[string]string{"app.kubernetes.io/instance": product.Backup.NameFor(s.name)}
+// newPod returns a pod with the server's placement, and with the labels by which a network policy can admit its Jobs.
+func (s Server) newPod(c corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {
+	pod := newPod(s.security, c, volumes...)
+	pod.Labels = map[string]string{"app.kubernetes.io/instance": product.Backup.NameFor(s.name)}
 	if s.Login != nil {
-		labels["app.kubernetes.io/name"] = "radial-client"
+		pod.Labels["app.kubernetes.io/name"] = "radial-client"
 	}
-	return labels
+	return s.placement.Apply(pod)
 }
 
 func newPod(security *corev1.PodSecurityContext, c corev1.Container, volumes ...corev1.Volume) corev1.PodTemplateSpec {

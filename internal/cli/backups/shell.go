@@ -11,6 +11,7 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/remotecommand"
 
 	"github.com/radial-project/radial/internal/cli/ui"
@@ -43,9 +44,8 @@ func (s Server) ShellPod() corev1.PodTemplateSpec {
 	memory := volume("client", "")
 	memory.EmptyDir.Medium = corev1.StorageMediumMemory
 
-	pod := newPod(s.security, client, memory, volume("tmp", ""))
-	pod.Labels = s.labels()
-	pod.Annotations = map[string]string{"cluster-autoscaler.kubernetes.io/safe-to-evict": "false"}
+	pod := s.newPod(client, memory, volume("tmp", ""))
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, "cluster-autoscaler.kubernetes.io/safe-to-evict", "false")
 	return pod
 }
 

@@ -76,7 +76,8 @@ func (s Server) limits(room Room) (corev1.ResourceList, error) {
 }
 
 // VerifyPod returns the pod that restores a backup into a throwaway server, with the script of a real restore. The container that runs
-// the backup's code gets no Secret, and lacks the label by which network policies admit a pod to the real server.
+// the backup's code gets no Secret, and lacks the label by which network policies admit a pod to the real server. It inherits
+// no labels or annotations, which could do the same, or give it an identity.
 func (s Server) VerifyPod(from Location, b Backup, room Room) (corev1.PodTemplateSpec, error) {
 	client, err := s.VerifiableProduct()
 	if err != nil {
@@ -104,7 +105,7 @@ func (s Server) VerifyPod(from Location, b Backup, room Room) (corev1.PodTemplat
 	fetch.Resources = verify.Resources
 
 	pod := s.pod(fetch, verify, volumes...)
-	pod.Labels = map[string]string{"app.kubernetes.io/instance": product.Verify.NameFor(s.name)}
+	pod.Labels, pod.Annotations = map[string]string{"app.kubernetes.io/instance": product.Verify.NameFor(s.name)}, nil
 	return pod, nil
 }
 

@@ -27,7 +27,7 @@ var copiedPaths = []string{
 	"compute.kind", "compute.cluster", "providers.kubernetes.cluster", "simulated", "deletionPolicy", "approval",
 	"recipes.*.*.templateKind", "recipes.*.*.templatePath", "recipes.*.*.templateVersion", "recipes.*.*.plainHttp",
 	"recipes.*.*.deletionPolicy", "recipes.*.*.outputs", "recipes.*.*.parameters.*", "recipeParameters.*.*",
-	"rules", "lockedParameters.*", "recipes.*.*.rules", "recipes.*.*.lockedParameters",
+	"rules", "lockedParameters.*", "recipes.*.*.rules", "recipes.*.*.lockedParameters", "recipes.*.*.unlockedParameters",
 	"recipes.*.*.secretParameters", "recipes.*.*.publicParameters", "recipes.*.*.connectionSecrets",
 	"drift.mode", "drift.interval", "drift.ignore", "recovery.window", "recovery.maxSize", "recovery.undelete",
 	"recovery.keepData", "recovery.kindsWithoutData",

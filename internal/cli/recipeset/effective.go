@@ -45,6 +45,7 @@ func effectiveOf(report arm.EnvironmentRecipes) Effective {
 			Kind: r.TemplateKind, Path: r.TemplatePath, Version: r.TemplateVersion, PlainHTTP: r.PlainHTTP,
 			Parameters: r.Parameters, DeletionPolicy: r.DeletionPolicy, Rules: r.Rules, Outputs: r.Outputs,
 			LockedParameters: r.LockedParameters, SecretParameters: r.SecretParameters, PublicParameters: r.PublicParameters,
+			UnlockedParameters: r.UnlockedParameters,
 		}
 		if r.ConnectionSecrets {
 			t.ConnectionSecrets = &r.ConnectionSecrets

@@ -24,6 +24,7 @@ import (
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
 	"github.com/radial-project/radial/internal/cli/kube"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/runtime/redact"
 )
@@ -40,6 +41,8 @@ type Rotation struct {
 	typed   kubernetes.Interface
 	dynamic dynamic.Interface
 	jobs    *backups.Cluster
+	// placement is that of the Jobs.
+	placement *backups.Placement
 	// state is the Secret with the password, as it was last read or written.
 	state *corev1.Secret
 	// cluster is the name that the control plane has for its cluster.
@@ -47,7 +50,8 @@ type Rotation struct {
 }
 
 // Open finds the password of a resource, and fails if it cannot be rotated. It changes nothing.
-func Open(ctx context.Context, cp *cmdutil.ControlPlane, connect func() (*kube.Clients, error), id core.ID) (*Rotation, error) {
+func Open(ctx context.Context, cp *cmdutil.ControlPlane, connect func() (*kube.Clients, error), found resolve.Resource) (*Rotation, error) {
+	id := found.ParsedID
 	known, err := cp.API.Rotation(ctx, id)
 	if err != nil {
 		return nil, err
@@ -79,7 +83,8 @@ func Open(ctx context.Context, cp *cmdutil.ControlPlane, connect func() (*kube.C
 	if err != nil {
 		return nil, fmt.Errorf("cannot rotate the password of %s: %w", id.Name(), err)
 	}
-	return r, nil
+	r.placement, err = r.jobs.Placement(ctx, found.Resource)
+	return r, err
 }
 
 // findSecret reads the first Secret that has a declaration.

@@ -34,6 +34,7 @@ func (r *Rotation) startJob(ctx context.Context, step Step) (*batchv1.Job, error
 		},
 	}
 	job.Spec.Template.Labels = map[string]string{"app.kubernetes.io/name": "radial-rotate"}
+	job.Spec.Template = r.placement.Apply(job.Spec.Template)
 
 	jobs := r.typed.BatchV1().Jobs(r.state.Namespace)
 	started, err := jobs.Create(ctx, job, metav1.CreateOptions{})

@@ -49,6 +49,8 @@ type Template struct {
 	// LockedParameters are added to the current ones by registering again. Rules replace the current ones unless they are nil.
 	LockedParameters []string `json:"lockedParameters,omitempty"`
 	Rules            []any    `json:"rules,omitempty"`
+	// UnlockedParameters names those whose lock in the template is lifted. Registering again keeps them.
+	UnlockedParameters []string `json:"unlockedParameters,omitempty"`
 	// SecretParameters and PublicParameters are paths in Parameters. Registering again adds them to the current ones.
 	SecretParameters []string `json:"secretParameters,omitempty"`
 	PublicParameters []string `json:"publicParameters,omitempty"`
@@ -83,6 +85,7 @@ func TemplateOf(entry map[string]any) Template {
 func listsOf(t *Template) map[string]*[]string {
 	return map[string]*[]string{
 		"lockedParameters": &t.LockedParameters, "secretParameters": &t.SecretParameters, "publicParameters": &t.PublicParameters,
+		"unlockedParameters": &t.UnlockedParameters,
 	}
 }
 
@@ -244,6 +247,8 @@ func Register(env *arm.Resource, r Registration, replace bool) bool {
 	r.DeletionPolicy = cmp.Or(r.DeletionPolicy, current.DeletionPolicy)
 	r.LockedParameters = slices.Concat(r.LockedParameters, firstLocks(current.Path, r.Path))
 	r.LockedParameters = rule.NamesAfter(current.LockedParameters, r.LockedParameters, r.Unlock)
+	r.UnlockedParameters = slices.Concat(r.UnlockedParameters, recipe.TemplateLocks(r.Unlock))
+	r.UnlockedParameters = rule.NamesAfter(current.UnlockedParameters, r.UnlockedParameters, nil)
 	r.SecretParameters, r.PublicParameters = rule.NamesAfter(current.SecretParameters, r.SecretParameters, r.PublicParameters),
 		rule.NamesAfter(current.PublicParameters, r.PublicParameters, r.SecretParameters)
 	if r.ConnectionSecrets == nil && recipe.SameSource(current.Path, r.Path) {

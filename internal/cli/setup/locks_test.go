@@ -69,3 +69,14 @@ func TestRegisteringAgainChangesLocksAndRulesOnlyWhenAsked(t *testing.T) {
 		}
 	}
 }
+
+func TestRegisteringRecordsOnlyTheUnlockingOfWhatATemplateCanLock(t *testing.T) {
+	env := &arm.Resource{Properties: map[string]any{}}
+	for _, step := range []struct{ unlock, want string }{{"image", ""}, {"*", ""}, {"pod", "pod"}, {"image", "pod"}, {"POD", "pod"}} {
+		Register(env, Registration{ResourceType: "A.B/c", Name: "default", Unlock: []string{step.unlock}}, true)
+		got := TemplateOf(Object(Object(Object(env.Properties, "recipes"), "A.B/c"), "default"))
+		if strings.Join(got.UnlockedParameters, " ") != step.want {
+			t.Errorf("after unlocking %s: got %v, want %q", step.unlock, got.UnlockedParameters, step.want)
+		}
+	}
+}

@@ -35,7 +35,7 @@ var Settings = []string{radapp.AnnotationEnabled, radapp.AnnotationApplication, 
 // controller that uses the prefix.
 var ignoredAnnotations = []string{
 	"radapp.io/identity", "radapp.io/protect", "radapp.io/configuration-hash", radapp.AnnotationOwner, radapp.AnnotationReadyTimeout,
-	"radapp.io/former-owner", "radapp.io/recovery-paused", "radapp.io/claim-size",
+	"radapp.io/former-owner", "radapp.io/recovery-paused", "radapp.io/claim-size", "radapp.io/placement",
 	radapp.AnnotationAcknowledgeAbandoned, AnnotationMoveTo,
 }
 

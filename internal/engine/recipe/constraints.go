@@ -14,6 +14,8 @@ type Constraints struct {
 	Rules []arm.Rule `json:"rules"`
 	// LockedParameters names the parameters that a resource may not set.
 	LockedParameters []string `json:"lockedParameters"`
+	// UnlockedParameters names those whose lock in the template the Owner has lifted. LockedParameters still applies to them.
+	UnlockedParameters []string `json:"unlockedParameters"`
 }
 
 // environmentConstraints is the wire format of an environment's own constraints.

@@ -54,6 +54,8 @@ type Description struct {
 	Registered []string
 	Marks      secrecy.Marks
 	Results    ResultNames
+	// Locked names the parameters that the template locks.
+	Locked []string
 	// Kind is that of the recipe's template.
 	Kind string
 }
@@ -71,6 +73,9 @@ func (e *Engine) Describe(ctx context.Context, environment core.Resource, resour
 		registered := containsFold(given, name)
 		if registered {
 			d.Registered = append(d.Registered, name)
+		}
+		if def.LockedByTemplate(name, declaration) {
+			d.Locked = append(d.Locked, name)
 		}
 		if registered || !isRequired(declaration) {
 			d.Optional[name] = declaration

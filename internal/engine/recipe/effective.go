@@ -109,6 +109,7 @@ func (d Definition) toWire(resourceType string) arm.EffectiveRecipe {
 		TemplateKind: d.Kind, TemplatePath: d.Path, TemplateVersion: d.Version, PlainHTTP: d.PlainHTTP,
 		Parameters: d.Parameters, DeletionPolicy: d.DeletionPolicy, ConnectionSecrets: d.ConnectionSecrets,
 		LockedParameters: d.Constraints.LockedParameters, SecretParameters: d.Marks.Secret, PublicParameters: d.Marks.Public,
+		UnlockedParameters: d.Constraints.UnlockedParameters,
 	}
 	if d.Outputs != nil {
 		r.Outputs = d.Outputs

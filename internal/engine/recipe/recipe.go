@@ -39,7 +39,7 @@ type Definition struct {
 	Outputs map[string]any `json:"outputs,omitempty"`
 	// DeletionPolicy is Delete, Retain or empty.
 	DeletionPolicy string `json:"deletionPolicy,omitempty"`
-	// Constraints apply when a resource is written, so a run neither uses nor records them.
+	// Constraints apply when a resource is written, apart from the locks of the template. A run does not record them.
 	Constraints Constraints `json:"-"`
 	// ConnectionSecrets means that the recipe gets the secret values of connections among their properties.
 	ConnectionSecrets bool `json:"-"`

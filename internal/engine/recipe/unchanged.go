@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"maps"
+	"slices"
 )
 
 // ErrUnchanged is returned instead of running a recipe whose inputs and template
@@ -44,6 +46,9 @@ func (r *Request) laterInputs(def Definition, inherited []map[string]any) (input
 	}
 	if len(r.withheld(def)) > 0 {
 		inputs = append(inputs, "without secret values")
+	}
+	if len(def.Constraints.UnlockedParameters) > 0 && len(TemplateLocks(slices.Collect(maps.Keys(r.selection().Parameters)))) > 0 {
+		inputs = append(inputs, "unlocked") // Only this has let the run succeed.
 	}
 	return inputs
 }

@@ -75,6 +75,9 @@ func (r Run) checkParameters(ctx context.Context, driver Driver, unknown []strin
 		if isRequired(declared[name]) && !containsFold(given, name) && name != ParameterIdentity {
 			report(rule.ReasonRequired, name, "is required")
 		}
+		if r.Supplies(name) && r.Definition.LockedByTemplate(name, declared[name]) {
+			report(rule.ReasonForbidden, name, LockedMessage)
+		}
 	}
 
 	known := r.Definition

@@ -13,7 +13,9 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"oras.land/oras-go/v2"
 	"oras.land/oras-go/v2/registry/remote"
+	"oras.land/oras-go/v2/registry/remote/auth"
 
+	"github.com/radial-project/radial/internal/testenv/ocitest"
 	"github.com/radial-project/radial/internal/testenv/proctest"
 )
 
@@ -101,6 +103,8 @@ func push(t testing.TB, reference string, files []byte, env []string, edits ...f
 	repository, err := remote.NewRepository(reference)
 	must(err)
 	repository.PlainHTTP = true
+	login := auth.Credential{Username: ocitest.Username, Password: ocitest.Password} // Only a private registry asks for it.
+	repository.Client = &auth.Client{Cache: auth.NewCache(), Credential: auth.StaticCredential(repository.Reference.Registry, login)}
 	layer, err := oras.PushBytes(t.Context(), repository, ocispec.MediaTypeImageLayer, files)
 	must(err)
 	process := ocispec.ImageConfig{Env: env}

@@ -30,6 +30,38 @@ parameters:
   requireTls: {type: bool, defaultValue: false, metadata: {description: Whether the servers reject connections without TLS.}}
   returnCa: {type: bool, defaultValue: false, metadata: {description: Whether clients get the servers' CA as the value caCertificate.}}
   affinity: {type: object, defaultValue: {}, metadata: {description: "The Cluster's spec.affinity, such as a topologyKey or tolerations."}}
+  pod:
+    type: object
+    defaultValue: {}
+    additionalProperties: false
+    properties:
+      labels: &texts {type: object, nullable: true, additionalProperties: {type: string}}
+      annotations: *texts
+      nodeSelector: *texts
+      tolerations:
+        type: array
+        nullable: true
+        items:
+          type: object
+          additionalProperties: false
+          properties:
+            key: &text {type: string, nullable: true}
+            operator: *text
+            value: *text
+            effect: {type: string, nullable: true, allowedValues: ["", NoSchedule, PreferNoSchedule, NoExecute]}
+            tolerationSeconds: {type: int, nullable: true}
+      affinity:
+        type: object
+        nullable: true
+        additionalProperties: false
+        properties: {nodeAffinity: &rules {type: object, nullable: true}, podAffinity: *rules, podAntiAffinity: *rules}
+      priorityClassName: *text
+      imagePullSecrets: {type: array, nullable: true, items: {type: object, additionalProperties: false, properties: {name: {type: string}}}}
+    metadata:
+      locked: true
+      description: >-
+        Labels, annotations, nodeSelector, tolerations, affinity, priorityClassName and imagePullSecrets of the pods. A change restarts
+        the servers.
   locale:
     type: string
     defaultValue: ""
@@ -157,6 +189,31 @@ functions:
               initdb: >-
                 [union(variables('spec').bootstrap.initdb, if(equals(parameters('locale'), 'C'), createObject(),
                 createObject('localeCollate', parameters('locale'), 'localeCType', parameters('locale'))))]
+
+  # These follow recipes/shared/placement.bicep.
+  - namespace: placement
+    members:
+      withoutEmpty:
+        parameters: [{name: fields, type: object}]
+        output:
+          type: object
+          value: >-
+            [toObject(filter(items(parameters('fields')), lambda('f', not(empty(lambdaVariables('f').value)))),
+            lambda('f', lambdaVariables('f').key), lambda('f', lambdaVariables('f').value))]
+      withAffinity:
+        parameters: [{name: pod, type: object}, {name: affinity, type: object}]
+        output:
+          type: object
+          value: >-
+            [placement.withoutEmpty(shallowMerge(createArray(parameters('pod'),
+            createObject('affinity', placement.withoutEmpty(parameters('affinity'))))))]
+      isReserved:
+        parameters: [{name: key, type: string}]
+        output:
+          type: bool
+          value: >-
+            [or(contains(variables('reservedKeys'), parameters('key')), not(empty(filter(variables('reservedDomains'),
+            lambda('d', contains(concat('.', parameters('key')), concat('.', lambdaVariables('d'), '/')))))))]
 
   - namespace: cache
     members:
@@ -367,6 +424,11 @@ variables:
   initSql: "[coalesce(tryGet(variables('properties'), 'initSql'), '')]"
   problems:
     - >-
+      [join(map(filter(concat(objectKeys(coalesce(tryGet(variables('placement'), 'labels'), createObject())),
+      objectKeys(coalesce(tryGet(variables('placement'), 'annotations'), createObject()))),
+      lambda('k', placement.isReserved(toLower(lambdaVariables('k'))))),
+      lambda('k', format('The label or annotation {0} is reserved: remove it from the parameter pod.', lambdaVariables('k')))), ' ')]
+    - >-
       [if(or(contains(createArray('', 'public', 'none', 'postgres', 'streaming_replica'), variables('username')),
       startsWith(variables('username'), 'pg_'), startsWith(variables('username'), 'cnpg_')),
       'PostgreSQL or its operator reserves this user name: set username to another, or leave it out.', '')]
@@ -452,13 +514,37 @@ variables:
       - name: RADIAL_CONFIGURATION
         value: >-
           [uniqueString(string(variables('configuration')), concat(string(empty(parameters('walStorage'))), parameters('backupBucket'),
-          if(empty(parameters('affinity')), '', string(parameters('affinity')))))]
+          if(empty(variables('affinity')), '', string(variables('affinity'))),
+          if(empty(variables('placement')), '', string(variables('placement')))))]
   # The operator's disruption budget lets no primary go, so it would block every drain of a single server's node.
   options: >-
     [union(if(empty(parameters('walStorage')), createObject(), variables('wal')),
     if(equals(parameters('replicas'), 1), createObject('enablePDB', false()), createObject()),
-    if(empty(parameters('affinity')), createObject(), createObject('affinity', parameters('affinity'))))]
+    placement.withoutEmpty(variables('podFields')))]
   fixed: "[cluster.fixed(variables('spec'))]"
+
+  placement: "[placement.withAffinity(parameters('pod'), coalesce(tryGet(parameters('pod'), 'affinity'), createObject()))]"
+  jobPlacement: "[placement.withAffinity(variables('placement'), createObject('nodeAffinity', variables('podAffinity').nodeAffinity))]"
+  podAffinity:
+    nodeSelector: "[tryGet(variables('placement'), 'nodeSelector')]"
+    tolerations: "[tryGet(variables('placement'), 'tolerations')]"
+    nodeAffinity: "[tryGet(variables('placement'), 'affinity', 'nodeAffinity')]"
+    additionalPodAffinity: "[tryGet(variables('placement'), 'affinity', 'podAffinity')]"
+    additionalPodAntiAffinity: "[tryGet(variables('placement'), 'affinity', 'podAntiAffinity')]"
+  # A team may set the parameter affinity, so each field of the Owner replaces that of the team.
+  affinity: >-
+    [if(empty(variables('placement')), parameters('affinity'),
+    shallowMerge(createArray(parameters('affinity'), placement.withoutEmpty(variables('podAffinity')))))]
+  podMetadata: {labels: "[tryGet(variables('placement'), 'labels')]", annotations: "[tryGet(variables('placement'), 'annotations')]"}
+  podFields:
+    affinity: "[variables('affinity')]"
+    inheritedMetadata: "[placement.withoutEmpty(variables('podMetadata'))]"
+    priorityClassName: "[tryGet(variables('placement'), 'priorityClassName')]"
+    imagePullSecrets: "[tryGet(variables('placement'), 'imagePullSecrets')]"
+  reservedKeys:
+    [app.kubernetes.io/name, app.kubernetes.io/instance, app.kubernetes.io/managed-by, controller-revision-hash, controller-uid, job-name,
+     role]
+  reservedDomains: [radapp.io, ankka.thinkmorestupidless.com, cnpg.io, apps.kubernetes.io, batch.kubernetes.io, statefulset.kubernetes.io]
 
   # Kubernetes takes a limit for a missing request. A request with another unit than these counts as none.
   request: >-
@@ -721,7 +807,11 @@ resources:
     type: core/Secret@v1
     dependsOn: [cluster]
     properties:
-      metadata: {name: "[concat(variables('name'), '-fixed')]", labels: "[variables('labels')]"}
+      metadata:
+        name: "[concat(variables('name'), '-fixed')]"
+        labels: "[variables('labels')]"
+        annotations: >-
+          [if(empty(variables('jobPlacement')), null(), createObject('radapp.io/job-placement', string(variables('jobPlacement'))))]
       stringData: >-
         [union(createObject('fixed', string(variables('fixed'))),
         origin.record(origin.find(reference('earlierCluster'), reference('earlierRecord'))))]

@@ -305,6 +305,7 @@ export interface EffectiveRecipe {
   deletionPolicy?: string;
   connectionSecrets?: boolean;
   lockedParameters?: string[];
+  unlockedParameters?: string[];
   rules?: unknown[];
   secretParameters?: string[];
   publicParameters?: string[];

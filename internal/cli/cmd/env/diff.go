@@ -142,6 +142,7 @@ func (s side) addRecipe(r recipeset.Registered) {
 		details["connection secrets"] = "yes"
 	}
 	details["locked parameters"] = strings.Join(slices.Sorted(slices.Values(r.LockedParameters)), ", ")
+	details["unlocked parameters"] = strings.Join(r.UnlockedParameters, ", ")
 	details["secret parameters"] = strings.Join(slices.Sorted(slices.Values(r.SecretParameters)), ", ")
 	details["public parameters"] = strings.Join(slices.Sorted(slices.Values(r.PublicParameters)), ", ")
 	if len(r.Rules) > 0 {

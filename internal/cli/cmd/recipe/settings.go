@@ -165,6 +165,9 @@ func constraintFields(t setup.Template) (pairs []string) {
 	if len(t.LockedParameters) > 0 {
 		pairs = append(pairs, "Locked parameters", strings.Join(t.LockedParameters, ", "))
 	}
+	if unlocked := rule.NamesAfter(t.UnlockedParameters, nil, t.LockedParameters); len(unlocked) > 0 {
+		pairs = append(pairs, "Unlocked parameters", strings.Join(unlocked, ", "))
+	}
 	if t.ConnectionSecrets != nil && *t.ConnectionSecrets {
 		pairs = append(pairs, "Connection secrets", "yes")
 	}

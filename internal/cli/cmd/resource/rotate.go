@@ -71,7 +71,7 @@ func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 	}
 	what := fmt.Sprintf("%s %q in environment %s", found.Type, found.Name, found.EnvironmentName())
 
-	r, err := rotate.Open(ctx, cp, o.connect, found.ParsedID)
+	r, err := rotate.Open(ctx, cp, o.connect, found)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 		if err := r.Approve(ctx); err != nil {
 			return err
 		}
-		if r, abandoned, err = o.recheck(ctx, cp, found.ParsedID, abandoned); err != nil {
+		if r, abandoned, err = o.recheck(ctx, cp, found, abandoned); err != nil {
 			return err
 		}
 	}
@@ -114,9 +114,9 @@ func (o *rotateOptions) run(ctx context.Context, cp *cmdutil.ControlPlane, args 
 
 // recheck reads the resource and its clients again, because an approval can take hours.
 func (o *rotateOptions) recheck(
-	ctx context.Context, cp *cmdutil.ControlPlane, id core.ID, before []string,
+	ctx context.Context, cp *cmdutil.ControlPlane, found resolve.Resource, before []string,
 ) (*rotate.Rotation, []string, error) {
-	r, err := rotate.Open(ctx, cp, o.connect, id)
+	r, err := rotate.Open(ctx, cp, o.connect, found)
 	if err != nil {
 		return nil, nil, err
 	}

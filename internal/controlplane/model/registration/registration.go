@@ -162,6 +162,7 @@ func (r entry) apply(p Proposal) (moved bool) {
 // applySettings writes the fields of a change that concern neither the template nor the values of its parameters.
 func (r entry) applySettings(change arm.RecipeChange) {
 	r.editNames("lockedParameters", change.LockParameters, change.UnlockParameters)
+	r.editNames("unlockedParameters", recipe.TemplateLocks(change.UnlockParameters), nil)
 	r.editNames("secretParameters", change.SecretParameters, change.PublicParameters)
 	r.editNames("publicParameters", change.PublicParameters, change.SecretParameters)
 	if change.Rules != nil {
@@ -204,7 +205,8 @@ func (r entry) setOrRemove(field string, value any, set bool) {
 
 // settingsTo lists how the fields that hold no parameters differ in another entry. Their paths are the names of those fields.
 func (r entry) settingsTo(next entry) (delta []arm.PropertyChange) {
-	for _, field := range []string{"deletionPolicy", "lockedParameters", "outputs", "publicParameters", "rules", "secretParameters"} {
+	fields := []string{"deletionPolicy", "lockedParameters", "outputs", "publicParameters", "rules", "secretParameters", "unlockedParameters"}
+	for _, field := range fields {
 		before, after := jsonvalue.Normalize(r.fields[field]), jsonvalue.Normalize(next.fields[field])
 		c := arm.PropertyChange{Path: field, Kind: "Modify", Before: before, After: after}
 		switch {

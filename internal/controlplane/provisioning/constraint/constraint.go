@@ -177,7 +177,7 @@ func lockViolations(q rule.Request, locks []string, source string, established b
 		}
 		v := rule.Violation{
 			Source: source, Path: schema.Path(resource.PropRecipe, "parameters", core.Truncate(name, 80)), Reason: rule.ReasonForbidden,
-			Message: "is locked: remove it, or ask an administrator to set it for the recipe", FromEnvironment: true,
+			Message: recipe.LockedMessage, FromEnvironment: true,
 		}
 		if strings.Contains(locks[i], ".") {
 			v.Message = fmt.Sprintf("is locked as a whole, because it would replace %s: remove it, or ask an administrator to set it", locks[i])

@@ -16,6 +16,7 @@ import (
 	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/connection"
+	"github.com/radial-project/radial/internal/core/rule"
 	"github.com/radial-project/radial/internal/core/schema/outline"
 	"github.com/radial-project/radial/internal/core/team"
 	"github.com/radial-project/radial/internal/engine/recipe"
@@ -137,6 +138,7 @@ func (s Source) build(ctx context.Context, e *example) (*arm.CatalogExample, err
 	e.noteAccess()
 	variables := e.variables(properties, description.Results)
 	rules, locked := s.constraints(ctx, e)
+	locked = rule.NamesAfter(locked, description.Locked, nil)
 	return &arm.CatalogExample{
 		Environment: e.environment.ID.String(), Manifest: text, Variables: variables, Notes: e.notes, Rules: rules, LockedParameters: locked,
 		Parameters: catalogParameters(parametersOf(s.outline(e), description, locked)),

@@ -41,6 +41,7 @@ func parametersOf(o outline.Outline, d recipe.Description, locks []string) (all 
 		}})
 	}
 
+	locks = slices.Concat(locks, d.Locked)
 	for name, raw := range declarationsOf(d) {
 		_, isProperty := o.Properties[name]
 		if !isProperty && !slices.ContainsFunc(locks, func(lock string) bool { return rule.Locks(lock, name) }) {

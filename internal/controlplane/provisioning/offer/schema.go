@@ -147,7 +147,7 @@ func forbidden(reason string) schema {
 func specSchema(o outline.Outline, d recipe.Description, locks []string) schema {
 	properties := schema{"connections": schema{"type": "object"}, "codeReference": schema{"type": "string"}}
 	for name := range declarationsOf(d) {
-		properties[name] = forbidden("is locked: remove it, or ask an administrator to set it for the recipe")
+		properties[name] = forbidden(recipe.LockedMessage)
 	}
 	for name, p := range o.Properties {
 		if p.ReadOnly { // The server ignores it.

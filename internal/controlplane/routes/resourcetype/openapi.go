@@ -232,7 +232,7 @@ func describeEffectiveRecipes() map[string]any {
 		"name": text, "resourceType": text, "pack": text, "heldVersion": text,
 		"templateKind": text, "templatePath": text, "templateVersion": text, "plainHttp": boolean,
 		"parameters": object, "environmentParameters": texts, "lockedParameters": texts, "secretParameters": texts, "publicParameters": texts,
-		"deletionPolicy": text, "connectionSecrets": boolean, "rules": listOf(object), "outputs": object,
+		"unlockedParameters": texts, "deletionPolicy": text, "connectionSecrets": boolean, "rules": listOf(object), "outputs": object,
 	})
 	pack := objectSchema(map[string]any{"id": text, "code": text, "message": text})
 	report := objectSchema(map[string]any{"environment": text, "recipes": listOf(recipe), "packs": listOf(pack), "warning": text})

@@ -8,6 +8,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -30,6 +31,14 @@ func (t *Target) checkLimits(ctx context.Context, a objectHandle, next, live *un
 	if reflect.DeepEqual(before.Spec.Template, after.Spec.Template) || replicas == 0 ||
 		after.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
 		return nil
+	}
+
+	if class := after.Spec.Template.Spec.PriorityClassName; class != "" && class != before.Spec.Template.Spec.PriorityClassName {
+		classes := t.c.dynamic.Resource(schedulingv1.SchemeGroupVersion.WithResource("priorityclasses"))
+		if _, err := classes.Get(ctx, class, metav1.GetOptions{}); isNotFound(err) { // The roles of earlier releases cannot tell.
+			return core.Errorf(core.CodeForbidden, "%s is not changed, because cluster %q has no PriorityClass %q, and would refuse the new "+
+				"pods after the running ones are gone: create that class, or name another", a.description, t.c.name, class)
+		}
 	}
 
 	limits, err := t.readLimits(ctx, live)

@@ -72,6 +72,7 @@ func (t *Target) waitReady(
 		if res.Message != message && slices.Contains([]string{waitingForJob, waitingForAddress, readiness.Unanswered}, res.Message) {
 			a.hooks.Progress(a.description + ": " + res.Message)
 		}
+		t.evictUnstarted(ctx, a, seen)
 		o, message, failed = seen, res.Message, res.Status == status.FailedStatus
 		return failed || res.Status == status.CurrentStatus || t.waitsForConsumer(ctx, a, seen), nil
 	}

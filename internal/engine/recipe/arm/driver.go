@@ -149,6 +149,7 @@ func (d *Driver) request(ctx context.Context, run recipe.Run, guard *valueGuard)
 	if err != nil {
 		return deploy.Request{}, wrapRecipeError(err, core.CodeRecipeInvalid, def)
 	}
+	d.omitForbiddenBudget(ctx, run, t, params)
 	for _, p := range t.Parameters() {
 		for name, value := range params {
 			if p.Secure && strings.EqualFold(name, p.Name) && !strings.EqualFold(name, contextParameter) {
@@ -191,6 +192,12 @@ func outputValues(deployed *deploy.Result) []recipe.OutputValue {
 // parameters returns the template's parameter values, with their placeholders expanded. It adds the context if the template
 // declares that parameter, which users cannot set.
 func parameters(t *lang.Template, run recipe.Run) (map[string]any, error) {
+	for _, p := range t.Parameters() {
+		if run.Definition.LockedByTemplate(p.Name, p.Definition) && run.Supplies(p.Name) {
+			return nil, core.Errorf(core.CodeRecipeInvalid, "the parameter %q %s", p.Name, recipe.LockedMessage).WithTarget("parameters." + p.Name)
+		}
+	}
+
 	params := make(map[string]any, len(run.Parameters)+1)
 	maps.Copy(params, run.Parameters)
 	for name := range run.Parameters {

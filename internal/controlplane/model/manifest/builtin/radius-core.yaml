@@ -194,6 +194,11 @@ types:
                     description: The parameters that resources may not set.
                     maxItems: 64
                     items: {type: string, maxLength: 256, pattern: '^(\*|[^*. ][^*.]*(\..+)?)$'}
+                  unlockedParameters:
+                    type: array
+                    description: The parameters that resources may set although the template locks them.
+                    maxItems: 1
+                    items: {type: string, pattern: '^[pP][oO][dD]$'}
                   secretParameters:
                     type: array
                     description: The paths in parameters whose values are secrets, such as auth.pin.
