@@ -18,7 +18,7 @@ func IsLeftover(ctx context.Context, from Reader, p Parts, owner core.Owner, sta
 		server = p.Settings
 	}
 	switch {
-	case status.Problem.Reason != radapp.ReasonBackupStopped, !status.LastBackup.IsZero():
+	case status.Problem.Reason != radapp.ReasonBackupStopped, status.HasBackups():
 		return false
 	case owner.Kind != "Recipe", server.IsZero(), server.Plane.Name != owner.Cluster:
 		return false

@@ -11,10 +11,11 @@ func TestOnlyADatabaseWithoutRecipeServerAndBackupsIsALeftover(t *testing.T) {
 	for name, c := range map[string]struct {
 		objects             manifests
 		cluster, lastBackup string
-		want                bool
+		hasEarlier, want    bool
 	}{
 		"a trial restore of a lost cluster": {cluster: "local", want: true},
 		"with a backup":                     {cluster: "local", lastBackup: "1T01:00"},
+		"with only an earlier backup":       {cluster: "local", hasEarlier: true},
 		"with its Recipe":                   {cluster: "local", objects: manifests{"{kind: Recipe, metadata: {name: trial}}"}},
 		"with its server":                   {cluster: "local", objects: manifests{settings("")}},
 		"requested in another cluster":      {cluster: "east"},
@@ -23,7 +24,7 @@ func TestOnlyADatabaseWithoutRecipeServerAndBackupsIsALeftover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		status, _ := Decide(objects, arm.BackupStatus{LastBackup: at(c.lastBackup)}, at("2T01:00"))
+		status, _ := Decide(objects, arm.BackupStatus{LastBackup: at(c.lastBackup), HasEarlier: c.hasEarlier}, at("2T01:00"))
 		owner := core.Owner{Cluster: c.cluster, Namespace: "shop", Kind: "Recipe", Name: "trial"}
 		if got := IsLeftover(t.Context(), c.objects, objects.Parts, owner, status); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
