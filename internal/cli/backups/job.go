@@ -258,7 +258,7 @@ func (c *Cluster) readLogs(ctx context.Context, job *batchv1.Job, p *progress) (
 		if ended == nil || !complete && ended.ExitCode == 0 {
 			continue
 		}
-		if complete && !isStep(job, status.Name) {
+		if complete && !backupstate.IsStep(job, status.Name) {
 			continue
 		}
 		text, err := pods.GetLogs(pod.Name, &corev1.PodLogOptions{Container: status.Name}).DoRaw(ctx)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/internal/text/lazyregexp"
 )
 
@@ -144,7 +145,7 @@ func (c *Cluster) watchProgress(ctx context.Context, job *batchv1.Job, p *progre
 // runningStep returns the name of the Job's container that is running, or "". It ignores the sidecars that a webhook has added.
 func runningStep(job *batchv1.Job, pod *corev1.Pod) string {
 	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		if status.State.Running != nil && isStep(job, status.Name) {
+		if status.State.Running != nil && backupstate.IsStep(job, status.Name) {
 			return status.Name
 		}
 	}

@@ -86,6 +86,11 @@ func (d *decision) judgeRuns(a activity, id core.ID, r Runs, manual, previous ti
 		d.recheckAt(d.now.Add(secretInterval))
 	}
 
+	unfinished := r.unfinished()
+	for _, job := range unfinished {
+		d.judgeSidecars(a, &job, r.Pods)
+	}
+
 	succeeded, completed := r.lastWith(batchv1.JobComplete)
 	scheduled := latest(completed, ptr.Deref(r.CronJob.Status.LastSuccessfulTime, metav1.Time{}).Time)
 	last := latest(scheduled, manual)
@@ -94,7 +99,6 @@ func (d *decision) judgeRuns(a activity, id core.ID, r Runs, manual, previous ti
 			fmt.Sprintf("read its log: kubectl -n %s logs job/%s --all-containers --ignore-errors", r.CronJob.Namespace, job.Name))
 	}
 
-	unfinished := r.unfinished()
 	for _, job := range unfinished {
 		d.judgeStart(a, &job, r.Pods)
 	}
