@@ -6,6 +6,7 @@ import (
 	"hash/maphash"
 	"math"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -132,6 +133,21 @@ func (f *forms) add(form string, secret, exact bool) (stored bool) {
 	f.known[form] = secret
 	f.storedBytes += entryBytes + len(form)
 	return true
+}
+
+// removeMasked removes a stored form, unless it is that of a secret.
+func (f *forms) removeMasked(form string) {
+	if secret, stored := f.known[form]; secret || !stored {
+		return
+	}
+	delete(f.known, form)
+	if len(form) < minFragmentLength {
+		return
+	}
+
+	isForm := func(other string) bool { return other == form }
+	start, end := form[:minFragmentLength], form[len(form)-minFragmentLength:]
+	f.starts[start], f.ends[end] = slices.DeleteFunc(f.starts[start], isForm), slices.DeleteFunc(f.ends[end], isForm)
 }
 
 func (f *forms) searchFor(part string) {

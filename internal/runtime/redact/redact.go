@@ -111,6 +111,17 @@ func (s *Values) Add(v any) {
 // host name. It is redacted from messages, except where it is part of a public name, and [Values.Reveals] ignores it.
 func (s *Values) Mask(v any) { eachText(v, func(text string) { s.register(text, false) }) }
 
+// Unmask undoes [Values.Mask] for the texts of a value that has turned out to be public. What [Values.Add] has registered remains a
+// secret. A nil Values does nothing.
+func (s *Values) Unmask(v any) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	eachText(v, s.forms.removeMasked)
+}
+
 // Err returns the reason why the set lacks values that were passed to it, or nil. A run must then fail. A nil Values has no error.
 func (s *Values) Err() error {
 	if s == nil {

@@ -188,6 +188,23 @@ func TestPublicNamesStayReadable(t *testing.T) {
 	}
 }
 
+func TestUnmaskedValueIsShownUnlessItIsASecret(t *testing.T) {
+	var s Values
+	s.Mask([]any{"postgres", "cache-server.shop.svc", "cache-server.blog.svc", "unrelated"})
+	s.Add("s3cr3t-Horse-Battery")
+	s.Unmask(map[string]any{"user": "postgres", "host": "cache-server.shop.svc", "leaked": "s3cr3t-Horse-Battery"})
+	for text, want := range map[string]string{
+		"postgres:17 at ver.shop.svc": "postgres:17 at ver.shop.svc",
+		"cache-server.blog.svc":       Mark,
+		"unrelated":                   Mark,
+		"s3cr3t-Horse-Battery":        Mark,
+	} {
+		if got := s.Text(text); got != want {
+			t.Errorf("%q became %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestRecordedSecretCountsOnlyInARunThatTakesIt(t *testing.T) {
 	var s Values
 	s.Recorded("password", "postgres")

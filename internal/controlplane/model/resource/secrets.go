@@ -75,9 +75,9 @@ func IsSensitiveOutput(tv *manifest.TypeVersion, name string) bool {
 	return tv.Schema != nil && tv.Schema.SensitiveOutput(name)
 }
 
-// SealResult replaces the secrets of r with those of a result, and returns the values that are not secret.
-func (p *Provider) SealResult(r *core.Resource, tv *manifest.TypeVersion, result recipe.Result) (map[string]any, error) {
-	values, secrets := maps.Clone(result.Values), maps.Clone(result.Secrets)
+// SplitResult returns the values of a result that all readers of the resource may see, and the others together with its secrets.
+func SplitResult(tv *manifest.TypeVersion, result recipe.Result) (values, secrets map[string]any) {
+	values, secrets = maps.Clone(result.Values), maps.Clone(result.Secrets)
 	secretNames := map[string]bool{}
 	for name := range secrets {
 		secretNames[lower(name)] = true
@@ -92,6 +92,12 @@ func (p *Provider) SealResult(r *core.Resource, tv *manifest.TypeVersion, result
 			delete(values, name)
 		}
 	}
+	return values, secrets
+}
+
+// SealResult replaces the secrets of r with those of a result, and returns the values that are not secret.
+func (p *Provider) SealResult(r *core.Resource, tv *manifest.TypeVersion, result recipe.Result) (map[string]any, error) {
+	values, secrets := SplitResult(tv, result)
 	hashKey := r.Secrets[HashKeySecret]
 	r.Secrets = nil
 	if hashKey != nil {

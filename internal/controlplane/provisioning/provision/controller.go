@@ -232,6 +232,7 @@ func (c *Controller) runRecipe(
 	default:
 		return fail(result, err)
 	}
+	unmaskPublicValues(ctx, tv, result)
 	if err := c.recordApplied(ctx, job, req, &applied, result, &status); err != nil {
 		return worker.Outcome{}, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/radial-project/radial/internal/controlplane/model/baseline"
+	"github.com/radial-project/radial/internal/controlplane/model/manifest"
 	"github.com/radial-project/radial/internal/controlplane/model/registration"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/controlplane/request/worker"
@@ -16,6 +17,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/authority"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/recipe"
+	"github.com/radial-project/radial/internal/runtime/redact"
 	"github.com/radial-project/radial/internal/store"
 )
 
@@ -23,6 +25,13 @@ import (
 type repeater interface {
 	PreviewRecorded(ctx context.Context, r recipe.Request) (recipe.Preview, authority.Authority, error)
 	AuthorityOf(ctx context.Context, r recipe.Request, stored authority.Record) (authority.Authority, error)
+}
+
+// unmaskPublicValues stops hiding the values that all readers of the resource will see. A secure output masks them together with the
+// secrets, so that a drift report would hide every text that has the name of a database's user.
+func unmaskPublicValues(ctx context.Context, tv *manifest.TypeVersion, result recipe.Result) {
+	values, _ := resource.SplitResult(tv, result)
+	redact.From(ctx).Unmask(values)
 }
 
 // recordApplied stores what a successful run has applied, and replaces the drift in status.
