@@ -191,7 +191,7 @@ const (
 )
 
 // ConditionReplacing is present while something that a Recipe has replaced cannot be deleted yet. Its reason is
-// ReasonWaitingForRollout or ReasonDeletionFailed.
+// ReasonWaitingForRollout, ReasonDeletionFailed or ReasonDeletionProtected.
 const (
 	ConditionReplacing      = "Replacing"
 	ReasonWaitingForRollout = "WaitingForRollout"
@@ -203,6 +203,7 @@ const (
 	ReasonProvisioning         = "Provisioning"
 	ReasonDeleting             = "Deleting"
 	ReasonDeletionFailed       = "DeletionFailed"
+	ReasonDeletionProtected    = "DeletionProtected"
 	ReasonInvalidSpec          = "InvalidSpec"
 	ReasonTypeNotFound         = "ResourceTypeNotFound"
 	ReasonEnvironmentNotFound  = "EnvironmentNotFound"

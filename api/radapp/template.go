@@ -138,8 +138,15 @@ const (
 	TagTemplateHash = "radapp.io/template-hash"
 )
 
-// AnnotationRequestedAt is Flux's annotation that asks for a reconcile. Each new value applies a DeploymentTemplate again.
+// AnnotationRequestedAt is Flux's annotation that asks for a reconcile. Each new value applies a DeploymentTemplate again,
+// and makes a Recipe repeat what has failed.
 const AnnotationRequestedAt = "reconcile.fluxcd.io/requestedAt"
+
+// RepeatAdvice returns the sentence that tells a user how to set [AnnotationRequestedAt] on an object.
+func RepeatAdvice(resource, namespace, name string) string {
+	return "Radial does not try again until you run `kubectl annotate --overwrite -n " + namespace + " " + resource + "/" + name + " " +
+		AnnotationRequestedAt + "=$(date +%s)`"
+}
 
 // DeploymentTemplateList is a list of DeploymentTemplates.
 //

@@ -36,6 +36,8 @@ const (
 	CodeTooManyRequests Code = "TooManyRequests"
 	// CodeDeletionRefused means that a resource is protected or has the deletion policy Retain.
 	CodeDeletionRefused Code = "DeletionRefused"
+	// CodeDeletionProtected means that a cloud protects a resource from deletion. Only a person can end that, so nothing retries it.
+	CodeDeletionProtected Code = "DeletionProtected"
 	// CodeUndeletionRefused fails an operation that needs data from the recovery window, and cannot bring it back.
 	CodeUndeletionRefused Code = "UndeletionRefused"
 	// CodeDataLossRefused fails a run that would lose data for good, and to which nobody has consented.
@@ -89,7 +91,7 @@ var statuses = map[Code]int{
 	CodeDeploymentActive: 409, CodeInvalidDeployment: 400, CodeInvalidLink: 400, CodeOutsideEnvironment: 409,
 	CodeWrongTarget: 409, CodeScopeGone: 404, CodeCredentialsNeeded: 400, CodeMoveRefused: 409, CodePaused: 409,
 	CodeApprovalRequired: 409, CodePlanRejected: 409, CodePlanStale: 409, CodePlanRefused: 409, CodeUndeletionRefused: 409,
-	CodeDataLossRefused: 409, CodePurgeInProgress: 409,
+	CodeDataLossRefused: 409, CodePurgeInProgress: 409, CodeDeletionProtected: 409,
 }
 
 // Status returns the HTTP status for the code, which defaults to 500.

@@ -3,10 +3,13 @@
 package deploymenttemplate
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -19,6 +22,7 @@ import (
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controlplane/access/auth"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/recipe"
 	"github.com/radial-project/radial/internal/testenv/crdtest"
 	"github.com/radial-project/radial/internal/testenv/servertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
@@ -61,7 +65,7 @@ func TestController(t *testing.T) {
 			"withdraws its plans": testWithdrawal, "gets a plan for a hidden environment": testHiddenEnvironment,
 			"shows a broken rule": testRule, "reports drift": testDrift, "takes a deletion back": testRestoredEntry,
 			"hands over in one commit": testMoveInOneCommit, "hands over to a new name": testRename,
-			"follows a source of an older Flux": testOlderSource,
+			"follows a source of an older Flux": testOlderSource, "stops at a cloud's protection": testCloudProtection,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -200,6 +204,34 @@ func testProtection(n *tenant) {
 	if _, _, err := n.root.Get(n.t.Context(), id, apiVersion); err != nil || n.plane.Recipes.Deletes(id.String()) > 0 {
 		n.t.Errorf("the protected resource was deleted: %v", err)
 	}
+}
+
+func testCloudProtection(n *tenant) {
+	const database = "extension radius\nresource db 'Applications.Datastores/redisCaches@2023-10-01-preview' = " +
+		"{name: 'db', properties: {environment: '%s'}}"
+	id := core.GroupID(n.ns).Resource("Applications.Datastores/redisCaches", "db")
+	var lifted atomic.Bool
+	n.plane.Recipes.OnDelete(func(_ context.Context, r recipe.Request) error {
+		if r.Resource.ID.Equal(id) && !lifted.Load() {
+			return core.Errorf(core.CodeDeletionProtected, "AWS protects it")
+		}
+		return nil
+	})
+	config := "config: [{name: db.bicep, namespace: " + n.ns + ", resourceGroup: " + n.ns + "}]"
+	n.publish(files{configName: config, "db.bicep": fmt.Sprintf(database, servertest.EnvironmentID("default"))})
+	n.await("db.bicep", radapp.ReasonReady, "")
+
+	n.publish(files{configName: config, "db.bicep": configMaps("a")})
+	object := n.await("db.bicep", radapp.ReasonDeletionProtected, "AWS protects it. Radial does not try again until")
+	later := pass{r: &reconciler{Options: Options{Now: func() time.Time { return time.Now().Add(time.Hour) }}}}
+	later.template, later.inputs = object, object.Status.Failure.Hash
+	if s, deletes := later.pendingFailure(), n.plane.Recipes.Deletes(id.String()); s == nil || s.state != stalled || deletes != 1 {
+		n.t.Errorf("got %+v after %d deletions, want a stall without a retry after one", s, deletes)
+	}
+
+	lifted.Store(true)
+	n.annotate(object, radapp.AnnotationRequestedAt, "1")
+	n.await("db.bicep", radapp.ReasonReady, "")
 }
 
 func testRights(victim *tenant) {

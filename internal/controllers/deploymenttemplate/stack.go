@@ -149,10 +149,14 @@ func (p *pass) outputsOf(s *arm.Stack) (ids []string) {
 }
 
 // failureOf describes the failure of a stack's last operation.
-func failureOf(s *arm.Stack) *stop {
+func (p *pass) failureOf(s *arm.Stack) *stop {
 	f := &stop{reason: radapp.ReasonProvisioningFailed, message: "the operation was " + s.Properties.ProvisioningState, state: retrying}
 	if e := s.Properties.Error; e != nil {
 		f.message = rootMessage(*e)
+		if refusal := findCode(*e, core.CodeDeletionProtected); refusal != nil {
+			advice := radapp.RepeatAdvice("deploymenttemplates.radapp.io", p.template.Namespace, p.template.Name)
+			return stall(radapp.ReasonDeletionProtected, "%s. %s", refusal.Message, advice)
+		}
 		if hasCode(*e, core.CodeForbidden) {
 			f.reason = radapp.ReasonAccessDenied
 		} else if awaitsOwner(e) {
@@ -181,8 +185,19 @@ func rootMessage(e arm.Error) string {
 	return e.Message
 }
 
-func hasCode(e arm.Error, code core.Code) bool {
-	return e.Code == string(code) || slices.ContainsFunc(e.Details, func(d arm.Error) bool { return hasCode(d, code) })
+func hasCode(e arm.Error, code core.Code) bool { return findCode(e, code) != nil }
+
+// findCode returns the first error with a code among an error and its details, or nil.
+func findCode(e arm.Error, code core.Code) *arm.Error {
+	if e.Code == string(code) {
+		return &e
+	}
+	for _, d := range e.Details {
+		if found := findCode(d, code); found != nil {
+			return found
+		}
+	}
+	return nil
 }
 
 // refusalOf converts the server's refusal of a request to a stop. It returns an outage as it is.

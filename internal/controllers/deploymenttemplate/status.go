@@ -100,10 +100,16 @@ func (p *pass) recordFailure(inputs string, s *stop) {
 	p.template.Status.Failure = f
 }
 
-// pendingFailure returns the last failure of these inputs until its retry is due, and otherwise nil.
+// pendingFailure returns the last failure of these inputs until its retry is due, and otherwise nil. A cloud's refusal of a deletion
+// is never due.
 func (p *pass) pendingFailure() *stop {
 	f := p.template.Status.Failure
-	if f == nil || f.Hash != p.inputs || !f.RetryAt.After(p.r.Now()) {
+	switch {
+	case f == nil, f.Hash != p.inputs:
+		return nil
+	case f.Code == radapp.ReasonDeletionProtected:
+		return stall(f.Code, "%s", f.Message)
+	case !f.RetryAt.After(p.r.Now()):
 		return nil
 	}
 	s := &stop{reason: f.Code, message: f.Message, state: retrying, after: f.RetryAt.Sub(p.r.Now())}
@@ -186,7 +192,7 @@ func (p *pass) setConditions(s *stop) {
 		status.Phrase = radapp.TemplatePhraseDeleting
 	case s.state == ready:
 		status.Phrase = radapp.TemplatePhraseReady
-	case s.reason == radapp.ReasonDeletionRefused, s.reason == radapp.ReasonDeletionFailed:
+	case s.reason == radapp.ReasonDeletionRefused, s.reason == radapp.ReasonDeletionFailed, s.reason == radapp.ReasonDeletionProtected:
 		status.Phrase = radapp.TemplatePhraseReadyPendingCleanup
 	case s.state == progressing, s.reason == radapp.ReasonSuspended:
 		status.Phrase = radapp.TemplatePhraseUpdating

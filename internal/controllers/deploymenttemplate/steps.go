@@ -183,7 +183,7 @@ func (p *pass) observeStack(ctx context.Context) error {
 		status.LastAppliedTime = new(p.now(0))
 		p.reportWarnings(ctx, operation.ResumeToken)
 	default:
-		p.recordFailure(operation.Hash, failureOf(stack))
+		p.recordFailure(operation.Hash, p.failureOf(stack))
 	}
 	return nil
 }

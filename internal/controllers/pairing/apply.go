@@ -149,7 +149,7 @@ func (r *Runner) Apply(ctx context.Context, desired Desired, rec *Record) (Outco
 	recorded := ETagOf(rec.LiveHash)
 	desired.rerun = rec.Unverified && live != nil && recorded != "" && recorded != etag
 	act, _ := decide(snapshot{
-		desired: desired, hash: hash, live: live, record: *rec, retryDue: rec.Failure == nil || !r.now().Before(rec.Failure.RetryAt),
+		desired: desired, hash: hash, live: live, record: *rec, retryDue: rec.Failure == nil || rec.Failure.isDue(r.now()),
 	})
 	desired.Body.Replaces = ""
 	switch act {
@@ -409,6 +409,9 @@ func appendDetails(text string, details []core.Error) string {
 // failedOutcome returns the outcome for a recorded failure whose retry is not due.
 func (r *Runner) failedOutcome(rec *Record, live *arm.Resource) Outcome {
 	f := rec.Failure
-	return Outcome{State: Failed, Resource: live, Err: &core.Error{Code: f.Code, Message: f.Message},
-		RetryAfter: max(f.RetryAt.Sub(r.now()), 1)}
+	out := Outcome{State: Failed, Resource: live, Err: &core.Error{Code: f.Code, Message: f.Message}}
+	if !f.isFinal() {
+		out.RetryAfter = max(f.RetryAt.Sub(r.now()), 1)
+	}
+	return out
 }

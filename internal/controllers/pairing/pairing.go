@@ -13,7 +13,7 @@
 //     and a lost record is rebuilt from the resource. A resource with another owner is never changed or
 //     deleted.
 //   - A failure is retried with capped exponential backoff, and immediately when the desired state or one of
-//     its dependencies changes.
+//     its dependencies changes. A deletion that a cloud's protection has refused is not retried on a timer.
 //
 // A Runner is stateless. The caller stores the [Record], for example in a Recipe's status or a Deployment's
 // annotation.
@@ -146,6 +146,12 @@ type Failure struct {
 	RetryAt time.Time `json:"retryAt"`
 }
 
+// isFinal reports whether only a new request repeats the attempt.
+func (f *Failure) isFinal() bool { return f.Code == core.CodeDeletionProtected }
+
+// isDue reports whether the same request is to be repeated.
+func (f *Failure) isDue(now time.Time) bool { return !f.isFinal() && !now.Before(f.RetryAt) }
+
 // State summarizes an Outcome.
 type State string
 
@@ -197,6 +203,8 @@ type Runner struct {
 	Retain bool
 	// Forget makes the control plane forget them instead.
 	Forget bool
+	// RequestedAt identifies a user's request to try again. When it changes, Remove and Clean repeat a failed deletion at once.
+	RequestedAt string
 	// NamespaceUID, if set, lets Remove end without an approval where the control plane keeps the resource as a pending deletion.
 	NamespaceUID string
 	// Interrupt makes Remove ask for the deletion while the object's PUT is running. The server ends that run if it safely can.

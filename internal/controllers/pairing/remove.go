@@ -54,14 +54,14 @@ func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID strin
 	var answered []Former
 	for _, t := range targets {
 		target := t.ID
-		hash := hashJSON([]string{DELETE, target})
-		if f := rec.Failure; f != nil && f.Hash == hash && r.now().Before(f.RetryAt) {
-			return r.failedOutcome(rec, nil), nil
-		}
 		id, err := core.ParseID(target)
 		if err != nil || !id.IsResource() {
 			rec.forget(target) // The record is forged or corrupt.
 			continue
+		}
+		hash := hashJSON([]any{DELETE, target, r.Retain, r.Forget, r.RequestedAt})
+		if f := rec.Failure; f != nil && f.Hash == hash && !f.isDue(r.now()) && !(f.isFinal() && r.isGone(ctx, id, t.APIVersion)) {
+			return r.failedOutcome(rec, nil), nil
 		}
 		a, err := r.Delete(ctx, id, t.APIVersion, ownerUID, cause)
 		switch core.CodeOf(err) {
@@ -91,6 +91,12 @@ func (r *Runner) deleteAll(ctx context.Context, targets []Former, ownerUID strin
 	}
 	rec.Failure = nil
 	return Outcome{State: Done, Answered: answered}, nil
+}
+
+// isGone reports whether a resource is known not to exist, as after somebody else has deleted or forgotten it.
+func (r *Runner) isGone(ctx context.Context, id core.ID, apiVersion string) bool {
+	_, _, err := r.API.Get(ctx, id, apiVersion)
+	return core.IsCode(err, core.CodeNotFound)
 }
 
 // Delete asks the control plane to delete or retain one resource of an object, and logs the reason. The control plane

@@ -31,7 +31,7 @@ func desiredState(recipe *radapp.Recipe, cluster string, p pairing.Parents, t cl
 		ID:            id,
 		TakesDetached: continues,
 		APIVersion:    t.APIVersion,
-		RetryOn:       p.ETag,
+		RetryOn:       p.ETag + recipe.Annotations[radapp.AnnotationRequestedAt],
 		Body: arm.Put{
 			Resource:        arm.Resource{Location: "global", Tags: recipespec.Tags(recipe), Properties: properties, Owner: &owner},
 			ImplicitParents: true,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/controllers/pairing"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/core/deletion"
 )
 
@@ -41,6 +42,8 @@ func (p *pass) removePrevious(ctx context.Context) error {
 	}
 	if wait := waitForPlan(out); wait != nil {
 		p.setReplacing(wait.reason, "the replaced resource is not deleted yet: "+wait.message)
+	} else if out.State == pairing.Failed && out.Err.Code == core.CodeDeletionProtected {
+		p.setReplacing(radapp.ReasonDeletionProtected, "cannot delete the replaced resource: "+p.describeProtection(out.Err))
 	} else if out.State == pairing.Failed {
 		p.setReplacing(radapp.ReasonDeletionFailed, "cannot delete the replaced resource: "+out.Err.Message)
 	} else if err == nil {

@@ -4,10 +4,14 @@ package recipe
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
+	kube "sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/radial-project/radial/api/radapp"
 	"github.com/radial-project/radial/internal/core"
@@ -68,4 +72,52 @@ func TestFailedDeletionIsReportedUntilARetrySucceeds(t *testing.T) {
 	}
 	close(emptied)
 	fx.awaitGone("files")
+}
+
+func TestProtectedDeletionIsRepeatedOnlyOnRequest(t *testing.T) {
+	fx := setupCluster(t)
+	var protected atomic.Bool
+	fx.plane.Recipes.OnDelete(func(context.Context, recipe.Request) error {
+		if protected.Load() {
+			return core.Errorf(core.CodeDeletionProtected, "AWS protects it")
+		}
+		return nil
+	})
+	now := time.Now()
+	r := fx.newReconciler(func(o *Options) { o.Now = func() time.Time { return now } })
+
+	for name, goOn := range map[string]func(*radapp.Recipe){
+		"requested": func(r *radapp.Recipe) { r.Annotations = map[string]string{radapp.AnnotationRequestedAt: "1"} },
+		"forgotten": func(r *radapp.Recipe) { r.Spec.DeletionPolicy = radapp.DeletionPolicyForget },
+	} {
+		reach := func(reason string) {
+			wait.Until(t, name+" is "+reason, func() bool {
+				_, _ = fx.reconcile(r, name)
+				ready := condition(fx.get(name), radapp.ConditionReady)
+				return ready != nil && ready.Reason == reason
+			})
+		}
+		created := fx.createRecipe(name, radapp.RecipeSpec{})
+		reach(radapp.ReasonReady)
+		protected.Store(true)
+		fx.delete(name)
+		reach(radapp.ReasonDeletionProtected)
+
+		now = now.Add(time.Hour)
+		result, err := fx.reconcile(r, name)
+		refused := fx.get(name)
+		if deletes := fx.plane.Recipes.Deletes(refused.Status.Resource); deletes != 1 || refused.Status.Operation != nil || !result.IsZero() {
+			t.Errorf("got %d deletions, the operation %v and %+v (%v), want no retry", deletes, refused.Status.Operation, result, err)
+		}
+		if stalled := condition(refused, radapp.ConditionStalled); stalled == nil || !strings.Contains(stalled.Message, "kubectl annotate") {
+			t.Errorf("got the condition %v, want a stall that says how to go on", stalled)
+		}
+
+		protected.Store(name == "forgotten")
+		fx.edit(name, goOn)
+		wait.Until(t, name+" is gone", func() bool {
+			_, _ = fx.reconcile(r, name)
+			return apierrors.IsNotFound(fx.admin.Get(t.Context(), kube.ObjectKeyFromObject(created), created))
+		})
+	}
 }

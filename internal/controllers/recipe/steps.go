@@ -372,7 +372,8 @@ func (p *pass) applyResource(ctx context.Context) error {
 		meta.RemoveStatusCondition(&p.recipe.Status.Conditions, radapp.ConditionValuesPending)
 		return nil
 	case pairing.InProgress:
-		if f := p.record.Failure; f != nil && f.Hash == p.desired.Hash() { // The failure of this spec is reported until a retry succeeds.
+		if f := p.record.Failure; f != nil && f.Hash == p.desired.Hash() && f.Code != core.CodeDeletionProtected {
+			// The failure of this spec is reported until a retry succeeds.
 			return p.provisioningError(&core.Error{Code: f.Code, Message: f.Message}, out)
 		}
 		return &waitingError{reason: radapp.ReasonProvisioning, message: beingProvisioned, after: out.RetryAfter}
@@ -406,8 +407,15 @@ func (p *pass) provisioningError(err *core.Error, out pairing.Outcome) error {
 		reason = radapp.ReasonRecipeNotFound
 	case core.CodeInvalidResourceType:
 		reason = radapp.ReasonTypeNotFound
+	case core.CodeDeletionProtected:
+		return &stalledError{radapp.ReasonDeletionProtected, p.describeProtection(err)}
 	}
 	return &waitingError{reason: reason, message: fmt.Sprintf("%s: %s", err.Code, err.Message), after: out.RetryAfter, failed: true}
+}
+
+// describeProtection adds to the refusal of a cloud how the Recipe goes on.
+func (p *pass) describeProtection(refusal *core.Error) string {
+	return refusal.Message + ". " + radapp.RepeatAdvice("recipes.radapp.io", p.recipe.Namespace, p.recipe.Name)
 }
 
 // remover returns the runner for deletions. It passes on the Recipe's current policy, which the resource lacks if
@@ -420,6 +428,7 @@ func (p *pass) remover() *pairing.Runner {
 	runner.Forget = deleted && hasPolicyForget(p.recipe) && !recipespec.IsProtected(p.recipe) &&
 		!isRetainedHook(p.recipe) && p.successor == nil
 	runner.Interrupt = !runner.Retain
+	runner.RequestedAt = p.recipe.Annotations[radapp.AnnotationRequestedAt]
 	return &runner
 }
 
@@ -461,6 +470,9 @@ func (p *pass) removeResource(ctx context.Context) error {
 				"a new Recipe of this name then takes it over"
 		}
 		return wait
+	}
+	if out.Err.Code == core.CodeDeletionProtected {
+		return &stalledError{radapp.ReasonDeletionProtected, p.describeProtection(out.Err) + ". To keep it, set spec.deletionPolicy to Forget"}
 	}
 	return &waitingError{
 		reason: radapp.ReasonDeletionFailed, message: fmt.Sprintf("%s: %s", out.Err.Code, out.Err.Message), after: out.RetryAfter, failed: true,

@@ -37,6 +37,7 @@ var nextSteps = map[string]string{
 	radapp.ReasonProvisioning:            readOperationLog,
 	radapp.ReasonProvisioningFailed:      "remove the cause, and Radial retries; for details, " + readOperationLog,
 	radapp.ReasonDeletionFailed:          "remove the cause, and Radial retries; for details, " + readOperationLog,
+	radapp.ReasonDeletionProtected:       "have an administrator lift the protection, and then run the command in the message",
 	radapp.ReasonDeleting:                readOperationLog,
 	radapp.ReasonInvalidSpec:             "correct the Recipe's spec (docs/reference/kinds/recipe.md)",
 	radapp.ReasonTypeNotFound:            "set spec.type to one of radial resource-type list, or register it with radial resource-type create",

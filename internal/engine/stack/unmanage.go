@@ -162,7 +162,7 @@ func anyRetryable(pending []Managed) bool {
 	for _, m := range pending {
 		switch m.Error.Code {
 		case extension.CodeWrongTarget, extension.CodeCredentialsNeeded, core.CodeForbidden, core.CodeInvalidTemplate,
-			core.CodeInvalidAPIVersion, core.CodeInvalidResourceType, core.CodePlanStale, core.CodePlanRefused:
+			core.CodeInvalidAPIVersion, core.CodeInvalidResourceType, core.CodePlanStale, core.CodePlanRefused, core.CodeDeletionProtected:
 		default:
 			if !m.Skipped {
 				return true

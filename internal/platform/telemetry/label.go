@@ -54,6 +54,7 @@ var labelCodes = []core.Code{
 	core.CodeForbidden, core.CodeNotFound, core.CodeConflict, core.CodeNameConflict, core.CodePrecondition, core.CodeUnavailable,
 	core.CodeInternal, core.CodeCanceled, core.CodeFenced, core.CodeRecipeNotFound, core.CodeRecipeDownload, core.CodeRecipeInvalid,
 	core.CodeRecipeDeployment, core.CodeRecipeDeletion, core.CodeRecipeOutputs, core.CodeInvalidTemplate, core.CodeTarget, "Changed",
+	core.CodeDeletionProtected,
 }
 
 // outcomeLabel returns the label value for the result of a call: "Succeeded" or the code of its error.

@@ -115,6 +115,9 @@ func (s *Service) Destroy(ctx context.Context, job *worker.Job) (worker.Outcome,
 	failure, row := core.AsError(err), job.Resource
 	s.Log.Warn("cannot destroy the data of a recovery entry", "entry", entry.Name, "error", failure.Message)
 	entry.Deferred.Failure = core.Truncate(failure.Message, 1000)
+	if entry.Deferred.Protected = failure.Code == core.CodeDeletionProtected; entry.Deferred.Protected {
+		entry.Deferred.Failure += " with `radial recovery purge " + entry.Name + "`. To keep it, run `radial recovery forget " + entry.Name + "`"
+	}
 	row.Properties, err = json.Marshal(entry.Summary)
 	return worker.Outcome{Resource: &row, Failure: failure}, err
 }

@@ -111,6 +111,9 @@ func (s *Service) ExpireDeferred(ctx context.Context) {
 // started is when this process began to follow the entries.
 func (s *Service) expire(ctx context.Context, cached *record.Record, started time.Time) (next time.Time, _ error) {
 	d, now := cached.Deferred, s.Now().UTC()
+	if d.Protected && d.Attempts > 0 && !d.Forgotten {
+		return next, nil
+	}
 	if review := abandoned.ReviewTime(d.Deadline, cached.Window); now.Before(review) {
 		return review, nil
 	}

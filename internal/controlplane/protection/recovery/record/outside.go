@@ -27,6 +27,8 @@ type Outside struct {
 	Attempts  int       `json:"attempts,omitempty"`
 	Attempted time.Time `json:"attempted,omitzero"`
 	Failure   string    `json:"failure,omitempty"`
+	// Protected means that this error is the refusal of a cloud. An expiry is then not repeated.
+	Protected bool `json:"protected,omitempty"`
 }
 
 // OutsideContent is what the deletion would have used.
