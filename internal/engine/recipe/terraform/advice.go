@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +17,8 @@ type deadEnd struct {
 	// code limits the advice to errors with this code, if it is set.
 	code   core.Code
 	advice string
+	// result, if it is set, replaces the code of the error.
+	result core.Code
 }
 
 var preventDestroy = lazyregexp.New(`(prevent_destroy set, but [^.]*)\..*`)
@@ -52,6 +55,11 @@ var deadEnds = []deadEnd{
 			"set the deletion policy to Forget, or run `radial recovery forget` if it is in the recovery window",
 	},
 	{
+		problem: lazyregexp.New(`(deleting (?:S3 Bucket|RDS DB Instance) \(\S+\)).*\b(?:explicit deny|disable deletion protection)\b.*`),
+		code:    core.CodeRecipeDeletion, result: core.CodeDeletionProtected,
+		advice: "A policy or a setting in AWS protects it from deletion. Have an administrator lift that, and then repeat the deletion",
+	},
+	{
 		problem: lazyregexp.New(`(creating (?:S3 Bucket|RDS DB Instance) \(\S+\)).*\b(?:Bucket|DBInstance)Already(?:Exists|OwnedByYou)\b.*`),
 		advice: "It already exists, and is not taken over because this recipe's state lacks it. If the resource had another recipe, " +
 			"select that again. Otherwise use what exists with valuesFrom, or give the resource another name",
@@ -68,15 +76,17 @@ var deadEnds = []deadEnd{
 	},
 }
 
-// explain joins the errors of a command, and adds the way out of those that are dead ends.
-func explain(code core.Code, problems []string) string {
+// explain joins the errors of a command, and adds the way out of those that are dead ends. It returns the code to report.
+func explain(code core.Code, problems []string) (core.Code, string) {
 	var advice []string
+	result := code
 	for i, problem := range problems {
 		for _, d := range deadEnds {
 			if (d.code == "" || d.code == code) && d.problem().MatchString(problem) {
 				if problems[i] = d.problem().ReplaceAllString(problem, "$1"); !slices.Contains(advice, d.advice) {
 					advice = append(advice, d.advice)
 				}
+				result = cmp.Or(d.result, result)
 				break
 			}
 		}
@@ -85,5 +95,5 @@ func explain(code core.Code, problems []string) string {
 	for _, sentences := range advice {
 		message = strings.TrimSuffix(message, ".") + ". " + sentences
 	}
-	return message
+	return result, message
 }

@@ -86,7 +86,7 @@ func (w *workspace) run(ctx context.Context, code core.Code, args ...string) err
 	for i := range problems {
 		problems[i] = w.clean(ctx, problems[i])
 	}
-	message := explain(code, problems)
+	code, message := explain(code, problems)
 	if advice := w.signIns.advice(message); advice != "" {
 		message = strings.TrimSuffix(message, ".") + advice
 	}

@@ -234,7 +234,7 @@ func (w *workspace) apply(ctx context.Context, run recipe.Run) (err error) {
 
 	var pending []string
 	args := []string{"apply", "-auto-approve"}
-	if guarded || mayLoseData || len(w.module.Imports) > 0 {
+	if guarded || mayLoseData || len(w.module.Imports) > 0 || w.observes() {
 		plan, err := w.plan(ctx)
 		if err != nil {
 			return err
@@ -283,6 +283,9 @@ func checkDeletions(b plancheck.Checker, changes []change.Change) error {
 func (d *Driver) Delete(ctx context.Context, q recipe.Deletion) error {
 	return d.o.State.Delete(ctx, q, func(ctx context.Context, s *tfstate.Session) error {
 		return d.inStoredWorkspace(ctx, q, s, func(w *workspace) error {
+			if err := w.checkUnprotected(ctx); err != nil {
+				return err
+			}
 			return w.change(ctx, core.CodeRecipeDeletion, "destroy", "-auto-approve")
 		})
 	})
@@ -334,6 +337,7 @@ func (d *Driver) Parameters(ctx context.Context, def recipe.Definition) (map[str
 		delete(declared, contextVariable)
 	}
 	delete(declared, lineageVariable)
+	delete(declared, observedVariable)
 	return declared, nil
 }
 

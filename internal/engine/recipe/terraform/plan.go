@@ -98,15 +98,23 @@ func (d *Driver) plan(ctx context.Context, run recipe.Run) (j *job, plan []byte,
 	return j, plan, err
 }
 
+// plan writes planFile, and returns it as JSON.
 func (w *workspace) plan(ctx context.Context) ([]byte, error) {
-	if err := w.run(ctx, core.CodeRecipeDeployment, "plan", "-out="+planFile); err != nil {
+	if w.observes() {
+		return w.planWithObserved(ctx)
+	}
+	return w.planOnce(ctx, core.CodeRecipeDeployment)
+}
+
+func (w *workspace) planOnce(ctx context.Context, code core.Code, flags ...string) ([]byte, error) {
+	if err := w.run(ctx, code, append([]string{"plan", "-out=" + planFile}, flags...)...); err != nil {
 		return nil, err
 	}
 	var plan bytes.Buffer
 	if stderr, err := w.exec(ctx, &plan, "show", planFile); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	} else if err != nil {
-		return nil, core.Errorf(core.CodeRecipeDeployment, "%s: cannot read the plan: %w %s", w.Recipe, err, w.clean(ctx, stderr))
+		return nil, core.Errorf(code, "%s: cannot read the plan: %w %s", w.Recipe, err, w.clean(ctx, stderr))
 	}
 	return plan.Bytes(), nil
 }

@@ -44,6 +44,9 @@ func inputs(m *module.Module, run recipe.Run) (values object, err error) {
 	if _, declared := m.Variables[lineageVariable]; declared {
 		arguments[lineageVariable] = "" // completeRoot sets it, because the state is not open yet.
 	}
+	if _, declared := m.Variables[observedVariable]; declared {
+		arguments[observedVariable] = object{} // planWithObserved sets it.
+	}
 	parameters, err := expand(run.Parameters, run.Context, run.Supplied...)
 	if err != nil {
 		return nil, err
