@@ -2,7 +2,10 @@ package recipes
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +23,7 @@ import (
 var moduleFunctions = map[string]function.Function{
 	"can": tryfunc.CanFunc, "try": tryfunc.TryFunc, "ceil": stdlib.CeilFunc, "compact": stdlib.CompactFunc, "contains": stdlib.ContainsFunc,
 	"join": stdlib.JoinFunc, "jsonencode": stdlib.JSONEncodeFunc, "max": stdlib.MaxFunc, "min": stdlib.MinFunc, "pow": stdlib.PowFunc,
-	"regex": stdlib.RegexFunc,
+	"regex": stdlib.RegexFunc, "lower": stdlib.LowerFunc,
 	"length": variadic(func(args []cty.Value, _ cty.Type) (cty.Value, error) {
 		if args[0].Type() == cty.String {
 			return stdlib.Strlen(args[0])
@@ -113,6 +116,9 @@ func TestRulesOfTheAWSModules(t *testing.T) {
 		{rds, `storage = "101Gi", maxStorage = "100Gi"`, "problems", "at most 100Gi"},
 		{rds, `storage = "100Gi", maxStorage = "100Gi", current_gib = 95`, "problems", "would have 105Gi"},
 		{rds, `storage = "200Gi", maxStorage = "100Gi", current_gib = 200`, "problems", "[]"},
+		{rds, `storage = "400Gi", current_gib = 100`, "needs_baseline", "true"},
+		{rds, `storage = "400Gi", current_gib = 100, current_type = "io2"`, "needs_baseline", "false"},
+		{rds, `storage = "500Gi", current_gib = 400`, "needs_baseline", "false"},
 		{rds, `storage = "50GB"`, "problems", "storage must be a quantity"},
 		{rds, `maxStorage = "100"`, "problems", "maxStorage must be a quantity"},
 		{rds, `maxSize = "M", properties = {size = "M"}`, "problems", "[]"},
@@ -163,11 +169,60 @@ func TestAWSModulesTakeTheParametersOfTheClusterAndLockAllOthers(t *testing.T) {
 
 		want := slices.AppendSeq(append(Recipe{Dir: dir}.LockedParameters(), "radial_lineage"), maps.Keys(template.Parameters))
 		m := parseModule(t, dir)
+		delete(m.variables, "radial_observed")
 		want = slices.AppendSeq(want, maps.Keys(m.evaluate(m.locals["without_equivalent"].Expr).AsValueMap()))
 		slices.Sort(want)
 		want = slices.Compact(want)
 		if got := slices.Sorted(maps.Keys(m.variables)); !slices.Equal(got, want) {
 			t.Errorf("%s has the variables %v, want %v", dir, got, want)
 		}
+	}
+}
+
+// statementsOf returns the statements of a policy in JSON.
+func statementsOf(t *testing.T, list []byte) (statements []struct {
+	Action    []string
+	Condition struct{ StringEquals map[string]any }
+}) {
+	if err := json.Unmarshal(list, &statements); err != nil {
+		t.Fatal(err)
+	}
+	return statements
+}
+
+func TestPrintedBoundaryAllowsExactlyTheRolesForS3(t *testing.T) {
+	guide, err := os.ReadFile("../docs/guides/aws.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	boundary := statementsOf(t, regexp.MustCompile(`(?s)boundary\.json.*?"Statement": (\[.*?\n  }\])`).FindSubmatch(guide)[1])
+
+	m := parseModule(t, "aws-identity")
+	m.set(`scopes = {"s3-read" = ["arn:aws:s3:::a"], "s3-read-write" = ["arn:aws:s3:::b"]}`)
+	encode := func(name string) []byte {
+		text, _ := ctyjson.SimpleJSONValue{Value: m.evaluate(m.locals[name].Expr)}.MarshalJSON()
+		return text
+	}
+	var read, write []string
+	_, _ = json.Unmarshal(encode("s3_read"), &read), json.Unmarshal(encode("s3_write"), &write)
+	actions := slices.Sorted(slices.Values(append(read, write...)))
+	if got := slices.Sorted(slices.Values(boundary[0].Action)); !slices.Equal(got, actions) {
+		t.Errorf("the boundary allows %v, want %v", got, actions)
+	}
+	for _, action := range actions {
+		if regexp.MustCompile(`\*|:Put.*Acl|:(Put|Delete)(Bucket|ObjectVersion)`).MatchString(action) {
+			t.Errorf("%s may grant others access, or change the bucket or its backups", action)
+		}
+	}
+
+	const private = "[s3:PutObjectAcl] [private bucket-owner-read bucket-owner-full-control]"
+	acl := statementsOf(t, encode("acl_statements"))
+	for _, s := range append(acl, boundary[1:]...) {
+		if got := fmt.Sprint(s.Action, s.Condition.StringEquals["s3:x-amz-acl"]); got != private {
+			t.Errorf("a statement allows %s, want %s", got, private)
+		}
+	}
+	if len(acl) != 1 || len(boundary) != 2 || !strings.Contains(string(encode("acl_statements")), `"Resource":["arn:aws:s3:::b/*"]`) {
+		t.Errorf("got %s and %d statements in the boundary, want ACLs only in the writable bucket", encode("acl_statements"), len(boundary))
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"k8s.io/client-go/kubernetes"
+
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/provisioning/bundled"
 	"github.com/radial-project/radial/internal/core"
@@ -30,6 +32,10 @@ type moduleFixture struct {
 	*process
 	dir, resource string
 	flags         []string
+	recipeType    string
+	// namespace is that of the environment in cluster.
+	namespace string
+	cluster   kubernetes.Interface
 	// killAt is a text in the body of a request. AWS carries that request out, and the server is killed before it gets the answer.
 	killAt  atomic.Pointer[string]
 	reached atomic.Bool
@@ -46,6 +52,8 @@ func newModuleFixture(t *testing.T, aws *mototest.Server, module, parameters str
 	cluster := clustertest.Start(t)
 	recipe, _ := recipes.FindOptional(recipes.BuiltinPrefix + module)
 	f := &moduleFixture{dir: t.TempDir(), resource: group + "/providers/" + recipe.Type + "/data?api-version=2025-08-01-preview"}
+	f.recipeType = recipe.Type
+	f.namespace, f.cluster = cluster.Namespace(t, "aws"), kubernetes.NewForConfigOrDie(cluster.Config)
 
 	env := mototest.Env(f.intercept(t, aws.URL))
 	env["AWS_ACCESS_KEY_ID"], env["AWS_SECRET_ACCESS_KEY"] = "moto-key-id", "moto-secret-key"
@@ -60,7 +68,7 @@ func newModuleFixture(t *testing.T, aws *mototest.Server, module, parameters str
 	f.must(200, "PUT", group+environments+"aws"+ucp, fmt.Sprintf(`{"properties":{"compute":{"kind":"kubernetes","namespace":%q},
 		"providers":{"aws":{"scope":"/planes/aws/aws/accounts/%s/regions/%s"}},"recipeConfig":{"env":%s},%s
 		"recipes":{%q:{"default":%s,"other":%[7]s}}}}`,
-		cluster.Namespace(t, "aws"), mototest.Account, mototest.Region, jsonvalue.MustEncode(env), strings.Join(properties, ""),
+		f.namespace, mototest.Account, mototest.Region, jsonvalue.MustEncode(env), strings.Join(properties, ""),
 		recipe.Type, registration))
 	return f
 }
@@ -122,6 +130,16 @@ func (f *moduleFixture) operate(method, properties, wantError string) string {
 		f.t.Fatalf("%s %s: operation = %s, want the error %q and no kill left", method, properties, operation.raw, wantError)
 	}
 	return message
+}
+
+// purge returns the last response to the purge of a recovery entry.
+func (f *moduleFixture) purge(entry string) string {
+	for {
+		r, _ := f.send("POST", arm.DeletedPath+"/"+entry+"/expunge"+ucp, "{}")
+		if core.StringAt(r.body, "error", "code") != string(core.CodePurgeInProgress) {
+			return r.raw
+		}
+	}
 }
 
 func wantPrinted(t *testing.T, aws *mototest.Server, script, want string) {
@@ -223,21 +241,14 @@ func TestDeletionAfterAKillPutsTheBucketIntoTheRecoveryWindow(t *testing.T) {
 	if len(entries) != 1 {
 		t.Fatalf("got %s, want one entry in the recovery window", list.raw)
 	}
-	purge := func() string {
-		for {
-			r, _ := f.send("POST", arm.DeletedPath+"/"+core.StringAt(entries[0], "name")+"/expunge"+ucp, "{}")
-			if core.StringAt(r.body, "error", "code") != string(core.CodePurgeInProgress) {
-				return r.raw
-			}
-		}
-	}
-	if got := purge(); !strings.Contains(got, "never empties") {
+	entry := core.StringAt(entries[0], "name")
+	if got := f.purge(entry); !strings.Contains(got, "never empties") {
 		t.Errorf("the purge of a filled bucket returned %s, want a refusal", got)
 	}
 
 	// An apply would have turned versioning on.
 	wantPrinted(t, aws, bucket+`print(b.Versioning().status, len(list(b.objects.all()))); b.objects.delete()`, "None 1")
-	purge()
+	f.purge(entry)
 	wantPrinted(t, aws, `print(client("s3").list_buckets()["Buckets"])`, "[]")
 }
 

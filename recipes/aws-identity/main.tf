@@ -32,14 +32,21 @@ variable "roles" {
 
 data "aws_caller_identity" "current" {}
 data "aws_partition" "current" {}
+data "aws_default_tags" "current" {}
 
 locals {
-  s3_read  = ["s3:GetBucketLocation", "s3:GetObject", "s3:ListBucket"]
-  s3_write = ["s3:AbortMultipartUpload", "s3:DeleteObject", "s3:ListMultipartUploadParts", "s3:PutObject"]
-  actions = merge(
-    { "s3-read" = local.s3_read, "s3-read-write" = concat(local.s3_read, local.s3_write) },
-    { for role, actions in var.roles : lower(role) => actions },
-  )
+  s3_read = [
+    "s3:GetBucketLocation", "s3:GetBucketVersioning", "s3:ListBucket", "s3:ListBucketVersions",
+    "s3:GetObject", "s3:GetObjectAcl", "s3:GetObjectAttributes", "s3:GetObjectTagging",
+    "s3:GetObjectVersion", "s3:GetObjectVersionAcl", "s3:GetObjectVersionAttributes", "s3:GetObjectVersionTagging",
+  ]
+  # No action changes or deletes an earlier version, because those are the bucket's backups.
+  s3_write = [
+    "s3:PutObject", "s3:DeleteObject", "s3:PutObjectTagging", "s3:DeleteObjectTagging",
+    "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:ListBucketMultipartUploads",
+  ]
+  registered = { for role, actions in var.roles : lower(role) => actions }
+  actions    = merge({ "s3-read" = local.s3_read, "s3-read-write" = concat(local.s3_read, local.s3_write) }, local.registered)
 
   account = var.context.resource.properties
   issuer  = trimprefix(local.account.issuer, "https://")
@@ -64,10 +71,9 @@ locals {
 }
 
 # A killed run, or one that a restored store does not know, may have created the role. Only such a role has the tag. Any other of
-# its name fails the creation.
+# its name fails the creation. The search covers all paths, because a role keeps its own when the parameter changes.
 data "aws_iam_roles" "named" {
-  path_prefix = var.path
-  name_regex  = "^${local.name}$"
+  name_regex = "^${local.name}$"
 }
 
 data "aws_iam_role" "named" {
@@ -76,9 +82,20 @@ data "aws_iam_role" "named" {
 }
 
 import {
-  for_each = [for role in data.aws_iam_role.named : role.name if lookup(role.tags, "radapp.io/identity", "") == local.hash]
-  to       = aws_iam_role.this
-  id       = each.value
+  for_each = [
+    for role in data.aws_iam_role.named :
+    role.name if startswith(role.path, var.path) && lookup(role.tags, "radapp.io/identity", "") == local.hash
+  ]
+  to = aws_iam_role.this
+  id = each.value
+}
+
+# The provider removes every tag that is not declared. It sets its default tags itself.
+locals {
+  current_tags = {
+    for key, value in merge(values(data.aws_iam_role.named)[*].tags...) :
+    key => value if !can(data.aws_default_tags.current.tags[key])
+  }
 }
 
 resource "aws_iam_role" "this" {
@@ -86,7 +103,7 @@ resource "aws_iam_role" "this" {
   path                  = var.path
   permissions_boundary  = var.permissionsBoundary
   force_detach_policies = true # A killed run may have written the policy without recording it.
-  tags                  = { "radapp.io/identity" = local.hash }
+  tags                  = merge(local.current_tags, { "radapp.io/identity" = local.hash })
 
   assume_role_policy = jsonencode({
     Version = "2012-10-17"
@@ -103,7 +120,8 @@ resource "aws_iam_role" "this" {
   })
 
   lifecycle {
-    ignore_changes = [path] # Another path would replace the role under its running pods.
+    # Another path would replace the role under its running pods. The other two are the administrator's.
+    ignore_changes = [path, description, max_session_duration]
     precondition {
       condition     = length(local.problems) == 0
       error_message = join(" ", local.problems)
@@ -113,11 +131,21 @@ resource "aws_iam_role" "this" {
 
 locals {
   # The objects of a bucket have ARNs of their own.
+  bucket_arn = "^arn:[a-z-]+:s3:::[^/]+$"
   statements = [for role, scopes in local.scopes : {
     Effect   = "Allow"
     Action   = lookup(local.actions, role, [])
-    Resource = concat(scopes, [for scope in scopes : "${scope}/*" if can(regex("^arn:[a-z-]+:s3:::[^/]+$", scope))])
+    Resource = concat(scopes, [for scope in scopes : "${scope}/*" if can(regex(local.bucket_arn, scope))])
   }]
+
+  # Many libraries send an ACL with every upload. These grant nobody else access. A request that lists grantees lacks the key.
+  acl_statements = [for role, scopes in local.scopes : {
+    Effect    = "Allow"
+    Action    = ["s3:PutObjectAcl"]
+    Resource  = [for scope in scopes : can(regex(local.bucket_arn, scope)) ? "${scope}/*" : scope]
+    Condition = { StringEquals = { "s3:x-amz-acl" = ["private", "bucket-owner-read", "bucket-owner-full-control"] } }
+  } if role == "s3-read-write" && !can(local.registered[role])]
+
   deny_all = [{ Effect = "Deny", Action = ["*"], Resource = ["*"] }]
 }
 
@@ -125,7 +153,7 @@ locals {
 resource "aws_iam_role_policy" "this" {
   name   = "connections"
   role   = aws_iam_role.this.name
-  policy = jsonencode({ Version = "2012-10-17", Statement = coalescelist(local.statements, local.deny_all) })
+  policy = jsonencode({ Version = "2012-10-17", Statement = coalescelist(concat(local.statements, local.acl_statements), local.deny_all) })
 }
 
 output "result" {

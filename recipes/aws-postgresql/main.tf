@@ -231,6 +231,7 @@ locals {
 
 data "aws_caller_identity" "current" {}
 data "aws_region" "current" {}
+data "aws_default_tags" "current" {}
 
 locals {
   properties = try(var.context.resource.properties, {})
@@ -261,6 +262,10 @@ locals {
   current_gib   = try(data.aws_db_instance.existing[0].allocated_storage, 0)
   allocated_gib = max(20, local.gib.storage, local.gib.storage > local.current_gib ? ceil(local.current_gib * 11 / 10) : local.current_gib)
   limit_gib     = local.gib.maxStorage >= ceil(local.allocated_gib * 11 / 10) ? local.gib.maxStorage : 0
+
+  # A disk of gp3 gets a higher baseline at 400 GiB. The provider would repeat that of the smaller disk, which RDS then refuses.
+  current_type   = try(data.aws_db_instance.existing[0].storage_type, "gp3")
+  needs_baseline = local.current_type == "gp3" && local.current_gib < 400 && local.allocated_gib >= 400
 
   problems = compact([
     can(regex("^[a-z](-?[a-z0-9])*$", var.prefix)) && length(var.prefix) <= 24 ? "" :
@@ -311,6 +316,14 @@ import {
   id       = each.value
 }
 
+# The provider removes every tag that is not declared. It sets its default tags itself.
+locals {
+  current_tags = {
+    for key, value in merge(data.aws_db_instance.existing[*].tags...) :
+    key => value if !can(data.aws_default_tags.current.tags[key])
+  }
+}
+
 resource "random_password" "this" {
   length  = 32
   special = false
@@ -356,7 +369,7 @@ resource "aws_db_instance" "this" {
   instance_class    = var.instanceClasses[local.size]
   multi_az          = var.replicas > 1
   apply_immediately = true
-  tags              = local.tags
+  tags              = merge(local.current_tags, local.tags)
 
   db_name             = local.database
   username            = local.username
@@ -373,9 +386,8 @@ resource "aws_db_instance" "this" {
   storage_encrypted     = true
   kms_key_id            = var.kmsKey == "" ? null : var.kmsKey
 
-  # These are the baseline from 400 GiB on. The provider would repeat that of the smaller disk, which RDS then refuses.
-  iops               = local.allocated_gib >= 400 ? 12000 : null
-  storage_throughput = local.allocated_gib >= 400 ? 500 : null
+  iops               = local.needs_baseline ? 12000 : null
+  storage_throughput = local.needs_baseline ? 500 : null
 
   backup_retention_period   = local.backup_days
   delete_automated_backups  = false
@@ -384,8 +396,16 @@ resource "aws_db_instance" "this" {
   final_snapshot_identifier = "${local.name}-final-${local.revision}"
 
   lifecycle {
-    # A change of one of these would replace, rename or upgrade the instance.
-    ignore_changes = [identifier, region, db_name, username, kms_key_id, storage_encrypted, engine_version]
+    ignore_changes = [
+      # A change of one of these would replace, rename or upgrade the instance.
+      identifier, region, db_name, username, kms_key_id, storage_encrypted, engine_version,
+
+      # These are the administrator's. The provider would reset them, whereas it keeps the other arguments that are not declared.
+      auto_minor_version_upgrade, copy_tags_to_snapshot, custom_iam_instance_profile, customer_owned_ip_enabled, dedicated_log_volume,
+      deletion_protection, domain, domain_auth_secret_arn, domain_dns_ips, domain_iam_role_name, domain_ou,
+      enabled_cloudwatch_logs_exports, iam_database_authentication_enabled, monitoring_interval, performance_insights_enabled,
+      replicate_source_db, storage_type,
+    ]
     precondition {
       condition     = length(local.problems) == 0
       error_message = nonsensitive(sensitive(join(" ", local.problems))) # No message quotes the password.

@@ -16,6 +16,12 @@ variable "radial_lineage" {
   type        = string
 }
 
+variable "radial_observed" {
+  description = "The attributes that the resources of this module have in AWS, by their addresses, supplied by Radial."
+  type        = any
+  default     = {}
+}
+
 # Only the registration sets the following variables.
 
 variable "prefix" {
@@ -200,40 +206,169 @@ import {
   id = each.value
 }
 
+# An administrator may have changed the bucket, and no data source reads these settings. The provider keeps a block that is not declared.
+locals {
+  bucket       = try(var.radial_observed["aws_s3_bucket.this"], {})
+  is_encrypted = can(local.bucket.server_side_encryption_configuration[0].rule[0].apply_server_side_encryption_by_default[0])
+
+  rule_id         = "expire-earlier-versions"
+  upload_days     = 7
+  rules           = try([for rule in local.bucket.lifecycle_rule : rule], [])
+  has_other_rules = length([for rule in local.rules : rule if rule.id != local.rule_id]) > 0
+  has_own_rule = contains(
+    [for rule in local.rules : try(rule.noncurrent_version_expiration[0].days, 0) if rule.id == local.rule_id && rule.enabled],
+    local.backup_days,
+  )
+
+  # S3 replaces all rules at once, and the bucket's own block would drop parts of other rules, such as a filter by size. To write the
+  # module's rule beside others, the separate resource is imported. It then stays, because destroying it would delete all rules.
+  configuration = try(var.radial_observed["aws_s3_bucket_lifecycle_configuration.shared[0]"], {})
+  shares_rules  = can(local.configuration.rule) || (local.has_other_rules && !local.has_own_rule)
+  shared_rules  = try([for rule in local.configuration.rule : rule], [])
+  own_rule = {
+    id                                = local.rule_id
+    status                            = "Enabled"
+    filter                            = [{}]
+    abort_incomplete_multipart_upload = [{ days_after_initiation = local.upload_days }]
+    expiration                        = [{ expired_object_delete_marker = true }]
+    noncurrent_version_expiration     = [{ noncurrent_days = local.backup_days }]
+  }
+  rules_by_id = merge(
+    { for rule in local.shared_rules : rule.id => rule },
+    { for rule in [local.own_rule] : rule.id => rule if !local.has_own_rule || !can(local.configuration.rule) },
+  )
+  rule_ids = distinct(concat([for rule in local.shared_rules : rule.id], [local.rule_id]))
+}
+
+import {
+  for_each = [for name in [local.name] : local.bucket.bucket if local.shares_rules]
+  to       = aws_s3_bucket_lifecycle_configuration.shared[0]
+  id       = each.value
+}
+
+resource "aws_s3_bucket_lifecycle_configuration" "shared" {
+  count  = local.shares_rules ? 1 : 0
+  bucket = local.bucket.bucket
+  region = local.bucket.region
+
+  transition_default_minimum_object_size = try(coalesce(local.configuration.transition_default_minimum_object_size), null)
+
+  dynamic "rule" {
+    for_each = [for id in local.rule_ids : local.rules_by_id[id]]
+    content {
+      id     = rule.value.id
+      status = rule.value.status
+      prefix = try(coalesce(rule.value.prefix), null)
+
+      dynamic "filter" {
+        for_each = rule.value.filter
+        content {
+          prefix                   = try(coalesce(filter.value.prefix), null)
+          object_size_greater_than = try(filter.value.object_size_greater_than, null)
+          object_size_less_than    = try(filter.value.object_size_less_than, null)
+          dynamic "tag" {
+            for_each = try(filter.value.tag, [])
+            content {
+              key   = tag.value.key
+              value = tag.value.value
+            }
+          }
+          dynamic "and" {
+            for_each = try(filter.value.and, [])
+            content {
+              prefix                   = and.value.prefix
+              tags                     = and.value.tags
+              object_size_greater_than = and.value.object_size_greater_than
+              object_size_less_than    = and.value.object_size_less_than == 0 ? null : and.value.object_size_less_than
+            }
+          }
+        }
+      }
+      dynamic "abort_incomplete_multipart_upload" {
+        for_each = rule.value.abort_incomplete_multipart_upload
+        iterator = abort
+        content {
+          days_after_initiation = abort.value.days_after_initiation
+        }
+      }
+      dynamic "expiration" {
+        for_each = rule.value.expiration
+        content {
+          date                         = try(expiration.value.date, null)
+          days                         = try(expiration.value.days > 0 ? expiration.value.days : null, null)
+          expired_object_delete_marker = expiration.value.expired_object_delete_marker == true ? true : null
+        }
+      }
+      dynamic "transition" {
+        for_each = try(rule.value.transition, [])
+        content {
+          date          = transition.value.date
+          days          = transition.value.date == null ? transition.value.days : null
+          storage_class = transition.value.storage_class
+        }
+      }
+      dynamic "noncurrent_version_expiration" {
+        for_each = rule.value.noncurrent_version_expiration
+        iterator = expiration
+        content {
+          noncurrent_days           = expiration.value.noncurrent_days
+          newer_noncurrent_versions = try(expiration.value.newer_noncurrent_versions, null)
+        }
+      }
+      dynamic "noncurrent_version_transition" {
+        for_each = try(rule.value.noncurrent_version_transition, [])
+        iterator = transition
+        content {
+          noncurrent_days           = transition.value.noncurrent_days
+          newer_noncurrent_versions = transition.value.newer_noncurrent_versions
+          storage_class             = transition.value.storage_class
+        }
+      }
+    }
+  }
+}
+
 # The provider prefers separate resources to these blocks. A deletion would destroy those first, and so leave a bucket that S3 then
 # refuses to delete without its versioning.
 resource "aws_s3_bucket" "this" {
   bucket        = local.name
   region        = local.region
   force_destroy = false
-  tags          = local.tags
+  tags          = merge(try(local.bucket.tags, {}), local.tags)
+  depends_on    = [aws_s3_bucket_lifecycle_configuration.shared] # The rules are then destroyed only after the bucket.
 
   versioning {
     enabled = true
   }
 
-  server_side_encryption_configuration {
-    rule {
-      apply_server_side_encryption_by_default {
-        sse_algorithm = "AES256"
+  dynamic "server_side_encryption_configuration" {
+    for_each = local.is_encrypted ? [] : [true]
+    content {
+      rule {
+        apply_server_side_encryption_by_default {
+          sse_algorithm = "AES256"
+        }
       }
     }
   }
 
-  lifecycle_rule {
-    id                                     = "expire-earlier-versions"
-    enabled                                = true
-    abort_incomplete_multipart_upload_days = 7
-    expiration {
-      expired_object_delete_marker = true
-    }
-    noncurrent_version_expiration {
-      days = local.backup_days
+  dynamic "lifecycle_rule" {
+    for_each = local.has_own_rule || local.shares_rules ? [] : [true]
+    content {
+      id                                     = local.rule_id
+      enabled                                = true
+      abort_incomplete_multipart_upload_days = local.upload_days
+      expiration {
+        expired_object_delete_marker = true
+      }
+      noncurrent_version_expiration {
+        days = local.backup_days
+      }
     }
   }
 
   lifecycle {
-    ignore_changes = [bucket, region]
+    ignore_changes = [bucket, region, versioning[0].mfa_delete]
     precondition {
       condition     = length(local.problems) == 0
       error_message = join(" ", local.problems)
