@@ -4,11 +4,14 @@ package recipes_test
 
 import (
 	"bytes"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 )
 
 func TestOnlyTheRegistrationPlacesTheServersUnlessItUnlocksThat(t *testing.T) {
@@ -75,8 +78,27 @@ func TestReplicasOnlyWarnWhereRadialMayNotCreateADisruptionBudget(t *testing.T) 
 	run("replicas: 2", true, 0)
 	run("{replicas: 2, disruptionBudget: false}", false, 0)
 
-	f.cluster = permitted
+	// As in a member, the rights come with the first request in the namespace.
+	var bound atomic.Bool
+	restricted := f.cluster.Config.Impersonate.UserName
+	f.cluster.Config = rest.CopyConfig(permitted.Config)
+	f.cluster.Config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTripFunc(func(r *http.Request) (*http.Response, error) {
+			if strings.Contains(r.URL.Path, "/namespaces/"+f.namespace+"/") {
+				bound.Store(true)
+			}
+			if !bound.Load() {
+				r = r.Clone(r.Context())
+				r.Header.Set("Impersonate-User", restricted)
+			}
+			return next.RoundTrip(r)
+		})
+	})
 	f.engine = f.newEngine()
 	run("replicas: 2", false, 1)
 	run("replicas: 1", false, 0)
 }
+
+type roundTripFunc func(*http.Request) (*http.Response, error)
+
+func (f roundTripFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }

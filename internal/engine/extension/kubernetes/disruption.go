@@ -21,6 +21,12 @@ func (t *Target) ForbidsBudgets(ctx context.Context) bool {
 		object: &unstructured.Unstructured{},
 	}
 	a.object.SetNamespace(t.namespace)
+
+	// A member grants access to a namespace when a request first needs it, which a review does not.
+	budgets := t.c.dynamic.Resource(policyv1.SchemeGroupVersion.WithResource(a.kind.resource)).Namespace(t.namespace)
+	if _, err := budgets.List(ctx, metav1.ListOptions{Limit: 1}); apierrors.IsForbidden(err) {
+		return true
+	}
 	return t.c.forbids(ctx, "create", a) || t.c.forbids(ctx, "patch", a)
 }
 
