@@ -23,7 +23,8 @@ import (
 var moduleFunctions = map[string]function.Function{
 	"can": tryfunc.CanFunc, "try": tryfunc.TryFunc, "ceil": stdlib.CeilFunc, "compact": stdlib.CompactFunc, "contains": stdlib.ContainsFunc,
 	"join": stdlib.JoinFunc, "jsonencode": stdlib.JSONEncodeFunc, "max": stdlib.MaxFunc, "min": stdlib.MinFunc, "pow": stdlib.PowFunc,
-	"regex": stdlib.RegexFunc, "lower": stdlib.LowerFunc,
+	"regex": stdlib.RegexFunc, "lower": stdlib.LowerFunc, "concat": stdlib.ConcatFunc, "coalescelist": stdlib.CoalesceListFunc,
+	"lookup": stdlib.LookupFunc, "merge": stdlib.MergeFunc,
 	"length": variadic(func(args []cty.Value, _ cty.Type) (cty.Value, error) {
 		if args[0].Type() == cty.String {
 			return stdlib.Strlen(args[0])
@@ -224,5 +225,20 @@ func TestPrintedBoundaryAllowsExactlyTheRolesForS3(t *testing.T) {
 	}
 	if len(acl) != 1 || len(boundary) != 2 || !strings.Contains(string(encode("acl_statements")), `"Resource":["arn:aws:s3:::b/*"]`) {
 		t.Errorf("got %s and %d statements in the boundary, want ACLs only in the writable bucket", encode("acl_statements"), len(boundary))
+	}
+}
+
+func TestRoleWithManyBucketsStaysWithinTheLimitOfIAM(t *testing.T) {
+	for buckets, setsACLs := range map[int]bool{35: true, 65: false} {
+		var arns []string
+		for i := range buckets {
+			arns = append(arns, fmt.Sprintf(`"arn:aws:s3:::acme-123456789012-production-shop-uploads-%012d"`, i))
+		}
+		m := parseModule(t, "aws-identity")
+		m.set(`scopes = {"s3-read-write" = [` + strings.Join(arns, ", ") + `]}`)
+		policy := m.evaluate(m.locals["policy"].Expr).AsString()
+		if len(policy) > 10240 || strings.Contains(policy, "s3:PutObjectAcl") != setsACLs {
+			t.Errorf("the policy for %d buckets has %d bytes, want at most 10,240, and ACLs: %t", buckets, len(policy), setsACLs)
+		}
 	}
 }

@@ -147,13 +147,19 @@ locals {
   } if role == "s3-read-write" && !can(local.registered[role])]
 
   deny_all = [{ Effect = "Deny", Action = ["*"], Resource = ["*"] }]
+
+  # The statement on ACLs repeats each bucket. A role with many does without it, because IAM would refuse the whole policy.
+  max_policy   = 10240
+  with_acls    = jsonencode({ Version = "2012-10-17", Statement = coalescelist(concat(local.statements, local.acl_statements), local.deny_all) })
+  without_acls = jsonencode({ Version = "2012-10-17", Statement = local.statements })
+  policy       = length(local.with_acls) <= local.max_policy ? local.with_acls : local.without_acls
 }
 
 # Every run overwrites this one policy, so no grant can outlive a lost state. IAM refuses a policy without statements.
 resource "aws_iam_role_policy" "this" {
   name   = "connections"
   role   = aws_iam_role.this.name
-  policy = jsonencode({ Version = "2012-10-17", Statement = coalescelist(concat(local.statements, local.acl_statements), local.deny_all) })
+  policy = local.policy
 }
 
 output "result" {
