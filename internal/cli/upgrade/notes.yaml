@@ -14,6 +14,14 @@
       text: >-
         With Terraform, the chart now requests 6Gi of disk instead of 10Gi, and 1Gi of memory. `helm upgrade --reuse-values` keeps the earlier
         values.
+    - topic: terraform
+      text: >-
+        Roll out the new `aws-postgresql`, `aws-s3` and `aws-identity` before you change [settings in AWS](reference/aws-recipes.md#settings-in-aws),
+        because the earlier modules reset them. The roles for S3 gain their new actions once you update [the boundary](guides/aws.md#let-connections-grant-roles).
+    - topic: data
+      text: >-
+        The new recipes give a bundled database with several replicas [a PodDisruptionBudget](reference/placement.md#drains). If you have
+        one of your own for its pods, set `disruptionBudget` to `false`, because Kubernetes evicts no pod that has two.
     - topic: data
       text: >-
         An existing archive of CloudNativePG sends no checksums, which a bucket with Object Lock refuses. Set `backupChecksums: true` for such a
