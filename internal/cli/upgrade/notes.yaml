@@ -22,6 +22,7 @@
       text: >-
         The new recipes give a bundled database with several replicas [a PodDisruptionBudget](reference/placement.md#drains). If you have
         one of your own for its pods, set `disruptionBudget` to `false`, because Kubernetes evicts no pod that has two.
+        The roles of the server and of members gain `poddisruptionbudgets`, `pods/eviction` and `priorityclasses`.
     - topic: data
       text: >-
         An existing archive of CloudNativePG sends no checksums, which a bucket with Object Lock refuses. Set `backupChecksums: true` for such a
