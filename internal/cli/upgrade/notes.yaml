@@ -123,6 +123,17 @@
 - commit: "0cceae87"
   name: "0.5.0"
   notes:
+    - topic: data
+      text: >-
+        An existing server keeps its cache until you set `updateScripts` or `settings`, either of which gives it the current
+        [start scripts](reference/data-services.md#start-scripts). For CloudNativePG, set `shared_buffers` in its `settings`. A MongoDB needs
+        `updateScripts` before its owner can copy a time series. So does a MySQL 8.4 that has a foreign key to columns that are not unique,
+        before you add a replica.
+    - topic: data
+      text: >-
+        An earlier backup of PostgreSQL does not name the owners of extensions, so the resource's user gets the trusted ones, and the restore
+        names the others. One of MySQL has six digits of each `FLOAT`, and names no collation, so the database keeps its own. With the earlier
+        recipe or CLI, a restore of MySQL needs space for a second copy, and one of MongoDB knows only the archive's size.
     - topic: all
       text: >-
         New databases of [CloudNativePG](guides/cloudnativepg.md) get the locale `en_US.utf8`, so set `locale` for an image without it.
@@ -213,7 +224,7 @@
       text: >-
         Raising `storage` [grows a database's volumes](guides/bundled-recipes.md#grow-a-volume), even if that change failed before. Before
         you roll out the new bundled templates, add [their image tags](reference/data-services.md#images) to your mirror. An existing
-        MySQL keeps its start script, so it gets no time zones.
+        MySQL keeps its start script, so it gets no time zones, and a Redis 8 no modules, until you set `updateScripts`.
     - topic: workloads
       text: >-
         Do not give an earlier template to a database created with `unprivilegedOwner`. Version 0.4.0 cannot change or delete a database
@@ -721,7 +732,7 @@
       critical: true
       text: >-
         `radial backup` needs the new recipe. Bundled databases [keep their scripts](reference/data-services.md#start-scripts) until you
-        set `updateScripts`, which those with replicas need. They then restart, and one with `storage: ""` starts empty. In developer mode
+        set `updateScripts`, which those with replicas need, because a first pod that loses its volume may otherwise start empty. They then restart, and one with `storage: ""` starts empty. In developer mode
         or after `radial init --recipes-dir`, the next write runs that recipe; a registration by digest does not change. Older backups are
         pruned only from the recipe's own PVC.
     - topic: containers
