@@ -163,6 +163,12 @@ var teamGuides = []struct {
 			helm template shop ./chart | radial validate - --schema schema.json`)
 	}},
 	{"dashboard embed-the-graph", func(g guides) { g.inspect("production-shop", "shop") }},
+	{"watch-and-isolate", func(g guides) {
+		g.save("watch-and-isolate", 1, "exporter.yaml")
+		g.take("kubectl apply -f exporter.yaml", "radial wait deployment/db-exporter",
+			"echo '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: db}, spec: {podSelector: {}}}' | kubectl create -f -",
+			"kubectl delete deployment/db-exporter networkpolicy/db --cascade=foreground")
+	}},
 	{"outages", func(g guides) {
 		g.take("helm upgrade shop ./chart", "helm rollback shop -n shop", "radial wait deployment/web -n shop",
 			"kubectl label deployment/web radapp.io/bypass-hold=true", "kubectl label deployment/web radapp.io/bypass-hold-")
