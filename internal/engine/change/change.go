@@ -171,7 +171,13 @@ func OfVerdict(v deletion.Verdict) Change {
 }
 
 // LosesData reports whether the change deletes or replaces an object that may hold something.
-func (c Change) LosesData() bool { return c.Action.Destroys() && !c.Spent }
+func (c Change) LosesData() bool { return c.Action.Destroys() && !c.Spent && !IsDisruptionBudget(c.ID) }
+
+// IsDisruptionBudget reports whether an ID is that of a PodDisruptionBudget. It holds nothing, and no pod stops without it, so a recipe
+// removes its own like any other setting.
+func IsDisruptionBudget(id core.ID) bool {
+	return strings.EqualFold(id.Plane.Type, "kubernetes") && strings.EqualFold(id.Type(), "policy/PodDisruptionBudget")
+}
 
 // Resource returns the ID of the control plane resource that the change writes or deletes. It is zero for any other object.
 func (c Change) Resource() core.ID {

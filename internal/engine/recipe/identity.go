@@ -23,8 +23,7 @@ const (
 	ParameterIdentity = "connectionIdentity"
 )
 
-// IsGrant reports whether an output is the identity or a role of a workload that a recipe renders. It holds no data, so no deletion
-// policy retains it once the connections no longer need it.
+// IsGrant reports whether an output is the identity or a role of a workload that a recipe renders.
 func IsGrant(o core.Output) bool {
 	var h handle
 	return o.Managed && json.Unmarshal(o.Handle, &h) == nil && h.Kind == KindGrants

@@ -157,10 +157,14 @@ func (e *Engine) PreviewDelete(ctx context.Context, r Request) ([]change.Change,
 	})
 }
 
+// IsDisposable reports whether an output is a grant or a disruption budget. It holds no data, and would go on allowing or forbidding
+// something, so no deletion policy retains it once its recipe no longer has it.
+func IsDisposable(o core.Output) bool { return IsGrant(o) || change.IsDisruptionBudget(o.ID) }
+
 func (e *Engine) previewDelete(ctx context.Context, outputs []core.Output, r Request) ([]change.Change, error) {
 	var changes []change.Change
 	groups, _, err := groupByKind(slices.DeleteFunc(slices.Clone(outputs), func(o core.Output) bool {
-		retained := o.Managed && r.Retention != "" && r.Keep[o.ID.Key()] == "" && !(r.Cause == deletion.Removed && IsGrant(o))
+		retained := o.Managed && r.Retention != "" && r.Keep[o.ID.Key()] == "" && !(r.Cause == deletion.Removed && IsDisposable(o))
 		if retained {
 			changes = append(changes, change.Change{ID: o.ID, Address: o.LocalID, Action: change.Retain, Reason: change.Kept, Detail: r.Retention})
 		}

@@ -19,6 +19,11 @@ func deletes(o arm.ObjectForecast) bool { return change.Action(o.Action).Destroy
 
 func isUnknown(o arm.ObjectForecast) bool { return o.Action == string(change.Unknown) }
 
+func isBudget(o arm.ObjectForecast) bool {
+	id, _ := core.ParseID(o.ID) // An object without an id is not in Kubernetes.
+	return change.IsDisruptionBudget(id)
+}
+
 // isIncomplete reports whether a run may change objects that its forecast does not list.
 func isIncomplete(f arm.ResourceForecast) bool {
 	return f.Reason != "" && f.Effect != arm.EffectNone && f.Effect != arm.EffectSkip
@@ -35,7 +40,7 @@ func (r row) isConnectionSecret(object string) bool {
 func (r row) destructionOf(f arm.ResourceForecast) string {
 	for _, o := range f.Objects {
 		switch {
-		case r.isConnectionSecret(o.ID), releasesRole(o):
+		case r.isConnectionSecret(o.ID), releasesRole(o), deletes(o) && isBudget(o):
 		case deletes(o) && !f.DataLoss && taskKind(o) != "": // It has finished.
 		case deletes(o):
 			return fmt.Sprintf("%ss %s of %s", strings.ToLower(o.Action), objectName(o), nameOf(r.ID))

@@ -38,6 +38,10 @@ func (d *hookedDriver) Preview(ctx context.Context, run recipe.Run) (recipe.Prev
 	if strings.HasSuffix(run.Definition.Path, ":replaces") {
 		preview.Changes[0].Action = change.Replace
 	}
+	if strings.HasSuffix(run.Definition.Path, ":unbudgeted") {
+		budget := core.KubernetesID("local", "prod", "policy", "PodDisruptionBudget", "db")
+		preview.Changes = []change.Change{{ID: budget, Action: change.Delete}}
+	}
 	return preview, err
 }
 
@@ -81,6 +85,15 @@ func TestRunningRecipeNeedsApprovalOnlyForAChangeOfItsInputs(t *testing.T) {
 	p.succeed("PATCH", prod, `{"properties":{"allowedNamespaces":["search"]}}`)
 	p.succeed("PUT", prod, strings.Replace(environment, "web:1", "web:2", 1))
 	p.fail(core.CodeApprovalRequired, "may delete or replace objects", "PUT", prod, strings.Replace(environment, "db:1", "db:2", 1))
+}
+
+func TestRemovingTheDisruptionBudgetOfARecipeIsNotDestructive(t *testing.T) {
+	environment := strings.Replace(guarded, arm.ApprovalAll, arm.ApprovalDestructive, 1)
+	p := startHooked(t, &hookedDriver{}, environment)
+	p.succeed("PUT", extenders+"db", withRecipe)
+
+	p.wait("PUT", prod, strings.Replace(environment, "db:1", "db:replaces", 1))
+	p.succeed("PUT", prod, strings.Replace(environment, "db:1", "db:unbudgeted", 1))
 }
 
 func TestRefreshThatWaitsForApprovalHoldsUpNoOtherChangeOfItsEnvironment(t *testing.T) {

@@ -181,7 +181,7 @@ func forecast(ctx context.Context, preview RefreshPreview) arm.ResourceForecast 
 	out.Withdrawn, out.Conflict = redactAll(preview.Withdrawn), preview.Conflict
 	out.Abandons = preview.Abandons // They name only ids, which are public.
 	has := map[change.Action]bool{}
-	var spent []arm.ObjectForecast // They come last, so that the first deletion in the list is one that loses something.
+	var harmless []arm.ObjectForecast // They come last, so that the first deletion in the list is one that loses something.
 	for _, c := range preview.Changes {
 		has[c.Action], out.DataLoss = true, out.DataLoss || c.LosesData()
 		o := arm.ObjectForecast{
@@ -194,18 +194,18 @@ func forecast(ctx context.Context, preview RefreshPreview) arm.ResourceForecast 
 		if identity := c.Affected.Identity; identity != nil && c.Action.Destroys() && !c.Spent {
 			o.UID = identity.UID
 		}
-		if c.Spent {
-			spent = append(spent, o)
+		if c.Action.Destroys() && !c.LosesData() {
+			harmless = append(harmless, o)
 		} else {
 			out.Objects = append(out.Objects, o)
 		}
 	}
-	switch out.Objects = append(out.Objects, spent...); {
+	switch out.Objects = append(out.Objects, harmless...); {
 	case out.DataLoss, has[change.Retain], len(out.Abandons) > 0:
 		out.Effect = arm.EffectReplace
 	case has[change.Unknown]:
 		out.Effect = arm.EffectUnknown
-	case has[change.Create], has[change.Update], len(spent) > 0, len(preview.Outputs) > 0, len(preview.Withdrawn) > 0:
+	case has[change.Create], has[change.Update], len(harmless) > 0, len(preview.Outputs) > 0, len(preview.Withdrawn) > 0:
 		out.Effect = arm.EffectUpdate
 	}
 	return out

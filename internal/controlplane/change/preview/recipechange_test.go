@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/radial-project/radial/api/arm"
+	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/change"
 	"github.com/radial-project/radial/internal/runtime/redact"
 )
@@ -19,6 +20,7 @@ func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
 		return p
 	}
 	spent := RefreshPreview{Changes: []change.Change{{Action: change.Delete, Spent: true}}}
+	budget := change.Change{ID: core.KubernetesID("local", "shop", "policy", "PodDisruptionBudget", "db"), Action: change.Delete}
 	for name, c := range map[string]struct {
 		preview  RefreshPreview
 		effect   string
@@ -34,6 +36,8 @@ func TestEffectOnAResourceIsThatOfItsMostSevereChange(t *testing.T) {
 		"retained object":      {with(change.Unknown, change.Retain), arm.EffectReplace, false},
 		"replaced object":      {with(change.Replace, change.Unknown), arm.EffectReplace, true},
 		"finished Job":         {spent, arm.EffectUpdate, false},
+		"disruption budget":    {RefreshPreview{Changes: []change.Change{budget}}, arm.EffectUpdate, false},
+		"budget and more":      {RefreshPreview{Changes: []change.Change{budget, {Action: change.Delete}}}, arm.EffectReplace, true},
 		"deleted object":       {with(change.Create, change.Delete), arm.EffectReplace, true},
 	} {
 		if got := forecast(t.Context(), c.preview); got.Effect != c.effect || got.DataLoss != c.dataLoss {

@@ -48,7 +48,7 @@ func (s StalePolicy) judge(o core.Output) deletion.Verdict {
 
 // preserves reports whether a stale output must not be deleted by this run.
 func (s StalePolicy) preserves(o core.Output) bool {
-	return o.Managed && !recipe.IsGrant(o) && s.judge(o).Action != deletion.Delete
+	return o.Managed && !recipe.IsDisposable(o) && s.judge(o).Action != deletion.Delete
 }
 
 // record lists in the status the preserved outputs of the inventory that are not current, and logs why each is preserved.
