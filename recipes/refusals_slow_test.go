@@ -16,13 +16,14 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// These are the commits of 0.2.0 to 0.6.0.
+// These are the commits of 0.2.0 to 0.7.0.
 const (
-	secondRelease = "f0b430e3"
-	thirdRelease  = "6c02c775"
-	fourthRelease = "02c46e28"
-	fifthRelease  = "0cceae87"
-	sixthRelease  = "2bba977b"
+	secondRelease  = "f0b430e3"
+	thirdRelease   = "6c02c775"
+	fourthRelease  = "02c46e28"
+	fifthRelease   = "0cceae87"
+	sixthRelease   = "2bba977b"
+	seventhRelease = "14ca3fad"
 )
 
 // releasedRecipe writes the folder of a recipe as a release had it, and returns its path.

@@ -31,7 +31,7 @@ func TestServersOfEveryReleaseKeepTheirScripts(t *testing.T) {
 			variables["scripts"].(map[string]any)["start"] = "a later version"
 		})
 
-		for _, release := range []string{secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease} {
+		for _, release := range []string{secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease} {
 			t.Run(dir+" "+release, func(t *testing.T) {
 				r := podtest.NewRecipe(t, dir, c.resourceType, "db")
 				r.Template = releasedTemplate(t, release, dir)

@@ -163,7 +163,7 @@ func (s *Server) checkStore(ctx context.Context) error {
 
 // release is the number of the release that this source is, or will become. Unlike [core.Version], no build can change it, so
 // radial upgrade check selects its notes by it.
-const release = "0.7.0"
+const release = "0.8.0"
 
 func (s *Server) version(w http.ResponseWriter, _ *armhttp.Request) error {
 	info := map[string]any{"version": core.Version, "release": release, "apiVersion": armhttp.SystemAPIVersion}

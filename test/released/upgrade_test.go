@@ -120,6 +120,11 @@ func upgrade(t *testing.T, old, now version) {
 		ledger = d.populateSixth()
 	}
 
+	var payroll string
+	if old.sinceSeventh() {
+		payroll = d.populateSeventh()
+	}
+
 	responses, objects := storedData(t, old, now, url), d.objects()
 	wantUpgradeNotes(t, now, url, old.commit)
 	d.radial("dev", "stop")
@@ -168,6 +173,9 @@ func upgrade(t *testing.T, old, now version) {
 		}
 		if old.sinceSixth() {
 			d.useSixth(ledger)
+		}
+		if old.sinceSeventh() {
+			d.useSeventh(payroll)
 		}
 		d.radial("stack", "delete", "settings", "--yes")
 		d.kubectl("delete", "-n", "team", "deployment/site", "recipe/cache")
@@ -223,6 +231,9 @@ func storedData(t *testing.T, release, client version, url string) map[string]st
 	}
 	if release.sinceSixth() {
 		maps.Copy(responses, storedSixth(t, client, url))
+	}
+	if release.sinceSeventh() {
+		maps.Copy(responses, storedSeventh(t, client, url))
 	}
 	return responses
 }

@@ -7,6 +7,16 @@
 #   critical  marks a note on data that can be lost, on a restart, or on a secret to rotate.
 #   text      is Markdown. Links are relative to docs/.
 
+- commit: "14ca3fad"
+  name: "0.7.0"
+  notes:
+    - topic: all
+      critical: true
+      text: >-
+        [Roll out the new bundled recipes](reference/data-services.md#new-versions-of-a-recipe) in every environment. Until then, scaling a
+        bundled server to zero or deleting its StatefulSet lets Kubernetes delete its PVCs. The rollout restarts no server, wakes no
+        stopped one and needs no approval. `radial doctor` names the databases that are still at risk.
+
 - commit: "2bba977b"
   name: "0.6.0"
   notes:

@@ -111,6 +111,21 @@ func TestOnlyTheTopicsInUseAreListed(t *testing.T) {
 	}
 }
 
+// An installation without a database is at risk too, because its next database would use the registered recipe.
+func TestRolloutOfTheRecipesThatKeepPVCsIsCriticalFromEveryRelease(t *testing.T) {
+	for _, from := range []string{"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"} {
+		passed, err := since(from)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		text := strings.Join(strings.Fields(selectNotes(passed, &installation{}, nil).Text()), " ")
+		if !strings.Contains(text, "! Roll out the new bundled recipes") {
+			t.Errorf("the notes from %s do not call the rollout critical: %s", from, text)
+		}
+	}
+}
+
 func TestServerIsRecognizedByItsReleaseOrElseByItsRoutes(t *testing.T) {
 	for _, c := range []struct{ release, routes, want string }{
 		{"", "", "3303ff6"},
@@ -120,6 +135,7 @@ func TestServerIsRecognizedByItsReleaseOrElseByItsRoutes(t *testing.T) {
 		{"0.4.0", "", "02c46e28"},
 		{"0.5.0", "permissions plans recovery", "0cceae87"},
 		{"0.6.0", "permissions plans recovery", "2bba977b"},
+		{"0.7.0", "permissions plans recovery", "14ca3fad"},
 		{"99.0.0", "permissions plans recovery", ""},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
