@@ -1,4 +1,4 @@
-// Package dataloss is the one rule for which objects hold data, and for what Kubernetes deletes because another object is updated.
+// Package dataloss is the one rule for which objects hold data, and for what is deleted because another object is updated.
 // Every guard of data asks it: previews, approval, retention, drift, recovery, the reports of moves and the pause. See [Kinds].
 package dataloss
 

@@ -95,6 +95,47 @@ func TestConsequencesNameWhatKubernetesDeletes(t *testing.T) {
 	}
 }
 
+func TestRadialDeletesOnlyTheClaimsOfReplicasThatTheRecipeRemoves(t *testing.T) {
+	set := func(annotations, policy string, replicas int) string {
+		return fmt.Sprintf(`{"metadata":{"annotations":{%s}},"spec":{"volumeClaimTemplates":[{"metadata":{"name":"data"}}],
+			"persistentVolumeClaimRetentionPolicy":{"whenScaled":%q},"replicas":%d}}`, annotations, policy, replicas)
+	}
+	const deletes = `"radapp.io/delete-pvcs":"true"`
+	server := func(declared, live int) string {
+		return set(fmt.Sprintf(`%s,"radapp.io/declared-replicas":"%d"`, deletes, declared), "Retain", live)
+	}
+
+	db := core.KubernetesID("local", "ns", "apps", "StatefulSet", "db")
+	for name, c := range map[string]struct{ before, after, unknown, want string }{
+		"fewer replicas":                     {server(3, 3), server(1, 1), "", "data-db-1 data-db-2"},
+		"fewer replicas of a stopped server": {server(3, 0), server(2, 0), "", "data-db-2"},
+		"a stopped server starts":            {server(3, 0), server(3, 3), "", ""},
+		"more replicas":                      {server(1, 1), server(3, 3), "", ""},
+		"replicas that were added by hand":   {server(1, 3), server(1, 1), "", ""},
+		"only the declared ones of those":    {server(2, 4), server(1, 1), "", "data-db-1"},
+		"a pod that remains":                 {server(3, 3), server(1, 2), "", "data-db-2"},
+		"no replicas":                        {server(2, 2), server(0, 0), "", ""},
+		"members of a cluster":               {set(deletes, "Retain", 3), set(deletes, "Retain", 1), "", ""},
+		"only the number":                    {server(3, 3), set(`"radapp.io/declared-replicas":"1"`, "Retain", 1), "", ""},
+		"the annotations replace Delete":     {set("", "Delete", 2), server(1, 1), "", "data-db-1"},
+		"that, with as many replicas":        {set("", "Delete", 2), server(2, 2), "", ""},
+		"the annotations replace Retain":     {set("", "Retain", 2), server(1, 1), "", ""},
+		"unknown annotations":                {server(2, 2), set("", "Retain", 1), "/metadata/annotations", "data-db-1?"},
+		"a new StatefulSet":                  {`null`, server(1, 1), "", ""},
+	} {
+		var got []string
+		for _, deleted := range Consequences(db, decode(t, c.before), decode(t, c.after), strings.Fields(c.unknown)) {
+			got = append(got, deleted.ID.Name()+map[bool]string{true: "?"}[deleted.Potential])
+			if deleted.By != "Radial" {
+				t.Errorf("%s: %s deletes %s, want Radial", name, deleted.By, deleted.ID.Name())
+			}
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestOnlyKnownCloudResourcesHoldNoData(t *testing.T) {
 	for resourceType, want := range map[string]Content{
 		"Microsoft.Authorization/roleAssignments": Declared, "azurerm_role_assignment": Declared, "google_storage_bucket_iam_member": Declared,

@@ -86,7 +86,7 @@ func (d *deleter) checkApproved(m *removal, uid string) error {
 	return d.r.applier.execution.PlanCheck().CheckDeletion(o)
 }
 
-// checkRetention refuses a write because of which Kubernetes would delete data that the owner's deletion policy retains.
+// checkRetention refuses a write which would delete data that the owner's deletion policy retains.
 func (it *Item) checkRetention(ctx context.Context, body map[string]any) error {
 	if it.r.req.Retention == "" || !it.IsKubernetes() || !holdsData(it.Ref) {
 		return nil

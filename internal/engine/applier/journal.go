@@ -152,6 +152,7 @@ func (r *Run) planEntry(id core.ID, localID string, h Handle, relations extensio
 	w.handle.Mark = old.Mark
 	w.handle.Ref.Fields = old.Ref.Fields
 	w.handle.Ref.Inline = old.Ref.Inline
+	w.handle.Ref.Claims = old.Ref.Claims
 	w.handle.Superseded = old.Superseded
 	if sameRun {
 		w.handle.Done = old.Done

@@ -19,7 +19,7 @@ type Settings struct {
 	// Kind is the kind of recipe being deployed, and is stored in every [Handle]. It is empty if the template
 	// is not a recipe.
 	Kind string
-	// Retention explains why the owner's objects must not be deleted. An update for which Kubernetes would delete one then fails.
+	// Retention explains why the owner's objects must not be deleted. An update that would delete one then fails.
 	Retention string
 
 	// Base is the scope of imports that specify none: the cluster and namespace of the server or the

@@ -9,7 +9,7 @@ import (
 	"github.com/radial-project/radial/internal/engine/extensionid"
 )
 
-// WithConsequences returns the change of the object with an ID, followed by the deletions that Kubernetes makes because of it. The
+// WithConsequences returns the change of the object with an ID, followed by the deletions that are made because of it. The
 // arguments are those of [dataloss.Consequences].
 func (c Change) WithConsequences(id core.ID, before, after map[string]any) []Change {
 	c.Eviction = dataloss.EvictionChangeOf(before, after)
@@ -23,8 +23,9 @@ func (c Change) WithConsequences(id core.ID, before, after map[string]any) []Cha
 			all = append(all, Change{ID: deleted.ID, Affected: c.Affected.sibling(deleted.ID), Reason: Consequence})
 		}
 		last := &all[len(all)-1]
-		if last.Set(Delete, last.Reason, "Kubernetes deletes it and its data because "+deleted.Why); deleted.Potential {
-			last.Set(Unknown, last.Reason, "Kubernetes deletes it and its data if "+deleted.Why)
+		last.Set(Delete, last.Reason, deleted.By+" deletes it and its data because "+deleted.Why)
+		if deleted.Potential {
+			last.Set(Unknown, last.Reason, deleted.By+" deletes it and its data if "+deleted.Why)
 		}
 	}
 	return all

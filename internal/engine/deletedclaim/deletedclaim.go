@@ -51,7 +51,7 @@ type Objects struct {
 // Find returns the deleted PVCs that the pods of workloads and known operators use, the most urgent first.
 func Find(in Objects) (found []Claim) {
 	for _, u := range in.Claims {
-		if u.GetDeletionTimestamp() == nil {
+		if u.GetDeletionTimestamp() == nil || dataloss.IsOfRemovedReplica(string(u.GetUID()), u.GetAnnotations()) {
 			continue
 		}
 		i := slices.IndexFunc(in.Pods, func(pod unstructured.Unstructured) bool { return Mounts(pod, u.GetName()) && in.serves(&pod) })

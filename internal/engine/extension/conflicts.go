@@ -11,6 +11,8 @@ type Conflicts struct {
 	Ignored func(object core.ID, pointer string) bool
 	// Scaled holds the keys of the objects that an autoscaler was last seen to scale. Kubernetes records no manager for a zero.
 	Scaled []string
+	// KeepScale leaves a recipe's StatefulSet as somebody has scaled it, unless it runs and its declared replicas change.
+	KeepScale bool
 	// KeepAdded keeps the fields that others have added from a program that would remove them, and the tags that they have added in Azure.
 	KeepAdded bool
 	// LastApplied, if set, returns the [Ref].Applied that an earlier run has recorded for an object. The deployment engine sets it.

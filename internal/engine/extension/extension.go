@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -114,6 +115,8 @@ type Ref struct {
 	Fields string `json:"fields,omitempty"`
 	// Inline lists the children that the owner has declared in the resource's body, by the rest of their ID's key.
 	Inline []string `json:"inline,omitempty"`
+	// Claims is set for a StatefulSet whose PVCs Radial deletes, and identifies them after the StatefulSet has gone.
+	Claims *Claims `json:"claims,omitempty"`
 	// Version makes Delete fail with [ErrChanged] unless the resource is still as a [Finding] saw it. It is never stored.
 	Version string `json:"-"`
 	// ConfigID is the result of [Target.ConfigID] when the resource was created, or empty if unknown.
@@ -130,7 +133,7 @@ func (r Ref) Equal(other Ref) bool {
 	return r.ID.Equal(other.ID) && r.Type == other.Type && r.APIVersion == other.APIVersion && bytes.Equal(r.Identifiers, other.Identifiers) &&
 		r.UID == other.UID && r.ConfigID == other.ConfigID && r.Unverified == other.Unverified && r.Owner.Equal(other.Owner) &&
 		r.Created.Equal(other.Created) && r.Requested.Equal(other.Requested) && r.Applied == other.Applied && r.Fields == other.Fields &&
-		slices.Equal(r.Inline, other.Inline)
+		slices.Equal(r.Inline, other.Inline) && reflect.DeepEqual(r.Claims, other.Claims)
 }
 
 // HasInline reports whether the owner has declared a child in the resource's body.

@@ -30,6 +30,7 @@ func conflictsOf(kind core.OperationKind, req recipe.Request, status resource.St
 	if kind == core.KindRepair {
 		c.Force, c.KeepAdded = true, true
 	}
+	c.KeepScale = kind == core.KindRefresh || kind == core.KindRetry // Nobody has asked such a run to start a stopped server.
 	return c
 }
 

@@ -113,7 +113,7 @@ func (t *Target) put(ctx context.Context, a objectHandle, r extension.Resource) 
 			w, err = t.updateIfChanged(ctx, a, live)
 		case uid == "":
 			w.object, err = t.create(ctx, a)
-		case !r.Owner.IsZero() && !a.needsLiveValues() && !t.leavesReplicas(a, a.object.Object):
+		case !r.Owner.IsZero() && !a.needsLiveValues() && !t.leavesReplicas(a, a.object.Object) && !a.keepsScale():
 			w, err = t.updateUnread(ctx, a, uid)
 		default:
 			err = errStale // Read the live object first.

@@ -71,3 +71,23 @@ func (t *Target) leavesReplicas(a objectHandle, declared map[string]any) bool {
 	id, c := t.c.ref(a.object, a.owner).ID, a.conflicts
 	return slices.Contains(c.Scaled, id.Key()) || c.Ignored != nil && c.Ignored(id, replicasPointer)
 }
+
+func (a objectHandle) keepsScale() bool { return a.conflicts.KeepScale && a.isSetOfRecipe() }
+
+// keepsStopped reports whether the write must not start a server that somebody has scaled to zero.
+func (w *overwrite) keepsStopped() bool {
+	actual, _ := locate(w.live.Object, replicasPath)
+	return w.a.keepsScale() && sameValue(actual, int64(0))
+}
+
+// leavesUnmanagedReplicas reports whether the live object has replicas without a manager, which the write must not set.
+func (w *overwrite) leavesUnmanagedReplicas(ctx context.Context) bool {
+	if !hasUnmanagedReplicas(w.live) {
+		return false
+	}
+
+	actual, _ := locate(w.live.Object, replicasPath)
+	declared, _ := locate(w.declared, replicasPath)
+	scaled := w.a.keepsScale() && declared != nil && !sameValue(actual, declared)
+	return w.t.leavesReplicas(w.a, w.declared) || (scaled && (w.keepsStopped() || w.wasApplied(ctx, replicasPath, declared)))
+}

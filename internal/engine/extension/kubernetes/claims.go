@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 )
 
@@ -28,6 +29,10 @@ func isStatefulSet(gvk schema.GroupVersionKind) bool {
 	return gvk.Group == "apps" && gvk.Kind == "StatefulSet"
 }
 
+func claimsIn(namespace string) collectionOf {
+	return collectionOf{claimKind, "persistentvolumeclaims", namespace}
+}
+
 // claimsOf returns the claims that a StatefulSet owns, or that its policy lets it own. With all, it also returns those that it only
 // uses. Other objects have none.
 func (c *Cluster) claimsOf(ctx context.Context, set *unstructured.Unstructured, all bool) (claims []metav1.ObjectMeta, err error) {
@@ -38,8 +43,8 @@ func (c *Cluster) claimsOf(ctx context.Context, set *unstructured.Unstructured, 
 	if len(templates) == 0 {
 		return nil, nil
 	}
-	deletes := core.StringAt(set.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete"
-	err = c.eachMetadata(ctx, collectionOf{claimKind, "persistentvolumeclaims", set.GetNamespace()}, func(o metav1.ObjectMeta) bool {
+	deletes, _ := dataloss.KubernetesDeletesClaims(set.Object)
+	err = c.eachMetadata(ctx, claimsIn(set.GetNamespace()), func(o metav1.ObjectMeta) bool {
 		named := slices.ContainsFunc(templates, func(template map[string]any) bool {
 			return hasOrdinal(o.Name, core.StringAt(template, "metadata", "name")+"-"+set.GetName())
 		})
@@ -77,10 +82,21 @@ func withoutAnchor(claim metav1.ObjectMeta) []metav1.OwnerReference {
 	})
 }
 
-// describeClaims says what the deletion of a StatefulSet does to its claims. It returns "" for other objects.
-func (c *Cluster) describeClaims(ctx context.Context, set *unstructured.Unstructured) (string, error) {
+// judgedClaim is a claim of a StatefulSet, with the reason why it outlives that, if it does.
+type judgedClaim struct {
+	metav1.ObjectMeta
+	keep deletion.Keep
+}
+
+const hasAnotherOwner deletion.Keep = "it has another owner"
+
+// judgeClaims says what the deletion of a StatefulSet does to its claims. Other objects have none.
+func (c *Cluster) judgeClaims(ctx context.Context, set *unstructured.Unstructured) (judged []judgedClaim, _ error) {
+	if claimsToDelete(set) != nil {
+		return c.judgeRecordedClaims(ctx, c.ref(set, core.ID{}))
+	}
+
 	claims, err := c.claimsOf(ctx, set, true)
-	var deleted, left []string
 	for _, claim := range claims {
 		owners, keep := withoutAnchor(claim), deletion.KeptBy(claim.Annotations)
 		switch {
@@ -88,19 +104,29 @@ func (c *Cluster) describeClaims(ctx context.Context, set *unstructured.Unstruct
 		case len(owners) == 0:
 			keep = "the StatefulSet does not own it"
 		case slices.ContainsFunc(owners, func(r metav1.OwnerReference) bool { return !goesWith(set, r) }):
-			keep = "it has another owner"
-		default:
-			deleted = append(deleted, claim.Name)
-			continue
+			keep = hasAnotherOwner
 		}
-		left = append(left, "the PVC "+claim.Name+" is left because "+string(keep))
+		judged = append(judged, judgedClaim{claim, keep})
+	}
+	return judged, err
+}
+
+// describeClaims returns the value of [extension.Finding].Effect for a StatefulSet.
+func describeClaims(claims []judgedClaim) string {
+	var deleted, left []string
+	for _, claim := range claims {
+		if claim.keep == "" {
+			deleted = append(deleted, claim.Name)
+		} else {
+			left = append(left, "the PVC "+claim.Name+" is left because "+string(claim.keep))
+		}
 	}
 	if len(deleted) == 1 {
 		left = slices.Insert(left, 0, "the PVC "+deleted[0]+" and its data are deleted with it")
 	} else if len(deleted) > 1 {
 		left = slices.Insert(left, 0, "the PVCs "+strings.Join(deleted, ", ")+" and their data are deleted with it")
 	}
-	return strings.Join(left, "; "), err
+	return strings.Join(left, "; ")
 }
 
 // anchorClaims prepares the deletion of a StatefulSet: its kept claims get an anchor, and those that are no longer kept lose

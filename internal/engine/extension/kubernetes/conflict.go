@@ -32,6 +32,8 @@ type contest struct {
 	// replicas marks the number of replicas. autoscaled reports that a program decides it, and deletesData that the declared one
 	// would delete claims.
 	replicas, autoscaled, deletesData bool
+	// stopped reports that there are no replicas, and that the write must not start any.
+	stopped bool
 	// rewritten reports that a platform completes the field; see [rewritesSelector].
 	rewritten bool
 	ignored   bool
@@ -56,9 +58,9 @@ func (c contest) decide() outcome {
 	switch {
 	case m.name == fieldManager, m.name == proxyManager: // An earlier recipe of the same owner has set it.
 		return take
-	case (c.autoscaled || c.rewritten) && c.redeclared:
+	case (c.autoscaled || c.stopped || c.rewritten) && c.redeclared:
 		return leave
-	case c.autoscaled:
+	case c.autoscaled, c.stopped:
 		return leaveAndWarn
 	case c.rewritten:
 		return take // The platform completes the new value again.
@@ -84,6 +86,7 @@ func (w *overwrite) contestOf(ctx context.Context, m manager, path fieldpath.Pat
 		ignored: w.ignores(pointer), forced: w.isForced(),
 	}
 	if c.replicas {
+		c.stopped = w.keepsStopped()
 		c.deletesData = len(dataloss.Consequences(w.id, w.live.Object, w.declared, nil)) > 0
 		c.autoscaled, err = w.t.isAutoscaled(ctx, w.live, slices.Contains(w.a.conflicts.Scaled, w.id.Key()))
 	}

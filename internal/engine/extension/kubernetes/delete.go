@@ -33,8 +33,7 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 	if isCloudResource(a.gvk.GroupKind()) {
 		return nil // A cloud request is garbage collected with its owner.
 	}
-	uid := types.UID(ref.UID)
-	if uid == "" {
+	if ref.UID == "" {
 		live, err := t.getLive(ctx, a)
 		if err != nil || live == nil {
 			return err
@@ -45,11 +44,17 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 		if err := t.authorizeChange(ctx, a, live); err != nil {
 			return err
 		}
-		uid = live.GetUID()
+		ref.UID = string(live.GetUID())
 	}
-	if err := t.protectClaims(ctx, a, uid); err != nil {
-		return err
+	if isStatefulSet(a.gvk) {
+		return t.deleteSet(ctx, a, ref)
 	}
+	return t.deleteObject(ctx, a, ref)
+}
+
+// deleteObject deletes the object with the UID of a reference, and waits until it is gone.
+func (t *Target) deleteObject(ctx context.Context, a objectHandle, ref extension.Ref) (err error) {
+	uid := types.UID(ref.UID)
 	if isDefinition(a.gvk) {
 		_, group, _ := strings.Cut(a.object.GetName(), ".")
 		defer t.c.invalidateGroup(group)
@@ -70,18 +75,6 @@ func (t *Target) Delete(ctx context.Context, ref extension.Ref) error {
 		return nil
 	}
 	return t.waitDeleted(ctx, a, remaining, uid)
-}
-
-// protectClaims lets the kept claims of a StatefulSet survive its deletion. It sends no request for other kinds.
-func (t *Target) protectClaims(ctx context.Context, a objectHandle, uid types.UID) error {
-	if !isStatefulSet(a.gvk) {
-		return nil
-	}
-	live, err := t.getLive(ctx, a)
-	if err != nil || live == nil || live.GetUID() != uid {
-		return err
-	}
-	return t.c.anchorClaims(ctx, live)
 }
 
 // Detach implements [extension.Target].

@@ -174,7 +174,7 @@ func (c *Comparison) addDifferences(
 	return nil
 }
 
-// DeletesData reports whether a repair would make Kubernetes delete an object, such as a claim of a StatefulSet that it scales down.
+// DeletesData reports whether a repair would delete an object, such as a claim of a StatefulSet that it scales down.
 func (c *Comparison) DeletesData() bool {
 	repaired := c.object.DeepCopy().Object
 	for _, d := range c.Differences {

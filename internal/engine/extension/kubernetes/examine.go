@@ -37,6 +37,9 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 		}
 	}
 	f.Candidate = factsOf(live, ref, q.Cause)
+	if f.Gone == deletion.Missing {
+		return t.examineMissing(ctx, ref)
+	}
 	if f.Gone != "" {
 		return f, nil
 	}
@@ -48,9 +51,11 @@ func (t *Target) Examine(ctx context.Context, ref extension.Ref, q extension.Inq
 		}
 	}
 	if f.Keep == "" {
-		if f.Effect, err = t.c.describeClaims(ctx, live); err != nil {
+		claims, err := t.c.judgeClaims(ctx, live)
+		if err != nil {
 			return f, err
 		}
+		f.Effect = describeClaims(claims)
 	}
 	// Whoever names a namespace or a definition for deletion means its content too.
 	if q.Cause != deletion.Named && live.GetDeletionTimestamp() == nil && (f.Keep == "" || f.Keep == deletion.Unmarked) {

@@ -171,6 +171,7 @@ func (c *Cluster) ref(o *unstructured.Unstructured, owner core.ID) extension.Ref
 		UID:         string(o.GetUID()),
 		Owner:       owner,
 		ConfigID:    c.KnownConfigID(),
+		Claims:      claimsToDelete(o),
 	}
 }
 

@@ -84,7 +84,7 @@ func (w *overwrite) warn(c fieldConflict) {
 
 // prepare handles what causes no conflict: replicas without a manager, and the fields that are no longer declared.
 func (w *overwrite) prepare(ctx context.Context) {
-	if hasUnmanagedReplicas(w.live) && w.t.leavesReplicas(w.a, w.declared) {
+	if w.leavesUnmanagedReplicas(ctx) {
 		w.leave(ctx, replicasPath)
 		actual, _ := locate(w.live.Object, replicasPath)
 		if declared, _ := locate(w.declared, replicasPath); !sameValue(declared, actual) && !w.wasApplied(ctx, replicasPath, declared) {

@@ -34,8 +34,8 @@ import (
 type Inventory interface {
 	// Add records an object. It is called before the object is created, and again with its UID afterwards.
 	Add(ctx context.Context, ref extension.Ref) error
-	// Update notes the [extension.Ref].Applied and the [extension.State].Mark of a recorded object after a write.
-	Update(id core.ID, applied, mark string)
+	// Update notes the Applied and the Claims of a recorded object's reference, and its [extension.State].Mark, after a write.
+	Update(ref extension.Ref, mark string)
 	// Found notes the reference with which the program has read an object, and its [extension.Value].Live texts. A restored object has
 	// another UID than the recorded one.
 	Found(ref extension.Ref, values []string)

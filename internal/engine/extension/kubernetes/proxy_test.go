@@ -28,8 +28,8 @@ func (v visibleObjects) Add(_ context.Context, ref extension.Ref) error {
 	v[ref.ID.Name()] = ref
 	return nil
 }
-func (visibleObjects) Found(extension.Ref, []string)  {}
-func (visibleObjects) Update(core.ID, string, string) {}
+func (visibleObjects) Found(extension.Ref, []string) {}
+func (visibleObjects) Update(extension.Ref, string)  {}
 
 func (v visibleObjects) Remove(id core.ID)      { delete(v, id.Name()) }
 func (v visibleObjects) Hidden(id core.ID) bool { return v[id.Name()].ID.IsZero() }

@@ -34,7 +34,9 @@ func (c *proxyCall) moduleHandle() objectHandle {
 
 func (c *proxyCall) noteWritten(ctx context.Context, w written) {
 	if !c.dryRun() {
-		c.Inventory.Update(c.id(), c.moduleHandle().fingerprintsOf(ctx, w), w.mark())
+		ref := c.target.c.ref(w.object, c.Owner)
+		ref.Applied = c.moduleHandle().fingerprintsOf(ctx, w)
+		c.Inventory.Update(ref, w.mark())
 	}
 }
 
@@ -85,7 +87,7 @@ func (w *overwrite) restoreLeft(ctx context.Context, effect map[string]any) (add
 		w.leave(ctx, path)
 		with(effect, w.live.Object, path)
 	}
-	if hasUnmanagedReplicas(w.live) && w.t.leavesReplicas(w.a, w.declared) {
+	if w.leavesUnmanagedReplicas(ctx) {
 		restore(replicasPath)
 	}
 	for _, m := range w.others {

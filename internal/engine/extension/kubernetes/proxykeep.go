@@ -53,10 +53,18 @@ func (c *proxyCall) delete(ctx context.Context, live *unstructured.Unstructured)
 		}
 	}
 	result, err := c.send(ctx, c.request())
-	if err == nil && !c.dryRun() {
-		c.Inventory.Remove(c.id())
+	if err != nil {
+		return nil, err
 	}
-	return result, err
+	if c.dryRun() {
+		return result, nil
+	}
+
+	if _, err := c.target.deleteClaims(ctx, c.target.c.ref(live, c.Owner)); err != nil {
+		return nil, err
+	}
+	c.Inventory.Remove(c.id())
+	return result, nil
 }
 
 // unreadable reports whether a read presents an object as missing. A program that deletes an object waits for it to go.

@@ -179,10 +179,15 @@ func (c *proxyCall) change(ctx context.Context, desired, live *unstructured.Unst
 	if err == nil && hidden {
 		err = c.record(ctx, w.object)
 	}
-	if err == nil {
-		c.noteWritten(ctx, w)
+	if err != nil {
+		return nil, err
 	}
-	return w.object, err
+
+	c.noteWritten(ctx, w)
+	if c.dryRun() || claimsToDelete(w.object) == nil {
+		return w.object, nil
+	}
+	return w.object, c.target.settleClaims(ctx, c.moduleHandle(), w.object)
 }
 
 // update sends the request after the guard has checked its effect. Only the cluster knows the effect of a patch, so the guard gets the

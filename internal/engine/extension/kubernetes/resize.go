@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/platform/listwatch"
@@ -240,17 +241,8 @@ func (t *Target) replaceSet(ctx context.Context, a objectHandle, set *unstructur
 	return successor, nil
 }
 
-// settleClaims takes the last step after any write of a recipe's StatefulSet, and waits until its volumes have their sizes.
-func (t *Target) settleClaims(ctx context.Context, a objectHandle, set *unstructured.Unstructured) error {
-	if !a.isSetOfRecipe() || len(sizesOf(set)) == 0 {
-		return nil
-	}
-	claims, err := t.listClaims(ctx, set)
-	if apierrors.IsForbidden(err) {
-		return nil // No resize can have begun without that permission.
-	} else if err != nil {
-		return t.c.apiError(ctx, err, "list the PVCs of", a.description)
-	}
+// finishResize takes the last step, and waits until the volumes of a StatefulSet have their sizes.
+func (t *Target) finishResize(ctx context.Context, a objectHandle, set *unstructured.Unstructured, claims []setClaim) error {
 	for _, claim := range claims {
 		if err := t.removeAnchor(ctx, a, set, claim); err != nil {
 			return err
@@ -258,7 +250,7 @@ func (t *Target) settleClaims(ctx context.Context, a objectHandle, set *unstruct
 	}
 
 	sizes := sizesOf(set)
-	ownsClaims := core.StringAt(set.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") == "Delete"
+	ownsClaims := dataloss.ClaimsGoWith(set.Object)
 	for _, claim := range claims {
 		size := sizes[claim.template]
 		if !claim.hasLess(size) || (claim.requestsLess(size) && !ownsClaims) {
@@ -300,7 +292,7 @@ func (t *Target) removeAnchor(ctx context.Context, a objectHandle, set *unstruct
 	removals := []any{}
 	for _, owner := range current.GetOwnerReferences() {
 		if owner.Kind == "Namespace" || (owner.Kind == set.GetKind() && owner.Name == set.GetName() && owner.UID != set.GetUID()) {
-			removals = append(removals, map[string]any{"$patch": "delete", "uid": owner.UID})
+			removals = append(removals, ownerRemoval(owner.UID))
 		}
 	}
 	return t.patchOwners(ctx, a, claim, removals...)

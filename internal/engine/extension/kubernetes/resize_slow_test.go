@@ -15,11 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
 
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/engine/extension"
-	"github.com/radial-project/radial/internal/testenv/clustertest"
 	"github.com/radial-project/radial/internal/testenv/wait"
 )
 
@@ -72,12 +70,7 @@ func (m mortalTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestClaimsGrowAfterAKillAtAnyWrite(t *testing.T) {
 	b := newFixture(t, Options{})
 	var writes atomic.Int64
-	config := rest.CopyConfig(clustertest.Start(t).Config)
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return mortalTransport{next, &writes} })
-	mortal, err := New("local", config, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	mortal := b.mortalTarget(t, &writes)
 	ref := b.apply(runningDatabase("1Gi", "1Mi")).Ref
 	before := b.instances("1Gi")
 
@@ -86,7 +79,7 @@ func TestClaimsGrowAfterAKillAtAnyWrite(t *testing.T) {
 		r := runningDatabase(size, "1Mi")
 		r.UID = ref.UID
 		writes.Store(allowed)
-		_, err := mortal.Target(b.namespace).Apply(t.Context(), r)
+		_, err := mortal.Apply(t.Context(), r)
 		if killed = writes.Load() < 0; killed != (err != nil) {
 			t.Fatalf("after %d writes: got %v, want an error only after a kill", allowed, err)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -50,10 +51,10 @@ func (t *Target) previewUpdate(
 	return sizes.writtenInto(preview), w.note(), t.checkResize(ctx, a, live, sizes)
 }
 
-// prepareVolumes keeps the sizes that an object's volumes have reached. It also checks the update of a recipe's StatefulSet, and resizes
-// its claims. It returns the StatefulSet if it has created it again, even with an error.
+// prepareVolumes keeps the sizes that an object's volumes have reached, and marks the claims of removed replicas. It also checks the update
+// of a recipe's StatefulSet, and resizes its claims. It returns the StatefulSet if it has created it again, even with an error.
 func (t *Target) prepareVolumes(ctx context.Context, a objectHandle) (*unstructured.Unstructured, error) {
-	if !a.hasMinimumSizes() {
+	if !a.hasMinimumSizes() && claimsToDelete(a.object) == nil {
 		return nil, nil
 	}
 	live, err := t.getLive(ctx, a)
@@ -61,6 +62,9 @@ func (t *Target) prepareVolumes(ctx context.Context, a objectHandle) (*unstructu
 		return nil, err
 	}
 
+	if err := t.markRemovedClaims(ctx, a, live, a.object); err != nil {
+		return nil, err
+	}
 	warning, err := t.keepReachedSizes(ctx, a, a.object, live)
 	extension.Warn(ctx, warning)
 	if err != nil || !a.isSetOfRecipe() {
@@ -96,11 +100,17 @@ func (c *proxyCall) prepareSet(ctx context.Context, live *unstructured.Unstructu
 	if err != nil {
 		return nil // The update resolves or reports the refusal.
 	}
-	size := next.GetAnnotations()[claimSizeKey]
-	if err := t.checkLimits(ctx, a, next, live); err != nil || size == "" {
+	if err := t.checkLimits(ctx, a, next, live); err != nil {
+		return err
+	}
+	if err := t.markRemovedClaims(ctx, a, live, next); err != nil {
 		return err
 	}
 
+	size := next.GetAnnotations()[claimSizeKey]
+	if size == "" {
+		return nil
+	}
 	sizes, err := sizesOf(live).allSetTo(size)
 	if err != nil {
 		return core.Errorf(core.CodeInvalidTemplate, "%s: annotation %s must be a size such as 8Gi", a.description, claimSizeKey)
@@ -113,7 +123,7 @@ func (c *proxyCall) prepareSet(ctx context.Context, live *unstructured.Unstructu
 
 	sizes = sizes.changedFrom(live)
 	if len(sizes) == 0 {
-		return t.settleClaims(ctx, a, live)
+		return c.settleBeforeUpdate(ctx, live, next)
 	}
 	if err := t.checkResize(ctx, a, live, sizes); err != nil {
 		return err
@@ -124,6 +134,54 @@ func (c *proxyCall) prepareSet(ctx context.Context, live *unstructured.Unstructu
 		err = cmp.Or(err, c.record(ctx, successor))
 	}
 	return cmp.Or(err, errStale)
+}
+
+// settleBeforeUpdate does the parts of [Target.settleClaims] that must not be lost in an interruption. After the update, the program
+// would find nothing to change, and send no further write.
+func (c *proxyCall) settleBeforeUpdate(ctx context.Context, live, next *unstructured.Unstructured) error {
+	t, a := c.target, c.moduleHandle()
+	claims, err := t.claimsToSettle(ctx, a, live)
+	if err != nil {
+		return err
+	}
+	if err := t.disownClaims(ctx, a, next, claims); err != nil {
+		return err
+	}
+	return t.finishResize(ctx, a, live, claims)
+}
+
+// settleClaims brings the claims of a StatefulSet in line with it after any write. It does nothing for other objects.
+func (t *Target) settleClaims(ctx context.Context, a objectHandle, set *unstructured.Unstructured) error {
+	if !a.isSetOfRecipe() && claimsToDelete(set) == nil {
+		return nil
+	}
+	claims, err := t.claimsToSettle(ctx, a, set)
+	if err != nil {
+		return err
+	}
+
+	if err := t.disownClaims(ctx, a, set, claims); err != nil {
+		return err
+	}
+	claims, err = t.deleteRemovedClaims(ctx, a, set, claims)
+	if err != nil {
+		return err
+	}
+	if !a.isSetOfRecipe() {
+		return nil
+	}
+	return t.finishResize(ctx, a, set, claims)
+}
+
+func (t *Target) claimsToSettle(ctx context.Context, a objectHandle, set *unstructured.Unstructured) ([]setClaim, error) {
+	if len(sizesOf(set)) == 0 {
+		return nil, nil
+	}
+	claims, err := t.listClaims(ctx, set)
+	if err != nil && !apierrors.IsForbidden(err) { // Without that permission, no work on the claims can have begun.
+		return nil, t.c.apiError(ctx, err, "list the PVCs of", a.description)
+	}
+	return claims, nil
 }
 
 // coreClient returns the client for a resource of the core group in the namespace of an object.

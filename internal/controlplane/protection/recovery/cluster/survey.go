@@ -21,6 +21,7 @@ import (
 	"github.com/radial-project/radial/internal/core/dataloss"
 	"github.com/radial-project/radial/internal/core/deletion"
 	"github.com/radial-project/radial/internal/engine/applier"
+	"github.com/radial-project/radial/internal/engine/extension"
 	"github.com/radial-project/radial/internal/engine/extension/kubernetes"
 	"github.com/radial-project/radial/internal/engine/scope"
 	"github.com/radial-project/radial/internal/platform/reclaim"
@@ -83,6 +84,9 @@ type Survey struct {
 	Secrets         []Object
 	// Versions holds the ConfigMaps that name the images of StatefulSets, by their StatefulSet.
 	Versions map[record.Ref]Object
+	// Serverless holds the claims of the StatefulSets that have gone, if Radial deletes them with those. They are not among Claims,
+	// because only a workload tells which Secrets go with a claim.
+	Serverless map[record.Ref][]Claim
 	// Missing lists the Secrets of the inventory that do not exist.
 	Missing []record.Ref
 	// Unpermitted holds the clusters whose volumes the server may not read.
@@ -96,7 +100,7 @@ type Survey struct {
 
 func (cs *Connections) NewSurvey(owner core.ID) *Survey {
 	return &Survey{
-		owner: owner, clusters: cs, Unpermitted: map[string]bool{},
+		owner: owner, clusters: cs, Unpermitted: map[string]bool{}, Serverless: map[record.Ref][]Claim{},
 		lists: map[listing][]unstructured.Unstructured{}, owners: map[types.UID][]metav1.OwnerReference{},
 	}
 }
@@ -175,6 +179,8 @@ func (v *Survey) read(ctx context.Context, o core.Output) error {
 		v.Missing = append(v.Missing, at)
 	case u == nil && kind == ClaimResource:
 		v.lacksClaim = true
+	case u == nil && h.Ref.UID != "" && h.Ref.Claims != nil:
+		return v.readServerless(ctx, at, h.Ref)
 	case u == nil, string(u.GetUID()) != h.Ref.UID && !IsOwnedBy(u, v.owner):
 	case kind == SecretResource:
 		if core.StringAt(u.Object, "type") != "helm.sh/release.v1" { // A release that seems to exist would not be installed again.
@@ -235,7 +241,7 @@ func (v *Survey) readSet(ctx context.Context, c *Connection, w Object) error {
 			}
 		}
 	}
-	left := core.StringAt(w.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted") != "Delete"
+	left := !dataloss.ClaimsGoWith(w.Object)
 	for _, u := range found {
 		at := record.Ref{NamespaceID: w.NamespaceID, Name: u.GetName()}
 		n, uses := s.Ordinal(at)
@@ -245,6 +251,36 @@ func (v *Survey) readSet(ctx context.Context, c *Connection, w Object) error {
 		}
 	}
 	return nil
+}
+
+// readServerless adds the claims of a StatefulSet that has gone.
+func (v *Survey) readServerless(ctx context.Context, set record.Ref, recorded extension.Ref) error {
+	all, err := v.List(ctx, set.NamespaceID, ClaimResource)
+	if err != nil {
+		return err
+	}
+
+	for _, u := range all {
+		isOwn := recorded.Claims.Include(set.Name, u.GetName(), u.GetLabels()) && u.GetAnnotations()[kubernetes.OwnerKey] == ""
+		if !isOwn || u.GetDeletionTimestamp() != nil {
+			continue
+		}
+		at := record.Ref{NamespaceID: set.NamespaceID, Name: u.GetName()}
+		c := Claim{Claim: record.Claim{Ref: at, UID: string(u.GetUID()), Set: recorded.UID}, Live: &u}
+		c.Left = deletion.KeptBy(u.GetAnnotations()) != ""
+		if err := v.ReadVolume(ctx, &c); err != nil {
+			return err
+		}
+		v.Serverless[set] = append(v.Serverless[set], c)
+	}
+	return nil
+}
+
+// AllClaims returns Claims, followed by those of Serverless.
+func (v *Survey) AllClaims() []Claim {
+	serverless := slices.Concat(slices.Collect(maps.Values(v.Serverless))...)
+	slices.SortFunc(serverless, func(a, b Claim) int { return strings.Compare(a.UID, b.UID) })
+	return slices.Concat(v.Claims, serverless)
 }
 
 // SecretsOf returns the names of the Secrets that some workloads refer to.

@@ -142,6 +142,11 @@ func goingWith(v *cluster.Survey, id core.ID) (all []cluster.Claim) {
 			all = append(all, c)
 		}
 	}
+	for _, c := range v.Serverless[at] {
+		if kind == cluster.SetResource && !c.Left {
+			all = append(all, c)
+		}
+	}
 	return all
 }
 
@@ -305,7 +310,7 @@ func (o *deletionPreview) addClaims(p *protect.Data) {
 			o.Objects = slices.DeleteFunc(o.Objects, func(x arm.ObjectOutlook) bool { return strings.EqualFold(x.ID, owner.ID().String()) })
 		}
 	}
-	for _, c := range p.Survey.Claims {
+	for _, c := range p.Survey.AllClaims() {
 		object := arm.ObjectOutlook{ID: record.ClaimID(c.Ref).String()}
 		if c.PV.Protected() && !c.PV.Expires() {
 			object.RetainedVolume = c.Volume

@@ -143,11 +143,12 @@ func (s *Session) Add(ctx context.Context, ref extension.Ref) error {
 }
 
 // Update implements [kubernetes.Inventory]. The inventory gets it when the run ends.
-func (s *Session) Update(id core.ID, applied, mark string) {
+func (s *Session) Update(ref extension.Ref, mark string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if o := s.objects[id.Key()]; o != nil {
-		o.Ref.Applied, o.Mark, o.written = applied, mark, true
+	if o := s.objects[ref.ID.Key()]; o != nil {
+		o.Ref.Applied, o.Ref.Claims = ref.Applied, ref.Claims
+		o.Mark, o.written = mark, true
 	}
 }
 
@@ -180,6 +181,12 @@ func (s *Session) Remove(id core.ID) {
 	}
 }
 
+// drop hides an object from the program, and leaves its deletion to Radial.
+func (o *object) drop() {
+	o.visible, o.Named = false, false
+	o.Dropped = true
+}
+
 // Objects implements [kubernetes.Inventory].
 func (s *Session) Objects() (refs []extension.Ref) {
 	s.mu.Lock()
@@ -209,7 +216,7 @@ func (s *Session) Retain(ctx context.Context, id core.ID, keep deletion.Keep) (b
 	defer s.mu.Unlock()
 	s.run.Progress(verdict.Describe(id.String()))
 	if o := s.objects[id.Key()]; o != nil && verdict.Action != deletion.Delete {
-		o.visible, o.Named, o.Dropped = false, false, true
+		o.drop()
 	}
 	return verdict.Action != deletion.Delete, nil
 }
@@ -266,6 +273,10 @@ func (s *Session) recordObjects(ctx context.Context, succeeded bool) ([]core.Out
 	inState := s.instances()
 	for _, key := range slices.Sorted(maps.Keys(s.objects)) {
 		o := s.objects[key]
+		if o.gone && o.Ref.Claims != nil { // Its PVCs may remain, so it becomes a leftover.
+			o.gone = false
+			o.drop()
+		}
 		if o.gone {
 			drop = append(drop, o.Ref.ID)
 			delete(s.objects, key)

@@ -40,6 +40,8 @@ func (m *Manager) inspect(ctx context.Context, h handle) (liveObject, error) {
 		state, err = target.Get(ctx, h.Ref)
 	}
 	switch {
+	case core.IsCode(err, core.CodeNotFound) && target != nil && h.Ref.Claims != nil:
+		return inspectClaims(ctx, target, h)
 	case core.IsCode(err, core.CodeNotFound), core.IsCode(err, extension.CodeScopeGone), errors.Is(err, extension.ErrNotServed),
 		errors.Is(err, extension.ErrClusterRemoved):
 		return o, nil
@@ -51,6 +53,12 @@ func (m *Manager) inspect(ctx context.Context, h handle) (liveObject, error) {
 	// Another object may have the name of one that was replaced, or that was planned and never created.
 	o.exists = live.GetDeletionTimestamp() == nil && (h.Ref.UID == state.Ref.UID || h.Ref.UID == "" && o.isMarked())
 	return o, nil
+}
+
+// inspectClaims is [Manager.inspect] for a missing StatefulSet, which counts as existing while it has PVCs for Radial to delete.
+func inspectClaims(ctx context.Context, target extension.Target, h handle) (liveObject, error) {
+	f, err := target.Examine(ctx, h.Ref, extension.Inquiry{})
+	return liveObject{handle: h, exists: f.Made, annotations: map[string]string{kubernetes.OwnerKey: h.Ref.Owner.String()}}, err
 }
 
 func (o liveObject) isMarked() bool {
