@@ -18,7 +18,16 @@ import {
 } from '../shared/earlier.bicep'
 import { generatedVersion, recordAnnotations, rotationEnv, rotationPod, rotationRefusalOf, suppliedVersion } from '../shared/passwords.bicep'
 import { Pod, jobPlacementOf, moveProblem, placementOf, placementProblems, placementRecord } from '../shared/placement.bicep'
-import { claimSpec, containerSecurity, memoryVariable, peersVariables, podSecurityOf, settingsVariable, variablesOf } from '../shared/pods.bicep'
+import {
+  claimAnnotations
+  claimSpec
+  containerSecurity
+  memoryVariable
+  peersVariables
+  podSecurityOf
+  settingsVariable
+  variablesOf
+} from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
 import { Rules, settingProblems, settingWords } from '../shared/settings.bicep'
 import { byteLength, isQuantity, problemIf, refuseOr, script } from '../shared/text.bicep'
@@ -331,16 +340,17 @@ var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 
 var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
 
 resource server 'apps/StatefulSet@v1' = {
-  metadata: { name: name, labels: productLabels, annotations: placementRecord(placement) }
+  metadata: {
+    name: name
+    labels: productLabels
+    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement) }
+  }
   spec: {
     replicas: replicas
     serviceName: '${name}-pods'
     podManagementPolicy: 'Parallel' // After a full stop, members of a cluster wait for each other.
     selector: { matchLabels: selector }
-    persistentVolumeClaimRetentionPolicy: {
-      whenDeleted: 'Delete'
-      whenScaled: product.fixedPrimary ? 'Delete' : 'Retain'
-    }
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' } // Only Radial deletes the PVCs.
     volumeClaimTemplates: empty(storage)
       ? []
       : [{ metadata: { name: 'data', namespace: namespace }, spec: claimSpec(storage, storageClass) }]

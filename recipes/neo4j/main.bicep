@@ -6,7 +6,7 @@ metadata radial = { product: 'neo4j' }
 import { backupVolumeOf, bucketProblems, bucketVariables, jobCommand, originVariables } from '../shared/backups.bicep'
 import { keptContainer, keptProbe, onlyKept } from '../shared/earlier.bicep'
 import { Pod, jobPlacementOf, moveProblem, placementOf, placementProblems, placementRecord } from '../shared/placement.bicep'
-import { claimSpec, containerSecurity, podSecurityOf, variablesOf } from '../shared/pods.bicep'
+import { claimAnnotations, claimSpec, containerSecurity, podSecurityOf, variablesOf } from '../shared/pods.bicep'
 import { Product } from '../shared/product.bicep'
 import { isPlainName, isQuantity, problemIf, refuseOr, script } from '../shared/text.bicep'
 
@@ -229,16 +229,17 @@ var hasSharedMemory = (product.?sharedMemory ?? false) && !empty(onlyKept(kept, 
 var memory = product.memory[?string(properties.?size ?? 'S')] ?? product.memory.S
 
 resource server 'apps/StatefulSet@v1' = {
-  metadata: { name: name, labels: productLabels, annotations: placementRecord(placement) }
+  metadata: {
+    name: name
+    labels: productLabels
+    annotations: { ...claimAnnotations(product.fixedPrimary, replicas), ...placementRecord(placement) }
+  }
   spec: {
     replicas: replicas
     serviceName: '${name}-pods'
     podManagementPolicy: 'Parallel' // After a full stop, members of a cluster wait for each other.
     selector: { matchLabels: selector }
-    persistentVolumeClaimRetentionPolicy: {
-      whenDeleted: 'Delete'
-      whenScaled: product.fixedPrimary ? 'Delete' : 'Retain'
-    }
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' } // Only Radial deletes the PVCs.
     volumeClaimTemplates: empty(storage)
       ? []
       : [{ metadata: { name: 'data', namespace: namespace }, spec: claimSpec(storage, storageClass) }]

@@ -205,10 +205,15 @@ resource "kubernetes_service_v1" "named" {
 resource "kubernetes_stateful_set_v1" "server" {
   depends_on = [terraform_data.checks, kubernetes_secret_v1.secret, kubernetes_service_v1.service]
   metadata {
-    name        = local.name
-    namespace   = local.namespace
-    labels      = local.labels
-    annotations = var.storage == "" ? {} : { "radapp.io/claim-size" = var.storage }
+    name      = local.name
+    namespace = local.namespace
+    labels    = local.labels
+    # Only Radial deletes the PVCs. That of a removed member of a cluster stays.
+    annotations = merge(
+      var.storage == "" ? {} : { "radapp.io/claim-size" = var.storage },
+      { "radapp.io/delete-pvcs" = "true" },
+      local.fixed_primary ? { "radapp.io/declared-replicas" = tostring(var.replicas) } : {},
+    )
   }
   spec {
     replicas               = var.replicas
@@ -217,8 +222,8 @@ resource "kubernetes_stateful_set_v1" "server" {
     revision_history_limit = 10
     selector { match_labels = local.selector }
     persistent_volume_claim_retention_policy {
-      when_deleted = "Delete"
-      when_scaled  = local.fixed_primary ? "Delete" : "Retain"
+      when_deleted = "Retain"
+      when_scaled  = "Retain"
     }
     dynamic "volume_claim_template" {
       for_each = compact([var.storage])

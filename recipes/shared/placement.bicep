@@ -69,10 +69,10 @@ func placementProblems(placement object) string[] =>
 
 @export()
 @description('The annotations of the StatefulSet. Its pod template may also have what a policy of the cluster has added.')
-func placementRecord(placement object) object? =>
+func placementRecord(placement object) object =>
   // radapp.io/placement holds the parameter pod, so that the next run can tell whether that has changed.
   //radial:annotation on StatefulSets of the bundled servers; by the recipe
-  empty(placement) ? null : { 'radapp.io/placement': string(placement) }
+  empty(placement) ? {} : { 'radapp.io/placement': string(placement) }
 
 // A server that is not ready may still have its data, unless its pod has not started or could not be created.
 func hasNotStarted(set object?, firstPod object?) bool =>

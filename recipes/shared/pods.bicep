@@ -24,6 +24,13 @@ func claimSpec(size string, storageClass string) ClaimSpec => {
 }
 
 @export()
+@description('The annotations with which Radial deletes the PVCs of a server. That of a removed member of a cluster stays.')
+func claimAnnotations(fixedPrimary bool, replicas int) object => {
+  'radapp.io/delete-pvcs': 'true'
+  ...(fixedPrimary ? { 'radapp.io/declared-replicas': string(replicas) } : {})
+}
+
+@export()
 @description('A variable with a text of the user. Doubling $ keeps Kubernetes from expanding $(NAME) in it.')
 func literal(name string, value string) Variable => { name: name, value: replace(value, '$', '$$') }
 

@@ -42,13 +42,18 @@ func (r *run) aliases() *strings.Replacer {
 			}
 
 			for _, group := range []string{groupID(s.name), s.derivedGroup()} {
-				hash, err := new(template.Calculator).Call("uniqueString", strings.ToLower(group+"/providers/"+d.bundled+"/"+name))
-				r.check(err)
-				pairs = append(pairs, fmt.Sprint(d.name, "-", hash), name)
+				pairs = append(pairs, r.serverName(d, group+"/providers/"+d.bundled+"/"+name), name)
 			}
 		}
 	}
 	return strings.NewReplacer(pairs...)
+}
+
+// serverName returns the name that a bundled recipe gives to the objects of a resource.
+func (r *run) serverName(d *driver, resourceID string) string {
+	hash, err := new(template.Calculator).Call("uniqueString", strings.ToLower(resourceID))
+	r.check(err)
+	return fmt.Sprint(d.name, "-", hash)
 }
 
 // hasData reports whether the driver's recipe gives its items a volume and a generated password.

@@ -104,6 +104,12 @@ func init() {
 			return p.site.hasOnlyRecipes()
 		}},
 
+		{name: "stop", scope: ofItem, weight: 2, rough: true, plan: planServerLoss, do: (*run).stopServer},
+		{
+			name: "delete-server", scope: ofItem, weight: 2, args: []string{"", "remove"}, rough: true,
+			plan: planServerLoss, do: (*run).deleteServer,
+		},
+
 		{name: "backup", scope: ofSite, rough: true, alone: true, plan: planBackup, do: (*run).backUp},
 		{name: "restore-store", scope: ofSite, rough: true, alone: true, plan: planStoreLoss, do: (*run).restoreStore},
 		{name: "lose-store", scope: ofSite, rough: true, alone: true, plan: planStoreLoss, do: (*run).loseStore},

@@ -212,6 +212,9 @@ func (s Snapshot) describe(kind string, m manifest) Object {
 		_ = json.Unmarshal(m.Spec, &spec) // The API server has validated it.
 		o.Volume = spec.VolumeName
 		o.Content = fmt.Sprint(o.Fields) // Kubernetes fills in the spec when it binds the claim.
+		if match := claimOfSet.FindStringSubmatch(m.Metadata.Name); match != nil {
+			_, o.Derived = s.Objects["StatefulSet/"+match[1]]
+		}
 		for _, owner := range m.Metadata.OwnerReferences {
 			_, exists := s.Objects[owner.Kind+"/"+owner.Name]
 			o.Derived = o.Derived || owner.Kind == "StatefulSet"
@@ -323,3 +326,6 @@ func CloudKey(id string) string {
 	segments := strings.SplitN(path, "/", 3)
 	return "Azure/" + segments[len(segments)-1]
 }
+
+// claimOfSet matches the name of a claim from the template data, and captures the name of its StatefulSet.
+var claimOfSet = regexp.MustCompile(`^data-(.+)-\d+$`)
