@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -17,9 +18,13 @@ import (
 
 const terminatingGuide = "docs/guides/recovery.md#if-the-pvc-is-still-terminating"
 
-// checkClaims warns of a deleted PVC that a recipe's pod still uses. It reads the cluster, so that it needs no server.
+// checkClaims warns of a deleted PVC that a recipe's pod still uses, and notes those that Kubernetes could delete. It reads the
+// cluster, so that it needs no server.
 func (e *examination) checkClaims(ctx context.Context) error {
-	err := e.findTerminatingClaims(ctx)
+	claims, err := e.listCore(ctx, "persistentvolumeclaims", e.Namespace)
+	if err == nil {
+		err = errors.Join(e.findTerminatingClaims(ctx, claims), e.noteCollectableClaims(ctx, claims))
+	}
 	if apierrors.IsForbidden(err) {
 		// A skipped check fails --strict, which must keep passing with the permissions that earlier releases needed.
 		e.mu.Lock()
@@ -30,12 +35,7 @@ func (e *examination) checkClaims(ctx context.Context) error {
 	return err
 }
 
-func (e *examination) findTerminatingClaims(ctx context.Context) error {
-	claims, err := e.listCore(ctx, "persistentvolumeclaims", e.Namespace)
-	if err != nil {
-		return err
-	}
-
+func (e *examination) findTerminatingClaims(ctx context.Context, claims []unstructured.Unstructured) error {
 	byNamespace, affected := map[string][]unstructured.Unstructured{}, map[string]bool{}
 	for _, u := range claims {
 		byNamespace[u.GetNamespace()] = append(byNamespace[u.GetNamespace()], u)

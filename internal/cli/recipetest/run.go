@@ -246,7 +246,7 @@ func (in *instance) deployStep(ctx context.Context, name, source string, paramet
 		o, err = in.deploy(ctx, source, parameters)
 		return err
 	})
-	if o.warnings = slices.Concat(in.warnings, o.warnings); ok && len(o.warnings) > 0 {
+	if o.warnings = slices.Concat(in.warnings, o.warnings, o.retentionWarnings()); ok && len(o.warnings) > 0 {
 		in.steps[len(in.steps)-1].Message = o.registered.Text("warning: " + strings.Join(o.warnings, "\nwarning: "))
 	}
 	return o, ok

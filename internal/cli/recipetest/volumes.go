@@ -2,12 +2,27 @@ package recipetest
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/radial-project/radial/internal/core/dataloss"
 )
+
+// retentionWarnings names the StatefulSets that lose their data when somebody stops them.
+func (o outcome) retentionWarnings() (warnings []string) {
+	for _, key := range slices.Sorted(maps.Keys(o.Objects)) {
+		if _, whenScaled := dataloss.KubernetesDeletesClaims(o.Objects[key].Object); whenScaled {
+			warnings = append(warnings, key+" has whenScaled: Delete, so scaling it to zero deletes its data: set Retain, and let Radial "+
+				"delete its PVCs (docs/reference/recipes.md#statefulsets)")
+		}
+	}
+	return warnings
+}
 
 // bindClaims gives each PersistentVolumeClaim in a namespace a volume without storage, until ctx ends. A recipe may name a
 // class that only its real clusters have, and its pods would never be scheduled. If the development cluster provisions a
