@@ -165,6 +165,7 @@ func (q *inquiry) examineRollout(ctx context.Context, l link, w *workload.Worklo
 			pods = append(pods, o.Unstructured)
 		}
 		pod = q.worstPod(ctx, w, owned)
+		adviseRebuild(w, owned, pod)
 	}, func() { refusal = q.refusedPods(ctx, l, r) })
 	refused, reason := r.Reason == workload.ReasonPodsRefused, string(workload.ReasonPodsUnavailable)
 	if l.broken = refused || w.Assess(pods...).State == workload.Failed; refused || r.State == workload.Failed {
