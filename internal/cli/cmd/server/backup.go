@@ -105,8 +105,12 @@ func (o backupOptions) deleteOlder(ctx context.Context, f *cmdutil.Factory, in f
 	}
 
 	spared, err := prune(ctx, in, newest, o.keep)
-	if spared > 0 {
-		f.Term.PrintLine("Kept " + ui.Pluralize(spared, "backup") + " that may come from another store or installation. " +
+	if spared.ancestors > 0 {
+		f.Term.PrintLine("Kept " + ui.Pluralize(spared.ancestors, "backup") + " of this store from before its recovery. " +
+			"--keep never deletes those, so delete them when you no longer need them.")
+	}
+	if spared.others > 0 {
+		f.Term.PrintLine("Kept " + ui.Pluralize(spared.others, "backup") + " that may come from another store or installation. " +
 			"See radial server check --from, and delete what you no longer need.")
 	}
 	return err

@@ -125,22 +125,26 @@ func newestBackup(ctx context.Context, in folder) (string, error) {
 	return entries[0].name, nil
 }
 
-// prune deletes the backups that are older than newest and have its origin, until keep are left. It returns how many it has spared
-// because they may have another origin.
-func prune(ctx context.Context, in folder, newest string, keep int) (spared int, failure error) {
+// sparedBackups counts those of the installations from which a store was recovered, and those that may have any other origin.
+type sparedBackups struct{ ancestors, others int }
+
+// prune deletes the backups that are older than newest and have its origin, until keep are left.
+func prune(ctx context.Context, in folder, newest string, keep int) (spared sparedBackups, failure error) {
 	own, err := readStart(ctx, in, newest)
 	if err != nil {
-		return 0, err
+		return spared, err
 	}
 	entries, err := listBackups(ctx, in)
 	if err != nil {
-		return 0, err
+		return spared, err
 	}
 
 	for _, e := range entries {
-		switch {
-		case e.name != newest && !e.Origin().Same(own.Origin()):
-			spared++
+		switch isOther := e.name != newest && !e.Origin().Same(own.Origin()); {
+		case isOther && own.Continues(e.Summary):
+			spared.ancestors++
+		case isOther:
+			spared.others++
 		case keep > 0 || e.name >= newest:
 			keep--
 		default:

@@ -277,6 +277,18 @@ func TestTheNextRecoveryFollowsTheRecoveredStore(t *testing.T) {
 	}
 }
 
+func TestBackupsFromBeforeARecoveryAreNamedAsTheStoresOwn(t *testing.T) {
+	must(t, openStore(t)())
+	dir := t.TempDir()
+	run(t, "", "backup --store radial.db --to "+dir, "Backed up")
+	run(t, "", "restore --recovery --store recovered.db --from "+dir, "Restored")
+
+	run(t, "", "backup --keep 1 --store recovered.db --to "+dir, "Kept 1 backup of this store from before its recovery")
+	if got := len(contents(t, dir+"/*")); got != 2 {
+		t.Errorf("there are %d backups, want the new one and its ancestor", got)
+	}
+}
+
 func TestBucketIsNotContactedWithoutItsOwnKeys(t *testing.T) {
 	bucket := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the bucket got a request") }))
 	defer bucket.Close()
