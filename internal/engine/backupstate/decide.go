@@ -35,12 +35,14 @@ type decision struct {
 	now     time.Time
 	status  arm.BackupStatus
 	recheck time.Time
+	// rebuilt is as in [Objects].
+	rebuilt bool
 }
 
 // Decide returns the status of a database's backups, which is zero if it has no backups and has not had a schedule. The previous status
 // supplies what a deleted object has taken with it. Unless recheck is zero, the status may differ then, although no part has changed.
 func Decide(o Objects, previous arm.BackupStatus, now time.Time) (status arm.BackupStatus, recheck time.Time) {
-	d := &decision{now: now, status: arm.BackupStatus{Scheduled: o.Parts.IsScheduled()}}
+	d := &decision{now: now, rebuilt: o.Rebuilt, status: arm.BackupStatus{Scheduled: o.Parts.IsScheduled()}}
 	if o.Parts.Cluster.IsZero() {
 		d.judgeServer(o, previous)
 	} else {
@@ -98,6 +100,11 @@ func (d *decision) reportStopped(a activity, cause, nextStep string) {
 }
 
 func (d *decision) reportDeleted(a activity, id core.ID) {
+	if d.rebuilt {
+		d.reportStopped(a, "the cluster is new, and the recipe has not run in it yet",
+			"sync the chart, and then run radial backup restore --all (docs/operate/lost-cluster.md)")
+		return
+	}
 	d.reportStopped(a, describe(id)+" does not exist", "create it again with radial drift repair")
 }
 

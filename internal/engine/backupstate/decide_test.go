@@ -115,6 +115,16 @@ func settings(annotations string) string {
 	return "{kind: ConfigMap, metadata: {name: db-backup, annotations: {" + annotations + "}}}"
 }
 
+func TestMissingCronJobOfALostClusterIsNoDrift(t *testing.T) {
+	for rebuilt, want := range map[bool]string{false: "radial drift repair", true: "radial backup restore --all"} {
+		objects := Objects{Parts: Find(outputs(server + " batch/CronJob/db-backup")), Rebuilt: rebuilt}
+		got, _ := Decide(objects, arm.BackupStatus{LastBackup: at("1T01:00")}, at("2T01:00"))
+		if !strings.Contains(got.Problem.NextStep, want) || got.LastBackup != at("1T01:00") {
+			t.Errorf("in a new cluster: %t: got %+v, want the step %q and the last backup", rebuilt, got, want)
+		}
+	}
+}
+
 func TestScheduledBackupsOfABundledServer(t *testing.T) {
 	with := func(spec string) manifests { return manifests{cronJob("db-backup", spec, succeeded)} }
 	needing := func(ref string) manifests {

@@ -38,8 +38,9 @@ type Objects struct {
 	Settings        *corev1.ConfigMap
 	Backups, Proofs Runs
 	Archive         Archive
-	// Data is for the caller to set.
-	Data Data
+	// Data is for the caller to set, and so is Rebuilt, which means that the parts were created in a cluster that this one has replaced.
+	Data    Data
+	Rebuilt bool
 }
 
 // Runs is a CronJob with its Jobs.

@@ -10,6 +10,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/controlplane/model/resource"
 	"github.com/radial-project/radial/internal/core"
+	"github.com/radial-project/radial/internal/engine/applier"
 	"github.com/radial-project/radial/internal/engine/backupstate"
 	"github.com/radial-project/radial/internal/runtime/share"
 	"github.com/radial-project/radial/internal/runtime/task"
@@ -138,7 +139,7 @@ func (m *monitor) examine(ctx context.Context, text string) error {
 	parts := partsOf(r, status, outputs)
 	m.watches.follow(ctx, text, parts.IDs())
 
-	next, readErr := m.observe(ctx, text, parts, status)
+	next, readErr := m.observe(ctx, text, parts, outputs, status)
 	if next.HasProblem() && m.isLeftover(ctx, r.Owner, parts, next) {
 		next.Problem = arm.BackupProblem{}
 	}
@@ -159,13 +160,15 @@ func setBackups(s *resource.Status, next arm.BackupStatus) {
 }
 
 // observe returns the status to store, also with an error.
-func (m *monitor) observe(ctx context.Context, id string, parts backupstate.Parts, stored resource.Status) (arm.BackupStatus, error) {
+func (m *monitor) observe(
+	ctx context.Context, id string, parts backupstate.Parts, outputs []core.Output, stored resource.Status,
+) (arm.BackupStatus, error) {
 	previous := stored.Backups
 	if len(parts.IDs()) == 0 {
 		status, _ := backupstate.Decide(backupstate.Objects{Parts: parts}, previous, m.o.Now())
 		return status, nil
 	}
-	objects, err := m.read(ctx, parts)
+	objects, err := m.read(ctx, parts, outputs)
 	switch {
 	case err != nil && m.queue.NumRequeues(id) < toleratedFailures:
 		return previous, err
@@ -187,7 +190,7 @@ func (m *monitor) observe(ctx context.Context, id string, parts backupstate.Part
 	return status, nil
 }
 
-func (m *monitor) read(ctx context.Context, parts backupstate.Parts) (backupstate.Objects, error) {
+func (m *monitor) read(ctx context.Context, parts backupstate.Parts, outputs []core.Output) (backupstate.Objects, error) {
 	first := parts.IDs()[0]
 	home := core.Namespace{Cluster: first.Plane.Name, Name: first.Scopes[0].Name}
 	ctx, cancel := context.WithTimeout(share.WithTenant(ctx, share.Namespace(home)), readTimeout)
@@ -197,7 +200,16 @@ func (m *monitor) read(ctx context.Context, parts backupstate.Parts) (backupstat
 	if err != nil {
 		return backupstate.Objects{}, err
 	}
-	return backupstate.Read(ctx, cluster, parts)
+	objects, err := backupstate.Read(ctx, cluster, parts)
+	if err != nil {
+		return objects, err
+	}
+	present, err := cluster.ConfigID(ctx)
+	objects.Rebuilt = slices.ContainsFunc(outputs, func(o core.Output) bool {
+		recorded, _ := applier.ReadHandle(o) // An unreadable handle names no cluster.
+		return o.ID.Equal(first) && present != "" && recorded.Ref.ConfigID != "" && recorded.Ref.ConfigID != present
+	})
+	return objects, err
 }
 
 func (m *monitor) isLeftover(ctx context.Context, owner core.Owner, parts backupstate.Parts, status arm.BackupStatus) bool {
