@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/radial-project/radial/api/arm"
@@ -98,6 +99,12 @@ func (c *Cluster) CheckRecovered(ctx context.Context, r *arm.Resource, folder st
 	}
 	return core.Errorf(core.CodeConflict, "%s was not recovered: either the data of an earlier resource of that name has returned, or its "+
 		"recipe is not the current builtin:cloudnativepg; choose another name with --new", r.Name)
+}
+
+// AwaitRecipeCreation waits until the Recipe that owns a resource exists.
+func (c *Cluster) AwaitRecipeCreation(ctx context.Context, owner *arm.Owner) error {
+	recipes := c.dynamic.Resource(cmdutil.RecipesGVR).Namespace(owner.Namespace)
+	return listwatch.Until(ctx, recipes, owner.Name, nil, func(u *unstructured.Unstructured) bool { return u != nil })
 }
 
 // DeleteRecipe starts the deletion of the Recipe that owns a resource.

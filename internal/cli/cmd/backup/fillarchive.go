@@ -38,6 +38,9 @@ func (o *restoreOptions) fillFromArchive(ctx context.Context, cp *cmdutil.Contro
 	if err != nil {
 		return backups.Filling{}, err
 	}
+	if err := o.checkKeys(ctx, r, from.namespace, from.location); err != nil {
+		return backups.Filling{}, err
+	}
 	all, err := o.listBaseBackups(ctx, from, "")
 	if err != nil {
 		return backups.Filling{}, err

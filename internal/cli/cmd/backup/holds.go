@@ -11,6 +11,7 @@ import (
 	"github.com/radial-project/radial/api/arm"
 	"github.com/radial-project/radial/internal/cli/backups"
 	"github.com/radial-project/radial/internal/cli/cmdutil"
+	"github.com/radial-project/radial/internal/cli/resolve"
 	"github.com/radial-project/radial/internal/client"
 	"github.com/radial-project/radial/internal/core"
 )
@@ -19,6 +20,14 @@ import (
 
 // holdOf returns the loss for whose restore the clients of a resource wait. It is zero if there is none.
 func holdOf(r *arm.Resource) arm.Abandonment { return client.HoldAmong(client.AbandonedBy(r)) }
+
+// checkKeys names the missing keys of a database whose clients wait, because the only other way out that is printed accepts the loss.
+func (o *restoreOptions) checkKeys(ctx context.Context, r resolve.Resource, namespace string, l backups.Location) error {
+	if !holdOf(r.Resource).Held {
+		return nil
+	}
+	return o.cluster.CheckKeys(ctx, namespace, l)
+}
 
 // failHeld turns the outcome of each database whose clients still wait into a failure, and adds those whose resources were deleted.
 func (o *restoreOptions) failHeld(ctx context.Context, cp *cmdutil.ControlPlane, all []*attempt) ([]*attempt, error) {
@@ -44,7 +53,7 @@ func (o *restoreOptions) failHeld(ctx context.Context, cp *cmdutil.ControlPlane,
 			})
 		case i < 0:
 		case all[i].err != nil:
-			all[i].err = fmt.Errorf("%w\nIts new clients wait; %s", all[i].err, startEmpty)
+			all[i].err = fmt.Errorf("%w\nIts new clients wait until you have mended that and repeated this command; %s", all[i].err, startEmpty)
 		case all[i].filling.Whole:
 			all[i].err = errors.New("it has its data, but its new clients still wait: repeat this command")
 		case all[i].filling.Result == backups.HasData:

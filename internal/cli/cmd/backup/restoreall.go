@@ -20,12 +20,16 @@ import (
 	"github.com/radial-project/radial/internal/cli/ui"
 	"github.com/radial-project/radial/internal/core"
 	"github.com/radial-project/radial/internal/product"
+	"github.com/radial-project/radial/internal/runtime/task"
 )
 
 // This file implements radial backup restore --all.
 
 // recipePatience keeps a Recipe that never becomes ready from holding up the other databases.
 const recipePatience = 10 * time.Minute
+
+// arrivalPatience is how long Helm or a GitOps tool gets to create the Recipes that are missing.
+const arrivalPatience = 30 * time.Second
 
 var errNoRecipe = errors.New("its Recipe does not exist")
 
@@ -59,6 +63,8 @@ type attempt struct {
 	resource arm.Resource
 	filling  backups.Filling
 	err      error
+	// arrived means that its Recipe was missing and has been seen since, so the command does not wait for it again.
+	arrived bool
 }
 
 // restoreAll fills each empty database of an environment. The failure of one does not stop the others.
@@ -84,7 +90,7 @@ func (o *restoreOptions) restoreAll(ctx context.Context, cp *cmdutil.ControlPlan
 }
 
 // fillAll returns the attempts and the members of the environment. A restore takes time, and lets releases go on, so after one it looks
-// again for the Recipes that were missing.
+// again for the Recipes that were missing. It also does so when one of them arrives soon.
 func (o *restoreOptions) fillAll(ctx context.Context, cp *cmdutil.ControlPlane) (all []*attempt, members []arm.Resource, err error) {
 	o.locations = map[string][]backups.Location{}
 	byID := map[string]*attempt{}
@@ -117,6 +123,7 @@ func (o *restoreOptions) fillAll(ctx context.Context, cp *cmdutil.ControlPlane) 
 				again = again || a.filling.Result == backups.Restored
 			}
 		}
+		again = again || o.awaitArrival(ctx, cp, all)
 	}
 	return all, members, nil
 }
@@ -206,6 +213,9 @@ func (o *restoreOptions) fillProvisioned(ctx context.Context, cp *cmdutil.Contro
 		o.locations[server.Namespace()] = append(known, location)
 	}
 
+	if err := o.checkKeys(ctx, r, server.Namespace(), location); err != nil {
+		return backups.Filling{}, err
+	}
 	return o.cluster.Fill(ctx, server, location, o.backup)
 }
 
@@ -214,7 +224,8 @@ func (o *restoreOptions) fillProvisioned(ctx context.Context, cp *cmdutil.Contro
 func (o *restoreOptions) skipWithoutBackups(ctx context.Context, r arm.Resource) (backups.Filling, error) {
 	namespace, status := r.Owner.Namespace, arm.BackupStatusOf(&r)
 	missing := fmt.Sprintf("Recipe %s/%s does not exist", namespace, r.Owner.Name)
-	refusal := fmt.Errorf("its %s, and it may have backups: apply that Recipe, or delete the resource if you no longer need it", missing)
+	refusal := fmt.Errorf("its %s, and it may have backups: sync its chart, and repeat this command. "+
+		"Only a resource that no chart has any more should be deleted instead", missing)
 
 	locations := o.locations[namespace]
 	if len(locations) == 0 && o.location.IsSet() {
@@ -271,4 +282,27 @@ func (o *restoreOptions) awaitRecipe(ctx context.Context, owner *arm.Owner) erro
 		return fmt.Errorf("its Recipe %s/%s is not ready: %w", owner.Namespace, owner.Name, err)
 	}
 	return nil
+}
+
+// awaitArrival reports whether a Recipe that the attempts have not found is created soon.
+func (o *restoreOptions) awaitArrival(ctx context.Context, cp *cmdutil.ControlPlane, all []*attempt) bool {
+	missing := slices.DeleteFunc(slices.Clone(all), func(a *attempt) bool { return a.arrived || !errors.Is(a.err, errNoRecipe) })
+	if len(missing) == 0 {
+		return false
+	}
+	cp.Term.PrintLine(fmt.Sprintf("Waiting up to %s for %s to be created.", arrivalPatience, ui.Pluralize(len(missing), "Recipe")))
+
+	ctx, cancel := context.WithTimeout(ctx, arrivalPatience)
+	defer cancel()
+	var waits task.Group
+	for _, a := range missing {
+		waits.Go(func() {
+			if o.cluster.AwaitRecipeCreation(ctx, a.resource.Owner) == nil {
+				a.arrived = true
+				cancel()
+			}
+		})
+	}
+	waits.Wait()
+	return slices.ContainsFunc(missing, func(a *attempt) bool { return a.arrived })
 }
