@@ -64,6 +64,7 @@ func (s site) announced(namespace string, entries int) string {
 func (s site) testAnnouncement() {
 	s.request("later", caches, "", "Ready")
 	s.request("scaled", caches, "parameters: {replicas: 2}", "Ready")
+	s.request("unscheduled", caches, "parameters: {backupSchedule: '0 3 29 2 *'}", "Ready")
 	s.request("used", caches, "", "Ready")
 	s.applyRecipe() // It has no Secret, and no workload connects to it.
 	s.kubectl("delete", "recipe", "later")
@@ -71,12 +72,13 @@ func (s site) testAnnouncement() {
 
 	s.configure("--recovery-window", "23h")
 	s.request("scaled", caches, "", "Ready")
+	s.request("unscheduled", caches, "", "Ready")
 	s.kubectl("delete", "recipe", "db", "used")
 	wait.For(s.T, "the announcement", func() error {
-		got := s.announced(s.name, 4)
+		got := s.announced(s.name, 5)
 		return wait.Unless(got == "used", "the expiry of %q is announced, want that of used", got)
 	})
-	if got := s.announced("default", 4); got != "" {
+	if got := s.announced("default", 5); got != "" {
 		s.Errorf("another namespace is told of %q", got)
 	}
 }

@@ -52,7 +52,7 @@ func (s *Service) needsAnnouncement(ctx context.Context, r *record.Record, in re
 		return false, nil
 	case r == nil:
 		return true, nil
-	case !(in.KeepData || r.KeepData), r.IsReplica(v):
+	case !(in.KeepData || r.KeepData), r.IsReplica(v), r.HoldsBackups(v):
 		return false, nil
 	}
 	unused, err := s.Reports.WasUnused(ctx, r.Resource)

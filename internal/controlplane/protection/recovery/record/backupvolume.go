@@ -1,0 +1,14 @@
+package record
+
+import (
+	"slices"
+
+	"github.com/radial-project/radial/internal/product"
+)
+
+// HoldsBackups reports whether a volume was that of the backups of a server whose data is on other volumes.
+func (r *Record) HoldsBackups(v Volume) bool {
+	c := r.ClaimOf(v)
+	isBackupOf := func(s StatefulSet) bool { return s.NamespaceID == c.NamespaceID && product.Backup.NameFor(s.Name) == c.Name }
+	return c.Set == "" && !c.Mounted && slices.ContainsFunc(r.Sets, isBackupOf)
+}
